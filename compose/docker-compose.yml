@@ -7,6 +7,7 @@
 # ANEL_DEBIAN (the image's release of Debian; with prebuilt it must be the one on which the programs were built),
 # ANEL_HOST_PORT_1..5 (where the host reaches the nodes on 127.0.0.1: 5001 to 5005; 0: any free port),
 # ANEL_HOST_HTTP_PORT (the status page of the first node, 8080), ANEL_HOST_FEED_PORT (its feed, 7001),
+# and for a new ledger ANEL_FORMAT (classic, or jsonl with sequence, time and sender; it cannot be changed later),
 # ANEL_OUTPUT_BYTES and ANEL_OUTPUT_SECONDS (when output.txt is rotated; by default never),
 # ANEL_OUTPUT_SECONDS_MIN (the least age at which ANEL_OUTPUT_BYTES rotates a file, 10),
 # ANEL_RETENTION_BYTES and ANEL_RETENTION_DAYS (how much of the output is retained; by default all),
@@ -56,12 +57,14 @@ x-node-environment: &node_environment
   # The ring waits this long after the first message. By then all five clients have sent theirs, so every round has a
   # line of each.
   ANEL_LINGER_MS: 800
-  ANEL_OUTPUT_BYTES: ${ANEL_OUTPUT_BYTES:-0}
-  ANEL_OUTPUT_SECONDS: ${ANEL_OUTPUT_SECONDS:-0}
-  ANEL_OUTPUT_SECONDS_MIN: ${ANEL_OUTPUT_SECONDS_MIN:-10}
-  ANEL_RETENTION_BYTES: ${ANEL_RETENTION_BYTES:-0}
-  ANEL_RETENTION_DAYS: ${ANEL_RETENTION_DAYS:-0}
-  ANEL_COMPRESS: ${ANEL_COMPRESS:-off}
+  # These seed a new ledger, if your environment sets them. Later anel settings changes them (docs/RETENTION.md).
+  ANEL_FORMAT:
+  ANEL_OUTPUT_BYTES:
+  ANEL_OUTPUT_SECONDS:
+  ANEL_OUTPUT_SECONDS_MIN:
+  ANEL_RETENTION_BYTES:
+  ANEL_RETENTION_DAYS:
+  ANEL_COMPRESS:
   # Status page and metrics, for requests with the token: `anel status --page` in a node prints a link.
   ANEL_HTTP_PORT: 8080
   ANEL_HTTP_BIND: "*"

@@ -15,6 +15,7 @@
 #include "ring/daemon/clock.hpp"
 #include "ring/daemon/command_line.hpp"
 #include "ring/daemon/daemon.hpp"
+#include "ring/daemon/ledger_settings.hpp"
 #include "ring/daemon/memory.hpp"
 #include "ring/daemon/own_address.hpp"
 #include "ring/daemon/slow_start.hpp"
@@ -117,8 +118,8 @@ void keep_freed_memory() {
 LedgerOptions ledger_options_of(const Settings& settings, SharedHistogram& sync_us, Mailbox<Result<Input>>& answers) {
     LedgerOptions options;
     options.folder = settings.data;
-    options.format = settings.node.format;
-    options.rotation = settings.node.rotation;
+    options.format = settings.format;
+    options.settings = settings.output;
     options.sync_took = [&](std::chrono::microseconds took) {
         sync_us.observe(static_cast<std::uint64_t>(took.count()));
     };
@@ -149,6 +150,8 @@ Result<Ending> run(Settings settings) {
     const auto& ask_copies = shared.ask_copies;
     const auto& key_sync = shared.key_sync;
     const auto self = settings.node.self = shared.self;
+    settings.node.format = shared.format;
+    settings.node.rotation = shared.rotation;
     name_in_log(self);
     if (slow) slow->waits_for("the rest of the log, from the servers of ANEL_LEDGER");
     if (nodes->descriptor() < 0) {
@@ -173,7 +176,8 @@ Result<Ending> run(Settings settings) {
     SharedHealth health;
     std::atomic<bool> is_paused = false;
     const auto warnings = [&] { return shared.warnings->all(); };
-    const RetentionThread retention{settings.data, settings.retention, settings.compress};
+    RetentionThread retention{settings.data,
+                              [settings](const auto& stored) { return warnings_about(settings, stored); }};
     const ProcessInfo process{
         settings, Incarnation{random_number()}, moment_now(), sync_us, feed_metrics, warnings, health, retention, risk};
 
@@ -215,7 +219,8 @@ Result<Ending> run(Settings settings) {
              .why_stale = [&]() -> std::string_view {
                  if (is_paused) return "its disk is full";
                  return health.now().reaches_quorum() ? "" : "it reaches no majority of the servers";
-             }}));
+             },
+             .found_damage = [&](Sequence first) { retention.check_again(first); }}));
     }
 
     FileSystem files;
@@ -276,7 +281,7 @@ Ending run_lives(const Settings& settings) {
         do {
             // The retention limit may be new, or a reader that blocked it may be gone. The next start reports errors.
             FileSystem files;
-            if (settings.retention.any()) (void)prune(files, settings.data, {settings.retention, moment_now().wall_us});
+            (void)prune(files, settings.data, {.now_us = moment_now().wall_us});
             std::this_thread::sleep_for(SpaceCheck::poll_interval);
         } while (!space_check.is_there());
     }

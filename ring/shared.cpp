@@ -1,14 +1,29 @@
 #include "ring/shared.hpp"
 
 #include <fmt/format.h>
+#include <spdlog/spdlog.h>
 
 #include "common/endpoint.hpp"
 #include "common/try.hpp"
 #include "ring/daemon/own_address.hpp"
 #include "ring/replicated/log_ledger.hpp"
 #include "ring/replicated/own_log.hpp"
+#include "ring/replicated/shared_rotation.hpp"
 
 namespace anel {
+namespace {
+
+/// If the servers do not tell, the folder's rotation will do: no promise depends on where files begin.
+OutputRotation rotation_of_ring(SharedValue& value, const Folders& folders) {
+    constexpr int attempts = 3;
+    auto shared = share_rotation(value, folders);
+    for (int attempt = 1; !shared && attempt < attempts; ++attempt) shared = share_rotation(value, folders);
+    if (!shared) spdlog::warn("this node rotates as its own folder says: {}", shared.error().message());
+    FileSystem files;
+    return read_settings(files, folders).value_or(OutputSettings{}).rotation_in_force();
+}
+
+}  // namespace
 
 Result<Shared> share_folder(const Settings& settings, const LedgerOptions& options) {
     auto ledger = ANEL_TRY(FileLedger::open(options));
@@ -17,10 +32,14 @@ Result<Shared> share_folder(const Settings& settings, const LedgerOptions& optio
     const auto check_path = [files = ledger.get()] {
         return files->check_path().map([files] { files->leave_removed_output(); });
     };
+    const auto format = ledger->format();
+    const auto rotation = ledger->rotation();
     return Shared{.ledger = std::move(ledger),
                   .nodes = std::make_unique<RegisterFiles>(std::move(nodes)),
                   .check_path = check_path,
-                  .self = self};
+                  .self = self,
+                  .format = format,
+                  .rotation = rotation};
 }
 
 Result<Shared> share_log(const Settings& settings, const LedgerOptions& options, SlowStart& slow) {
@@ -29,6 +48,7 @@ Result<Shared> share_log(const Settings& settings, const LedgerOptions& options,
     LocalCopy::Options copy_options{.folder = options.folder,
                                     .id = own.value_or(LedgerId{}),
                                     .format = options.format,
+                                    .settings = options.settings,
                                     .checkpoint_bytes = settings.node.checkpoint_bytes,
                                     .checkpoint_rounds = settings.node.checkpoint_rounds,
                                     .sync_took = options.sync_took,
@@ -38,11 +58,13 @@ Result<Shared> share_log(const Settings& settings, const LedgerOptions& options,
     slow.waits_for("the servers of ANEL_LEDGER");
     auto engine = ANEL_TRY(open_own_log(address, copy.get(), options.format));
     copy_options.id = engine.start.id;
+    copy_options.format = engine.format;
     if (!copy) copy = ANEL_TRY(LocalCopy::open(copy_options));
+    const auto rotation = rotation_of_ring(*engine.rotation, copy->folders());
     const auto check_path = [files = copy.get()] { return files->check_path(); };  // the ledger will own the copy
     slow.waits_for("the servers of ANEL_LEDGER to take an entry, and to give out earlier ones");
     auto ledger = ANEL_TRY(LogLedger::open(std::move(engine.log), std::move(copy), engine.start,
-                                           {.rotation = options.rotation, .durable = options.durable}));
+                                           {.rotation = rotation, .durable = options.durable}));
     slow.waits_for("the servers of ANEL_LEDGER to pass on its claim to an id");
     const auto self = ANEL_TRY(engine.nodes->take_id(settings.id));
     slow.waits_for("the ring's keys, from the servers of ANEL_LEDGER");
@@ -53,6 +75,8 @@ Result<Shared> share_log(const Settings& settings, const LedgerOptions& options,
                   .check_path = check_path,
                   .warnings = engine.warnings,
                   .self = self,
+                  .format = engine.format,
+                  .rotation = rotation,
                   .watch = engine.watch,
                   .ask_copies = engine.ask_copies,
                   .key_value = std::move(engine.keys),

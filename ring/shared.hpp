@@ -22,6 +22,9 @@ struct Shared {
     std::function<Result<void>()> check_path;
     std::shared_ptr<Warnings> warnings = std::make_shared<Warnings>();
     NodeId self{};  ///< the id that this node has taken
+    /// The ledger's, whatever this node was given.
+    OutputFormat format = OutputFormat::classic;
+    OutputRotation rotation{};
 
     // The others are empty on one folder.
     std::shared_ptr<void> watch{};

@@ -27,6 +27,15 @@ groups:
         expr: max(anel_round) - max(anel_durable_round) > 0 and max(anel_durable_round) == max(anel_durable_round offset 10s)
         for: 10s
         annotations: {summary: "rounds are decided and do not become durable"}
+      - alert: AnelDiskFilling
+        # At the pace of the last hour it is full within four, and less than a third is free.
+        expr: predict_linear(anel_disk_available_bytes[1h], 4 * 3600) < 0 and anel_disk_available_bytes < anel_disk_size_bytes / 3
+        for: 1m
+        annotations: {summary: "the disk of {{ $labels.instance }} will be full within four hours"}
+      - alert: AnelClockWrong
+        expr: abs(anel_time_seconds - timestamp(anel_time_seconds)) > 300
+        for: 1m
+        annotations: {summary: "the clocks of {{ $labels.instance }} and Prometheus differ by more than five minutes"}
       - alert: AnelDiskFull
         expr: increase(anel_rounds_disk_full_total[5m]) > 0
         annotations: {summary: "{{ $labels.instance }} finds no space on the volume"}

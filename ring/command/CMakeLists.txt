@@ -34,7 +34,7 @@ target_link_libraries(anel_sources PUBLIC anel_local_ring PRIVATE ZLIB::ZLIB Pkg
 add_executable(anel
   backup.cpp command_line.cpp completion.cpp key.cpp key_change.cpp
   main.cpp repair.cpp rotate.cpp verify.cpp
-  prune.cpp reader_names.cpp
+  prune.cpp reader_names.cpp settings.cpp
   doctor/command.cpp
   export/export.cpp
   mirror/command.cpp mirror/mirror.cpp

@@ -32,6 +32,7 @@ Command prove_command();
 Command repair_command();
 Command backup_command();
 Command rotate_command();
+Command settings_command();
 Command prune_command();
 Command migrate_command();
 Command doctor_command();

@@ -9,8 +9,9 @@
 #include "ring/command/commands.hpp"
 #include "ring/command/print_json.hpp"
 #include "ring/daemon/clock.hpp"
-#include "ring/daemon/settings.hpp"
+#include "ring/daemon/ledger_settings.hpp"
 #include "ring/ledger/disk/folder_lock.hpp"
+#include "ring/reading/folder_reader.hpp"
 
 namespace anel::command {
 namespace {
@@ -23,27 +24,24 @@ struct PruneFlags {
     bool json = false;
 };
 
-/// The limits have the syntax of a node's settings. The environment counts only if no flag is given: otherwise its
-/// other limit would remove more than the flag asks for.
-Result<RetentionLimits> retention_limits_of(PruneFlags flags) {
-    if (flags.bytes.empty() && flags.days.empty()) {
-        flags.bytes = variable("ANEL_RETENTION_BYTES");
-        flags.days = variable("ANEL_RETENTION_DAYS");
-    }
+/// The ledger's limits count only if no flag is given: otherwise its other limit would remove more than the flag asks for.
+Result<RetentionLimits> retention_limits_of(const PruneFlags& flags) {
     Values given;
     if (!flags.bytes.empty()) given["retention_bytes"] = flags.bytes;
     if (!flags.days.empty()) given["retention_days"] = flags.days;
-    const auto settings = ANEL_TRY(resolve_settings({{"flag or environment", given}}));
+    auto settings = ANEL_TRY(with_values({}, {"flag", given}));
+    if (given.empty()) {
+        FileSystem files;
+        const auto ledger = ANEL_TRY(open_to_read(files, flags.folder));
+        settings = ANEL_TRY(read_settings(files, ledger.folders));
+    }
     if (settings.retention.any()) return settings.retention;
     return failure(ErrorCode::bad_configuration, "no limit is set", "give --retention-bytes or --retention-days");
 }
 
-Result<PruneReport> prune_by_hand(const PruneFlags& flags) {
+Result<PruneReport> prune_by_hand(const PruneFlags& flags, RetentionLimits limits) {
     using namespace std::chrono_literals;
-    const PruneOptions options{.limits = ANEL_TRY(retention_limits_of(flags)),
-                               .now_us = moment_now().wall_us,
-                               .dry_run = flags.dry_run,
-                               .pause = [] {
+    const PruneOptions options{.limits = limits, .now_us = moment_now().wall_us, .dry_run = flags.dry_run, .pause = [] {
                                    sleep_for(10ms);
                                    return true;
                                }};
@@ -68,6 +66,8 @@ std::string obstacle_text(const PruneReport& report) {
                 "{} stays until a checkpoint has passed it: run this again when the ring has rotated "
                 "the next file",
                 rotated_name(report.oldest));
+        case PruneReport::Obstacle::compression:
+            return "files wait to be compressed, and may fit then: run this again when a node has done that";
         case PruneReport::Obstacle::not_rotated:
             return "output.txt alone is beyond the limit, and only rotated files are removed: run anel rotate, and "
                    "then this again";
@@ -75,10 +75,25 @@ std::string obstacle_text(const PruneReport& report) {
     return {};
 }
 
+/// The age of the oldest message that stays, in whole days; 0: there is none, or it cannot be read.
+std::uint64_t oldest_age_days(const std::string& folder, const PruneReport& report) {
+    FolderReader reader{folder};
+    const auto bounds = reader.find({});
+    if (!bounds) return 0;
+    const auto first =
+        report.removed.empty() ? bounds->oldest : std::max(bounds->oldest, report.removed.back().last.next());
+    const auto round = reader.round_of(first).value_or(std::nullopt);
+    const auto age_s = round ? std::max<WallTime>(0, moment_now().wall_us - round->wall_us) / 1'000'000 : 0;
+    return static_cast<std::uint64_t>(age_s) / seconds_of_day;
+}
+
 int run_prune(const PruneFlags& flags) {
-    const auto report = prune_by_hand(flags);
+    const auto limits = retention_limits_of(flags);
+    if (!limits) return fail("prune", limits.error());
+    const auto report = prune_by_hand(flags, *limits);
     if (!report) return fail("prune", report.error());
     const auto obstacle = obstacle_text(*report);
+    const auto age = oldest_age_days(flags.folder, *report);
     auto removed = nlohmann::json::array();
     for (const auto& [number, bytes, first, last] : report->removed) {
         const auto name = rotated_name(number);
@@ -89,10 +104,20 @@ int run_prune(const PruneFlags& flags) {
                    first <= last ? sequences_text(first, last) : "no messages");
     }
     if (flags.json) {
-        print_json(
-            {{"removed", removed}, {"retained_bytes", report->retained_bytes}, {"within_limits", obstacle.empty()}});
+        print_json({{"removed", removed},
+                    {"retained_bytes", report->retained_bytes},
+                    {"oldest_age_days", age},
+                    {"within_limits", obstacle.empty()}});
     } else {
         fmt::print("{} bytes {} retained\n", report->retained_bytes, flags.dry_run ? "would be" : "are");
+    }
+    if (obstacle.empty() && limits->days != 0 && age > 2 * limits->days) {
+        fmt::print(
+            stderr,
+            "anel prune: the oldest message that stays is {} days old, not {}: only whole files go, and the time "
+            "from one file to the next counts as a day at most. For a new file each day, run anel settings "
+            "--output-seconds 1d\n",
+            age, limits->days);
     }
     return obstacle.empty() ? exit_success : fail("prune", obstacle, exit_incomplete);
 }
@@ -103,14 +128,13 @@ Command prune_command() {
     auto flags = std::make_shared<PruneFlags>();
     Command command{"prune", "Remove the oldest rotated files of the output", [flags] { return run_prune(*flags); }};
     add_folder_argument(command, flags->folder);
-    command.add("--retention-bytes", &flags->bytes, "Retain at most this much output and index, such as 20GiB",
-                "BYTES");
+    command.add("--retention-bytes", &flags->bytes, "Retain at most this much output and index, such as 20G", "BYTES");
     command.add("--retention-days", &flags->days, "Retain the files of the last N days that have messages", "N");
     command.add("--dry-run", &flags->dry_run, "Only say what would be removed");
     command.add("--json", &flags->json, "Print the report as JSON");
     command.footer =
         "The ring may be running. Only whole rotated files are removed, and none that a named reader has not read.\n"
-        "If neither limit is given, those of ANEL_RETENTION_BYTES and ANEL_RETENTION_DAYS count.\n"
+        "If neither limit is given, those of the ledger count (anel settings).\n"
         "Exit code: 0 the folder is within the limits, 1 it is not, because of a reader for example, or a file cannot\n"
         "be removed, 2 usage, or there is no ledger.\n\n"
         "Example:\n  anel prune shared_data --retention-days 30 --dry-run";

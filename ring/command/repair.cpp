@@ -37,11 +37,14 @@ int run(const RepairFlags& flags) {
     options.folder = flags.folder.empty() ? default_data_folder() : flags.folder;
     options.mode = flags.adopt ? RepairMode::adopt : RepairMode::rewrite;
     options.dry_run = flags.dry_run;
-    if (const auto environment = values_of_environment(); environment.contains("format")) {
-        const auto settings = resolve_settings({{"ANEL_FORMAT", {{"format", environment.at("format")}}}});
-        if (!settings) return fail("repair", settings.error().message(), exit_usage);
-        options.format = settings->node.format;
+    auto environment = values_of_environment();
+    for (const auto& setting : setting_table()) {
+        if (setting.scope == Setting::Scope::node) environment.erase(setting.name);
     }
+    const auto settings = resolve_settings({{"environment", environment}});
+    if (!settings) return fail("repair", settings.error());
+    if (environment.contains("format")) options.format = settings->format;
+    options.settings = settings->output;
     ProgressLine progress{"repair"};
     options.progress = progress.callback();
     const auto report = repair(options);

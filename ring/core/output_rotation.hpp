@@ -13,6 +13,7 @@ struct OutputFill {
     std::uint64_t bytes = 0;
     WallTime begun_us = 0;  ///< time of the round that began it; 0: unknown, as for the very first file
     WallTime last_us = 0;   ///< time of the last round, with or without text
+    WallTime own_us = 0;    ///< time of the last round that this process wrote; 0: none
 };
 
 /// Limits on one file of the output; 0: none.
@@ -26,9 +27,13 @@ struct OutputRotation {
 
     /// Whether the round begins a new file. One without text may, too; then output.txt is empty for a while. An empty
     /// file is never rotated, so a period without messages makes no file.
+    ///
+    /// A node ends a file for its period only with its first round in that period. Otherwise two nodes whose clocks are
+    /// in different periods would begin a file whenever the token passes from one to the other.
     [[nodiscard]] bool begins_file(const OutputFill& fill, const RoundRecord& next) const {
         if (fill.bytes == 0) return false;
-        if (!same_period(fill.last_us, next.wall_us) || is_asked_for(next)) return true;
+        const bool is_first_own = fill.own_us == 0 || !same_period(fill.own_us, next.wall_us);
+        if ((is_first_own && !same_period(fill.last_us, next.wall_us)) || is_asked_for(next)) return true;
         const bool full = bytes != 0 && !next.text.empty() && fill.bytes + next.text.size() > bytes;
         return full && !is_too_soon(fill, next.wall_us);
     }
@@ -41,6 +46,7 @@ struct OutputRotation {
     [[nodiscard]] constexpr WallTime end_of_period(WallTime time) const {
         return (time / period_us() + 1) * period_us();
     }
+    friend bool operator==(const OutputRotation&, const OutputRotation&) = default;
 
 private:
     /// Whether the round has the hello of an `anel rotate`.

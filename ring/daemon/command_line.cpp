@@ -13,7 +13,8 @@ namespace {
 
 constexpr const char* footer =
     R"(Each setting can also be given in the file, where --token-timeout-ms is called token_timeout_ms, or by the environment
-variable in brackets. --print-config shows the defaults.
+variable in brackets. --print-config shows the defaults. A ledger stores its settings, and all nodes go by those;
+anel settings shows and changes them.
 
 A ring of three on one machine: make the folder, then run this in three terminals:
   aneld --data shared_data
@@ -42,7 +43,7 @@ Result<CommandLine> read_command_line(std::vector<std::string> arguments) {
                flag_of(setting.name), [&flags, &setting](const std::string& value) { flags[setting.name] = value; },
                fmt::format("{}: {} ({})", setting.help, setting.allowed, setting.environment))
             ->type_name("")
-            ->group("Settings");
+            ->group(setting.scope == Setting::Scope::node ? "Settings" : "Settings of a new ledger");
     }
     try {
         std::reverse(arguments.begin(), arguments.end());  // CLI11 takes a vector in reverse order

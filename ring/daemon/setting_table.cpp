@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "common/lines.hpp"
+#include "ring/daemon/quantity.hpp"
 #include "ring/daemon/settings.hpp"
 #include "ring/replicated/engine.hpp"
 
@@ -40,11 +41,14 @@ auto at(Members... members) {
     return [members...](auto& settings) -> auto& { return (settings.*....*members); };  // settings.*first.*second ...
 }
 
+using Parse = std::function<std::optional<std::uint64_t>(string_view)>;
+
 /// A number within `range`. @param unit  what it counts, for the text about allowed values
 Setting counted(Names names, Range range, const char* unit, std::string help,
-                std::function<void(Settings&, std::uint64_t)> store, std::function<std::string(const Settings&)> show) {
-    const auto set = [range, store = std::move(store)](Settings& settings, string_view text) {
-        const auto value = parse_number(text);
+                std::function<void(Settings&, std::uint64_t)> store, std::function<std::string(const Settings&)> show,
+                Parse parse = parse_number<std::uint64_t>) {
+    const auto set = [range, store = std::move(store), parse = std::move(parse)](Settings& settings, string_view text) {
+        const auto value = parse(text);
         if (!value || !range.has(*value)) return false;
         store(settings, *value);
         return true;
@@ -70,39 +74,44 @@ Setting number(Names names, Range range, Field field, std::string help) {
 
 template <class Field>
 Setting milliseconds(Names names, Range range, Field field, std::string help) {
-    return counted(
+    auto setting = counted(
         names, range, "milliseconds", std::move(help),
         [field](Settings& settings, std::uint64_t value) { field(settings) = std::chrono::milliseconds{value}; },
-        [field](const Settings& settings) { return std::to_string(field(settings).count() / 1000); });
-}
-
-/// A number of bytes, also as "64KiB", "64MiB" or "64GiB".
-template <class Field>
-Setting bytes(Names names, Range range, Field field, std::string help) {
-    auto setting = number(names, range, field, std::move(help));
-    setting.allowed = fmt::format("bytes from {} to {}, optionally with KiB, MiB or GiB", range.least, range.most);
-    setting.set = [range, field](Settings& settings, string_view text) {
-        std::uint64_t unit = 1;
-        for (const auto& [suffix, factor] : {std::pair{"KiB", kib}, std::pair{"MiB", mib}, std::pair{"GiB", gib}}) {
-            if (!text.ends_with(suffix)) continue;
-            text.remove_suffix(3);
-            unit = factor;
-            break;
-        }
-        std::uint64_t value = 0;
-        if (!set_number(text, value) || value > range.most / unit || !range.has(value * unit)) return false;
-        field(settings) = value * unit;
-        return true;
-    };
+        [field](const Settings& settings) { return std::to_string(field(settings).count() / 1000); },
+        [](string_view text) { return parse_duration(text, std::chrono::milliseconds{1}); });
+    setting.allowed += ", or with a unit, such as 2s";
     return setting;
 }
 
-/// The same setting, which also takes 0. That is its default.
-Setting or_off(Setting setting) {
-    setting.allowed += ", or 0: no limit";
-    setting.set = [set = setting.set](Settings& settings, string_view text) {
-        return text == "0" || set(settings, text);
+/// A whole number of seconds or days.
+template <class Field>
+Setting duration(Names names, Range range, std::chrono::seconds unit, Field field, std::string help) {
+    auto setting = counted(
+        names, range, unit.count() == 1 ? "seconds" : "days", std::move(help),
+        [field](Settings& settings, std::uint64_t value) { field(settings) = value; },
+        [field](const Settings& settings) { return std::to_string(field(settings)); },
+        [unit](string_view text) { return parse_duration(text, unit); });
+    setting.allowed += unit.count() == 1 ? ", or with a unit, such as 1h" : ", or with a unit, such as 30d or 2w";
+    return setting;
+}
+
+/// @param zero  what 0 means, if it is allowed although the range begins above it
+template <class Field>
+Setting bytes(Names names, Range range, Field field, std::string help, string_view zero = {}) {
+    const auto set = [range, field, zero](Settings& settings, string_view text) {
+        const auto value = parse_bytes(text);
+        if (!value || !(range.has(*value) || (text == "0" && !zero.empty()))) return false;
+        field(settings) = *value;
+        return true;
     };
+    auto allowed = fmt::format("a size from {} to {}, such as 1048576, 1M or 2MB{}{}", bytes_text(range.least),
+                               bytes_text(range.most), zero.empty() ? "" : ", or 0: ", zero);
+    const auto show = [field](const Settings& settings) { return bytes_text(field(settings)); };
+    return {names.name, names.environment, std::move(allowed), std::move(help), set, show};
+}
+
+Setting stored(Setting setting, Setting::Scope scope = Setting::Scope::ledger) {
+    setting.scope = scope;
     return setting;
 }
 
@@ -178,7 +187,10 @@ std::string flag_of(string_view name) {
 const std::vector<Setting>& setting_table() {
     using S = Settings;
     constexpr auto node = &S::node;
-    constexpr auto rotation = &NodeConfig::rotation;
+    constexpr auto output = &S::output;
+    constexpr auto rotation = &OutputSettings::rotation;
+    constexpr auto retention = &OutputSettings::retention;
+    constexpr std::chrono::seconds second{1};
     static const std::vector<Setting> table{
         counted(
             {"id", "ID"}, {0, limits::nodes_max - 1}, "an integer",
@@ -197,9 +209,6 @@ const std::vector<Setting>& setting_table() {
         {"data", "ANEL_DATA", "a folder", "data folder, with output.txt and its journal", set_data, show_data},
         {"ledger", "ANEL_LEDGER", ledger_form, ledger_help, set_ledger,
          [](const Settings& settings) { return hide_passwords(settings.ledger); }},
-        word<OutputFormat>({"format", "ANEL_FORMAT"},
-                           {{"classic", OutputFormat::classic}, {"jsonl", OutputFormat::jsonl}},
-                           at(node, &NodeConfig::format), "format of output.txt; it cannot be changed later"),
         address({"bind", "ANEL_BIND"}, &S::bind,
                 "address to listen on; by default localhost, or all if advertise leads elsewhere"),
         number({"http_port", "ANEL_HTTP_PORT"}, {0, port_max}, at(&S::http_port),
@@ -230,21 +239,31 @@ const std::vector<Setting>& setting_table() {
                "most sessions in the ledger; above it the idlest one is retired"),
         bytes({"segment_bytes", "ANEL_SEGMENT_BYTES"}, {64 * kib, 16 * gib}, at(node, &NodeConfig::segment_bytes),
               "size at which the journal continues in a new segment"),
-        bytes({"output_bytes", "ANEL_OUTPUT_BYTES"}, {0, 1024 * gib}, at(node, rotation, &OutputRotation::bytes),
-              "size at which output.txt continues in a new file; 0: no limit"),
-        number({"output_seconds", "ANEL_OUTPUT_SECONDS"}, {0, 31'536'000}, at(node, rotation, &OutputRotation::seconds),
-               "length of a period in seconds; output.txt is rotated when it ends (86400: each UTC day); 0: off"),
-        number({"output_seconds_min", "ANEL_OUTPUT_SECONDS_MIN"}, {0, 3600},
-               at(node, rotation, &OutputRotation::seconds_min),
-               "minimum age of a full output.txt before a new one begins, so that readers see each file; 0 with "
-               "retention_bytes"),
-        or_off(bytes({"retention_bytes", "ANEL_RETENTION_BYTES"}, {64 * kib, gib * gib},
-                     at(&S::retention, &RetentionLimits::bytes),
-                     "most output to retain, with its index; above it the oldest rotated files are removed")),
-        number({"retention_days", "ANEL_RETENTION_DAYS"}, {0, 36'500}, at(&S::retention, &RetentionLimits::days),
-               "days with messages whose files are retained; older ones are removed; 0: all"),
-        word<Compress>({"compress", "ANEL_COMPRESS"}, {{"off", Compress::off}, {"zstd", Compress::zstd}},
-                       at(&S::compress), "whether rotated files become archives, such as output.000001.txt.zst"),
+        stored(word<OutputFormat>({"format", "ANEL_FORMAT"},
+                                  {{"classic", OutputFormat::classic}, {"jsonl", OutputFormat::jsonl}}, at(&S::format),
+                                  "format of output.txt; it cannot be changed later"),
+               Setting::Scope::fixed),
+        stored(bytes({"output_bytes", "ANEL_OUTPUT_BYTES"}, {0, 1024 * gib},
+                     at(output, rotation, &OutputRotation::bytes),
+                     "size at which output.txt continues in a new file; 0: no limit")),
+        stored(duration({"output_seconds", "ANEL_OUTPUT_SECONDS"}, {0, 31'536'000}, second,
+                        at(output, rotation, &OutputRotation::seconds),
+                        "length of a period; output.txt is rotated when it ends (1d: each UTC day); 0: off")),
+        stored(
+            duration({"output_seconds_min", "ANEL_OUTPUT_SECONDS_MIN"}, {0, 3600}, second,
+                     at(output, rotation, &OutputRotation::seconds_min),
+                     "minimum age of a full output.txt before a new one begins, so that readers see each file; 0 with "
+                     "retention_bytes")),
+        stored(bytes({"retention_bytes", "ANEL_RETENTION_BYTES"}, {64 * kib, gib * gib},
+                     at(output, retention, &RetentionLimits::bytes),
+                     "most output to retain, with its index; above it the oldest rotated files are removed",
+                     "no limit")),
+        stored(duration({"retention_days", "ANEL_RETENTION_DAYS"}, {0, 36'500}, std::chrono::days{1},
+                        at(output, retention, &RetentionLimits::days),
+                        "days with messages whose files are retained; older ones are removed; 0: all")),
+        stored(word<Compress>({"compress", "ANEL_COMPRESS"}, {{"off", Compress::off}, {"zstd", Compress::zstd}},
+                              at(output, &OutputSettings::compress),
+                              "whether rotated files become archives, such as output.000001.txt.zst")),
     };
     return table;
 }

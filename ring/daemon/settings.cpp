@@ -47,26 +47,10 @@ void compute(Settings& settings) {
     if (settings.bind.empty()) settings.bind = "*";
 }
 
-/// Only rotated files are removed, so a retention limit needs rotation.
-Result<void> rotate_for_retention(Settings& settings) {
-    auto& rotation = settings.node.rotation;
-    if (settings.retention.bytes != 0) {
-        constexpr std::uint64_t file_bytes_max = std::uint64_t{1} << 30U;
-        if (rotation.bytes == 0) rotation.bytes = std::min(settings.retention.bytes / 8, file_bytes_max);
-        rotation.seconds_min = 0;  // within seconds one file could outgrow the limit and the disk
-    }
-    if (settings.retention.days == 0) return {};
-    if (rotation.seconds == 0) rotation.seconds = seconds_of_day;
-    if (rotation.seconds <= seconds_of_day) return {};
+Result<void> check_period(const OutputSettings& output) {
+    if (output.retention.days == 0 || output.rotation.seconds <= seconds_of_day) return {};
     return wrong(fmt::format("output_seconds = {}: retention_days needs a new file each day; allowed: at most {}",
-                             rotation.seconds, seconds_of_day));
-}
-
-/// Only rotated files are compressed, so without rotation the setting would do nothing.
-void rotate_for_archives(Settings& settings) {
-    constexpr std::uint64_t file_bytes = std::uint64_t{256} << 20U;
-    auto& rotation = settings.node.rotation;
-    if (settings.compress != Compress::off && rotation.bytes == 0 && rotation.seconds == 0) rotation.bytes = file_bytes;
+                             output.rotation.seconds, seconds_of_day));
 }
 
 Result<void> check_ports(const Settings& settings) {
@@ -120,8 +104,7 @@ Result<toml::table> parse_flat_toml(std::string_view text, const std::string& na
 
 }  // namespace
 
-Result<Settings> resolve_settings(const std::vector<Source>& sources) {
-    Settings settings;
+Result<Settings> resolve_settings(const std::vector<Source>& sources, Settings settings) {
     for (const auto& setting : setting_table()) {
         for (const auto& source : sources) {
             const auto value = source.values.find(setting.name);
@@ -130,12 +113,12 @@ Result<Settings> resolve_settings(const std::vector<Source>& sources) {
                 return wrong(fmt::format("{} = \"{}\" (from {}): invalid; allowed: {}", setting.name,
                                          to_show(setting, value->second), source.name, setting.allowed));
             }
+            settings.given.insert(setting.name);
             break;
         }
     }
     compute(settings);
-    ANEL_TRY(rotate_for_retention(settings));
-    rotate_for_archives(settings);
+    ANEL_TRY(check_period(settings.output));
     ANEL_TRY(share_memory(settings));
     ANEL_TRY(check_ports(settings));
     return settings;
@@ -197,8 +180,9 @@ std::string as_toml(const Settings& settings) {
     std::string text;
     for (const auto& setting : setting_table()) {
         const auto value = setting.show(settings);
-        text += fmt::format("{}{} = {}  # {}; {}, {}\n", value.empty() ? "# " : "", setting.name, to_toml(value),
-                            setting.help, setting.allowed, setting.environment);
+        const bool is_left_to_ledger = setting.scope != Setting::Scope::node && !settings.given.contains(setting.name);
+        text += fmt::format("{}{} = {}  # {}; {}, {}\n", value.empty() || is_left_to_ledger ? "# " : "", setting.name,
+                            to_toml(value), setting.help, setting.allowed, setting.environment);
     }
     return text;
 }

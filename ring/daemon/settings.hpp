@@ -5,20 +5,21 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "common/result.hpp"
 #include "ring/core/config.hpp"
-#include "ring/retention/limits.hpp"
+#include "ring/ledger/output_settings.hpp"
 #include "ring/transport/address.hpp"
 #include "ring/transport/links.hpp"
 
 namespace anel {
 
 struct Settings {
-    NodeConfig node;                      ///< `self` is known once the node has taken its id
+    NodeConfig node;                      ///< `self`, `format` and `rotation` are known once the ledger is open
     std::optional<NodeId> id;             ///< none: the lowest one that no living node has
     std::string advertise;                ///< the name or address by which others reach this node; empty: it finds one
     std::size_t nodes_expected = 0;       ///< a ring with fewer members is degraded; 0: any number is fine
@@ -31,10 +32,13 @@ struct Settings {
     std::string ledger;  ///< of a ring that spans machines (engine_address.hpp); empty: it is in the data folder
     std::string bind;    ///< empty: localhost, or every address if `advertise` leads elsewhere
     PortRange link_ports;
-    RetentionLimits retention;
-    Compress compress = Compress::off;
+    /// These two seed a new ledger. After that the ledger's count.
+    OutputFormat format = OutputFormat::classic;
+    OutputSettings output;
     std::string log_level = "info";
     std::uint64_t memory_bytes = std::uint64_t{2} << 30U;  ///< of this whole process, at most
+
+    std::set<std::string> given;  ///< the names of the settings that some source has a value for
 
     // These cannot be set: share_memory() computes them from `memory_bytes`.
     std::uint64_t cut_above_bytes = 0;  ///< when the process has more, it cuts its clients and readers
@@ -54,6 +58,11 @@ struct Setting {
     /// @return false if the value is not allowed.
     std::function<bool(Settings&, std::string_view)> set;
     std::function<std::string(const Settings&)> show;
+    enum class Scope {
+        node,    ///< each process has its own value
+        ledger,  ///< the ledger stores it, and `anel settings` changes it
+        fixed,   ///< the ledger stores it, and it never changes
+    } scope = Scope::node;
 };
 [[nodiscard]] const std::vector<Setting>& setting_table();
 
@@ -69,8 +78,8 @@ struct Source {
 };
 
 /// Takes each value from the first source that has it, computes what follows from the values, and checks that they fit
-/// together.
-[[nodiscard]] Result<Settings> resolve_settings(const std::vector<Source>& sources);
+/// together. @param settings  has the values that no source has
+[[nodiscard]] Result<Settings> resolve_settings(const std::vector<Source>& sources, Settings settings = {});
 
 /// The environment variables of the settings. An empty variable counts as not set, and so does one in which
 /// Kubernetes names the address of a Service.
@@ -79,7 +88,7 @@ struct Source {
 [[nodiscard]] Result<Values> values_of_file(const std::string& path);
 [[nodiscard]] Result<Values> values_of_toml(std::string_view text, const std::string& name);
 
-/// All settings as such a file.
+/// All settings as such a file. Those of the ledger are comments unless they were given.
 [[nodiscard]] std::string as_toml(const Settings& settings);
 
 }  // namespace anel

@@ -204,6 +204,9 @@ private:
     std::size_t serve(const WaitingReaders::Waiting& reader) {
         const auto answer = answer_to(reader.request, reader.sender);
         if (answer) return send(reader.from, encode(*answer), reader.sender);
+        const auto* read = std::get_if<FeedRead>(&reader.request);
+        if (read != nullptr && answer.error().fault == ReadFault::damaged)
+            options_.found_damage(read->cursor.sequence.next());
         refuse({{reader.from, answer.error()}});
         return 0;
     }

@@ -33,6 +33,8 @@ struct FeedOptions {
     Guard& guard;                    ///< must outlive the feed, too
     /// Why the folder may lack messages for more than a moment; empty: it does not. Called on the feed's thread.
     std::function<std::string_view()> why_stale;
+    /// A reader could not be given this message, because the folder is damaged. Called on the feed's thread.
+    std::function<void(Sequence)> found_damage = [](Sequence) {};
 };
 
 class OutputFeed {

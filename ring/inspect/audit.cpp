@@ -8,6 +8,7 @@
 #include "ring/inspect/audit_sessions.hpp"
 #include "ring/ledger/check_start.hpp"
 #include "ring/ledger/disk/errors.hpp"
+#include "ring/ledger/markers.hpp"
 #include "ring/ledger/output/output_writer.hpp"
 
 namespace anel {
@@ -44,7 +45,8 @@ private:
 
     void check_identities() {
         const auto& identity = view_.file.identity();
-        const bool is_fault = scope_ != AuditScope::all_of_any_copy;
+        report_.is_backup = has_marker(view_.folders, Marker::backup).value_or(false);
+        const bool is_fault = scope_ != AuditScope::all_of_any_copy && !report_.is_backup;
         if (!same_file(view_.file.present(), identity.file)) {
             report_.add({.kind = FindingKind::ledger_copied, .is_fault = is_fault, .text = ".anel is a copy"});
         }

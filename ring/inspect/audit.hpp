@@ -21,6 +21,7 @@ enum class FindingKind {
     output_missing,   ///< there is no output.txt
     file_missing,     ///< a rotated file is missing between others
     file_extra,       ///< a rotated file has text that the ledger does not know
+    file_expired,     ///< a rotated file was put back after retention had removed it with its index
     differs,          ///< text is not what the journal has
     changed,          ///< text that is older than the journal is not what its checksum says
     unchecked,        ///< such text has no checksum, or is the rest of a round that was cut
@@ -73,6 +74,7 @@ struct AuditReport {
     std::uint64_t filler_bytes = 0;
     std::uint64_t sessions = 0;        ///< client ids seen in the records
     std::uint64_t counted_rounds = 0;  ///< whose messages were counted against all sessions they changed
+    bool is_backup = false;            ///< `anel backup` has made the folder, so it is no fault that it is a copy
     bool last_round_pending = false;   ///< decided, not yet in output.txt: the next holder writes it
     bool awaits_recovery = false;      ///< no ring has run since the machine started
 

@@ -82,11 +82,13 @@ Result<void> audit_manifest(const Folders& folders, const OutputReader& output, 
     const auto& manifest = output.manifest();
     const auto names = ANEL_TRY(list_names(folders.data.get(), "the data folder"));
     for (const auto& name : names) {
-        if (const auto number = rotated_number(name); number && manifest.is_trimmed(*number)) {
-            report.add({.kind = FindingKind::file_extra,
-                        .text = name + " was removed by retention, and the ledger no longer knows it",
-                        .hint = "move it away"});
-        }
+        const auto number = rotated_number(name).value_or(0);
+        if (number == 0 || !ANEL_TRY(output.is_expired(number)) || !status_at(folders.data.get(), name.c_str()))
+            continue;
+        report.add({.kind = FindingKind::file_expired,
+                    .is_fault = false,
+                    .text = name + " was put back after retention had removed it, and is neither checked nor read",
+                    .hint = "read it with zstdcat or cat, or run anel read on the backup that it came from"});
     }
     std::optional<std::uint64_t> gone;
     // The newest first: files that are being removed from the oldest on never look like a gap that way.

@@ -33,8 +33,9 @@ std::vector<ByteRange> AuditReport::ranges(FindingKind kind) const {
 
 std::string_view name_of(FindingKind kind) {
     constexpr std::array names{"ledger_copied", "output_replaced", "output_missing", "file_missing", "file_extra",
-                               "differs",       "changed",         "unchecked",      "lost",         "appended",
-                               "trailing",      "index_differs",   "index_lost",     "sessions",     "damaged"};
+                               "file_expired",  "differs",         "changed",        "unchecked",    "lost",
+                               "appended",      "trailing",        "index_differs",  "index_lost",   "sessions",
+                               "damaged"};
     static_assert(names.size() == static_cast<std::size_t>(FindingKind::damaged) + 1);
     return names[static_cast<std::size_t>(kind)];
 }
@@ -95,7 +96,11 @@ std::vector<std::string> describe(const AuditReport& report) {
         say(fmt::format("round {} is decided and not yet in output.txt: the next holder writes it",
                         report.last_round.value));
     }
-    if (const auto* trailing = report.find(FindingKind::trailing)) say(trailing->text);
+    for (const auto& finding : report.findings) {
+        using enum FindingKind;
+        if (finding.kind == trailing || finding.kind == file_expired) say(finding.line());
+    }
+    if (report.is_backup) say("backup: before a ring can start on this folder, it needs anel repair --adopt");
     say("clean: output and ledger agree");
     return lines;
 }

@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <fmt/format.h>
+#include <sys/stat.h>
 
 #include <algorithm>
 #include <cerrno>
@@ -11,6 +12,7 @@
 #include "ring/ledger/check_start.hpp"
 #include "ring/ledger/disk/durable_file.hpp"
 #include "ring/ledger/disk/errors.hpp"
+#include "ring/ledger/markers.hpp"
 #include "ring/reading/opened_ledger.hpp"
 
 namespace anel {
@@ -21,8 +23,9 @@ struct Moment {
     UntrimmedJournal untrimmed;
     Descriptor checkpoint;
     std::vector<std::unique_ptr<Segment>> segments;
-    Descriptor index;  ///< of the file that is output.txt
-    Position end;      ///< of the last decided round
+    std::vector<Position> ends;  ///< of these segments
+    Descriptor index;            ///< of the file that is output.txt
+    Position end;                ///< of the last decided round
 };
 
 /// Opens the text and the index of output.txt. That is the moment's newest file, or the one before while the newest
@@ -39,7 +42,7 @@ Result<bool> hold_newest_file(const LedgerView& view, OutputReader& output, Mome
 Result<Moment> hold_moment(const LedgerView& view, OutputReader& output) {
     for (int attempt = 0; attempt < attempts_max; ++attempt) {
         auto untrimmed = ANEL_TRY(find_untrimmed_journal(view));
-        Moment moment{.untrimmed = untrimmed, .checkpoint = {}, .segments = {}, .index = {}, .end = {}};
+        Moment moment{.untrimmed = untrimmed, .checkpoint = {}, .segments = {}, .ends = {}, .index = {}, .end = {}};
         if (untrimmed.mark) {
             moment.checkpoint = ANEL_TRY(open_existing(view.files, view.folders.checkpoint.get(),
                                                        std::to_string(untrimmed.mark->round.value), O_RDONLY));
@@ -51,9 +54,18 @@ Result<Moment> hold_moment(const LedgerView& view, OutputReader& output) {
         auto segment = walk.next();
         for (; segment && *segment != nullptr; segment = walk.next()) moment.segments.push_back(walk.take());
         if (!segment && segment.error().code != ErrorCode::fenced) return forward_error(segment);
-        if (segment && ANEL_TRY(hold_newest_file(view, output, moment))) return moment;
+        if (!segment || !ANEL_TRY(hold_newest_file(view, output, moment))) continue;
+        for (const auto& one : moment.segments) moment.end = moment.ends.emplace_back(ANEL_TRY(one->tip()));
+        // A file that still waited for its name may have got it since, and rounds, too.
+        const bool is_held = output.newest().number == moment.segments.back()->header().output.number;
+        if (is_held || moment.end.slots == 0) return moment;
     }
     return failure(ErrorCode::io_failed, "the journal is trimmed faster than it can be opened", "try again");
+}
+
+/// The owner's alone if the file is gone.
+mode_t rights_of(int folder, const std::string& name) {
+    return status_at(folder, name.c_str()).value_or(FileStatus{}).rights;
 }
 
 /// A page with these words, for the copy.
@@ -65,24 +77,24 @@ Bytes page_of(std::initializer_list<std::pair<std::size_t, std::uint64_t>> words
     return page;
 }
 
-Result<void> copy_journal(FileSystem& files, Moment& moment, const Folders& to) {
+Result<void> copy_journal(FileSystem& files, const Moment& moment, const Folders& to) {
     if (moment.untrimmed.mark) {
         const auto name = std::to_string(moment.untrimmed.mark->round.value);
         ANEL_TRY(copy_whole(files, moment.checkpoint.get(), to.checkpoint.get(), name));
     }
-    for (const auto& segment : moment.segments) {
-        const auto end = ANEL_TRY(segment->tip());
+    for (std::size_t at = 0; const auto& segment : moment.segments) {
+        const auto& end = moment.ends[at++];
         const std::uint64_t sealed = segment->final_slots() ? Segment::sealed_bit : 0;
         const Bytes words = page_of({{0, end.slots | sealed}, {1, end.slots}});
         const auto name = std::to_string(segment->number().value);
-        ANEL_TRY(copy_bytes(files, reader_of(segment->fd(), name), end.file_offset, words, to.journal.get(), name));
-        moment.end = end;
+        ANEL_TRY(copy_bytes(files, reader_of(segment->fd(), name), end.file_offset, words, to.journal.get(), name,
+                            rights_of(segment->fd(), "")));
     }
     return {};
 }
 
 /// Copies all files of the output, up to the last round. If the newest one does not have output.txt's name yet, it gets
-/// that name in the copy. It may lack the last round, which a repair of the copy takes from the journal.
+/// that name in the copy.
 Result<void> copy_output(FileSystem& files, const Moment& moment, const LedgerView& from, OutputReader& output,
                          const Folders& to, const Progress& progress) {
     const OutputFile newest = moment.segments.empty() ? OutputFile{} : moment.segments.back()->header().output;
@@ -110,8 +122,33 @@ Result<void> copy_output(FileSystem& files, const Moment& moment, const LedgerVi
             ANEL_TRY(copy_whole(files, *archive, to.data.get(), archive_name(one.number)));
             progress("copying", done += bytes, total);
         } else if (is_there) {
-            ANEL_TRY(copy_bytes(files, read, bytes, {}, to.data.get(), last ? output_name : rotated_name(one.number)));
+            const auto name = last ? output_name : rotated_name(one.number);
+            const auto rights = rights_of(from.folders.data.get(), last ? output_name : output.name_of(one));
+            ANEL_TRY(copy_bytes(files, read, bytes, {}, to.data.get(), name, rights));
         }
+    }
+    return {};
+}
+
+/// Gives the copy the text that a reader of the original would take from the journal: that of the last round, whose
+/// holder may not have written it yet, and after a power cut that of all rounds since the checkpoint.
+Result<void> complete_output(FileSystem& files, const Moment& moment, const Folders& to) {
+    Bytes buffer;
+    for (std::size_t at = 0; const auto& segment : moment.segments) {
+        const auto& end = moment.ends[at++];
+        const bool is_unrecovered = moment.segments.back()->from_earlier_boot();
+        if (end.slots == 0 || (!is_unrecovered && end.round != moment.end.round)) continue;
+        const auto& file = segment->header().output;
+        const bool is_newest = file.number == moment.segments.back()->header().output.number;
+        const auto name = is_newest ? output_name : rotated_name(file.number);
+        const auto text = ANEL_TRY(open_existing(files, to.data.get(), name, O_WRONLY));
+        if (!text.valid()) continue;  // it is removed, or an archive
+        for (auto slot = is_unrecovered ? 1 : end.slots; slot <= end.slots; ++slot) {
+            const auto record = ANEL_TRY(segment->read(slot, buffer));
+            ANEL_TRY(write_all(files, text.get(), {as_bytes(record.text)}, record.header.output_offset - file.base,
+                               "backup.write", name));
+        }
+        if (files.fdatasync(text.get()) != 0) return sync_failure(name, errno);
     }
     return {};
 }
@@ -119,20 +156,25 @@ Result<void> copy_output(FileSystem& files, const Moment& moment, const LedgerVi
 Result<void> copy_rest(FileSystem& files, const Moment& moment, const LedgerView& view, OutputReader& output,
                        const Folders& to, const Progress& progress) {
     ANEL_TRY(copy_output(files, moment, view, output, to, progress));
+    ANEL_TRY(complete_output(files, moment, to));
     ANEL_TRY(copy_side_files(view, to, CopyPurpose::backup, moment.end.sequence));
     const Bytes words = page_of({{LedgerFile::named_segment_word, moment.untrimmed.newest.value}});
     const auto read = reader_of(view.file.fd(), "ledger");
-    return copy_bytes(files, read, 2 * MappedPage::bytes, words, to.anel.get(), "ledger");
+    return copy_bytes(files, read, 2 * MappedPage::bytes, words, to.anel.get(), "ledger",
+                      rights_of(view.file.fd(), ""));
 }
 
 }  // namespace
 
-Result<void> make_empty_folder(FileSystem& files, const std::filesystem::path& target) {
+Result<void> make_empty_folder(FileSystem& files, const std::filesystem::path& target,
+                               const std::filesystem::path& original) {
     std::error_code problem;
-    const bool made = std::filesystem::create_directory(target, problem);
+    const bool made = ::mkdir(target.c_str(), rights_of(AT_FDCWD, original) | S_IRWXU) == 0;
+    const int error = errno;
     // A new ext4 file system has this folder.
     const bool empty = std::all_of(std::filesystem::directory_iterator{target, problem}, {},
                                    [](const auto& there) { return there.path().filename() == "lost+found"; });
+    if (!made && error != EEXIST) problem.assign(error, std::generic_category());
     if (problem || !empty) {
         return failure(ErrorCode::bad_configuration,
                        fmt::format("{} cannot hold a backup: it must be an empty folder, or the name of a new one{}",
@@ -149,8 +191,12 @@ Result<BackupReport> backup(const std::filesystem::path& folder, const std::file
                             const Progress& progress) {
     FileSystem files;
     ANEL_TRY(open_to_read(files, folder));  // no target is made for a folder without a ledger
-    ANEL_TRY(make_empty_folder(files, target));
-    return copy_ledger(folder, target, progress);
+    ANEL_TRY(make_empty_folder(files, target, folder));
+    auto report = ANEL_TRY(copy_ledger(folder, target, progress));
+    auto copy = ANEL_TRY(open_folder_to_read(target));
+    ANEL_TRY(open_inner_folders(copy));
+    ANEL_TRY(put_marker(files, copy, Marker::backup));
+    return report;
 }
 
 Result<BackupReport> copy_ledger(const std::filesystem::path& folder, const std::filesystem::path& target,

@@ -30,8 +30,9 @@ struct BackupReport {
                                           const Progress& progress = no_progress);
 
 // The two steps of backup().
-/// `bad_configuration` if the folder is there and not empty.
-[[nodiscard]] Result<void> make_empty_folder(FileSystem& files, const std::filesystem::path& target);
+/// `bad_configuration` if the folder is there and not empty. A new one is no more open to others than `original`.
+[[nodiscard]] Result<void> make_empty_folder(FileSystem& files, const std::filesystem::path& target,
+                                             const std::filesystem::path& original);
 [[nodiscard]] Result<BackupReport> copy_ledger(const std::filesystem::path& folder, const std::filesystem::path& target,
                                                const Progress& progress);
 

@@ -3,6 +3,7 @@
 #include "ring/keys/shared_key_files.hpp"
 #include "ring/ledger/check_start.hpp"
 #include "ring/ledger/markers.hpp"
+#include "ring/ledger/output_settings.hpp"
 #include "ring/reading/reader_names.hpp"
 
 namespace anel {
@@ -14,6 +15,7 @@ Result<void> copy_text_metadata(const LedgerView& from, const Folders& to, const
 }
 
 Result<void> copy_side_files(const LedgerView& from, const Folders& to, CopyPurpose purpose, Sequence end) {
+    ANEL_TRY(copy_settings(from.files, from.folders, to));
     // Without the keys, the ring would serve every client, even those without a key.
     ANEL_TRY(copy_keys(from.files, from.folders, to));
     if (purpose != CopyPurpose::adoption) ANEL_TRY(copy_shared_keys(from.files, from.folders, to));

@@ -1,7 +1,7 @@
 // What a copy of a ledger takes from `.anel`. A new kind of file there needs a line in this list, and in docs/DISK.md.
 //
 //                                     backup                   adoption       take-over by a replica
-//     manifest.*, index/              copied                   copied         copied
+//     manifest.*, index/, settings    copied                   copied         copied
 //     clients/, server.*, page.token  copied                   copied         copied
 //     keys                            copied                   -              copied
 //     readers/                        unless of a replica      copied         copied
@@ -29,7 +29,7 @@ enum class CopyPurpose {
 [[nodiscard]] Result<void> copy_text_metadata(const LedgerView& from, const Folders& to, const Manifest& manifest,
                                               const Descriptor& newest_index);
 
-/// Copies keys, named readers and markers. Do this after the text, so that no reader is in a file that the copy lacks.
+/// Copies settings, keys, named readers and markers. Do this after the text, so that no reader is in a file that the copy lacks.
 /// @param end  the last message of the copy
 [[nodiscard]] Result<void> copy_side_files(const LedgerView& from, const Folders& to, CopyPurpose purpose,
                                            Sequence end);

@@ -30,10 +30,11 @@ Result<void> remove_unfinished_copy(FileSystem& files, const std::filesystem::pa
 }
 
 /// Leaves each target empty, and closed to nodes.
-Result<std::vector<Folders>> prepare_targets(FileSystem& files, const std::vector<std::filesystem::path>& targets) {
+Result<std::vector<Folders>> prepare_targets(FileSystem& files, const std::filesystem::path& folder,
+                                             const std::vector<std::filesystem::path>& targets) {
     for (const auto& target : targets) {
         ANEL_TRY(remove_unfinished_copy(files, target));
-        ANEL_TRY(make_empty_folder(files, target));
+        ANEL_TRY(make_empty_folder(files, target, folder));
     }
     std::vector<Folders> prepared;
     for (const auto& target : targets) {
@@ -99,7 +100,7 @@ Result<MigrationReport> migrate(const std::filesystem::path& folder, const std::
     const bool was_replica = ANEL_TRY(has_marker(source.folders, Marker::replica));
     report.is_adopted = was_replica || !same_file(source.file.present(), source.file.identity().file);
 
-    auto copies = ANEL_TRY(prepare_targets(files, targets));
+    auto copies = ANEL_TRY(prepare_targets(files, folder, targets));
     for (auto& copy : copies) {
         const bool is_first = &copy == &copies.front();
         report.copy = ANEL_TRY(copy_ledger(is_first ? folder : targets.front(), copy.path, progress));

@@ -162,6 +162,7 @@ Result<RepairReport> adopt_without_ledger(FileSystem& files, Folders& folders, c
     ANEL_TRY(output->read(first, 0));
     LedgerOptions ledger;
     ledger.format = options.format.value_or(as_text(first) == "{" ? OutputFormat::jsonl : OutputFormat::classic);
+    ledger.settings = options.settings;
     ledger.adopt = true;
     if (!options.dry_run) ANEL_TRY(FileLedger::make(files, folders, ledger));
     RepairReport report{AuditReport{}};

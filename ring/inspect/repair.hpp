@@ -12,6 +12,7 @@
 #include "ring/core/ledger.hpp"
 #include "ring/inspect/audit.hpp"
 #include "ring/ledger/journal/segment.hpp"
+#include "ring/ledger/output_settings.hpp"
 
 namespace anel {
 
@@ -27,6 +28,7 @@ struct RepairOptions {
     bool keep_id = false;  ///< the folder is a copy of a replicated ledger, which continues (ring/replicated)
     /// Of the ledger that is made if the folder has text and no ledger. None: `jsonl` if the text begins with a brace.
     std::optional<OutputFormat> format{};
+    OutputSettings settings{};  ///< for such a ledger, too
     Progress progress = no_progress;
 
     // For tests.

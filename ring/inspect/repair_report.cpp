@@ -40,6 +40,7 @@ std::string line_of(const AuditFinding& finding, const RepairReport& report, con
                    finding.text;
         case file_missing:
         case file_extra:
+        case file_expired:
         case sessions:
         case damaged: break;
     }

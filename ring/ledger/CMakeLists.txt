@@ -35,6 +35,7 @@ add_library(ring_ledger STATIC
   grant.cpp
   register_files.cpp
   open.cpp
+  output_settings.cpp
   read.cpp)
 target_link_libraries(ring_ledger PRIVATE PkgConfig::xxhash PkgConfig::zstd)
 target_link_libraries(ring_ledger PUBLIC common Threads::Threads)

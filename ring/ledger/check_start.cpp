@@ -116,15 +116,6 @@ Result<void> check_no_rotated_files(const Folders& folders) {
     return {};
 }
 
-Result<void> check_format(const std::filesystem::path& folder, const LedgerIdentity& identity, OutputFormat format) {
-    if (identity.format != format) {
-        return unusable(fmt::format("the ledger in {} has output format {}, this node is configured with {}",
-                                    folder.string(), name_of(identity.format), name_of(format)),
-                        "use the ledger's format, or another data folder");
-    }
-    return {};
-}
-
 Result<bool> is_replica(const Folders& folders) { return has_marker(folders, Marker::replica); }
 
 Result<void> check_is_no_replica(const Folders& folders) {

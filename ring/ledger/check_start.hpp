@@ -27,10 +27,6 @@ namespace anel {
 [[nodiscard]] Result<void> check_start(const Folders& folders, const LedgerFile& file,
                                        const std::optional<CheckpointMark>& mark, const OutputReader& output);
 
-/// Checks that the ledger in `folder` was made for this format. `folder_unusable`.
-[[nodiscard]] Result<void> check_format(const std::filesystem::path& folder, const LedgerIdentity& identity,
-                                        OutputFormat format);
-
 /// Whether the folder is a copy of a replicated log (ring/replicated). A backup of it is not.
 [[nodiscard]] Result<bool> is_replica(const Folders& folders);
 /// Checks that the folder is not such a copy. Without that log, a node would decide other rounds with the same numbers.

@@ -102,7 +102,9 @@ Result<void> FileLedger::write_record(SegmentNumber number, RoundRecord&& record
     ANEL_TRY(check_names(segment, before.file_offset));
     ANEL_TRY(enter_output(segment));
     ANEL_TRY(fenced_if_slept(segment, output_.check_end(before.output_end)));
-    if (rotation_.begins_file(fill_at(segment, before), record)) {
+    auto fill = fill_at(segment, before);
+    fill.own_us = own_us_;
+    if (rotation_.begins_file(fill, record)) {
         return failure(ErrorCode::output_full, fmt::format("round {} begins a new output.txt", record.round.value));
     }
     head_.clear();
@@ -138,6 +140,7 @@ Result<void> FileLedger::decide(SegmentNumber number, Round round) {
     }
     found->second->append(written_.header);
     written_.decided = true;
+    own_us_ = written_.header.wall_us;
     fail_points::pass("decide.after");
     return {};
 }

@@ -9,19 +9,20 @@
 
 #include "ring/core/config.hpp"
 #include "ring/core/ledger.hpp"
-#include "ring/core/output_rotation.hpp"
 #include "ring/ledger/checkpoint_thread.hpp"
 #include "ring/ledger/disk/durable_file.hpp"
 #include "ring/ledger/journal/spares.hpp"
 #include "ring/ledger/journal/sync_thread.hpp"
 #include "ring/ledger/journal/untrimmed_journal.hpp"
+#include "ring/ledger/output_settings.hpp"
 
 namespace anel {
 
 struct LedgerOptions {
     std::filesystem::path folder;  ///< the data folder, with output.txt and `.anel`
+    /// These two are for a new ledger. One that is there keeps its own.
     OutputFormat format = OutputFormat::classic;
-    OutputRotation rotation;
+    OutputSettings settings;
     bool adopt = false;  ///< a new ledger may begin after the text of an output.txt that is not empty
     /// The folder is one machine's copy of this replicated ledger, and has its id. After a power cut, what was written
     /// after the last whole round is cut off instead of becoming blanks, because the same text will be written again.
@@ -85,6 +86,9 @@ public:
         return sync_->wait_durable(segment, round);
     }
     [[nodiscard]] const Folders& folders() const { return folders_; }
+    [[nodiscard]] OutputFormat format() const { return file_.identity().format; }
+    /// What was in force when the ledger was opened. A copy has none, because its log says where files begin.
+    [[nodiscard]] const OutputRotation& rotation() const { return rotation_; }
     /// Checks that the folder's path still leads to this ledger. `modified_externally`. Any thread may call this.
     [[nodiscard]] Result<void> check_path() const;
     /// Closes what was output.txt when this node last used the ledger, if that file has been removed or compressed
@@ -167,6 +171,7 @@ private:
     OutputWriter output_;
     BootId boot_;
     OutputRotation rotation_;
+    WallTime own_us_ = 0;   ///< as in OutputFill
     bool is_copy_ = false;  ///< LedgerOptions::copy_of
     /// A new file of the output, opened for the checkpoint thread. It is handed over once we know the last round whose
     /// text may have been written before it was opened.

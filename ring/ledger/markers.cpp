@@ -22,6 +22,8 @@ const char* name_of(Marker marker) {
         case Marker::newcomer: return "newcomer";
         case Marker::founder: return "founder";
         case Marker::moved: return "moved";
+        case Marker::backup: return "backup";
+        case Marker::new_rotation: return "new-rotation";
         case Marker::unfinished: break;
     }
     return ".unfinished";

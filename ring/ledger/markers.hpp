@@ -1,4 +1,4 @@
-// Marker files that say who may continue the ledger of a folder. A folder without any has that right itself.
+// Marker files that say what a folder is, and who may continue its ledger. A folder without any has that right itself.
 //
 // For example, `anel migrate old a b` leaves `old` moved. `a` and `b` are replicas and newcomers, and `a` is the
 // founder. Its node makes the log, the node on `b` waits for that, and then both are only replicas.
@@ -12,11 +12,13 @@
 namespace anel {
 
 enum class Marker {
-    replica,     ///< a replicated log decides what is in this folder (ring/replicated)
-    newcomer,    ///< that log may not be there yet
-    founder,     ///< this folder may begin it
-    moved,       ///< the ledger continues elsewhere, and nothing is added here
-    unfinished,  ///< `anel migrate` still fills this folder, or was interrupted. This one lies beside `.anel`
+    replica,       ///< a replicated log decides what is in this folder (ring/replicated)
+    newcomer,      ///< that log may not be there yet
+    founder,       ///< this folder may begin it
+    moved,         ///< the ledger continues elsewhere, and nothing is added here
+    backup,        ///< `anel backup` has made this folder, and nobody has adopted it yet
+    new_rotation,  ///< the other machines do not have this folder's rotation yet (shared_rotation.hpp)
+    unfinished,    ///< `anel migrate` still fills this folder, or was interrupted. This one lies beside `.anel`
 };
 
 /// Its name in its folder.

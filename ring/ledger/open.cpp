@@ -69,6 +69,7 @@ Result<void> FileLedger::make(FileSystem& files, Folders& folders, const LedgerO
     const auto output = ANEL_TRY(OutputWriter::reopen(files, folders));
     identity.output = output.identity();
     identity.id = options.copy_of ? *options.copy_of : LedgerId{env().random()};
+    ANEL_TRY(seed_settings(files, folders, options.settings));
     ANEL_TRY(LedgerFile::create(files, folders, identity));
     return {};
 }
@@ -82,7 +83,6 @@ Result<std::unique_ptr<FileLedger>> FileLedger::open(const LedgerOptions& option
     const auto explained = [&](Error error) { return as_of_folder(folders, std::move(error)); };
     auto file = ANEL_TRY(open_or_make_ledger(files, folders, options).map_error(explained));
     ANEL_TRY(share_folder_lock(file.fd(), folders));
-    ANEL_TRY(check_format(options.folder, file.identity(), options.format));
     ANEL_TRY(check_inner_folders(folders));
     if (!options.copy_of) ANEL_TRY(check_is_no_replica(folders));
     ANEL_TRY(void_unfinished_ledger(files, folders));
@@ -95,8 +95,11 @@ Result<std::unique_ptr<FileLedger>> FileLedger::open(const LedgerOptions& option
     if (!output) return output_is_missing(folders);
     ANEL_TRY(check_start(folders, file, mark, *output));
     const auto boot = options.boot ? *options.boot : ANEL_TRY(this_boot());
+    // Settings that cannot be read stop no node. Its retention thread warns of them.
+    const auto settings = read_settings(files, folders).value_or(OutputSettings{});
+    const auto rotation = options.copy_of ? OutputRotation{} : settings.rotation_in_force();
     std::unique_ptr<FileLedger> ledger{
-        new FileLedger{files, std::move(folders), std::move(file), std::move(*output), boot, options.rotation}};
+        new FileLedger{files, std::move(folders), std::move(file), std::move(*output), boot, rotation}};
     ANEL_TRY(ledger->start(options));
     return ledger;
 }

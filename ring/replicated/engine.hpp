@@ -29,9 +29,11 @@ inline constexpr auto keep_this_folder =
 /// A connection to an engine, with the log of one ledger.
 struct Engine {
     LogStart start;
+    OutputFormat format = OutputFormat::classic;
     std::unique_ptr<ReplicatedLog> log;
     std::unique_ptr<NodeRegister> nodes;
-    std::unique_ptr<SharedValue> keys;  ///< of clients (ring/keys/key_set.hpp)
+    std::unique_ptr<SharedValue> keys;      ///< of clients (ring/keys/key_set.hpp)
+    std::unique_ptr<SharedValue> rotation;  ///< of the output (shared_rotation.hpp)
     std::shared_ptr<Warnings> warnings;
     std::shared_ptr<void> watch;  ///< polls the servers for warnings for as long as it lives
     AskCopies ask_copies;
@@ -53,6 +55,7 @@ struct ServersFound {
 /// Waits up to a minute for the engine, and makes the log if there is none.
 /// `unreachable`, `bad_configuration`, `log_missing`.
 /// @param new_log  what the log begins with if it has to be made; none: it must be there already
+/// @param format   of such a new log
 [[nodiscard]] Result<Engine> open_engine(const EngineAddress& address, const std::optional<LogStart>& new_log,
                                          OutputFormat format);
 

@@ -72,6 +72,7 @@ Result<void> LocalCopy::start() {
     LedgerOptions options;
     options.folder = options_.folder;
     options.format = options_.format;
+    options.settings = options_.settings;
     options.copy_of = options_.id;
     options.sync_took = options_.sync_took;
     options.boot = options_.boot;

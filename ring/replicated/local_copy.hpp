@@ -21,7 +21,9 @@ public:
     struct Options {
         std::filesystem::path folder;
         LedgerId id;  ///< the ledger that the folder has, or is to have
+        /// These two are for a new folder.
         OutputFormat format = OutputFormat::classic;
+        OutputSettings settings{};
         /// A checkpoint is due after this much journal or this many rounds; a segment may have twice as much.
         std::uint64_t checkpoint_bytes = 32 * 1024 * 1024;
         std::uint64_t checkpoint_rounds = 10'000;
@@ -38,6 +40,7 @@ public:
 
     [[nodiscard]] const std::filesystem::path& folder() const { return options_.folder; }
     [[nodiscard]] LedgerId id() const { return options_.id; }
+    [[nodiscard]] OutputFormat format() const { return ledger_->format(); }
     [[nodiscard]] const Folders& folders() const { return ledger_->folders(); }
     /// What a new log would begin with. None: this folder does not have the right to begin one.
     [[nodiscard]] Result<std::optional<LogStart>> start_of_new_log() const;

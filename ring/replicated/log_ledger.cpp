@@ -261,6 +261,7 @@ std::optional<std::uint64_t> LogLedger::append_barrier(Lock& lock) {
 Result<void> LogLedger::commit(SegmentNumber segment, RoundRecord&& record) {
     Lock lock{mutex_};
     const Round round = record.round;
+    const WallTime wall_us = record.wall_us;
     const auto is_fenced = [&] { return granted_ != segment.value; };
     // The token may have been faster than the log.
     moved_.wait(lock, [&] { return copy_.end().round.next() >= round || is_fenced() || !check(); });
@@ -270,11 +271,16 @@ Result<void> LogLedger::commit(SegmentNumber segment, RoundRecord&& record) {
         ANEL_TRY(check());
         if (is_fenced()) return failure(ErrorCode::fenced, "another node was granted an epoch");
         // Only the holder of an epoch writes its rounds. So if the round is there, it is this one.
-        if (copy_.end().round >= round) return {};
+        if (copy_.end().round >= round) {
+            own_us_ = wall_us;
+            return {};
+        }
         const auto before = position_;
         bool went_on = false;
         if (!parts) {
-            const bool begins_file = options_.rotation.begins_file(copy_.fill(), record);
+            auto fill = copy_.fill();
+            fill.own_us = own_us_;
+            const bool begins_file = options_.rotation.begins_file(fill, record);
             own_ = LoggedRound{{}, std::exchange(record, {}), begins_file};
             parts.emplace(*own_, copy_.end(), entry(LogEntry::Kind::part), log_->entry_bytes_max());
             committed_hash_ = position_after(own_->header, {}).hash;

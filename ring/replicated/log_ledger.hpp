@@ -116,6 +116,7 @@ private:
     Bytes pieces_;                ///< of a round whose last part has not come
     std::uint32_t next_part_ = 0;
     std::uint64_t committed_hash_ = 0;  ///< only the caller of commit() uses it
+    WallTime own_us_ = 0;               ///< as in OutputFill
     std::optional<LoggedRound> own_;    ///< the round that this node appends; it need not be decoded when it is there
     LogLink link_;                      ///< the last entry up to `position_` that counts
     /// When the log was last seen to be the one that was read here; none: it must be checked again.

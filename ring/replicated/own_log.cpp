@@ -44,7 +44,7 @@ Result<Engine> open_own_log(const EngineAddress& address, const LocalCopy* copy,
     if (copy == nullptr) return open_engine(address, LogStart{LedgerId{random_number()}, {}, 0}, format);
     const auto start = ANEL_TRY(copy->start_of_new_log());
     while (true) {
-        auto engine = open_engine(address, start, format);
+        auto engine = open_engine(address, start, copy->format());
         if (!engine && engine.error().code != ErrorCode::log_missing) return engine;
         const auto on_servers = engine ? std::optional{engine->start.id} : std::nullopt;
         const auto mismatch = ANEL_TRY(mismatch_of(copy->folders(), copy->id(), address.name, on_servers));

@@ -21,7 +21,7 @@ struct Mismatch {
 
 /// The errors of open_engine(), and `folder_unusable` if the log has another ledger. The other copies of a migration
 /// wait here until the first one has begun the log.
-/// @param copy  none: the folder has no ledger yet
+/// @param copy  none: the folder has no ledger yet   @param format  of a new ledger
 [[nodiscard]] Result<Engine> open_own_log(const EngineAddress& address, const LocalCopy* copy, OutputFormat format);
 
 }  // namespace anel

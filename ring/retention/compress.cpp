@@ -3,12 +3,10 @@
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <sys/file.h>
-#include <sys/statvfs.h>
 
 #include <algorithm>
 #include <cerrno>
 #include <chrono>
-#include <limits>
 #include <set>
 
 #include "ring/ledger/disk/durable_file.hpp"
@@ -18,6 +16,7 @@
 #include "ring/ledger/output/archive.hpp"
 #include "ring/ledger/output/output_writer.hpp"
 #include "ring/reading/opened_ledger.hpp"
+#include "ring/retention/disk_space.hpp"
 #include "ring/retention/free_in_steps.hpp"
 
 namespace anel {
@@ -26,11 +25,6 @@ namespace {
 /// A file that failed waits this many times as long as the attempt took, and at least `put_off_min`.
 constexpr int put_off_factor = 50;
 constexpr std::chrono::seconds put_off_min{2};
-
-std::uint64_t bytes_available_at(int fd) {
-    struct statvfs system {};
-    return ::fstatvfs(fd, &system) == 0 ? system.f_bavail * system.f_frsize : std::numeric_limits<std::uint64_t>::max();
-}
 
 /// One attempt to compress one file. Its steps fail with `fenced` if there is nothing to do here any more.
 class Compression {
@@ -108,7 +102,7 @@ private:
 
     Result<void> append(BytesView bytes) {
         // The ring needs the disk more than we do.
-        if (written_ + 2 * bytes.size() > bytes_available_at(data_)) {
+        if (written_ + 2 * bytes.size() > disk_space_at(data_).available) {
             return failure(ErrorCode::disk_full, "its archive would take more than half of the free space",
                            "free some space");
         }
@@ -238,8 +232,8 @@ Result<CompressReport> compress_rotated(FileSystem& files, const std::filesystem
     const auto ledger = ANEL_TRY(open_to_read(files, folder));
     const auto& manifest = ledger.output.manifest();
     for (const auto number : plain) {
-        const bool is_due = number < manifest.back().number && !manifest.is_trimmed(number) && ledger.mark &&
-                            ledger.mark->segment.value >= manifest.after(number).segment;
+        const bool is_due = number < manifest.back().number && !ANEL_TRY(ledger.output.is_expired(number)) &&
+                            ledger.mark && ledger.mark->segment.value >= manifest.after(number).segment;
         if (!is_due || put_off.contains(number) || !go_on()) continue;
         const auto begun = env().now();
         const auto done = Compression{files, ledger, number, go_on}.run();

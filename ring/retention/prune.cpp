@@ -5,12 +5,12 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <limits>
 #include <map>
-#include <set>
 
 #include "ring/ledger/journal/round_index.hpp"
+#include "ring/reading/folder_reader.hpp"
 #include "ring/reading/opened_ledger.hpp"
+#include "ring/retention/disk_space.hpp"
 #include "ring/retention/free_in_steps.hpp"
 
 namespace anel {
@@ -24,47 +24,81 @@ std::optional<ReaderName> slowest_before(const std::vector<ReaderName>& readers,
 
 class Pruner {
 public:
-    Pruner(FileSystem& files, const OpenedLedger& ledger, const PruneOptions& options)
+    Pruner(FileSystem& files, const OpenedLedger& ledger, const OutputSettings& stored, const PruneOptions& options)
         : files_{files},
           folders_{ledger.folders},
+          output_{ledger.output},
           manifest_{ledger.output.manifest()},
           checkpoint_{ledger.mark ? ledger.mark->round : Round{}},
-          options_{options} {}
+          stored_{stored},
+          options_{options},
+          limits_{options.limits.any() ? options.limits : stored.retention},
+          old_files_{count_old_files(manifest_, limits_.days, options.now_us)},
+          disk_{disk_space_at(ledger.folders.data.get())} {}
 
     Result<PruneReport> run() {
         using Obstacle = PruneReport::Obstacle;
         const auto rotated = ANEL_TRY(measure());
         const auto readers = ANEL_TRY(list_readers(files_, folders_));
-        const auto old_files = count_old_files(manifest_, options_.limits.days, options_.now_us);
-        for (const auto& [number, bytes] : rotated) {
+        for (const auto& [number, file] : rotated) {
             const auto& next = manifest_.after(number);
-            const bool is_due = is_too_much() || number <= old_files;
             const bool is_checkpointed = checkpoint_.value > next.base_round;
             report_.slowest = slowest_before(readers, next.base_sequence);
-            if (is_due && is_checkpointed && !report_.slowest && !options_.dry_run) {
+            if (is_due(number) && is_checkpointed && !report_.slowest && !options_.dry_run) {
                 // We list the readers again, with a sync: one may just have been made, and after a power cut a cursor
                 // that was not synced could fall back into this file.
                 report_.slowest = slowest_before(ANEL_TRY(list_durable_readers(files_, folders_)), next.base_sequence);
+                // Removing many files takes a while, and the operator may raise a limit meanwhile.
+                must_stop_ = must_stop_ || ANEL_TRY(read_settings(files_, folders_)) != stored_;
             }
-            if (!is_due || !is_checkpointed || report_.slowest || must_stop_) {
+            if (!is_due(number) || !is_checkpointed || report_.slowest || must_stop_) {
                 report_.oldest = number;
-                if (is_due && !is_checkpointed) report_.obstacle = Obstacle::checkpoint;
-                if (is_due && report_.slowest) report_.obstacle = Obstacle::reader;
+                if (!is_due(number) && exceeds(report_.retained_bytes)) report_.obstacle = Obstacle::compression;
+                if (is_due(number) && !is_checkpointed) report_.obstacle = Obstacle::checkpoint;
+                if (is_due(number) && report_.slowest) report_.obstacle = Obstacle::reader;
                 return report_;
             }
-            if (options_.dry_run ? text_bytes(number).has_value() : ANEL_TRY(remove(number))) {
+            if (options_.dry_run ? file.has_text : ANEL_TRY(remove(number))) {
                 report_.removed.push_back(
-                    {number, bytes, manifest_.file(number).base_sequence.next(), next.base_sequence});
+                    {number, file.bytes, manifest_.file(number).base_sequence.next(), next.base_sequence});
             }
-            report_.retained_bytes -= bytes;
+            count_as_removed(file);
         }
-        if (is_too_much()) report_.obstacle = Obstacle::not_rotated;
+        if (exceeds(report_.retained_bytes)) report_.obstacle = Obstacle::not_rotated;
         return report_;
     }
 
+    /// @param end  the last message of the ledger
+    Result<std::uint64_t> count_due_messages(Sequence end) {
+        std::uint64_t messages = 0;
+        const auto rotated = ANEL_TRY(measure());
+        for (const auto& [number, file] : rotated) {
+            if (!is_due(number)) return messages;
+            const auto last = manifest_.after(number).base_sequence;
+            if (file.has_text) messages += last.value - manifest_.file(number).base_sequence.value;
+            count_as_removed(file);
+        }
+        const auto before = std::min(end, manifest_.back().base_sequence);
+        return messages + (exceeds(report_.retained_bytes) ? end.value - before.value : 0);
+    }
+
 private:
-    [[nodiscard]] bool is_too_much() const {
-        return options_.limits.bytes != 0 && report_.retained_bytes > options_.limits.bytes;
+    /// A rotated file of which the text or the index is there.
+    struct Rotated {
+        std::uint64_t bytes = 0;         ///< of both
+        std::uint64_t compressible = 0;  ///< how many of these may go when it becomes an archive
+        bool has_text = false;
+    };
+
+    [[nodiscard]] bool exceeds(std::uint64_t bytes) const { return limits_.bytes != 0 && bytes > limits_.bytes; }
+    /// @param number  of the oldest file that is left
+    [[nodiscard]] bool is_due(std::uint64_t number) const {
+        return number <= old_files_ || exceeds(report_.retained_bytes - (disk_.has_room() ? compressible_ : 0));
+    }
+    void count_as_removed(const Rotated& file) {
+        report_.retained_bytes -= file.bytes;
+        compressible_ -= file.compressible;
+        disk_.available += file.bytes;
     }
 
     /// In whole blocks. A quiet ring with short periods has files of a line or two, and those fill a disk, too.
@@ -74,24 +108,33 @@ private:
         if (!status) return std::nullopt;
         return (status->bytes + disk_block_bytes - 1) / disk_block_bytes * disk_block_bytes;
     }
-    /// While a file has both names, only one counts: a moment later the other one is gone.
-    [[nodiscard]] std::optional<std::uint64_t> text_bytes(std::uint64_t number) const {
+
+    Result<Rotated> measure(std::uint64_t number) const {
+        const auto index = bytes_of_file(index_name(number)).value_or(0);
+        // An archive gets its name before the plain file goes, so one of the two is seen. Only one counts.
         const auto plain = bytes_of_file(rotated_name(number));
-        return plain ? plain : bytes_of_file(archive_name(number));
+        const auto archive = bytes_of_file(archive_name(number));
+        // What the operator has put back after retention had removed it is no longer ours.
+        if ((!plain && !archive) || ANEL_TRY(output_.is_expired(number))) return Rotated{.bytes = index};
+        const auto text = plain ? *plain : *archive;
+        const bool waits = stored_.compress != Compress::off && !options_.not_compressible.contains(number);
+        return Rotated{text + index, waits ? text - std::min(text, archive.value_or(0)) : 0, true};
     }
 
-    /// Sets `retained_bytes`. @return the bytes of each rotated file of which the text or the index is there
-    Result<std::map<std::uint64_t, std::uint64_t>> measure() {
+    /// Sets `retained_bytes` and `compressible_`. @return the files by their numbers
+    Result<std::map<std::uint64_t, Rotated>> measure() {
         const std::uint64_t newest = manifest_.back().number;
         auto numbers = ANEL_TRY(list_indexed(files_, folders_));
         const auto names = ANEL_TRY(list_names(folders_.data.get(), "the data folder"));
         for (const auto& name : names) numbers.push_back(rotated_number(name).value_or(0));
-        std::map<std::uint64_t, std::uint64_t> rotated;
+        std::map<std::uint64_t, Rotated> rotated;
         for (const auto number : numbers) {
             if (number == 0 || number >= newest || rotated.contains(number)) continue;
-            const auto text = text_bytes(number);
-            const auto index = bytes_of_file(index_name(number));
-            if (text || index) report_.retained_bytes += rotated[number] = text.value_or(0) + index.value_or(0);
+            const auto file = ANEL_TRY(measure(number));
+            if (!file.has_text && !bytes_of_file(index_name(number))) continue;
+            rotated[number] = file;
+            report_.retained_bytes += file.bytes;
+            compressible_ += file.compressible;
         }
         for (const auto& name : {std::string{output_name}, index_name(newest)}) {
             report_.retained_bytes += bytes_of_file(name).value_or(0);
@@ -138,9 +181,15 @@ private:
 
     FileSystem& files_;
     const Folders& folders_;
+    const OutputReader& output_;
     const Manifest& manifest_;
     Round checkpoint_;
+    OutputSettings stored_;
     const PruneOptions& options_;
+    RetentionLimits limits_;
+    std::uint64_t old_files_;
+    DiskSpace disk_;
+    std::uint64_t compressible_ = 0;  ///< of `retained_bytes`
     PruneReport report_;
     bool must_stop_ = false;
 };
@@ -149,14 +198,16 @@ private:
 
 std::uint64_t count_old_files(const Manifest& manifest, std::uint64_t days, WallTime now_us) {
     constexpr auto day_us = static_cast<WallTime>(seconds_of_day) * 1'000'000;
-    std::set<WallTime> days_since;
-    // A file counts as rotated at the earliest start of all later ones. So one time in the future cannot stall retention.
-    WallTime rotated_us = std::numeric_limits<WallTime>::max();
+    // The age of each time at which a later file began. An earlier time stays only if it is older, so the nearest later
+    // time is the best next step.
+    std::map<WallTime, WallTime> ages{{now_us, 0}};
     for (auto next = manifest.end() - 1; next != manifest.begin() && days != 0; --next) {
-        days_since.insert(next->begun_us / day_us);
-        rotated_us = std::min(rotated_us, next->begun_us);
-        if (days_since.size() > days && rotated_us <= now_us - static_cast<WallTime>(days) * day_us)
-            return next->number - 1;
+        const auto later = ages.lower_bound(next->begun_us);
+        if (later == ages.end()) continue;
+        const WallTime age = later->second + std::min(later->first - next->begun_us, day_us);
+        if (age >= static_cast<WallTime>(days) * day_us) return next->number - 1;
+        while (later != ages.begin() && std::prev(later)->second <= age) ages.erase(std::prev(later));
+        ages.emplace(next->begun_us, age);
     }
     return 0;
 }
@@ -170,7 +221,16 @@ std::string PruneReport::held_text() const {
 
 Result<PruneReport> prune(FileSystem& files, const std::filesystem::path& folder, const PruneOptions& options) {
     const auto ledger = ANEL_TRY(open_to_read(files, folder));
-    return Pruner{files, ledger, options}.run();
+    return Pruner{files, ledger, ANEL_TRY(read_settings(files, ledger.folders)), options}.run();
+}
+
+Result<std::uint64_t> count_due_messages(FileSystem& files, const std::filesystem::path& folder, RetentionLimits limits,
+                                         WallTime now_us) {
+    const auto ledger = ANEL_TRY(open_to_read(files, folder));
+    FolderReader reader{folder};
+    if (const auto read = reader.refresh(); !read) return failure(ErrorCode::io_failed, read.error().text);
+    const PruneOptions options{.limits = limits, .now_us = now_us};
+    return Pruner{files, ledger, {}, options}.count_due_messages(reader.end());
 }
 
 }  // namespace anel

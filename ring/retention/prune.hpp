@@ -5,22 +5,24 @@
 #include <filesystem>
 #include <functional>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
 #include "ring/ledger/output/manifest_file.hpp"
+#include "ring/ledger/output_settings.hpp"
 #include "ring/reading/reader_names.hpp"
-#include "ring/retention/limits.hpp"
 
 namespace anel {
 
 struct PruneOptions {
-    RetentionLimits limits;
-    WallTime now_us = 0;  ///< the time of day; only `days` needs it
+    RetentionLimits limits{};  ///< if neither is set, those of the ledger count
+    WallTime now_us = 0;       ///< the time of day; only `days` needs it
     bool dry_run = false;
     /// If it is set, a large file is freed in steps, because all syncs of a disk wait while it frees blocks. This is
     /// called between two steps, and should wait some 10 ms. False: free the rest at once, and remove no more.
     std::function<bool()> pause{};
+    std::set<std::uint64_t> not_compressible{};  ///< files for whose archives it is no use to wait
 };
 
 struct PrunedFile {
@@ -36,6 +38,7 @@ struct PruneReport {
         none,
         reader,       ///< `slowest` needs the next file that is due
         checkpoint,   ///< none has passed that file yet
+        compression,  ///< files wait to become archives, and may fit then
         not_rotated,  ///< output.txt alone is too large
     };
     std::vector<PrunedFile> removed;  ///< by this call, the oldest first
@@ -51,16 +54,22 @@ struct PruneReport {
 
 /// Removes the oldest rotated file, with its index, for as long as a limit is exceeded, a checkpoint has passed the
 /// file, and every named reader has. After a power cut no reader is in a file that was removed.
-/// Fails as open_to_read() does, or with `io_failed` or `sync_failed`.
+/// If the ledger compresses, a file that waits for that counts as empty while the disk has room.
+/// Fails as open_to_read() and read_settings() do, or with `io_failed` or `sync_failed`.
 [[nodiscard]] Result<PruneReport> prune(FileSystem& files, const std::filesystem::path& folder,
                                         const PruneOptions& options);
 
-/// How many of the first files are older than `days`. A clock may be wrong by years, so it is not trusted alone: new
-/// files must also have been begun on more than `days` different days since. One jump of a clock adds one such day.
+/// How many messages these limits would remove, if no reader held them back, no file became an archive, and output.txt
+/// were rotated now. Fails as prune() does.
+[[nodiscard]] Result<std::uint64_t> count_due_messages(FileSystem& files, const std::filesystem::path& folder,
+                                                       RetentionLimits limits, WallTime now_us);
+
+/// How many of the first files were rotated `days` ago or earlier. A clock may be wrong by years, so the age of a file is
+/// added up in steps: from its end, over the starts of later files, to now. Each step goes forward in time, and counts a
+/// day at most. The steps with the largest sum count. So one wrong clock adds a day at most, however often it is used.
 ///
-/// For example, 2 days are retained. Files 1 to 4 were begun on Monday to Thursday, each at midnight, and it is
-/// Thursday.
-/// File 1 is old. If the clock now jumps by a year and begins file 5, then file 2 goes a day early, and file 3 stays.
+/// For example, file 1 ends on Monday, and files begin on Tuesday and Wednesday. Each day a clock that is a year ahead
+/// begins one, too. The steps are: Monday, Tuesday, Wednesday, Wednesday in a year. None leads back, so the age is 3.
 [[nodiscard]] std::uint64_t count_old_files(const Manifest& manifest, std::uint64_t days, WallTime now_us);
 
 }  // namespace anel

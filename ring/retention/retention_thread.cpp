@@ -16,16 +16,19 @@ using namespace std::chrono_literals;
 
 constexpr auto rest_min = 50ms;
 constexpr auto rest_max = 1000ms;
+constexpr auto check_every = 5s;
+constexpr std::string_view held_back = "retention is held back: ";
 /// Low, but a machine that is always busy must still free disk space.
 constexpr int retention_niceness = 10;
 
 }  // namespace
 
-RetentionThread::RetentionThread(std::filesystem::path folder, RetentionLimits limits, Compress compress)
-    : folder_{std::move(folder)},
-      limits_{limits},
-      compress_{compress},
-      thread_{std::bind_front(&RetentionThread::run, this)} {}
+RetentionThread::RetentionThread(std::filesystem::path folder, CheckSettings check_settings)
+    : folder_{std::move(folder)}, check_settings_{std::move(check_settings)}, checks_{folder_} {
+    // The first status must already have the settings. The first scan reports an error.
+    if (Seen seen; inspect(seen)) publish(std::move(seen));
+    thread_ = std::jthread{std::bind_front(&RetentionThread::run, this)};
+}
 
 RetentionThread::Seen RetentionThread::seen() const {
     const std::lock_guard lock{mutex_};
@@ -37,8 +40,8 @@ void RetentionThread::run(const std::stop_token& stop) {
     ::setpriority(PRIO_PROCESS, self, std::max(retention_niceness, ::getpriority(PRIO_PROCESS, self)));
     do {
         tend(stop);
-        if (compress_ != Compress::off) make_archives(stop);
-    } while (rest(limits_.bytes != 0 ? rest_min : rest_max, stop));
+        if (settings_.compress != Compress::off) make_archives(stop);
+    } while (rest(settings_.retention.bytes != 0 ? rest_min : rest_max, stop));
 }
 
 bool RetentionThread::rest(std::chrono::milliseconds time, const std::stop_token& stop) {
@@ -50,43 +53,75 @@ bool RetentionThread::rest(std::chrono::milliseconds time, const std::stop_token
 void RetentionThread::tend(const std::stop_token& stop) {
     // A ring can write hundreds of megabytes between two regular scans.
     const auto output = status_at(AT_FDCWD, (folder_ / "output.txt").c_str()).value_or(FileStatus{});
-    const bool has_grown = output.inode != output_.inode || output.bytes < output_.bytes ||
-                           output.bytes - output_.bytes > limits_.bytes / 32;
+    const auto limit = settings_.retention.bytes;
+    const bool has_grown =
+        output.inode != output_.inode || output.bytes < output_.bytes || output.bytes - output_.bytes > limit / 32;
     const auto begun = Clock::now();
-    if (!(has_grown && limits_.bytes != 0) && begun < poll_at_) return;
+    if (!(has_grown && limit != 0) && begun < poll_at_) return;
     output_ = output;
     Seen seen;
-    const auto report = scan(seen, stop);
-    if (!report && limits_.any()) seen.warning = "retention does not work: " + report.error().message();
-    std::erase_if(not_compressed_,
-                  [&](const auto& one) { return !status_at(AT_FDCWD, (folder_ / rotated_name(one.first)).c_str()); });
-    if (!not_compressed_.empty()) seen.not_compressed = not_compressed_.begin()->second;
+    const auto report = inspect(seen).and_then([&] { return scan(seen, stop); });
+    if (!report) seen.warnings.push_back("retention does not work: " + report.error().message());
     // An obstacle is usually gone a moment later.
     poll_after_ = has_grown ? rest_min : std::min<Clock::duration>(2 * poll_after_, rest_max);
     if (report && report->obstacle == PruneReport::Obstacle::none) poll_after_ = rest_max;
     poll_at_ = begun + poll_after_;
-    if (!seen.warning.empty() && seen.warning != logged_ && begun >= log_at_) {
-        spdlog::warn("{}", logged_ = seen.warning);
-        log_at_ = begun + 1min;
+    publish(std::move(seen));
+}
+
+Result<void> RetentionThread::inspect(Seen& seen) {
+    auto folders = ANEL_TRY(open_folder_to_read(folder_));
+    seen.disk = disk_space_at(folders.data.get());
+    if (!ANEL_TRY(open_inner_folders(folders))) return {};
+    settings_ = {};
+    settings_ = seen.settings = ANEL_TRY(read_settings(files_, folders));
+    seen.readers = ANEL_TRY(list_readers(files_, folders));
+    if (Clock::now() >= check_at_) {
+        checks_.run(seen.readers, {damaged_.exchange(0)});
+        check_at_ = Clock::now() + check_every;
     }
-    const std::lock_guard lock{mutex_};
-    std::swap(seen_, seen);
+    const bool compresses = settings_.compress != Compress::off;
+    std::erase_if(not_compressed_, [&](const auto& one) {
+        return !compresses || !status_at(folders.data.get(), rotated_name(one.first).c_str());
+    });
+
+    seen.warnings = check_settings_(settings_);
+    std::ranges::move(checks_.warnings(seen.readers), std::back_inserter(seen.warnings));
+    if (compresses && !compress_error_.empty()) seen.warnings.push_back(compress_error_);
+    if (!not_compressed_.empty()) seen.warnings.push_back(not_compressed_.begin()->second);
+    if (seen.disk.is_low()) {
+        seen.warnings.push_back(fmt::format(
+            "the disk of {} has less than {} MiB left: free some space, or limit the output with anel settings",
+            folder_.string(), (seen.disk.reserve() + (1U << 20U) - 1) >> 20U));
+    }
+    return {};
 }
 
 Result<PruneReport> RetentionThread::scan(Seen& seen, const std::stop_token& stop) {
-    auto folders = ANEL_TRY(open_folder_to_read(folder_));
-    if (ANEL_TRY(open_inner_folders(folders))) seen.readers = ANEL_TRY(list_readers(files_, folders));
     // Also without limits, because a reader may hold back `anel prune`.
-    if (!limits_.any() && seen.readers.empty()) return PruneReport{};
+    if (!settings_.retention.any() && seen.readers.empty()) return PruneReport{};
     const auto now = std::chrono::floor<std::chrono::microseconds>(std::chrono::system_clock::now().time_since_epoch());
-    const PruneOptions options{.limits = limits_, .now_us = now.count(), .pause = [&] { return rest(10ms, stop); }};
+    PruneOptions options{.now_us = now.count(), .pause = [&] { return rest(10ms, stop); }};
+    for (const auto& [file, why] : not_compressed_) options.not_compressible.insert(file);
     auto report = ANEL_TRY(prune(files_, folder_, options));
     for (const auto& file : report.removed) {
         spdlog::info("retention has removed {}, up to sequence {}", rotated_name(file.number), file.last.value);
     }
     if (report.slowest) seen.held = report.held_text();
-    if (report.obstacle == PruneReport::Obstacle::reader) seen.warning = "retention is held back: " + seen.held;
+    if (report.obstacle == PruneReport::Obstacle::reader) seen.warnings.push_back(std::string{held_back} + seen.held);
     return report;
+}
+
+void RetentionThread::publish(Seen seen) {
+    for (const auto& line : seen.warnings) {
+        if (std::ranges::find(seen_.warnings, line) != seen_.warnings.end()) continue;
+        // A slow reader holds back one file after the other.
+        if (line.starts_with(held_back) && Clock::now() < log_held_at_) continue;
+        if (line.starts_with(held_back)) log_held_at_ = Clock::now() + 1min;
+        spdlog::warn("{}", line);
+    }
+    const std::lock_guard lock{mutex_};
+    std::swap(seen_, seen);
 }
 
 void RetentionThread::make_archives(const std::stop_token& stop) {
@@ -94,13 +129,15 @@ void RetentionThread::make_archives(const std::stop_token& stop) {
     compress_at_ = Clock::now() + rest_max / 2;
     const auto report = compress_rotated(files_, folder_, put_off_, [&] {
         tend(stop);
-        return !stop.stop_requested();
+        return !stop.stop_requested() && settings_.compress != Compress::off;
     });
-    const auto warn_once = [](std::string& said, const std::string& text) {
-        if (std::exchange(said, text) != text) spdlog::warn("{}", text);
-    };
-    if (!report) return warn_once(compress_error_, "no file is compressed: " + report.error().message());
-    for (const auto& [file, error] : report->failed) warn_once(not_compressed_[file], error.message());
+    compress_error_ = report ? "" : "no file is compressed: " + report.error().message();
+    if (!report) return;
+    for (const auto& [file, error] : report->failed) {
+        // The status names only the oldest such file, and that is logged with it.
+        const bool is_new = std::exchange(not_compressed_[file], error.message()) != error.message();
+        if (is_new && file != not_compressed_.begin()->first) spdlog::warn("{}", error.message());
+    }
     for (const auto file : report->archived) spdlog::info("{} has become {}", rotated_name(file), archive_name(file));
 }
 

@@ -40,10 +40,10 @@ Result<bool> has_text_of(int data, const std::string& name, const OutputReader& 
 Result<void> check_named_file(int data, const std::string& name, const OutputReader& output) {
     const auto number = rotated_number(name).value_or(0);
     const bool is_plain = name == rotated_name(number);
-    if (number == 0 || number > output.newest().number || output.manifest().is_trimmed(number) ||
-        (!is_plain && name != archive_name(number))) {
+    if (number == 0 || number > output.newest().number || (!is_plain && name != archive_name(number))) {
         return modified_externally(fmt::format("{} is named like a file of the output, but is none", name));
     }
+    if (ANEL_TRY(output.is_expired(number))) return {};  // the audit of the ledger names it as not checked
     const auto& file = output.manifest().file(number);
     // Readers may jump over parts of an archive, so that is read whole even if it is the only form.
     if (is_plain && name == output.name_of(file)) return {};

@@ -3,6 +3,7 @@
 #include <limits>
 #include <vector>
 
+#include "ring/daemon/clock.hpp"
 #include "ring/status/report_text.hpp"
 
 namespace anel {
@@ -83,6 +84,8 @@ void put_state(Families& out, const Report& report, const ProcessInfo& process) 
     out.labelled("build_info", "The version of this program; the value is always 1.", "version", ANEL_VERSION);
     out.gauge("start_time_seconds", "When this process started, in seconds since 1970.",
               static_cast<double>(process.started.wall_us) * seconds_per_us);
+    out.gauge("time_seconds", "The clock of this node, in seconds since 1970.",
+              static_cast<double>(moment_now().wall_us) * seconds_per_us);
     out.labelled("state", "The phase of this node, as a label; the value is always 1.", "state", state_of(node));
     out.gauge("taking_pushes", "1 while this node accepts messages from clients.",
               std::uint64_t{node.readiness == Readiness::ready});
@@ -113,6 +116,22 @@ void put_warnings(Families& out, const Report& report, const ProcessInfo& proces
               health.copies());
     out.gauge("log_copies_wanted", "How many copies the replicated log should have; 0 on one folder.",
               health.copies_wanted());
+}
+
+void put_folder(Families& out, const RetentionThread::Seen& seen, const NodeConfig& config) {
+    out.labelled("output_format", "The format of the output, as a label; the value is always 1.", "format",
+                 name_of(config.format));
+    out.gauge("rotation_bytes", "Size at which this node begins a new file of the output; 0: none.",
+              config.rotation.bytes);
+    out.gauge("rotation_seconds", "Period after which this node begins a new file; 0: none.", config.rotation.seconds);
+    out.gauge("retention_bytes", "Most output that this node's folder retains; 0: no limit.",
+              seen.settings.retention.bytes);
+    out.gauge("retention_seconds", "How long this node's folder retains output; 0: no limit.",
+              seen.settings.retention.days * seconds_of_day);
+    out.gauge("compress", "1 if rotated files become archives.",
+              std::uint64_t{seen.settings.compress != Compress::off});
+    out.gauge("disk_size_bytes", "Size of the file system with the data folder; 0: it does not tell.", seen.disk.size);
+    out.gauge("disk_available_bytes", "Free space of that file system.", seen.disk.available);
 }
 
 void put_histograms(Families& out, const Report& report, const ProcessInfo& process) {
@@ -208,12 +227,14 @@ std::string metrics_text(const Report& report, const ProcessInfo& process) {
     Families out;
     put_state(out, report, process);
     put_warnings(out, report, process);
+    const auto folder = process.retention.seen();
+    put_folder(out, folder, process.settings.node);
     put_histograms(out, report, process);
     put_ring_counters(out, report.ring);
     put_transport_counters(out, report.transport);
     put_refusals(out, report.refusals);
     put_output_feed(out, process.output_feed);
-    put_readers(out, process.retention.seen().readers, report.node.tip.sequence);
+    put_readers(out, folder.readers, report.node.tip.sequence);
     return out.text();
 }
 

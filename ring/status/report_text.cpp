@@ -2,7 +2,10 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "ring/daemon/clock.hpp"
+#include "ring/status/settings_json.hpp"
 
 namespace anel {
 namespace {
@@ -77,12 +80,13 @@ std::vector<std::string> warnings_of(const Report& report, const ProcessInfo& pr
     if (health.reaches_quorum() || lines.empty()) {
         for (auto& line : health.warnings()) lines.push_back(std::move(line));
     }
-    // A named reader may be the cause of a full disk, even if the limit is not reached or is applied by hand.
     const auto retention = process.retention.seen();
-    const auto& why_full =
-        retention.warning.empty() && report.node.readiness == Readiness::no_space ? retention.held : retention.warning;
-    if (!why_full.empty()) lines.push_back(why_full);
-    if (!retention.not_compressed.empty()) lines.push_back(retention.not_compressed);
+    lines.insert(lines.end(), retention.warnings.begin(), retention.warnings.end());
+    // A named reader may be the cause of a full disk, even if the limit is not reached or is applied by hand.
+    const bool is_held_named =
+        std::ranges::any_of(lines, [&](const auto& line) { return line.ends_with(retention.held); });
+    if (report.node.readiness == Readiness::no_space && !retention.held.empty() && !is_held_named)
+        lines.push_back(retention.held);
     lines.insert(lines.begin(), report.warnings.begin(), report.warnings.end());
     return lines;
 }
@@ -99,6 +103,7 @@ nlohmann::ordered_json status_object(const Report& report, const ProcessInfo& pr
         }
     }
     const auto why = refuses_because(node.readiness);
+    const auto retention = process.retention.seen();
     nlohmann::ordered_json json{
         {"node", config.self.value},
         {"incarnation", fmt::format("{:016x}", process.incarnation.value)},
@@ -117,7 +122,7 @@ nlohmann::ordered_json status_object(const Report& report, const ProcessInfo& pr
         {"round", node.tip.round.value},
         {"sequence", node.tip.sequence.value},
         {"durable_round", node.durable.value},
-        {"readers", readers_json(process.retention.seen().readers, node.tip.sequence)},
+        {"readers", readers_json(retention.readers, node.tip.sequence)},
         {"holder", node.holder},
         {"parked", node.parked},
         {"pending_messages", node.pending_messages},
@@ -137,6 +142,8 @@ nlohmann::ordered_json status_object(const Report& report, const ProcessInfo& pr
         {"overdue_after_ms", ms(node.overdue_after)},
         {"timing", timing_json(config.timing)},
         {"format", name_of(config.format)},
+        {"settings", settings_json<nlohmann::ordered_json>(config.format, retention.settings)},
+        {"time_ms", moment_now().wall_us / 1000},
         {"data", process.settings.data},
         {"http_port", process.settings.http_port},
     };

@@ -17,10 +17,10 @@ NAME = "read-archive"
 
 
 def compress(ring):
-    """Starts the ring again with ANEL_COMPRESS. @return the archive, and the seconds until the plain file is gone"""
+    """Starts the ring again, with compression. @return the archive, and the seconds until the plain file is gone"""
     plain = os.path.join(ring.data, "output.000001.txt")
     ring.stop()
-    ring.nodes[0].environment["ANEL_COMPRESS"] = "zstd"
+    ring.anel("settings", ring.data, "--compress", "zstd").check_returncode()
     begun = time.monotonic()
     ring.start()
     while os.path.exists(plain):

@@ -87,11 +87,8 @@ class Compose(unittest.TestCase):
             passed = documents(name)[0]["services"][node]["environment"]
             self.assertLessEqual({"ANEL_RETENTION_BYTES", "ANEL_RETENTION_DAYS", "ANEL_COMPRESS"}, set(passed), name)
 
-    def test_each_default_that_podman_compose_would_pass_on_as_text_is_also_in_the_file_of_defaults(self):
-        defaults = re.findall(r"(\w+): \$\{\1:-(.*)\}", (FOLDER / "docker-compose.yml").read_text(encoding="utf-8"))
-        self.assertTrue(defaults)
-        lines = (FOLDER.parent / ".env").read_text(encoding="utf-8").splitlines()
-        self.assertEqual([name for name, value in defaults if f"{name}={value}" not in lines], [])
+    def test_the_demo_has_no_default_that_podman_compose_would_pass_on_as_text(self):
+        self.assertEqual(re.findall(r"(\w+): \$\{\1:-", (FOLDER / "docker-compose.yml").read_text(encoding="utf-8")), [])
 
     def test_the_demo_for_podman_has_nothing_that_podman_compose_gets_wrong(self):
         services = documents("podman.yml")[0]["services"]

@@ -69,6 +69,36 @@ class Retention(ReadingTest):
                 self.must("watch", feeds[0], "--reader", name, "--cursor", f":{sent - 1}:", "--count", 1)
             wait_pruned(0)
 
+    def test_format_and_rotation_are_those_of_the_ring_and_retention_is_that_of_each_folder(self):
+        ring, _ = ring_with_feeds(BINARIES, {"ANEL_FORMAT": "jsonl", "ANEL_OUTPUT_BYTES": "1M", "ANEL_RETENTION_DAYS": "30"})
+
+        def restart(node):
+            ring.nodes[node].stop()
+            ring.nodes[node].start()
+            ring.wait_healthy()
+
+        def in_force(node):
+            settings = ring.status(node)["settings"]
+            return [settings[name] for name in ("format", "output_bytes", "output_seconds", "retention_days")]
+        with ring:
+            ring.wait_healthy()
+            self.must("send", "--nodes", ring.addresses(), "first")
+            for node in ring.nodes:
+                for name in "ANEL_FORMAT", "ANEL_OUTPUT_BYTES", "ANEL_RETENTION_DAYS":
+                    del node.environment[name]
+            ring.nodes[2].stop()
+            shutil.rmtree(ring.data_of(2))
+            os.mkdir(ring.data_of(2))
+            restart(2)
+            self.assertEqual(in_force(2), ["jsonl", 2**20, 86400, 0])
+
+            said = self.must("settings", ring.data_of(1), "--output-bytes", "2M", "--retention-days", 60)
+            self.assertIn(b"the one of this folder first", said)
+            for node in 0, 1, 2, 0:  # the first restart comes too early, and must not undo the change
+                restart(node)
+            self.assertEqual([in_force(node) for node in range(3)], [["jsonl", 2**21, 86400, days] for days in (30, 60, 0)])
+            self.assertEqual([ring.status(node)["warnings"] for node in range(3)], 3 * [[]])
+
 
 if __name__ == "__main__":
     main()

@@ -180,6 +180,9 @@ class Observe(unittest.TestCase):
             'anel_round{instance="a"}': "1+1x66",
             'anel_durable_round{instance="a"}': "1+1x5 6x60",
             'anel_rounds_disk_full_total{instance="a"}': "0x5 1x60",
+            'anel_disk_size_bytes{instance="a"}': "3000x66",
+            'anel_disk_available_bytes{instance="a"}': "1050-10x66",
+            'anel_time_seconds{instance="a"}': "0+10x5 9000+10x60",
             'anel_views_total{instance="a"}': "1x5 9x60",
             'anel_rejects_total{instance="a"}': "0x5 1x60",
             'anel_sequence{instance="a"}': "0+1x400",
@@ -189,7 +192,7 @@ class Observe(unittest.TestCase):
         sounds = {"AnelRefusesClients": "80s", "AnelNodeGone": "130s", "AnelNotAnswering": "130s",
                   "AnelCopyMissing": "130s", "AnelWarning": "130s",
                   "AnelNotDurable": "100s", "AnelDiskFull": "70s", "AnelViewsChange": "70s", "AnelRejects": "70s",
-                  "AnelReaderBehind": "62m"}
+                  "AnelReaderBehind": "62m", "AnelDiskFilling": "130s", "AnelClockWrong": "130s"}
         named = re.findall(r"alert: (\w+)", read("compose", "observe", "alarms.yml"))
         self.assertEqual(set(named), set(sounds))
         rules = os.path.join(OBSERVE, "alarms.yml")

@@ -19,6 +19,8 @@ endforeach()
 anel_test(retention TIER full SANITIZED)
 anel_test(archives TIER full SANITIZED)
 anel_test(put_back TIER full SANITIZED)
+anel_test(settings SANITIZED)
+anel_test(clocks TIER full)  # a sanitizer has to be loaded before libfaketime
 anel_test(sign SANITIZED)
 anel_test(editor TIER full SANITIZED)
 anel_test(follow_log TIER full SANITIZED)

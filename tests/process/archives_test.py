@@ -5,7 +5,7 @@ import os
 import pathlib
 import subprocess
 
-from common import ANELD, TIMEOUT, main, wait_until
+from common import TIMEOUT, main, wait_until
 from parts.reading import KnownRing, ReadingTest, change, exported, json_rows, lines, numbered, payload_of, run
 
 
@@ -24,7 +24,7 @@ def wait_for_archives(ring, *numbers):
 
 def restart_compressing(ring):
     ring.nodes[0].kill()
-    ring.nodes[0].environment["ANEL_COMPRESS"] = "zstd"
+    assert ring.anel("settings", ring.data, "--compress", "zstd").returncode == 0
     ring.start()
 
 
@@ -51,7 +51,7 @@ class Archives(ReadingTest):
         self.assertIn(b"archives: 3 of these files\n", self.must("verify", ring.data))
 
         ring.stop()
-        self.assertRegex(run("doctor", ring.data, env={"ANEL_FORMAT": "jsonl"})[1], rb"ledger .* untouched")
+        self.assertRegex(run("doctor", ring.data)[1], rb"ledger .* untouched")
         self.assertIn(b"nothing to do", self.must("repair", ring.data))
         copy = os.path.join(ring.folder, "copy")
         self.must("migrate", ring.data, copy)
@@ -81,11 +81,6 @@ class Archives(ReadingTest):
         os.truncate(archive(ring, 1), 20)
         self.must("repair", "--adopt", ring.data)
         self.assertEqual(rights(ring.file(1)), before[0])
-
-    def test_the_setting_switches_new_files_on_unless_something_else_ends_them(self):
-        for flags, size in ([], 256 << 20), (["--output-seconds", "60"], 0), (["--output-bytes", "5000"], 5000):
-            printed = subprocess.check_output([ANELD, "--compress", "zstd", *flags, "--print-config"], text=True)
-            self.assertIn(f"\noutput_bytes = {size} ", printed)
 
     def test_what_is_compressed_or_unpacked_by_hand_is_read_at_every_stage_and_nothing_of_it_is_destroyed(self):
         ring = self.filled(5)

@@ -160,15 +160,8 @@ class Configuration(unittest.TestCase):
         with open(os.path.join(self.folder.name, "output.txt"), "w", encoding="ascii") as file:
             file.write('{"sequence":1}\n')
         self.assertIn("format classic", self.repair("--adopt", "--dry-run", ANEL_FORMAT="classic"))
-        self.assertIn("ANEL_FORMAT", self.repair("--adopt", expected=2, ANEL_FORMAT="xml"))
+        self.assertIn('format = "xml"', self.repair("--adopt", expected=2, ANEL_FORMAT="xml"))
         self.assertIn("format jsonl", self.repair("--adopt"))
-        self.assert_refused(self.start_in(self.folder.name), 12, "has output format jsonl")
-
-    def test_a_ledger_of_another_format_is_refused(self):
-        with Ring(BINARIES, nodes=1, settings={"ANEL_DATA": self.folder.name}) as ring:
-            ring.wait_healthy()
-            ring.stop()
-        self.assert_refused(self.start_in(self.folder.name, ANEL_FORMAT="jsonl"), 12, "jsonl")
 
     # --- ports and ids ------------------------------------------------------------------------------
     def test_a_node_refuses_to_start_when_one_of_its_ports_is_in_use(self):

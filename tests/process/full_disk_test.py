@@ -102,9 +102,9 @@ class FullDisk(unittest.TestCase):
             self.assertEqual(ring.anel("rotate").returncode, 0)
             wait_until(lambda: len(numbers_in(ring, "journal")) == 1, "the journal is trimmed")
             ring.stop()
+            self.assertEqual(ring.anel("settings", ring.data, "--compress", "zstd").returncode, 0)
             disk.fill()
             os.truncate(disk.ballast, os.path.getsize(disk.ballast) - 800_000)
-            ring.nodes[0].environment["ANEL_COMPRESS"] = "zstd"
             ring.start()
             wait_until(lambda: "more than half of the free space" in ring.log_tail(0), "the node gives up")
             self.assertEqual(ring.anel("send", "there is room for this").returncode, 0)

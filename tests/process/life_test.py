@@ -235,7 +235,7 @@ class Life(unittest.TestCase):
              "nodes_expected", "segment", "round", "sequence", "durable_round", "holder", "parked", "pending_messages",
              "pending_bytes", "sessions", "clients", "connections", "connections_max", "memory_bytes",
              "memory_bytes_max", "keys_needed", "open_to_network", "power_cut_risk", "uptime_ms", "token_timeout_ms", "overdue_after_ms",
-             "timing", "format", "data", "http_port", "readers"})
+             "timing", "format", "settings", "time_ms", "data", "http_port", "readers"})
         self.assertEqual(status["timing"]["silence"], int(Ring.DEFAULTS["ANEL_SILENCE_MS"]))
 
 

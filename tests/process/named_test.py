@@ -9,7 +9,7 @@ import signal
 import subprocess
 import urllib.request
 
-from common import ANELD, TIMEOUT, REPOSITORY, free_ports, main, wait_until
+from common import TIMEOUT, REPOSITORY, free_ports, main, wait_until
 from library_readers import READERS, anel
 from parts.reading import ANEL, KnownRing, ReadingTest, lines, numbered, run
 
@@ -111,7 +111,7 @@ class Named(ReadingTest):
             ring.rotate()
         self.must("export", ring.data, ring.rows)
         self.assert_fails(run("prune", ring.data), 2, "no limit is set")
-        self.assert_fails(run("prune", ring.data, "--retention-bytes", 20), 2, "allowed: bytes from 65536")
+        self.assert_fails(run("prune", ring.data, "--retention-bytes", 20), 2, "allowed: a size from 64KiB")
         prune = ["prune", ring.data, "--retention-bytes", "64KiB"]
         trial = self.must(*prune, "--dry-run", "--json")
         self.assertEqual([(one["file"], one["last_sequence"]) for one in json.loads(trial)["removed"]],
@@ -130,14 +130,15 @@ class Named(ReadingTest):
             subprocess.run(command.replace("anel", ANEL, 1), shell=True, cwd=ring.folder, check=True, timeout=TIMEOUT,
                            env={"ANEL_DATA": ring.data}, capture_output=True)
 
-    def test_prune_takes_limits_from_the_environment_only_if_it_is_given_none(self):
+    def test_prune_takes_limits_from_the_ledger_only_if_it_is_given_none(self):
         ring = self.enterContext(KnownRing())
         ring.write(2 * BIG)
         ring.rotate()
-        limit = {"ANEL_RETENTION_BYTES": "64KiB"}
-        self.must("prune", ring.data, "--retention-days", 30, env=limit)
+        ring.stop()
+        self.must("settings", ring.data, "--retention-bytes", "64KiB", "--yes")
+        self.must("prune", ring.data, "--retention-days", 30)
         self.assertTrue(ring.file(1).exists())
-        self.must("prune", ring.data, env=limit)
+        self.must("prune", ring.data)
         self.assertFalse(ring.file(1).exists())
 
     def test_files_of_a_few_lines_count_with_the_blocks_that_they_take(self):
@@ -169,15 +170,6 @@ class Named(ReadingTest):
         self.must("read", ring.data, "--reader", "billing")
         shutil.copy(os.path.join(ring.data, ".anel", "readers", "billing"), os.path.join(snapshot, ".anel", "readers"))
         self.assert_fails(run("watch", snapshot, "--reader", "billing"), 1, "no longer has sequences 3 to 4")
-
-    def test_a_limit_switches_new_files_on(self):
-        def settings(*flags):
-            return subprocess.run([ANELD, "--print-config", *flags], capture_output=True, text=True, check=False, env={})
-        self.assertIn("\noutput_bytes = 1048576 ", settings("--retention-bytes", "8MiB").stdout)
-        self.assertIn("\noutput_bytes = 500 ", settings("--retention-bytes", "8MiB", "--output-bytes", "500").stdout)
-        self.assertIn("\noutput_bytes = 0 ", settings("--retention-bytes", "0").stdout)
-        self.assertIn("\noutput_seconds = 86400 ", settings("--retention-days", "30").stdout)
-        self.assertIn("needs a new file each day", settings("--retention-days", "30", "--output-seconds", "90000").stderr)
 
     def test_names_go_back_with_a_backup_and_move_to_the_first_machine_only(self):
         ring = self.filled(0)

@@ -48,6 +48,24 @@ class Retention(ReadingTest):
             ring.stop()
             self.assertGreater(text_bytes(ring), LIMIT * 3 // 4)
 
+    def test_a_new_limit_waits_for_the_archives_unless_the_disk_is_nearly_full_and_then_the_status_warns(self):
+        for is_full in False, True:
+            with SmallDisk(48) as disk, Ring(BINARIES, nodes=1, folder=disk.folder,
+                                             settings={"ANEL_SEGMENT_BYTES": "1M"}) as ring:
+                ring.wait_healthy()
+                for _ in range(8):
+                    self.must("send", "--nodes", ring.address(0), "-", input=30_000 * b"an order ")
+                    self.must("rotate", "--nodes", ring.address(0))
+                self.assertEqual(ring.status(0)["warnings"], [])
+                if is_full:
+                    with open(os.path.join(disk.folder, "ballast"), "wb") as ballast:
+                        os.posix_fallocate(ballast.fileno(), 0, 45 * MIB - used_bytes(disk))
+                    wait_until(lambda ring=ring: "MiB left" in str(ring.status(0)["warnings"]), "the status warns")
+                    self.must("send", "--nodes", ring.address(0), "there is still space")
+                self.must("settings", ring.data, "--retention-bytes", "1M", "--compress", "zstd", "--yes")
+                wait_until(lambda ring=ring: not glob.glob(os.path.join(ring.data, "output.0*.txt")), "no plain file is left")
+                self.assertEqual(self.must("read", ring.data, "--position").split()[0] == b"1", not is_full)
+
     def test_neither_a_node_without_clients_nor_a_feed_without_readers_keeps_a_removed_file_open(self):
         def removed_and_open(node):
             links = subprocess.run(["ls", "-l", f"/proc/{node.process.pid}/fd"], capture_output=True, text=True, check=False)

@@ -9,7 +9,7 @@ add_library(simulation STATIC
   faults/fault_kinds.cpp faults/faults.cpp faults/operator.cpp faults/operator_restores.cpp faults/plan.cpp faults/vandal.cpp
   host.cpp host_ledger.cpp mail.cpp months.cpp network.cpp perform.cpp simulation.cpp
   judge/classic_reader.cpp judge/disk_format.cpp judge/folder_watch.cpp judge/judge.cpp judge/judge_history.cpp
-  judge/judge_rounds.cpp judge/log_watch.cpp
+  judge/judge_retention.cpp judge/judge_rounds.cpp judge/log_watch.cpp
   system/fiber.cpp system/kernel.cpp system/kernel_calls.cpp system/servers.cpp
   stories.cpp workers.cpp world.cpp)
 target_link_libraries(simulation PUBLIC common ring_core ring_ledger simulated_disk trace_text fmt::fmt

@@ -51,7 +51,7 @@ void Host::set_clock() {
     clock_.drift_ppm =
         static_cast<std::int64_t>(random.below(static_cast<std::uint64_t>(world_.plan.drift_ppm) * 2 + 1)) -
         world_.plan.drift_ppm;
-    clock_.wall_offset_us = first_wall_us;
+    clock_.wall_offset_us = first_wall_us + world_.leaps_us + (node_id_.value == 0 ? world_.plan.wrong_clock_us : 0);
     if (world_.faults && clock_.drift_ppm != 0) world_.strike(Fault::clock_drift);
     if (random.chance(world_.plan.wall_jump)) {
         world_.strike(Fault::wall_clock_wrong);

@@ -8,6 +8,7 @@
 
 #include "ring/core/node.hpp"
 #include "ring/core/token/spilled_bids.hpp"
+#include "ring/ledger/output_settings.hpp"
 #include "tests/simulation/mail.hpp"
 #include "tests/simulation/network.hpp"
 #include "tests/simulation/site.hpp"
@@ -29,6 +30,8 @@ public:
     /// SIGSTOP for so long.
     void pause(Duration length);
     void resume();
+    /// So much time passes at once, by the wall clock.
+    void leap(std::int64_t us) { clock_.wall_offset_us += us; }
     /// Somebody sets the wall clock.
     void jump_wall();
     void arrive(Input input);
@@ -59,6 +62,8 @@ private:
 
     // host.cpp: the main thread
     void set_clock();
+    /// What this node is given. It may not be what its ledger stores.
+    [[nodiscard]] OutputSettings given_settings() const;
     void live();
     void run_cycle();
     void step(Input input);

@@ -42,10 +42,20 @@ Result<History> Host::open_ledger() {
 
 void Host::close_ledger() { ledger_.reset(); }
 
+OutputSettings Host::given_settings() const {
+    const auto& plan = world_.plan;
+    const std::uint64_t times = plan.settings_differ ? 1 + (node_id_.value + life_) % 3 : 1;
+    OutputSettings settings{.rotation = plan.config.rotation,
+                            .retention = {plan.retention_bytes * times, plan.retention_days * times}};
+    settings.rotation.bytes *= times;
+    if (plan.compress_mean > Duration{0} && times == 2) settings.compress = Compress::zstd;
+    return settings;
+}
+
 Result<void> Host::open_folder() {
     LedgerOptions options;
     options.folder = station_->data();
-    options.rotation = world_.plan.config.rotation;
+    options.settings = given_settings();
     options.durable = [this](const Result<Round>& durable) {
         take(durable.map([](Round round) -> Input { return BecameDurable{round}; }));
     };
@@ -68,6 +78,7 @@ Result<void> Host::open_log() {
     options.id = own ? *own : start_of_log->id;
     options.checkpoint_bytes = std::min(config.checkpoint_bytes, config.segment_bytes / 2);
     options.checkpoint_rounds = config.checkpoint_rounds;
+    options.settings = given_settings();
     auto copy = ANEL_TRY(LocalCopy::open(options));
     // After a migration only one folder may begin the log, and the others wait for it.
     const auto new_log = ANEL_TRY(copy->start_of_new_log());
@@ -76,7 +87,7 @@ Result<void> Host::open_log() {
     ledger_->check_path = [files = copy.get()] { return files->check_path(); };
     const auto failed = [this](const Result<Round>& durable) { take(tl::unexpected{durable.error()}); };
     ledger_->ledger = ANEL_TRY(LogLedger::open(site_.servers.connect(), std::move(copy), *start_of_log,
-                                               {.rotation = config.rotation, .durable = failed}));
+                                               {.rotation = given_settings().rotation, .durable = failed}));
     return {};
 }
 

@@ -24,6 +24,7 @@ using SimTime = Duration;
 
 /// What the wall clocks say when a world begins, if they are right.
 inline constexpr std::int64_t first_wall_us = 1'700'000'000'000'000;
+inline constexpr std::int64_t day_us = 86'400'000'000;
 
 /// One process. Its node's id is the rest modulo 64; from 64 on it is a second process of an id.
 using Process = Strong<struct ProcessTag>;
@@ -108,6 +109,10 @@ private:
 using Counts = std::map<std::string, std::uint64_t, std::less<>>;
 
 struct World {
+    /// Days pass in leaps, for the wall clocks only. This is their sum.
+    std::int64_t leaps_us = 0;
+    [[nodiscard]] std::int64_t true_wall_us() const { return first_wall_us + leaps_us + now().count(); }
+
     World(const Plan& the_plan, std::uint64_t seed, std::function<void(const std::string&)> sink)
         : plan{the_plan}, random{seed}, trace{std::move(sink)} {
         for (std::uint64_t id = 0; id < plan.nodes; ++id) nodes.push_back({id});

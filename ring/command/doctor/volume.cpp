@@ -109,8 +109,7 @@ Finding ledger_in(const std::string& folder, FileSystem& files, const Settings& 
     };
     auto opened = open_to_read(files, folder);
     if (!opened) return failed(opened.error());
-    for (const auto& checked : {check_format(folder, opened->file.identity(), settings.node.format),
-                                settings.ledger.empty() ? check_is_no_replica(opened->folders) : Result<void>{},
+    for (const auto& checked : {settings.ledger.empty() ? check_is_no_replica(opened->folders) : Result<void>{},
                                 check_start(opened->folders, opened->file, opened->mark, opened->output)}) {
         if (checked) continue;
         if (!settings.ledger.empty() && checked.error().code == ErrorCode::modified_externally &&

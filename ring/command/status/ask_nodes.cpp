@@ -8,6 +8,8 @@
 #include "client/dealer.hpp"
 #include "client/resolver.hpp"
 #include "common/client_protocol.hpp"
+#include "common/lines.hpp"
+#include "ring/daemon/clock.hpp"
 #include "ring/keys/key_files.hpp"
 
 namespace anel::command {
@@ -87,6 +89,11 @@ std::vector<NodeAnswer> ask_all(const std::vector<std::string>& addresses, int t
         auto asked = ask(context, address, timeout_ms, key);
         // The folder may be that of another ring than the one that is asked.
         if (asked.wrong_way && key && !access.key) asked = ask(context, address, timeout_ms, std::nullopt);
+        if (const auto& status = asked.answer.status) {
+            const auto now_ms = moment_now().wall_us / 1000;
+            asked.answer.clock_ahead_s =
+                parse_number<std::int64_t>(field_of(*status, "time_ms")).value_or(now_ms) / 1000 - now_ms / 1000;
+        }
         return asked.answer;
     };
     std::vector<std::future<NodeAnswer>> asked;

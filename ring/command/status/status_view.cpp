@@ -6,6 +6,7 @@
 #include <set>
 
 #include "common/lines.hpp"
+#include "ring/core/ledger.hpp"
 
 namespace anel::command {
 
@@ -55,6 +56,24 @@ std::string difference_of(const NodeAnswer& one, const NodeAnswer& other) {
         one.address, other.address, ledger);
 }
 
+bool are_far_apart(std::int64_t one_s, std::int64_t other_s) {
+    return std::abs(one_s - other_s) > clock_wrong_from_us / 1'000'000;
+}
+
+/// Empty: the node's clock agrees with that of this machine.
+std::string clock_warning(const NodeAnswer& answer) {
+    if (!are_far_apart(answer.clock_ahead_s, 0)) return {};
+    const auto minutes = (std::abs(answer.clock_ahead_s) + 30) / 60;
+    const auto far = minutes < 120       ? fmt::format("{} minutes", minutes)
+                     : minutes < 48 * 60 ? fmt::format("{} hours", (minutes + 30) / 60)
+                                         : fmt::format("{} days", (minutes + 12 * 60) / (24 * 60));
+    return fmt::format(
+        "its clock is {} {} that of this machine, and a node's clock gives the messages their times: set the one that "
+        "is "
+        "wrong (timedatectl)",
+        far, answer.clock_ahead_s > 0 ? "ahead of" : "behind");
+}
+
 }  // namespace
 
 bool is_serving(const NodeAnswer& answer) {
@@ -91,6 +110,10 @@ Health health_of(const std::vector<NodeAnswer>& answers) {
         const auto expected = parse_number(field_of(*answer.status, "nodes_expected")).value_or(0);
         if (size_of(*answer.status, "members") < expected) complete = false;
         if (!warnings_of(answer).empty()) complete = false;
+        // If the nodes agree with each other, the wrong clock may be ours.
+        for (const auto& other : answers) {
+            if (other.status && are_far_apart(answer.clock_ahead_s, other.clock_ahead_s)) complete = false;
+        }
     }
     if (!answered) return Health::no_answer;
     if (!ring) return Health::no_ring;
@@ -125,8 +148,24 @@ static std::vector<std::string> warning_lines(const std::vector<NodeAnswer>& ans
         for (const auto& line : warnings_of(answer)) {
             if (said.insert(line).second) lines.push_back(fmt::format("warning: {}: {}", answer.address, line));
         }
+        if (const auto line = clock_warning(answer); !line.empty()) {
+            lines.push_back(fmt::format("warning: {}: {}", answer.address, line));
+        }
     }
     return lines;
+}
+
+/// One line if all nodes have the same settings. On several machines each folder may have its own.
+static std::vector<std::string> settings_lines(const std::vector<NodeAnswer>& answers) {
+    std::set<std::string> summaries;
+    std::vector<std::string> lines;
+    for (const auto& answer : answers) {
+        if (!answer.status || !answer.status->contains("settings")) continue;
+        const auto summary = field_of(answer.status->at("settings"), "summary");
+        summaries.insert(summary);
+        lines.push_back(fmt::format("output at {}: {}", answer.address, summary));
+    }
+    return summaries.size() == 1 ? std::vector{"output: " + *summaries.begin()} : lines;
 }
 
 /// The nodes of one folder have the same readers, which are listed once. On several machines each has its own.
@@ -177,6 +216,7 @@ std::vector<std::string> table_of(const std::vector<NodeAnswer>& answers) {
                                     field("sequence"), holder, field("pending_messages")));
         if (const auto why = field("refuses_because"); why != "-") lines.back() += "  " + why;
     }
+    for (auto& line : settings_lines(answers)) lines.push_back(std::move(line));
     for (auto& line : reader_lines(answers)) lines.push_back(std::move(line));
     for (auto& line : warning_lines(answers)) lines.push_back(std::move(line));
     return lines;

@@ -16,12 +16,13 @@ struct NodeAnswer {
         silence,  ///< the node does not answer, or is not there
         key,      ///< it did not accept the key, or needs one, or takes none
         other,
-    } cause = Cause::other;  ///< the same for programs
+    } cause = Cause::other;          ///< the same for programs
+    std::int64_t clock_ahead_s = 0;  ///< of the node, against the clock of this machine
 };
 
 enum class Health {
-    healthy,    ///< every asked node takes pushes, and its view has as many members as it expects
-    degraded,   ///< the ring works, but a node is missing, is of another ring, or has a warning
+    healthy,  ///< every asked node takes pushes, and its view has as many members as it expects
+    degraded,  ///< the ring works, but a node is missing, is of another ring, has a warning, or has another time than the others
     no_ring,    ///< nodes answer, but none is in a view
     no_answer,  ///< no node answers
 };
@@ -37,7 +38,7 @@ enum class Health {
 [[nodiscard]] Health health_of(const std::vector<NodeAnswer>& answers);
 [[nodiscard]] int exit_code_of(Health health);
 [[nodiscard]] std::string name_of(Health health);
-/// The lines of the table: its heading, one for each answer, one for each named reader and each warning.
+/// The lines of the table: its heading, one for each answer, and those for the settings, the named readers and the warnings.
 [[nodiscard]] std::vector<std::string> table_of(const std::vector<NodeAnswer>& answers);
 /// A line if some node listens beyond its own machine and asks for no key; otherwise empty.
 [[nodiscard]] std::string warning_of(const std::vector<NodeAnswer>& answers);

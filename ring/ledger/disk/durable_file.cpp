@@ -154,8 +154,10 @@ Result<Descriptor> replace_file(FileSystem& files, const std::filesystem::path& 
 }
 
 Result<void> copy_bytes(FileSystem& files, const ReadAt& read, std::uint64_t end, BytesView first, int folder,
-                        const std::string& name) {
-    auto copy = ANEL_TRY(NewFile::create(files, folder, {.kind = "backup", .what = name, .is_folder_new = true}));
+                        const std::string& name, mode_t rights) {
+    const mode_t mode = rights | S_IRUSR | S_IWUSR;
+    auto copy =
+        ANEL_TRY(NewFile::create(files, folder, {.kind = "backup", .what = name, .mode = mode, .is_folder_new = true}));
     constexpr std::uint64_t part_bytes = 1024 * 1024;
     Bytes buffer;
     for (std::uint64_t at = 0; at < end; at += buffer.size()) {
@@ -170,7 +172,7 @@ Result<void> copy_bytes(FileSystem& files, const ReadAt& read, std::uint64_t end
 
 Result<void> copy_whole(FileSystem& files, int from, int folder, const std::string& name) {
     const auto status = ANEL_TRY(status_of(from, name));
-    return copy_bytes(files, reader_of(from, name), status.bytes, {}, folder, name);
+    return copy_bytes(files, reader_of(from, name), status.bytes, {}, folder, name, status.rights);
 }
 
 Result<Descriptor> open_folder_of(FileSystem& files, const std::filesystem::path& file) {

@@ -70,9 +70,9 @@ private:
                                               std::string_view text);
 
 /// Makes a file in a new folder: bytes [0, end) of `read`, or as many as there are, with `first` in place of the first
-/// ones.
+/// ones. @param rights  of the original; as with cp, the copy gives others no more than these and the umask allow
 [[nodiscard]] Result<void> copy_bytes(FileSystem& files, const ReadAt& read, std::uint64_t end, BytesView first,
-                                      int folder, const std::string& name);
+                                      int folder, const std::string& name, mode_t rights);
 [[nodiscard]] Result<void> copy_whole(FileSystem& files, int from, int folder, const std::string& name);
 
 /// Whether a new file of any kind may have this name.

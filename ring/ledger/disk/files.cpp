@@ -25,12 +25,14 @@ namespace anel {
 
 std::optional<FileStatus> status_at(int fd, const char* name) {
     struct statx got {};
-    if (env().status(fd, name, AT_EMPTY_PATH, STATX_TYPE | STATX_NLINK | STATX_INO | STATX_SIZE, got) != 0) return {};
+    if (env().status(fd, name, AT_EMPTY_PATH, STATX_TYPE | STATX_MODE | STATX_NLINK | STATX_INO | STATX_SIZE, got) != 0)
+        return {};
     return FileStatus{.bytes = got.stx_size,
                       .names = got.stx_nlink,
                       .inode = got.stx_ino,
                       .device = makedev(got.stx_dev_major, got.stx_dev_minor),
-                      .is_regular = S_ISREG(got.stx_mode)};
+                      .is_regular = S_ISREG(got.stx_mode),
+                      .rights = static_cast<mode_t>(got.stx_mode & ACCESSPERMS)};
 }
 
 Result<MappedTail> MappedTail::map(int fd, off_t begin, off_t end, std::string_view what) {

@@ -129,6 +129,7 @@ struct FileStatus {
     std::uint64_t inode = 0;
     dev_t device = 0;
     bool is_regular = false;
+    mode_t rights = 0;
 };
 [[nodiscard]] Result<FileStatus> status_of(int fd, std::string_view what);
 /// @param name  of a file in the folder `fd`; empty: `fd` itself   @return none: errno says why

@@ -13,7 +13,6 @@
 namespace anel {
 namespace {
 
-constexpr const char* index_folder = "index";
 constexpr std::uint64_t index_entry_bytes = offsetof(IndexEntry, round);
 constexpr std::uint64_t entries_at_once = 256;
 
@@ -22,7 +21,6 @@ std::uint32_t crc_of_entry(IndexEntry entry) {
     return crc32c(bytes_of(entry));
 }
 
-constexpr std::string_view last_ending = ".last";
 std::string last_name(std::uint64_t file) { return fmt::format("{}{}", file, last_ending); }
 
 Result<Descriptor> open_index(FileSystem& files, const Folders& folders, const std::string& name,
@@ -47,8 +45,6 @@ Result<std::optional<IndexEntry>> last_with_messages(IndexReader& index, const O
 }
 
 }  // namespace
-
-std::string index_name(std::uint64_t file) { return fmt::format("{}/{}/{}", ledger_folder, index_folder, file); }
 
 IndexEntry index_entry(const RecordHeader& header, const IndexEntry& before) {
     return {.first = {header.first},

@@ -71,9 +71,6 @@ private:
     std::uint64_t buffer_offset_ = 0;
 };
 
-/// Its path from the data folder.
-[[nodiscard]] std::string index_name(std::uint64_t file);
-
 /// The numbers of the files that have an index.
 [[nodiscard]] Result<std::vector<std::uint64_t>> list_indexed(FileSystem& files, const Folders& folders);
 

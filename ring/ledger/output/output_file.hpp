@@ -42,6 +42,14 @@ inline constexpr const char* output_name = "output.txt";
 }
 /// The hidden name that an archive has for a moment. It may be removed at any time: then the plain file stays.
 [[nodiscard]] inline std::string temporary_archive_name(std::uint64_t file) { return waiting_name({.number = file}); }
+/// The folder in `.anel` with the index of each file. Of a file that retention has removed, only the last entry is left,
+/// under its number and this ending (journal/round_index.hpp).
+inline constexpr const char* index_folder = "index";
+inline constexpr std::string_view last_ending = ".last";
+/// The path of a file's index, from the data folder.
+[[nodiscard]] inline std::string index_name(std::uint64_t file) {
+    return fmt::format("{}/{}/{}", ledger_folder, index_folder, file);
+}
 /// The number and the tag in a hidden name; none: it is another kind of name.
 [[nodiscard]] std::optional<OutputFile> waiting_file(const std::string& name);
 

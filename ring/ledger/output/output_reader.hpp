@@ -37,6 +37,9 @@ public:
     [[nodiscard]] Result<std::uint64_t> begin() const { return ANEL_TRY(oldest()).base; }
     /// Whether this byte belongs to a file before output.txt.
     [[nodiscard]] bool is_rotated(std::uint64_t offset) const { return offset < newest().base; }
+    /// Whether retention has removed this file with its index. Then it counts as removed even if somebody puts it back,
+    /// because nothing says any more where its messages are.
+    [[nodiscard]] Result<bool> is_expired(std::uint64_t file) const;
     [[nodiscard]] Result<bool> is_removed(const OutputFile& file) const;
     /// Whether any of these bytes belong to a file that is not there now.
     [[nodiscard]] Result<bool> is_removed(const ByteRange& range) const;

@@ -5,8 +5,10 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 
+#include "common/lines.hpp"
 #include "ring/ledger/disk/errors.hpp"
 #include "ring/ledger/output/output_reader.hpp"
 
@@ -26,7 +28,7 @@ Result<Descriptor> OutputReader::open_rotated(const std::string& file, int acces
 
 Result<OutputReader::OpenFile> OutputReader::open_text(std::uint64_t number) const {
     OpenFile plain;
-    if (manifest_.is_trimmed(number)) return plain;
+    if (ANEL_TRY(is_expired(number))) return plain;
     plain.fd = ANEL_TRY(open_rotated(rotated_name(number), O_RDWR));
     if (plain.fd.valid()) {
         // A short one may just be written by `unzstd`. One that has lost its name is about to be freed.
@@ -87,11 +89,23 @@ std::string OutputReader::name_of(const OutputFile& file) const {
     return archive_of(file) ? archive_name(file.number) : rotated_name(file.number);
 }
 
+Result<bool> OutputReader::is_expired(std::uint64_t file) const {
+    if (manifest_.is_trimmed(file)) return true;
+    if (file >= newest().number || status_at(data_, index_name(file).c_str())) return false;
+    // A file has no index before its first checkpoint either. But retention goes in order, and leaves a last entry.
+    const auto folder = ANEL_TRY(open_existing(*files_, anel_, index_folder, O_RDONLY | O_DIRECTORY));
+    if (!folder.valid()) return false;
+    const auto names = ANEL_TRY(list_names(folder.get(), ".anel/index"));
+    return std::ranges::any_of(names, [&](std::string_view name) {
+        return name.ends_with(last_ending) && parse_number(take_until('.', name)) >= file;
+    });
+}
+
 Result<bool> OutputReader::is_removed(const OutputFile& file) const {
     if (file.number >= newest().number) return false;
     if (manifest_.is_trimmed(file.number)) return true;
     for (const auto& one : {rotated_name(file.number), archive_name(file.number)}) {
-        if (status_at(data_, one.c_str())) return false;
+        if (status_at(data_, one.c_str())) return is_expired(file.number);
         if (errno != ENOENT) return io_failure("look for " + one, errno);  // ENOENT also if it is a link to nothing
     }
     return true;

@@ -150,11 +150,7 @@ Result<Engine> open_nats(const EngineAddress& address, const std::optional<LogSt
     const auto described = new_log ? std::optional{StreamDescription{*new_log, format}} : std::nullopt;
     StreamSearch search{*for_log, address, described, may_make};
     const auto about = ANEL_TRY(keep_trying(*engine.warnings, [&] { return search.refresh(); }));
-    if (about.format != format) {
-        return failure(
-            ErrorCode::bad_configuration,
-            fmt::format("format (ANEL_FORMAT): it must be that of the replicated ledger: {}", name_of(about.format)));
-    }
+    engine.format = about.format;
     engine.start = about.start;
     ANEL_TRY(keep_trying(*engine.warnings, open_second));
     const auto second = other.connection;
@@ -163,7 +159,8 @@ Result<Engine> open_nats(const EngineAddress& address, const std::optional<LogSt
     engine.nodes = std::move(other.nodes);
     engine.log =
         std::make_unique<NatsLog>(std::move(for_log), stream_of(address), log_subject_of(address, about.start.id));
-    engine.keys = std::make_unique<NatsValue>(second, address, about.start.id);
+    engine.keys = std::make_unique<NatsValue>(second, address, about.start.id, "");
+    engine.rotation = std::make_unique<NatsValue>(second, address, about.start.id, "-rotation");
     engine.watch = std::make_shared<NatsWatch>(second, address);
     engine.ask_copies = [second, what = "STREAM.INFO." + stream_of(address)] {
         const auto info = second->ask(what, nlohmann::json::object(), 1s);

@@ -20,11 +20,12 @@ constexpr std::uint64_t value_is_moving = 10164;
 
 }  // namespace
 
-NatsValue::NatsValue(std::shared_ptr<NatsConnection> connection, const EngineAddress& address, LedgerId ledger)
+NatsValue::NatsValue(std::shared_ptr<NatsConnection> connection, const EngineAddress& address, LedgerId ledger,
+                     std::string_view suffix)
     : connection_{std::move(connection)},
       stream_{keys_stream_of(address)},
       subjects_{fmt::format("anel.{}.keys.*", address.name)},
-      subject_{fmt::format("anel.{}.keys.{:016x}", address.name, ledger.value)},
+      subject_{fmt::format("anel.{}.keys.{:016x}{}", address.name, ledger.value, suffix)},
       replicas_{replicas_for(address)} {}
 
 tl::unexpected<Error> NatsValue::failed(const std::optional<JetStreamAnswer>& answer) const {

@@ -10,11 +10,13 @@
 
 namespace anel {
 
-/// The keys of a ledger. The stream is made whenever it is found missing: the nodes restore its value from their
+/// The keys or the rotation of a ledger. The stream is made whenever it is found missing: the nodes restore its values from their
 /// folders.
 class NatsValue final : public SharedValue {
 public:
-    NatsValue(std::shared_ptr<NatsConnection> connection, const EngineAddress& address, LedgerId ledger);
+    /// @param suffix  of the subject; it tells the values of a ledger apart
+    NatsValue(std::shared_ptr<NatsConnection> connection, const EngineAddress& address, LedgerId ledger,
+              std::string_view suffix);
 
     [[nodiscard]] Result<Seen> read() override;
     [[nodiscard]] Result<bool> replace(std::uint64_t position, const std::string& text) override;

@@ -396,6 +396,8 @@ function draw(picture) {
   drawCharts();
   drawNodes(ring, picture);
   drawReaders(picture);
+  const own = picture.nodes.find((node) => node.id === picture.served_by && node.answers);
+  put(at("settings"), own?.status.settings?.summary ?? "");
   drawOutput(picture.output);
   drawViews(picture.views);
 }

@@ -35,6 +35,11 @@ void Simulation::begin_faults() {
     repeat_fault(plan.disk_full_mean, [this] { fill_disk(); });
     repeat_fault(plan.no_descriptors_mean, [this] { use_up_descriptors(); });
     repeat_fault(plan.log_away_mean, [this] { take_log_away(); });
+    repeat_fault(plan.leap_mean, [this] {
+        const auto leap_us = static_cast<std::int64_t>(world_.random.below(static_cast<std::uint64_t>(day_us)));
+        world_.leaps_us += leap_us;
+        for (auto& host : hosts_) host->leap(leap_us);
+    });
     repeat_fault(plan.prune_mean, [this] { operator_.prune(); });
     repeat_fault(plan.compress_mean, [this] { operator_.compress(); });
     repeat_fault(plan.remove_mean, [this] { operator_.remove_oldest_file(); });

@@ -63,8 +63,8 @@ void Operator::run_retention(const std::string& name,
 void Operator::prune() {
     if (world_.plan.has_named_reader && !site_.reader_has_name) return;
     run_retention("prune", [this](FileSystem& files, const std::string& folder) {
-        PruneOptions options;
-        options.limits.bytes = world_.plan.retention_bytes;
+        const bool is_of_node_0 = world_.any_node().value == 0;
+        const PruneOptions options{.now_us = world_.true_wall_us() + (is_of_node_0 ? world_.plan.wrong_clock_us : 0)};
         return anel::prune(files, folder, options).map([](const PruneReport&) {});
     });
 }

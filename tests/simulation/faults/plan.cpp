@@ -159,6 +159,18 @@ void stop_at_links(Plan& plan) {
     plan.power_cut_at_name = 0.05;
 }
 
+/// Weeks pass, each day has a file, and one clock may be far off. More wrong clocks would each cost a day.
+void retain_days(Plan& plan, Random& random) {
+    plan.config.rotation.seconds = 86'400;
+    plan.retention_days = random.between(1, 6);
+    if (random.chance(0.8)) plan.retention_bytes = 0;
+    plan.leap_mean = random.between(20ms, 150ms);
+    plan.wall_jump = 0;
+    plan.wall_jump_mean = Duration{0};
+    const auto hours = static_cast<std::int64_t>(random.between(1, random.chance(0.5) ? 72 : 10'000));
+    if (random.chance(0.7)) plan.wrong_clock_us = (random.chance(0.5) ? hours : -hours) * (day_us / 24);
+}
+
 /// Sessions retire within seconds. The clocks of writers say how idle one is, so none of them may be wrong by hours.
 void retire_soon(Plan& plan, Random& random) {
     plan.config.sessions = random.between(1, 4);
@@ -229,6 +241,9 @@ Plan plan_of(std::uint64_t seed, const PlanRange& range) {
     plan.readers = random.between(1, 2);
     plan.client_rotates = plan.clients > 1 && random.chance(0.2);
     if (is_about_ledger && plan.prune_mean > Duration{0} && random.chance(0.5)) keep_little(plan, random);
+    const bool retires_soon = plan.config.sessions != NodeConfig{}.sessions;
+    if (plan.prune_mean > Duration{0} && !retires_soon && random.chance(0.3)) retain_days(plan, random);
+    plan.settings_differ = random.chance(0.5);
     return plan;
 }
 
@@ -276,6 +291,7 @@ std::string describe(const Plan& plan) {
     mean("no_descriptors", plan.no_descriptors_mean);
     mean("log_away", plan.log_away_mean);
     mean("prune", plan.prune_mean);
+    mean("leap", plan.leap_mean);
     mean("compress", plan.compress_mean);
     mean("remove", plan.remove_mean);
     mean("verify", plan.verify_mean);
@@ -311,6 +327,8 @@ std::string describe(const Plan& plan) {
     part("bye", plan.bye);
     part("hello_sleeps", plan.hello_sleeps);
     if (plan.has_named_reader) text += " named_reader";
+    if (plan.wrong_clock_us != 0) text += fmt::format(" clock_ahead={}h", plan.wrong_clock_us / (day_us / 24));
+    if (plan.settings_differ) text += " settings_differ";
     if (plan.config.rotation.bytes == 1) text += " many_files";
     if (plan.rival) text += " rival";
     if (plan.vandal) text += " vandal";

@@ -98,7 +98,11 @@ struct Plan {
     // What the nodes do with rotated files, each at times of its own.
     Duration prune_mean{0};
     std::uint64_t retention_bytes = 0;
-    bool has_named_reader = false;  ///< the first one. Nothing but retention removes files then
+    std::uint64_t retention_days = 0;
+    bool settings_differ = false;     ///< each node is given other limits; those of a ledger's first node count
+    Duration leap_mean{0};            ///< hours pass at once
+    std::int64_t wrong_clock_us = 0;  ///< the wall clock of node 0 is so much ahead
+    bool has_named_reader = false;    ///< the first one. Nothing but retention removes files then
     Duration compress_mean{0};
 
     // The operator.

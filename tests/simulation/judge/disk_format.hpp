@@ -29,6 +29,12 @@ struct SegmentHead {
     std::uint64_t life = 0;
 };
 
+/// Those in `.anel/settings`; 0: none.
+struct StoredLimits {
+    std::uint64_t bytes = 0;
+    std::uint64_t days = 0;
+};
+
 /// A little-endian number; 0 where the bytes end before.
 [[nodiscard]] std::uint64_t number_at(std::string_view bytes, std::size_t offset, std::size_t size = 8);
 [[nodiscard]] std::uint64_t xxh3_of(std::string_view bytes);

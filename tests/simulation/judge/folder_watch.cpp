@@ -57,11 +57,24 @@ void FolderWatch::saw(const Program& program, const FileCall& call, const Shared
     } else if (call.kind == FileCall::sync) {
         find_durable();
     } else if (call.kind == FileCall::unlink && program.name == "prune" && number_of_rotated(call.name) != 0) {
-        world_.strike(Fault::pruned);
-        judge_.removed(number_of_rotated(call.name));
+        pruned(number_of_rotated(call.name));
     } else {
         count_names(call, file);
     }
+}
+
+void FolderWatch::pruned(std::uint64_t number) {
+    world_.strike(Fault::pruned);
+    std::map<std::uint64_t, Judge::FileSizes> sizes;
+    for (const auto& [name, file] : disk_.find(data_)->names) {
+        const auto of = name == "output.txt" ? newest_file() : number_of_rotated(name);
+        sizes[of].text = std::max<std::uint64_t>(sizes[of].text, file->bytes.size());
+        if (const auto index = find(fmt::format(".anel/index/{}", of))) sizes[of].index = index->bytes.size();
+    }
+    const auto settings = find(".anel/settings");
+    if (!settings) throw Violation{fmt::format("S2: {} has lost its settings", data_)};
+    judge_.check_pruned(number, {number_at(settings->bytes, 40), number_at(settings->bytes, 48)}, sizes);
+    judge_.removed(number);
 }
 
 /// Some things are worth counting, to show that the worlds come to them.

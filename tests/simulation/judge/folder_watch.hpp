@@ -37,6 +37,7 @@ private:
     };
     void saw(const Program& program, const FileCall& call, const SharedFile& file);
     void decided(const Program& program, const SharedFile& segment, std::uint64_t slot);
+    void pruned(std::uint64_t number);
     void find_durable();
     void count_names(const FileCall& call, const SharedFile& folder);
     [[nodiscard]] SharedFile find(const std::string& path) const { return disk_.find(data_ + "/" + path); }

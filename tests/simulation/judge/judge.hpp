@@ -68,6 +68,12 @@ public:
     void check_text(std::uint64_t offset, std::string_view text) const;
     /// A rotated file of the output may be missing from now on.
     void removed(std::uint64_t file) { removed_.insert(file); }
+    struct FileSizes {
+        std::uint64_t text = 0;
+        std::uint64_t index = 0;
+    };
+    /// Retention removes a file of a folder. @param sizes  of what the folder has now, by the numbers of the files
+    void check_pruned(std::uint64_t file, StoredLimits limits, const std::map<std::uint64_t, FileSizes>& sizes);
     /// A reader at this cursor gets a round.
     void given(const std::string& reader, const Cursor& before, const RoundText& given, bool must_be_durable) const;
 
@@ -99,6 +105,7 @@ private:
         explicit DecidedRound(StoredRound stored);
         std::vector<PrintedMessage> messages;
         bool was_durable = false;
+        WallTime true_us = 0;  ///< when it was decided
     };
 
     void add(const DecidedRound& round);
@@ -132,6 +139,7 @@ private:
     Round durable_;
     std::set<std::uint64_t> removed_;   ///< files of the output
     std::optional<Round> restored_to_;  ///< the newest round that the last restore left
+    std::set<std::int64_t> periods_;    ///< that had a round
     bool may_be_empty_ = false;
     std::uint64_t forgotten_ = 0;
     Sequence forgotten_sequence_;

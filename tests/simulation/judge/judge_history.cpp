@@ -7,8 +7,10 @@ namespace anel::simulation {
 
 void Judge::decided(StoredRound stored) {
     world_.count("rounds");
-    const DecidedRound round{std::move(stored)};
+    DecidedRound round{std::move(stored)};
+    round.true_us = world_.true_wall_us();
     check_round(round);
+    periods_.insert(period_of(round.record.wall_us));
     add(round);
 }
 

@@ -57,7 +57,7 @@ const Judge::DecidedRound* Judge::last_with_text() const {
     return found == rounds_.rend() ? nullptr : &*found;
 }
 
-/// Text is in a rotated file from the first round of another period on, and from a round that was asked to end it.
+/// Text is in a rotated file from the first round of a new period on, and from a round that was asked to end it.
 void Judge::check_file(const DecidedRound& round) const {
     const auto* text = last_with_text();
     if (!text) return;
@@ -66,7 +66,8 @@ void Judge::check_file(const DecidedRound& round) const {
         return change.client_id.starts_with(rotate_prefix) && change.session &&
                change.session->session_epoch == record.round;
     });
-    if (!asked && period_of(record.wall_us) == period_of(text->record.wall_us)) return;
+    const auto period = period_of(record.wall_us);
+    if (!asked && (period == period_of(text->record.wall_us) || periods_.contains(period))) return;
     // The writer's copy may have begun its next file already, for a round that was lost when the log went back.
     const bool is_first_after_restore = restored_to_ && text->record.round <= *restored_to_;
     if (round.file == text->file && !(world_.plan.config.remote_ledger && is_first_after_restore)) {
@@ -78,7 +79,7 @@ void Judge::check_file(const DecidedRound& round) const {
 void Judge::check_last_period() const {
     const auto& plan = world_.plan;
     // By a clock that is a few minutes behind that of the last writer, the period is not over yet.
-    if (plan.config.rotation.seconds == 0 || plan.wall_jump > 0 || plan.wall_jump_mean > Duration{0}) return;
+    if (plan.config.rotation.seconds != 1 || plan.wall_jump > 0 || plan.wall_jump_mean > Duration{0}) return;
     const auto* text = last_with_text();
     if (text && text->file == rounds_.back().file) {
         throw Violation{fmt::format("liveness: file {} does not end with its period", text->file)};

@@ -379,12 +379,15 @@ BOOST_AUTO_TEST_CASE(what_the_file_system_lacks_is_named) {
 }
 
 // The trap: nodes have different formats.
-BOOST_AUTO_TEST_CASE(a_data_folder_of_another_format_is_refused) {
+BOOST_AUTO_TEST_CASE(a_ledger_keeps_the_format_and_the_rotation_that_it_was_made_with) {
     const Folder folder;
-    static_cast<void>(must_open(options_for(folder)));
     auto options = options_for(folder);
     options.format = OutputFormat::jsonl;
-    has(refusal(options, ErrorCode::folder_unusable), "classic");
+    options.settings.retention.days = 7;
+    static_cast<void>(must_open(options));
+    const auto ledger = must_open(options_for(folder));
+    BOOST_TEST((ledger->format() == OutputFormat::jsonl));
+    BOOST_TEST(ledger->rotation().seconds == seconds_of_day);
 }
 
 BOOST_AUTO_TEST_CASE(each_file_of_an_older_or_a_newer_version_is_refused_with_the_same_code) {

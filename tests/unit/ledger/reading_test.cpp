@@ -41,7 +41,7 @@ public:
     explicit Writer(const fs::path& folder, std::uint64_t file_bytes = 0) {
         LedgerOptions options;
         options.folder = folder;
-        options.rotation.bytes = file_bytes;
+        options.settings.rotation = {.bytes = file_bytes};
         ledger_ = must_open(options);
         const auto tip = ledger_->read({0})->tip;
         segment_ = must_grant(*ledger_, tip.epoch.value).segment;

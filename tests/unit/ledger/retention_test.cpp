@@ -2,12 +2,14 @@
 #include <boost/test/unit_test.hpp>
 #include <fstream>
 #include <functional>
+#include <random>
 #include <set>
 #include <thread>
 
 #include "ring/inspect/audit.hpp"
 #include "ring/inspect/backup.hpp"
 #include "ring/inspect/repair.hpp"
+#include "ring/retention/disk_space.hpp"
 #include "ring/retention/prune.hpp"
 #include "tests/unit/common/seed.hpp"
 #include "tests/unit/ledger/world/hooked_files.hpp"
@@ -120,6 +122,8 @@ void check_backups(const std::function<std::function<void()>(KeptFolder&)>& prep
         before_open.action = {};
         BOOST_REQUIRE_MESSAGE(report, why(report));
         BOOST_TEST(report->sound());
+        const auto checked = audit(target.path()).value();
+        BOOST_TEST((!checked.difference && !checked.last_round_pending), checked.difference.value_or("pending"));
         const auto given = read_from(target.path());
         BOOST_REQUIRE(!given.error && !given.sequences.empty());
         BOOST_TEST(given.sequences.back() == report->last_sequence.value);
@@ -165,12 +169,88 @@ BOOST_FIXTURE_TEST_CASE(a_file_stays_until_a_checkpoint_has_passed_it, KeptFolde
 BOOST_AUTO_TEST_CASE(a_wrong_clock_takes_one_day_and_blocks_nothing) {
     BOOST_TEST(old_files({101, 102}, 102) == 0U);
     BOOST_TEST(old_files({101, 102, 103}, 103) == 1U);
-    BOOST_TEST(old_files({101, 102, 103}, 9000) == 1U);                              // only the pruner's clock
-    BOOST_TEST(old_files({101, 102, 103, 9000}, 9000) == 2U);                        // the ring's, too
-    BOOST_TEST(old_files({101, 102, 103, 9000, 103, 9000, 103, 9000}, 9000) == 2U);  // two machines that disagree
-    BOOST_TEST(old_files({101, 102, 103, 1}, 103) == 2U);                            // a clock that went back
-    BOOST_TEST(old_files({9000, 101, 102, 103}, 103) == 2U);                         // one that was put right
+    BOOST_TEST(old_files({101, 102, 103}, 9000) == 2U);                    // only the pruner's clock
+    BOOST_TEST(old_files({101, 102, 103, 9000}, 9000) == 2U);              // the ring's, too
+    BOOST_TEST(old_files({101, 9001, 102, 9002, 103, 9003}, 9003) == 3U);  // two machines that disagree
+    BOOST_TEST(old_files({101, 102, 103, 1}, 103) == 1U);                  // a clock that went back
+    BOOST_TEST(old_files({9000, 101, 102, 103}, 103) == 2U);               // one that was put right
     BOOST_TEST(old_files({101, 102, 103}, 1) == 0U);
+}
+
+BOOST_AUTO_TEST_CASE(whichever_of_two_clocks_begins_the_files_they_go_a_day_early_at_most_and_not_much_later) {
+    constexpr WallTime hour = one_day / 24;
+    constexpr WallTime days = 8;
+    for (std::uint64_t seed = 0; seed < 500; ++seed) {
+        BOOST_TEST_INFO_SCOPE("seed " << seed);
+        std::mt19937_64 random{seed};
+        const auto up_to = [&](WallTime most) { return std::uniform_int_distribution<WallTime>{0, most}(random); };
+        const WallTime offset = (seed % 2 == 0 ? 1 : -1) * up_to(seed % 4 < 2 ? 3 * one_day : 400 * one_day);
+        WallTime now = 1000 * one_day;
+        Manifest manifest;
+        std::vector<WallTime> rotated_at;
+        for (; now < 1030 * one_day; now += hour + up_to(6 * hour)) {
+            manifest.push_back({.number = manifest.back().number + 1, .begun_us = now + up_to(1) * offset});
+            rotated_at.push_back(now);
+        }
+        for (const WallTime clock : {now, now + offset}) {
+            const auto old = count_old_files(manifest, days, clock);
+            BOOST_REQUIRE(old > 0U);
+            BOOST_TEST(now - rotated_at[old - 1] >= (days - 1) * one_day);
+            BOOST_TEST(now - rotated_at[old] < (days + 4) * one_day);
+        }
+    }
+}
+
+BOOST_FIXTURE_TEST_CASE(without_limits_of_its_own_it_goes_by_those_of_the_ledger, KeptFolder) {
+    BOOST_TEST(pruned({}).removed.empty());
+    BOOST_TEST(count_due_messages(files, folder.path(), {.bytes = 5 * 8192}, 0).value() == 0U);
+    BOOST_TEST(count_due_messages(files, folder.path(), {.bytes = 3 * 8192}, 0).value() == 4U);
+    BOOST_TEST(count_due_messages(files, folder.path(), nearly_nothing, 0).value() == 10U);
+    BOOST_REQUIRE(replace_settings(files, ledger->folders(), {.retention = {.bytes = 3 * 8192}}));
+    pruned({});
+    BOOST_TEST(finished() == (Numbers{3, 4}));
+}
+
+BOOST_FIXTURE_TEST_CASE(a_limit_that_is_raised_meanwhile_saves_the_remaining_files, KeptFolder) {
+    BOOST_REQUIRE(replace_settings(files, ledger->folders(), {.retention = nearly_nothing}));
+    Interrupted raising{1, [&] { BOOST_REQUIRE(replace_settings(files, ledger->folders(), {})); }};
+    BOOST_REQUIRE(prune(raising, folder.path(), {}));
+    BOOST_TEST(finished().size() >= 3U);
+}
+
+BOOST_FIXTURE_TEST_CASE(damaged_settings_remove_nothing, KeptFolder) {
+    BOOST_REQUIRE(replace_settings(files, ledger->folders(), {.retention = {.bytes = 1 << 24}}));
+    std::fstream{folder.path() / ".anel/settings"}.seekp(40).write("\1\0\0\0", 4);
+    const auto report = prune(files, folder.path(), {});
+    BOOST_REQUIRE(!report);
+    BOOST_TEST((report.error().code == ErrorCode::ledger_damaged));
+    BOOST_TEST(finished() == (Numbers{1, 2, 3, 4}));
+}
+
+BOOST_FIXTURE_TEST_CASE(files_that_wait_to_be_compressed_are_not_removed_for_their_size, KeptFolder) {
+    BOOST_REQUIRE(
+        replace_settings(files, ledger->folders(), {.retention = {.bytes = 7 * 4096}, .compress = Compress::zstd}));
+    if (!disk_space_at(ledger->folders().data.get()).has_room()) return;  // process.retention has a disk of its own
+    BOOST_TEST((pruned({}).obstacle == Obstacle::compression));
+    BOOST_TEST(finished() == (Numbers{1, 2, 3, 4}));
+    pruned({.not_compressible = {3, 4}});
+    BOOST_TEST(finished() == (Numbers{2, 3, 4}));
+}
+
+BOOST_FIXTURE_TEST_CASE(a_file_that_is_put_back_after_its_removal_is_named_and_left_alone, KeptFolder) {
+    const Folder saved;
+    std::filesystem::copy(folder.path(), saved.path());
+    pruned({{.bytes = 3 * 8192}});
+    for (const std::uint64_t file : {2U, 1U}) {
+        std::filesystem::copy(saved.path() / rotated_name(file), folder.path());
+        const auto given = read_from(folder.path());
+        BOOST_TEST(!given.error);
+        BOOST_TEST(given.sequences == (Numbers{5, 6, 7, 8, 9, 10}));
+        BOOST_TEST(audit(folder.path()).value().has(FindingKind::file_expired));
+        check_clean();
+    }
+    pruned();
+    BOOST_TEST(finished() == (Numbers{1, 2}));
 }
 
 BOOST_FIXTURE_TEST_CASE(no_file_goes_of_which_a_named_reader_lacks_a_message, KeptFolder) {
@@ -339,7 +419,7 @@ BOOST_FIXTURE_TEST_CASE(the_manifest_is_trimmed_with_its_files_and_late_writers_
     BOOST_TEST(manifest_files(copy) == left);
     BOOST_TEST(read_from(copy.path()).sequences == (Numbers{141, 142}));
     std::ofstream{copy.path() / rotated_name(1)} << "put back";
-    BOOST_TEST(audit(copy.path())->has(FindingKind::file_extra));
+    BOOST_TEST(audit(copy.path())->has(FindingKind::file_expired));
     std::filesystem::remove(copy.path() / ".anel/manifest.66.first");
     BOOST_TEST((FileLedger::open(options_for(copy)).error().code == ErrorCode::ledger_damaged));
 }
@@ -405,6 +485,13 @@ BOOST_AUTO_TEST_CASE(a_backup_is_sound_whenever_a_new_file_gets_its_name_and_the
             BOOST_TEST(committed.indexed() == Numbers{6});
         };
     });
+}
+
+BOOST_FIXTURE_TEST_CASE(a_backup_has_the_text_of_a_round_that_is_decided_and_not_written_yet, KeptFolder) {
+    BOOST_REQUIRE(ledger->write_record(segment, make_round(11)) && ledger->decide(segment, {11}));
+    const Folder target;
+    BOOST_TEST(backup(folder.path(), target.path()).value().last_round.value == 11U);
+    BOOST_TEST(!audit(target.path()).value().last_round_pending);
 }
 
 BOOST_AUTO_TEST_CASE(an_audit_is_clean_whenever_its_newest_file_is_rotated_and_pruned,

@@ -74,7 +74,7 @@ private:
 
 LedgerOptions rotating(const Folder& folder, const OutputRotation& rotation) {
     auto options = options_for(folder);
-    options.rotation = rotation;
+    options.settings.rotation = rotation;
     return options;
 }
 
@@ -125,6 +125,20 @@ BOOST_AUTO_TEST_CASE(rotation_begins_a_file_by_bytes_or_time_and_never_after_an_
     // The file was empty for eight days, and has text of today.
     const OutputFill late{.bytes = 1000, .begun_us = day, .last_us = 9 * day};
     BOOST_TEST(!(OutputRotation{.seconds = 86'400}.begins_file(late, round(9 * day + 1))));
+}
+
+BOOST_AUTO_TEST_CASE(two_nodes_whose_clocks_are_in_different_periods_each_end_a_file_only_once_in_a_period) {
+    constexpr std::int64_t day = 86'400'000'000;
+    const auto begins = [](WallTime last_us, WallTime own_us, WallTime now_us) {
+        auto record = make_round(5);
+        record.wall_us = now_us;
+        return OutputRotation{.seconds = 86'400}.begins_file({.bytes = 1, .last_us = last_us, .own_us = own_us},
+                                                             record);
+    };
+    BOOST_TEST(begins(9 * day, 0, 400 * day));
+    BOOST_TEST(!begins(9 * day, 400 * day, 400 * day + 1));
+    BOOST_TEST(!begins(400 * day, 9 * day, 9 * day + 1));
+    BOOST_TEST(begins(400 * day, 9 * day, 10 * day));
 }
 
 BOOST_AUTO_TEST_CASE(only_the_round_that_begins_a_session_of_anel_rotate_rotates_the_file) {

@@ -2,6 +2,8 @@
 #include <boost/test/unit_test.hpp>
 
 #include "ring/daemon/command_line.hpp"
+#include "ring/daemon/ledger_settings.hpp"
+#include "ring/daemon/quantity.hpp"
 #include "tests/unit/why.hpp"
 
 using namespace anel;
@@ -34,6 +36,43 @@ BOOST_AUTO_TEST_CASE(flags_win_over_environment_and_that_over_the_file) {
     BOOST_TEST(settings->port == 1);
     BOOST_TEST((settings->node.linger == std::chrono::milliseconds{2}));
     BOOST_TEST(settings->node.segment_bytes == 307'200);
+}
+
+BOOST_AUTO_TEST_CASE(sizes_and_times_are_read_as_people_write_them) {
+    constexpr std::uint64_t gib = 1 << 30;
+    for (const auto* text : {"20G", "20g", "20Gi", "20GiB", "20 GiB", "20480M", "21474836480"}) {
+        BOOST_TEST(parse_bytes(text).value_or(0) == 20 * gib, text);
+    }
+    BOOST_TEST(parse_bytes("20GB").value() == 20'000'000'000U);
+    BOOST_TEST(parse_bytes("1.5T").value() == 1536 * gib);
+    for (const auto* text :
+         {"", "G", "-1G", "1.G", ".5G", "1.2.3G", "1.000", "1,5G", "1  G", "1 ", "20X", "1e3", "99999999T"}) {
+        BOOST_TEST(!parse_bytes(text), text);
+    }
+    const auto days = [](const char* text) { return parse_duration(text, std::chrono::days{1}).value_or(0); };
+    for (const auto* text : {"14", "14d", "14 days", "2w", "336h"}) BOOST_TEST(days(text) == 14U, text);
+    BOOST_TEST(days("1y") == 365U);
+    for (const auto* text : {"6m", "6 months", "12h", "1.5d", "14G"}) BOOST_TEST(days(text) == 0U, text);
+    for (const std::uint64_t bytes : {0UL, 1UL, 1000UL, 4097UL, 20 * gib, 20'000'000'000UL}) {
+        BOOST_TEST(parse_bytes(bytes_text(bytes)).value() == bytes);
+    }
+    BOOST_TEST(seconds_text(86'400) + seconds_text(5400) + seconds_text(61) == "1d90m61s");
+}
+
+BOOST_AUTO_TEST_CASE(a_node_warns_only_of_values_that_it_was_given_and_that_are_not_in_force) {
+    const auto stored = with_values({}, {"flag", {{"retention_bytes", "8G"}, {"retention_days", "30"}}}).value();
+    const auto warnings = [&](Values values) {
+        auto node = resolve_settings({{"flag", std::move(values)}}).value();
+        node.node.rotation = stored.rotation_in_force();
+        return warnings_about(node, stored);
+    };
+    BOOST_TEST(warnings({}).empty());
+    BOOST_TEST(warnings({{"retention_days", "30d"}, {"output_bytes", "0"}, {"output_seconds", "1d"}}).empty());
+    const auto said = warnings({{"retention_days", "0"}, {"retention_bytes", "1G"}, {"compress", "off"}});
+    BOOST_REQUIRE(said.size() == 1U);
+    BOOST_TEST(said[0].ends_with("anel settings shared_data --retention-bytes 1GiB --retention-days 0"), said[0]);
+    BOOST_TEST(warnings_about({}, stored).at(0).ends_with("restart it"));
+    BOOST_TEST(!with_values(stored, {"flag", {{"output_seconds", "1w"}}}));
 }
 
 BOOST_AUTO_TEST_CASE(a_wrong_value_of_any_setting_names_setting_value_source_and_what_is_allowed) {

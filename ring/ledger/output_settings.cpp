@@ -1,0 +1,88 @@
+#include "ring/ledger/output_settings.hpp"
+
+#include <fcntl.h>
+#include <sys/file.h>
+
+#include <array>
+#include <cerrno>
+
+#include "ring/ledger/disk/durable_file.hpp"
+#include "ring/ledger/disk/errors.hpp"
+#include "ring/ledger/disk/file_header.hpp"
+
+namespace anel {
+namespace {
+
+constexpr const char* settings_name = "settings";
+constexpr const char* settings_path = ".anel/settings";
+constexpr std::array<char, 8> settings_magic{'A', 'N', 'E', 'L', 'S', 'E', 'T', '\n'};
+constexpr std::uint32_t settings_version = 1;
+
+struct SettingsFile {
+    std::array<char, 8> magic = settings_magic;
+    std::uint32_t version = settings_version;
+    std::uint32_t crc = 0;  ///< CRC32C of the fields that follow
+    OutputSettings settings;
+};
+
+SettingsFile file_with(const OutputSettings& settings) {
+    SettingsFile file{.settings = settings};
+    file.crc = crc_of_header(file);
+    return file;
+}
+
+}  // namespace
+
+OutputRotation OutputSettings::rotation_in_force() const {
+    constexpr std::uint64_t retained_file_bytes_max = std::uint64_t{1} << 30U;
+    constexpr std::uint64_t archived_file_bytes = std::uint64_t{256} << 20U;
+    auto result = rotation;
+    if (retention.bytes != 0) {
+        if (result.bytes == 0) result.bytes = std::min(retention.bytes / 8, retained_file_bytes_max);
+        result.seconds_min = 0;  // within seconds one file could outgrow the limit and the disk
+    }
+    if (retention.days != 0 && result.seconds == 0) result.seconds = seconds_of_day;
+    if (compress != Compress::off && result.bytes == 0 && result.seconds == 0) result.bytes = archived_file_bytes;
+    return result;
+}
+
+Result<OutputSettings> read_settings(FileSystem& files, const Folders& folders) {
+    const auto fd = ANEL_TRY(open_existing(files, folders.anel.get(), settings_name, O_RDONLY | O_NONBLOCK));
+    if (!fd.valid()) return OutputSettings{};
+    const auto what = (folders.path / settings_path).string();
+    const auto file = ANEL_TRY(read_header<SettingsFile>(fd.get(), 0, what));
+    if (file.magic == settings_magic) ANEL_TRY(check_version(file.version, settings_version, what));
+    if (file.magic != settings_magic || file.crc != crc_of_header(file) || file.settings.compress > Compress::zstd) {
+        return ledger_damaged(what + " is damaged", "remove it, and store the settings again with anel settings");
+    }
+    return file.settings;
+}
+
+Result<void> seed_settings(FileSystem& files, const Folders& folders, const OutputSettings& settings) {
+    const auto file = file_with(settings);
+    ANEL_TRY(create_file(files, folders.anel.get(), settings_name, {.kind = settings_name, .what = settings_path},
+                         {bytes_of(file)}));
+    return {};
+}
+
+Result<Descriptor> lock_settings(FileSystem& files, const Folders& folders) {
+    auto locked = ANEL_TRY(open_existing(files, folders.anel.get(), ".", O_RDONLY | O_DIRECTORY));
+    if (::flock(locked.get(), LOCK_EX) != 0) return io_failure(fmt::format("lock {}", settings_path), errno);
+    return locked;
+}
+
+Result<void> replace_settings(FileSystem& files, const Folders& folders, const OutputSettings& settings) {
+    const auto ledger = ANEL_TRY(open_existing(files, folders.anel.get(), "ledger", O_RDONLY));
+    auto fresh = ANEL_TRY(
+        NewFile::create_like(ledger.get(), files, folders.anel.get(), {.kind = settings_name, .what = settings_path}));
+    const auto file = file_with(settings);
+    ANEL_TRY(fresh.append({bytes_of(file)}));
+    return fresh.replace(settings_name);
+}
+
+Result<void> copy_settings(FileSystem& files, const Folders& from, const Folders& to) {
+    const auto fd = ANEL_TRY(open_existing(files, from.anel.get(), settings_name, O_RDONLY | O_NONBLOCK));
+    return fd.valid() ? copy_whole(files, fd.get(), to.anel.get(), settings_name) : Result<void>{};
+}
+
+}  // namespace anel

@@ -1,0 +1,30 @@
+// How full the disk of a folder is.
+#pragma once
+
+#include <sys/statvfs.h>
+
+#include <algorithm>
+#include <cstdint>
+#include <limits>
+
+namespace anel {
+
+/// In bytes. A file system that does not tell counts as endless.
+struct DiskSpace {
+    std::uint64_t size = 0;
+    std::uint64_t available = std::numeric_limits<std::int64_t>::max();  ///< to users other than root
+
+    /// A tenth of the disk, and 1 GiB at most. With less than this available, the operator is warned.
+    [[nodiscard]] std::uint64_t reserve() const { return std::min(size / 10, std::uint64_t{1} << 30U); }
+    [[nodiscard]] bool is_low() const { return available < reserve(); }
+    /// Whether the output may exceed its limit while files wait to be compressed.
+    [[nodiscard]] bool has_room() const { return available >= 3 * reserve(); }
+};
+
+[[nodiscard]] inline DiskSpace disk_space_at(int fd) {
+    struct statvfs system {};
+    if (::fstatvfs(fd, &system) != 0 || system.f_blocks == 0) return {};
+    return {system.f_blocks * system.f_frsize, system.f_bavail * system.f_frsize};
+}
+
+}  // namespace anel

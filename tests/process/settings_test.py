@@ -1,0 +1,118 @@
+"""The ledger stores format, rotation, retention and compression. Nodes go by it, and `anel settings` changes it."""
+
+import json
+import pathlib
+
+from common import BINARIES, HttpRing, main, push_text, wait_until
+from parts.reading import ReadingTest, change, numbered, run
+from parts.signing import SigningTest
+
+LARGE = 30_000 * b"an order "
+
+
+def warnings(ring, node=0):
+    return "\n".join(ring.status(node)["warnings"])
+
+
+class Settings(ReadingTest):
+    def test_a_node_goes_by_the_ledger_and_prints_the_command_for_what_it_was_given(self):
+        ring = HttpRing(BINARIES, nodes=3)
+        ring.nodes[0].environment.update(ANEL_FORMAT="jsonl", ANEL_RETENTION_DAYS="1y")
+        ring.nodes[2].environment.update(ANEL_FORMAT="classic", ANEL_RETENTION_BYTES="64k")
+        others, ring.nodes = ring.nodes[1:], ring.nodes[:1]
+        self.enterContext(ring).wait_healthy()
+        for _ in range(3):
+            self.must("send", "--nodes", ring.address(0), "-", input=LARGE)
+            self.must("rotate", "--nodes", ring.address(0))
+        ring.nodes += others
+        for node in others:
+            node.start()
+        ring.wait_healthy()
+        push_text(ring, 2, "last")
+        self.assertEqual([json.loads(line)["sequence"] for line in self.must("read", ring.data).splitlines()], [1, 2, 3, 4])
+
+        command = f"anel settings {ring.data} --retention-bytes 64KiB"
+        self.assertEqual(warnings(ring, 0) + warnings(ring, 1), "")
+        code, shown, _ = run("status", "--nodes", ring.addresses())
+        self.assertEqual(code, 1)
+        self.assertIn(b"\noutput: jsonl, a new file every 1d, retention 365d, not compressed\n", shown)
+        for text in shown.decode(), ring.log_tail(2, lines=100):
+            self.assertIn(command + "\n", text)
+            self.assertIn("ANEL_FORMAT=classic, but the ledger has jsonl", text)
+        metrics = ring.metrics(2)
+        self.assertEqual([metrics[f"anel_{name}"] for name in ("retention_bytes", "retention_seconds", "rotation_seconds")],
+                         [0, 365 * 86400, 86400])
+
+        code, _, said = run(*command.split()[1:])
+        self.assertEqual(code, 1)
+        self.assertRegex(said, "nothing was changed.* up to 3 messages.* --yes")
+        self.assertIn(b"retention 365d,", self.must("settings", ring.data))
+        self.assertIn(b"restart the nodes", self.must(*command.split()[1:], "--yes"))
+        wait_until(lambda: self.must("read", ring.data, "--raw") == b"last\n", "the running nodes follow")
+        wait_until(lambda: "rotation was changed" in warnings(ring, 1), "a node asks for its restart")
+        ring.nodes[1].stop()
+        ring.nodes[1].start()
+        ring.wait_healthy()
+        self.assertEqual((warnings(ring, 1), ring.metrics(1)["anel_rotation_bytes"]), ("", 8192))
+
+    def test_a_limit_switches_new_files_on(self):
+        ring = self.filled(0)
+
+        def rotation(*flags):
+            in_force = json.loads(self.must("settings", ring.data, "--json", *flags))
+            return in_force["output_bytes"], in_force["output_seconds"], in_force["output_seconds_min"]
+        self.assertEqual(rotation("--compress", "zstd"), (256 * 2**20, 0, 10))
+        self.assertEqual(rotation("--output-seconds", "1m"), (0, 60, 10))
+        self.assertEqual(rotation("--output-seconds", "0", "--retention-bytes", "8M"), (2**20, 0, 0))
+        self.assertEqual(rotation("--output-bytes", "500", "--retention-days", "30d"), (500, 86400, 0))
+        self.assert_fails(run("settings", ring.data, "--output-seconds", "25h"), 2, "needs a new file each day")
+        self.assert_fails(run("settings", ring.data, "--retention-days", "6m"), 2, "retention_days.*allowed")
+        self.assertEqual(rotation("--retention-bytes", "0", "--retention-days", "0"), (500, 0, 10))
+
+    def test_an_output_that_is_larger_than_the_new_limit_counts_although_it_is_not_rotated_yet(self):
+        ring = self.filled(0)
+        ring.write([LARGE])
+        code, out, _ = run("settings", ring.data, "--retention-bytes", "100k", "--json")
+        self.assertEqual((code, json.loads(out)["messages_due"], json.loads(out)["changed"]), (1, 3, False))
+
+    def test_a_backup_has_the_settings_and_the_rights_and_passes_verify(self):
+        ring = self.filled(1, ANEL_RETENTION_DAYS="30")
+        ring.file(1).chmod(0o600)
+        pathlib.Path(ring.data).chmod(0o750)
+        backup = pathlib.Path(ring.folder, "backup")
+        self.must("backup", ring.data, backup)
+        self.assertEqual([path.stat().st_mode & 0o007 for path in (backup, backup / ring.file(1).name)], [0, 0])
+        self.assertRegex(self.must("verify", backup), b"anel repair --adopt\nclean")
+        ring.restore(backup)
+        self.assertIn(b"retention 30d", self.must("settings", ring.data))
+        self.assertNotIn(b"backup", self.must("verify", ring.data))
+
+    def test_damaged_settings_stop_no_node_and_the_warning_says_what_to_do(self):
+        ring = self.filled(1, ANEL_RETENTION_DAYS="30")
+        stored = pathlib.Path(ring.data, ".anel", "settings")
+        ring.stop()
+        stored.write_bytes(b"retention_days = 3\n")
+        ring.start()
+        wait_until(lambda: "settings is damaged" in warnings(ring), "the status names the file")
+        stored.unlink()
+        wait_until(lambda: "--retention-days 30" in warnings(ring), "the status has the command")
+
+
+class Warnings(SigningTest):
+    def test_a_signer_that_has_stopped_and_damage_that_a_feed_has_met_are_named_for_as_long_as_they_last(self):
+        ring = self.filled(1)
+        self.sign(ring.data)
+        self.must("read", ring.data, "--reader", "nightly", "--count", 0)
+        ring.write(numbered(9, 9))
+        change(ring.file(1), b"message 3", b"massage 3")
+        self.assertEqual(run("read", ring.feed(0))[0], 1)
+        wait_until(lambda: "sequences 3 to 4 cannot be read" in warnings(ring), "the status names the damage")
+        wait_until(lambda: "signer has stopped, so messages after 8" in warnings(ring), "the status names the signer")
+        self.assertNotIn("nightly", warnings(ring))
+        self.sign(ring.data)
+        change(ring.file(1), b"massage 3", b"message 3")
+        wait_until(lambda: warnings(ring) == "", "both are over")
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,39 @@
+// What retention may remove, by the settings that the folder stores and by the true time.
+#include <fmt/format.h>
+
+#include "tests/simulation/judge/judge.hpp"
+
+namespace anel::simulation {
+
+void Judge::check_pruned(std::uint64_t file, StoredLimits limits, const std::map<std::uint64_t, FileSizes>& sizes) {
+    // Retention may have measured a file before it became an archive, and a copy may lack rounds. So each file counts
+    // with the most that it can ever have had.
+    auto largest = sizes;
+    std::map<std::uint64_t, FileSizes> written;
+    std::uint64_t end = 0;
+    std::optional<WallTime> last_written_us;
+    for (const auto& round : rounds_) {
+        const auto blanks = round.offset - std::exchange(end, round.offset + round.record.text.size());
+        written[round.file - 1].text += blanks;
+        written[round.file].text += blanks + round.record.text.size();
+        written[round.file].index += 56;
+        if (round.file == file && round.record.count > 0) last_written_us = round.true_us;
+    }
+    for (const auto& [number, size] : written) {
+        largest[number] = {std::max(largest[number].text, size.text), std::max(largest[number].index, size.index)};
+    }
+    const auto blocks = [](std::uint64_t bytes) { return (bytes + 4095) / 4096 * 4096; };
+    std::uint64_t bytes = 0;
+    for (const auto& [number, size] : largest) bytes += number >= file ? blocks(size.text) + blocks(size.index) : 0;
+    if (limits.bytes != 0 && bytes > limits.bytes) return;
+
+    const auto days = static_cast<std::int64_t>(limits.days) - (world_.plan.wrong_clock_us != 0 ? 1 : 0);
+    const auto age_us = world_.true_wall_us() - last_written_us.value_or(0);
+    if (limits.days != 0 && age_us + clock_wrong_from_us >= days * day_us) return world_.count("files pruned by age");
+    throw Violation{
+        fmt::format("S2: file {} is removed after {} hours, and with {} bytes from there on; the folder "
+                    "retains {} days and {} bytes",
+                    file, age_us / (day_us / 24), bytes, limits.days, limits.bytes)};
+}
+
+}  // namespace anel::simulation
