@@ -20,6 +20,7 @@ struct VerifyFlags {
     std::optional<std::string> public_key;  ///< an empty one, from a variable that is not set, must not pass for none
     std::string heads;
     std::string proof;
+    std::optional<std::string> from;
     bool journal = false;
     bool quiet = false;
     bool json = false;
@@ -49,6 +50,7 @@ nlohmann::json report_as_json(const AuditReport& report) {
             {"filler_bytes", report.filler_bytes},
             {"sessions", report.sessions},
             {"counted_rounds", report.counted_rounds},
+            {"backup", report.is_backup},
             {"last_round_pending", report.last_round_pending}};
 }
 
@@ -94,8 +96,9 @@ int run(const VerifyFlags& flags) {
     if (!key) return fail("verify", key.error());
     if (!flags.heads.empty()) return verify_folder(flags, *key);
     if (flags.proof.empty()) return fail("verify", "--public-key needs --heads or --proof", exit_usage);
-    const auto output = flags.quiet ? ProofOutput::nothing : ProofOutput::text;
-    return verify_proof(flags.proof, *key, flags.json ? ProofOutput::json : output);
+    const auto output = flags.json ? ProofOutput::json : flags.quiet ? ProofOutput::nothing : ProofOutput::text;
+    return flags.from ? verify_consistency(flags.proof, *flags.from, *key, output)
+                      : verify_proof(flags.proof, *key, output);
 }
 
 }  // namespace
@@ -119,12 +122,15 @@ Command verify_command() {
         command.add("--proof", &flags->proof, "Only check this proof of anel prove, and print its message", "FILE");
     proof.needs = "--public-key";
     proof.excludes = {"folder", "--journal", "--heads"};
+    const std::function<void(const std::string&)> take_head = [flags](const std::string& head) { flags->from = head; };
+    command.add("--from", take_head, "The older head, for a proof of anel prove --from", "HEAD").needs = "--proof";
     command.footer =
         "It only reads, so the ring may be running. Checksums find accidents; only signed heads find forgeries.\n"
         "Exit code: 0 everything matches, 1 something differs, 2 there is nothing to audit.\n\n"
         "Examples:\n  anel verify shared_data\n"
         "  anel verify shared_data --heads heads --public-key signing.key.pub\n"
-        "  anel verify --proof 42.tlog-proof --public-key signing.key.pub";
+        "  anel verify --proof 42.tlog-proof --public-key signing.key.pub\n"
+        "  anel verify --proof since-held.proof --from held.head --public-key signing.key.pub";
     return command;
 }
 

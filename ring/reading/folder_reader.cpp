@@ -171,6 +171,10 @@ Result<std::optional<IndexEntry>> FolderReader::round_of(Sequence sequence) {
     return has_it(entry) ? entry : std::nullopt;
 }
 
+Result<std::optional<Round>> FolderReader::first_round_out_of_order() {
+    return anel::first_round_out_of_order(*rounds_);
+}
+
 Result<void> FolderReader::load(const IndexEntry& first, std::size_t bytes) {
     loaded_.clear();
     entries_.assign(1, first);

@@ -52,6 +52,8 @@ public:
     [[nodiscard]] const OutputReader& output() const { return rounds_->output(); }
     /// The entry of the round with this durable message; none: the index does not have it.
     [[nodiscard]] Result<std::optional<IndexEntry>> round_of(Sequence sequence);
+    /// As in search.hpp.
+    [[nodiscard]] Result<std::optional<Round>> first_round_out_of_order();
 
 private:
     [[nodiscard]] ReadResult<ReadBatch> read_after(const Cursor& cursor, std::size_t bytes);

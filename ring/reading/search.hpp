@@ -26,4 +26,7 @@ struct SequenceRange {
 /// The first and the last message whose round has one of the times of the search; none: there is no such message.
 [[nodiscard]] Result<std::optional<SequenceRange>> find_by_time(DurableRounds& rounds, const Search& search);
 
+/// The first round whose entry breaks the order that these searches rely on; none: there is none. It reads all entries.
+[[nodiscard]] Result<std::optional<Round>> first_round_out_of_order(DurableRounds& rounds);
+
 }  // namespace anel

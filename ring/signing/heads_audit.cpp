@@ -6,6 +6,7 @@
 #include <chrono>
 #include <functional>
 
+#include "common/utc_time.hpp"
 #include "ring/ledger/disk/env.hpp"
 #include "ring/reading/folder_reader.hpp"
 #include "ring/signing/heads_folder.hpp"
@@ -18,6 +19,29 @@ struct HeadFile {
     std::filesystem::path path;
     Head head;
 };
+
+/// Reports the heads that contradict a later one, as far as that shows without their messages.
+/// @param found  the smallest first
+void compare_heads(const std::vector<HeadFile>& found, HeadsReport& report) {
+    const HeadFile* later = nullptr;
+    std::optional<Tree> tree;  // of `later`
+    for (auto one = found.rbegin(); one != found.rend(); ++one) {
+        const auto report_roots = [&](const HeadFile& other) {
+            report.refused.push_back(fmt::format("{} and {} have two roots for the same {} messages",
+                                                 one->path.string(), other.path.string(), one->head.size));
+        };
+        const auto front = tree ? tree->front(one->head.size) : std::nullopt;
+        if (one != found.rbegin() && std::prev(one)->head.size == one->head.size) {
+            if (std::prev(one)->head.root != one->head.root) report_roots(*std::prev(one));
+        } else if (front && front->root() != one->head.root) {
+            report_roots(*later);
+        }
+        if (auto own = read_tree(one->path, one->head)) {
+            tree = std::move(own);
+            later = &*one;
+        }
+    }
+}
 
 /// The heads that the key has signed, the smallest first. All other files go into the report.
 Result<std::vector<HeadFile>> read_heads(const std::filesystem::path& heads, const PublicKey& key,
@@ -38,12 +62,7 @@ Result<std::vector<HeadFile>> read_heads(const std::filesystem::path& heads, con
         }
     }
     std::ranges::stable_sort(found, {}, [](const HeadFile& file) { return file.head.size; });
-    for (std::size_t at = 1; at < found.size(); ++at) {
-        const auto &one = found[at - 1], &other = found[at];
-        if (one.head.size != other.head.size || one.head.root == other.head.root) continue;
-        report.refused.push_back(fmt::format("{} and {} have two roots for the same {} messages", one.path.string(),
-                                             other.path.string(), one.head.size));
-    }
+    compare_heads(found, report);
     if (paths.empty()) report.refused.push_back(fmt::format("{} has no head", heads.string()));
     if (!found.empty()) report.newest = found.back().head;
     report.heads = found.size();
@@ -142,12 +161,29 @@ private:
         for (const auto& whole : batch.rounds) {
             if (whole.first > last) break;
             const auto round = whole.front(last.value - whole.first.value + 1);
-            ANEL_TRY(for_each_leaf(round, [&](Sequence, std::string_view leaf) { tree_->add(leaf_hash(leaf)); }));
+            ANEL_TRY(add_leaves(round));
             text_ += round.text;
             taken = round.last();
         }
         ANEL_TRY(account_for(entry->output_end() - front.text.size(), front.first));
         return taken;
+    }
+
+    /// Readers take the number and the time of a round from `.anel`, so these must be what its signed lines say.
+    ReadResult<void> add_leaves(const RoundText& round) {
+        const bool is_jsonl = round.text.starts_with('{');
+        report_.has_unsigned_times = report_.has_unsigned_times || !is_jsonl;
+        const auto time = is_jsonl ? utc_text(round.wall_us) : "";
+        const auto stamp = is_jsonl ? fmt::format(R"("round":{},"time":"{}")", round.round.value, time) : "";
+        bool agrees = true;
+        ANEL_TRY(for_each_leaf(round, [&](Sequence, std::string_view leaf) {
+            tree_->add(leaf_hash(leaf));
+            agrees = agrees && leaf.substr(leaf.find(',') + 1).starts_with(stamp);
+        }));
+        if (agrees) return {};
+        return differs(
+            fmt::format("readers are told that sequence {} is of round {} at {}, but its line says otherwise",
+                        round.first.value, round.round.value, time));
     }
 
     /// Checks that the files have `text_` at this offset, and only blanks between the last text and that. The reader
@@ -261,6 +297,10 @@ Result<HeadsReport> audit_heads(const std::filesystem::path& folder, const std::
     }
     const auto strays = find_stray_text(folder, reader);
     report->strays = strays ? *strays : std::vector<std::string>{strays.error().text};
+    if (const auto round = strays ? ANEL_TRY(reader.first_round_out_of_order()) : std::nullopt) {
+        report->strays.push_back(fmt::format(
+            ".anel has round {} out of order, so a search by time may pass over signed messages", round->value));
+    }
     return std::move(*report);
 }
 
@@ -285,6 +325,10 @@ std::vector<std::string> describe(const HeadsReport& report) {
     if (report.bytes_after > 0) {
         lines.push_back(fmt::format("not vouched for: {} bytes of text after sequence {}", report.bytes_after,
                                     report.newest->last().value));
+    }
+    if (report.has_unsigned_times) {
+        lines.emplace_back(
+            "not vouched for: the times that --since and exports go by, because lines of classic have none");
     }
     list("not checked, because its messages are removed", report.unchecked, std::identity{});
     list("NOT AS SIGNED", report.differing, &SequenceRange::text);

@@ -33,11 +33,13 @@ struct HeadsReport {
     std::vector<SequenceRange> vouched;    ///< these are as they were signed
     std::vector<SequenceRange> unvouched;  ///< before and after what can be checked. That is no fault
     std::vector<SequenceRange> differing;  ///< these were signed and should be there, but differ or cannot be checked
-    std::vector<std::string> strays;       ///< a line for each file that has other text than readers get
+    std::vector<std::string>
+        strays;  ///< a line for each file that has other text than readers get, and for an index that misleads them
     /// Text without sequences, before the folder's first message and after its last. That is no fault. It is measured
     /// only where the heads cover that message; otherwise `unvouched` names that end.
     std::uint64_t bytes_before = 0;
     std::uint64_t bytes_after = 0;
+    bool has_unsigned_times = false;  ///< some messages are in the format `classic`. That is no fault
 
     /// The first reason why the audit fails; none: it has passed.
     [[nodiscard]] std::optional<std::string> difference() const;

@@ -9,6 +9,18 @@
 #include "ring/signing/heads_folder.hpp"
 
 namespace anel::signing {
+namespace {
+
+/// The permanent heads by their last messages.
+std::map<Sequence, std::filesystem::path> permanent_among(const std::vector<std::filesystem::path>& paths) {
+    std::map<Sequence, std::filesystem::path> permanent;
+    for (const auto& path : paths) {
+        if (const auto named = last_by_name(path)) permanent.emplace(*named, path);
+    }
+    return permanent;
+}
+
+}  // namespace
 
 bool Proof::holds() const { return root_by_path(leaf_hash(leaf), index, head.size, path) == head.root; }
 
@@ -40,15 +52,13 @@ Prover::Prover(const Head& head, const Tree& start, Sequence wanted)
       finder_{start, proof_.index} {}
 
 Result<std::optional<Prover>> Prover::open(const std::filesystem::path& heads, Sequence wanted) {
-    std::map<Sequence, std::filesystem::path> permanent;
-    std::optional<std::filesystem::path> covering;
     const auto paths = ANEL_TRY(list_heads(heads));
+    std::optional<std::filesystem::path> covering;
     for (const auto& path : paths) {
-        if (const auto named = last_by_name(path)) permanent.emplace(*named, path);
         if (path == heads || path == heads / newest_head_name) covering = path;
     }
-    const auto after = permanent.lower_bound(wanted);
-    if (after != permanent.end()) covering = after->second;
+    const auto permanent = permanent_among(paths);
+    if (const auto after = permanent.lower_bound(wanted); after != permanent.end()) covering = after->second;
     if (!covering) return std::nullopt;
     const auto head = ANEL_TRY(read_head(*covering, nullptr));
     if (wanted > head.last()) return std::nullopt;
@@ -56,7 +66,13 @@ Result<std::optional<Prover>> Prover::open(const std::filesystem::path& heads, S
         return failure(ErrorCode::malformed, fmt::format("sequence {} was never signed: the tree in {} begins with {}",
                                                          wanted.value, heads.string(), head.origin.first.value));
     }
-    for (auto before = std::make_reverse_iterator(after); before != permanent.rend(); ++before) {
+    return ANEL_TRY(open(heads, wanted, head));
+}
+
+Result<Prover> Prover::open(const std::filesystem::path& heads, Sequence wanted, const Head& head) {
+    const auto permanent = permanent_among(ANEL_TRY(list_heads(heads)));
+    for (auto before = std::make_reverse_iterator(permanent.lower_bound(wanted)); before != permanent.rend();
+         ++before) {
         const auto earlier = read_head(before->second, nullptr);
         if (!earlier || earlier->origin != head.origin || earlier->last() >= wanted) continue;
         if (const auto tree = read_tree(before->second, *earlier)) return Prover{head, *tree, wanted};

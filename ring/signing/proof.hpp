@@ -32,6 +32,8 @@ public:
     /// `bad_configuration`: the folder cannot be listed. `malformed`: a head cannot be read, or the tree begins later.
     /// @return none: no head covers the message yet
     [[nodiscard]] static Result<std::optional<Prover>> open(const std::filesystem::path& heads, Sequence wanted);
+    /// The same for a given head, which covers the message. It needs all messages up to that head's last one.
+    [[nodiscard]] static Result<Prover> open(const std::filesystem::path& heads, Sequence wanted, const Head& head);
 
     /// It needs all messages from first() to last(), in their order.
     [[nodiscard]] Sequence first() const { return first_; }

@@ -5,7 +5,6 @@
 #include <sys/file.h>
 
 #include <cerrno>
-#include <cstdlib>
 #include <cstring>
 #include <utility>
 
@@ -17,10 +16,10 @@
 namespace anel::signing {
 namespace {
 
-/// In either direction, because a clock may be set back.
-bool are_an_hour_apart(WallTime one_us, WallTime other_us) {
+/// Only forward, or two nodes whose clocks differ would end a range whenever the token passes between them.
+bool is_an_hour_after(WallTime later_us, WallTime begun_us) {
     constexpr WallTime second_us = 1'000'000;
-    return std::abs(one_us / second_us - other_us / second_us) >= 3600;
+    return later_us / second_us - begun_us / second_us >= 3600;
 }
 
 tl::unexpected<Error> refuse_heads(const std::filesystem::path& folder, std::string_view why) {
@@ -106,7 +105,7 @@ ReadResult<void> Signer::take(const ReadBatch& batch) {
     for (const auto& round : batch.rounds) {
         ANEL_ASSERT(round.first == state_.cursor.sequence.next());
         const bool begins_range = std::exchange(begins_file, false) || state_.range_bytes >= range_bytes_max ||
-                                  are_an_hour_apart(round.wall_us, state_.wall_us);
+                                  is_an_hour_after(round.wall_us, state_.wall_us);
         if (begins_range && !is_empty()) ANEL_TRY(end_range());
         grown = state_.tree;
         ANEL_TRY(for_each_leaf(round, [&](Sequence, std::string_view leaf) { grown.add(leaf_hash(leaf)); }));

@@ -55,6 +55,11 @@ Hash Tree::root() const {
     return hash;
 }
 
+std::optional<Tree> Tree::front(std::uint64_t leaves) const {
+    if (leaves == 0 || size_ >> std::countr_zero(leaves) != leaves >> std::countr_zero(leaves)) return std::nullopt;
+    return with_frontier(leaves, {frontier_.begin(), frontier_.begin() + std::popcount(leaves)});
+}
+
 void PathFinder::add(const Hash& leaf) {
     if (size_ < index_) left_.add(leaf);
     // The highest bit in which two indexes differ is the height at which their ways to the root meet.

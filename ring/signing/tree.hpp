@@ -41,6 +41,8 @@ public:
     [[nodiscard]] std::uint64_t size() const { return size_; }
     [[nodiscard]] const std::vector<Hash>& frontier() const { return frontier_; }
     [[nodiscard]] Hash root() const;
+    /// The tree of its first leaves; none: the frontier does not tell, because they end inside one of its subtrees.
+    [[nodiscard]] std::optional<Tree> front(std::uint64_t leaves) const;
 
 private:
     std::uint64_t size_ = 0;

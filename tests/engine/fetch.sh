@@ -1,11 +1,15 @@
 #!/usr/bin/env bash
-# Gets the nats-server that the tests are made for, and prints where it is. Debian's stable releases have ones that are too
-# old, so the program is taken out of a package of testing or unstable, which runs on them as it is. Once neither has that
-# version, it takes their newest and says so. Exit code 77: none can be had.
+# fetch.sh [torchwood]: gets the nats-server that the tests are made for, or the witness, and prints where it is. Debian's
+# stable releases have ones that are too old, so the program is taken out of a package of testing or unstable, which runs on
+# them as it is. Once neither has that version, it takes their newest and says so. Exit code 77: none can be had.
 set -euo pipefail
-version=2.15.1
 folder=$(readlink -f "$(dirname "${BASH_SOURCE[0]}")/../..")/build/engine
-server=$folder/root/usr/sbin/nats-server
+package=${1:-nats-server}
+case $package in
+nats-server) version=2.15.1 server=$folder/root/usr/sbin/nats-server ;;
+torchwood) version=0.9.0 server=$folder/root/usr/bin/litewitness ;;
+*) echo "fetch.sh: $package: allowed: nats-server or torchwood" >&2; exit 2 ;;
+esac
 
 skip() { echo "skipped: $*" >&2; exit 77; }
 apt_of_folder() {
@@ -25,11 +29,10 @@ if [ ! -x "$server" ]; then
     printf 'deb %s %s main\n' "$mirror" sid "$mirror" testing >"$folder/sources.list"
     cd "$folder"
     apt_of_folder apt-get update >&2 || true  # one of the two is enough
-    wanted=$(apt_of_folder apt-cache madison nats-server | awk -v prefix="$version-" 'index($3, prefix) == 1 { found = $3 } END { print found }')
-    apt_of_folder apt-get download "nats-server${wanted:+=$wanted}" >&2 || skip "nats-server cannot be had"
-    dpkg-deb -x nats-server_*.deb root
-    rm -rf lists cache nats-server_*.deb
+    wanted=$(apt_of_folder apt-cache madison "$package" | awk -v prefix="$version-" 'index($3, prefix) == 1 { found = $3 } END { print found }')
+    [ -n "$wanted" ] || echo "note: the tests are made for $package $version, which cannot be had any more" >&2
+    apt_of_folder apt-get download "$package${wanted:+=$wanted}" >&2 || skip "$package cannot be had"
+    dpkg-deb -x "$package"_*.deb root
+    rm -rf lists cache "$package"_*.deb
 fi
-found=$("$server" -v)
-[ "${found##* v}" = "$version" ] || echo "note: the tests are made for nats-server $version, and only ${found##* v} could be had" >&2
 echo "$server"

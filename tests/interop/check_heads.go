@@ -64,6 +64,19 @@ func checkProof(text string, key note.Verifier, all store) int64 {
 	return index
 }
 
+func checkConsistency(text string, key note.Verifier, all store) (int64, int64) {
+	front, head, _ := strings.Cut(text, "\n\n")
+	tree := checkHead(head, key, all)
+	lines := strings.Split(front, "\n")
+	old := must(strconv.ParseInt(strings.TrimPrefix(lines[0], "old "), 10, 64))
+	var path tlog.TreeProof
+	for _, line := range lines[1:] {
+		path = append(path, must(tlog.ParseHash(line)))
+	}
+	check(tlog.CheckTree(path, tree.N, tree.Hash, old, must(tlog.TreeHash(old, all))))
+	return old, tree.N
+}
+
 func main() {
 	if os.Args[1] == "new" {
 		secret, public, err := note.GenerateKey(rand.Reader, os.Args[2])
@@ -81,6 +94,9 @@ func main() {
 	for _, path := range os.Args[3:] {
 		if text := string(must(os.ReadFile(path))); strings.HasPrefix(text, "c2sp.org/tlog-proof@v1\n") {
 			fmt.Println("proof", checkProof(text, key, all))
+		} else if strings.HasPrefix(text, "old ") {
+			old, size := checkConsistency(text, key, all)
+			fmt.Println("from", old, "to", size)
 		} else {
 			fmt.Println("head", checkHead(text, key, all).N)
 		}

@@ -41,15 +41,20 @@ class Go(SigningTest):
         for sequence in range(first, 20):
             files.append(self.desk / f"{sequence}.tlog-proof")
             files[-1].write_bytes(self.must("prove", sequence, ring.data, "--heads", self.heads))
+        pairs = [(old, last - first + 1, head) for last, head in zip((6, 12, 19), files) for old in range(1, last - first + 2)]
+        for old, size, head in pairs:
+            files.append(self.desk / f"{old} to {size}")
+            files[-1].write_bytes(self.must("prove", "--from", old, "--to", head, ring.feed(0), "--heads", self.heads))
         listed = self.desk / "leaves.json"
         listed.write_text(json.dumps(leaves))
         done = self.go(self.public, listed, *files)
         self.assertEqual(done.stdout.splitlines(), [f"head {last - first + 1}" for last in (6, 12, 19)] +
-                         [f"proof {index}" for index in range(20 - first)], done.stderr)
+                         [f"proof {index}" for index in range(20 - first)] +
+                         [f"from {old} to {size}" for old, size, _ in pairs], done.stderr)
         listed.write_text(json.dumps(["other\n", *leaves[1:]]))
         self.assertIn("not that of these leaves", self.go(self.public, listed, files[0]).stderr)
 
-    def test_go_accepts_each_head_and_the_proof_of_each_message(self):
+    def test_go_accepts_each_head_and_the_proofs_of_each_message_and_between_heads(self):
         for output_format in FORMATS:
             self.check_with_go(output_format, first=1)
 

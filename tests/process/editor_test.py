@@ -11,7 +11,7 @@ from parts.reading import FORMATS, change, numbered, run
 from parts.signing import SigningTest
 
 ENTRY = struct.Struct("<QqQQQIIII")  # of the index; docs/DISK.md has all layouts
-OFFSET, COUNT, TEXT_BYTES, TEXT_CRC, CRC = 2, 5, 6, 7, 8
+TIME, OFFSET, COUNT, TEXT_BYTES, TEXT_CRC, CRC = 1, 2, 5, 6, 7, 8
 SEPARATOR = 56 * b"#" + b"\n"
 FORGED = b"Container 0 \nMensagem: pay 900\n"
 
@@ -76,7 +76,17 @@ class Editor(SigningTest):
             self.assert_fails(run("prove", 6, ring.data, "--heads", self.heads), 1, "1 to 6, and they are not as")
             printed = run("verify", ring.data, "--heads", self.heads, "--public-key", self.public)[1]
             self.assertNotIn(b"clean", printed)
-            self.assertIn(b"as signed: sequences 7 to 14\nNOT AS SIGNED: sequences 1 to 6", printed)
+            self.assertRegex(printed, b"as signed: sequences 7 to 14\n(.*classic.*\n)?NOT AS SIGNED: sequences 1 to 6")
+
+    def test_a_time_in_the_index_that_is_not_the_signed_one_or_that_misleads_a_search_is_found(self):
+        ring = self.signed_ring("jsonl")
+        index = ring.index(1).read_bytes()
+        for has_messages, why in (True, "readers are told that sequence 1 is of round"), (False, "search by time"):
+            def set_back(entry, has_messages=has_messages):
+                entry[TIME] -= 400 * 86400 * 10**6 if bool(entry[COUNT]) == has_messages else 0
+            ring.index(1).write_bytes(index)
+            fix_checksums(ring, set_back)
+            self.assert_only_heads_find(ring, why)
 
     def test_a_change_inside_an_archive_is_found(self):
         ring = self.signed_ring()

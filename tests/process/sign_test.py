@@ -76,9 +76,36 @@ class Heads(SigningTest):
         self.sign(ring.data, "--unnamed")
         ring.file(1).unlink()
         self.assertRegex(self.must("verify", ring.data, "--heads", self.heads, "--public-key", self.public),
-                         rb"as signed: sequence 5\n.*\nnot checked, because its messages are removed: .*/held 900\nclean")
+                         rb"as signed: sequence 5\n.*\n.*classic.*\nnot checked, because its messages are removed: .*/held 900\nclean")
         shutil.copy(self.desk / "other" / "checkpoint", self.heads / "held 100")
         self.assert_caught(ring.data, "two roots for the same 3 messages")
+
+    def test_a_second_history_has_no_proof_from_a_held_head_and_fails_the_audit_after_its_messages_are_gone(self):
+        ring = self.filled(0)
+        self.sign(ring.data, "--unnamed")
+        self.must("backup", ring.data, self.desk / "old")
+        shutil.copytree(self.heads, self.desk / "true")
+        ring.write([b"pay 100", b"fourth"])
+        self.sign(ring.data, "--unnamed", heads=self.desk / "true")
+        held, second = self.desk / "true" / "checkpoint", shutil.copy(self.heads / "checkpoint", self.desk / "second")
+        ring.restore(self.desk / "old")
+        ring.write([b"pay 900", b"fourth", b"fifth", b"sixth"])
+        ring.rotate()
+        ring.write([b"seventh"])
+        self.sign(ring.data, "--unnamed")
+
+        def verify(old, proof):
+            return run("verify", "--proof", "-", "--from", old, "--public-key", self.public, input=proof)
+        prove = ["prove", ring.data, "--heads", self.heads, "--from"]
+        self.assertIn(b"sequence 7 continues the one that ends with 2", verify(second, self.must(*prove, second))[1])
+        self.assert_fails(run(*prove, held), 1, "two histories")
+        self.assert_fails(verify(held, self.must(*prove, 4)), 1, "does not show that its head continues")
+        self.assert_fails(run(*prove, 8), 1, "that has 8")
+        ring.file(1).unlink()
+        self.assertEqual(verify(self.kept(6), self.must(*prove, self.kept(6)))[0], 0)
+        self.assert_fails(run(*prove, second), 1, "cannot be read")
+        shutil.copy(held, self.heads / "held")
+        self.assert_caught(ring.data, "two roots for the same 4 messages")
 
     def test_a_tree_that_was_begun_late_says_so(self):
         ring = self.filled(2)

@@ -4,8 +4,8 @@
 
 #include "ring/command/commands.hpp"
 #include "ring/command/report_json.hpp"
+#include "ring/signing/consistency.hpp"
 #include "ring/signing/heads_folder.hpp"
-#include "ring/signing/proof.hpp"
 
 namespace anel::command {
 namespace {
@@ -17,6 +17,11 @@ nlohmann::json ranges_as_json(const std::vector<signing::SequenceRange>& ranges)
         if (!range.why.empty()) all.back()["error"] = range.why;
     }
     return all;
+}
+
+int refuse_proof(const std::string& why, ProofOutput output) {
+    if (output == ProofOutput::json) print_json({{"clean", false}, {"difference", why}});
+    return fail("verify", why, exit_incomplete);
 }
 
 }  // namespace
@@ -44,19 +49,20 @@ nlohmann::json heads_as_json(const signing::HeadsReport& report) {
             {"unchecked", report.unchecked},
             {"strays", report.strays},
             {"bytes_before", report.bytes_before},
-            {"bytes_after", report.bytes_after}};
+            {"bytes_after", report.bytes_after},
+            {"unsigned_times", report.has_unsigned_times}};
 }
 
 int verify_proof(const std::string& file, const signing::PublicKey& key, ProofOutput output) {
     constexpr std::size_t proof_bytes_max = 1024 * 1024 * 1024;  // escapes and base64 make a message much longer
     const auto text = signing::read_whole(file, proof_bytes_max);
     if (!text) return fail("verify", "--proof " + text.error().message(), exit_usage);
-    const auto proof = signing::open_proof(*text, key);
-    if (!proof) {
-        const auto why = fmt::format("{}: {}", file, proof.error().message());
-        if (output == ProofOutput::json) print_json({{"clean", false}, {"difference", why}});
-        return fail("verify", why, exit_incomplete);
+    if (text->starts_with("old ")) {
+        return fail("verify", fmt::format("{} is a proof for two heads: name the older one with --from", file),
+                    exit_usage);
     }
+    const auto proof = signing::open_proof(*text, key);
+    if (!proof) return refuse_proof(fmt::format("{}: {}", file, proof.error().message()), output);
     const auto origin = proof->head.origin.text();
     if (output == ProofOutput::json) {
         print_json({{"clean", true},
@@ -67,6 +73,30 @@ int verify_proof(const std::string& file, const signing::PublicKey& key, ProofOu
     } else if (output == ProofOutput::text) {
         fmt::print("proved: {} has signed this as sequence {} of the tree {}\n{}", key.name(), proof->sequence().value,
                    origin, proof->leaf);
+    }
+    return exit_success;
+}
+
+int verify_consistency(const std::string& file, const std::string& old_head, const signing::PublicKey& key,
+                       ProofOutput output) {
+    const auto text = signing::read_whole(file);
+    if (!text) return fail("verify", "--proof " + text.error().message(), exit_usage);
+    const auto old = signing::read_head(old_head, &key);
+    if (!old && old.error().code != ErrorCode::malformed)
+        return fail("verify", "--from " + old.error().message(), exit_usage);
+    if (!old) return refuse_proof(old.error().message(), output);
+    const auto proof = signing::open_consistency(*text, *old, key);
+    if (!proof) return refuse_proof(fmt::format("{}: {}", file, proof.error().message()), output);
+    if (output == ProofOutput::json) {
+        print_json({{"clean", true},
+                    {"difference", nullptr},
+                    {"origin", old->origin.text()},
+                    {"old_last_sequence", old->last().value},
+                    {"last_sequence", proof->head.last().value},
+                    {"head", proof->head.note}});
+    } else if (output == ProofOutput::text) {
+        fmt::print("proved: the head that ends with sequence {} continues the one that ends with {}, in the tree {}\n",
+                   proof->head.last().value, old->last().value, old->origin.text());
     }
     return exit_success;
 }

@@ -16,5 +16,8 @@ namespace anel::command {
 enum class ProofOutput { nothing, text, json };
 /// Checks the proof in a file, or with "-" on standard input, and prints its message. @return the exit code
 [[nodiscard]] int verify_proof(const std::string& file, const signing::PublicKey& key, ProofOutput output);
+/// The same for the proof that a head continues the one in the file `old_head`.
+[[nodiscard]] int verify_consistency(const std::string& file, const std::string& old_head,
+                                     const signing::PublicKey& key, ProofOutput output);
 
 }  // namespace anel::command
