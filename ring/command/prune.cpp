@@ -67,7 +67,8 @@ std::string obstacle_text(const PruneReport& report) {
                 "the next file",
                 rotated_name(report.oldest));
         case PruneReport::Obstacle::compression:
-            return "files wait to be compressed, and may fit then: run this again when a node has done that";
+            return "files wait to be compressed, and may fit then: run this again when a node has done that, or see in "
+                   "anel status why it cannot";
         case PruneReport::Obstacle::not_rotated:
             return "output.txt alone is beyond the limit, and only rotated files are removed: run anel rotate, and "
                    "then this again";

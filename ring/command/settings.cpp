@@ -26,8 +26,8 @@ struct SettingsFlags {
 struct SettingsChange {
     OutputFormat format = OutputFormat::classic;
     OutputSettings before{};
-    OutputSettings after{};          ///< the same, if nothing was stored
-    std::uint64_t messages_due = 0;  ///< that the new limits remove at most; 0 if they are no lower
+    OutputSettings after{};  ///< the same, if nothing was stored
+    DueText due{};           ///< what the new limits remove at most; nothing if they are no lower
     bool is_replica = false;
 
     [[nodiscard]] bool changes_rotation() const { return after.rotation_in_force() != before.rotation_in_force(); }
@@ -56,13 +56,18 @@ Result<SettingsChange> change_settings(const SettingsFlags& flags) {
     change.after = change.before = ANEL_TRY(read_settings(files, folders));
     const auto wanted = ANEL_TRY(with_values(change.before, {"flag", flags.values}));
     if (retains_less(wanted, change.before)) {
-        change.messages_due = ANEL_TRY(count_due_messages(files, flags.folder, wanted.retention, moment_now().wall_us));
+        change.due = ANEL_TRY(count_due(files, flags.folder, wanted.retention, moment_now().wall_us));
     }
-    if (wanted == change.before || (change.messages_due > 0 && !flags.yes)) return change;
+    if (wanted == change.before || (change.due.any() && !flags.yes)) return change;
     change.after = wanted;
     if (change.is_replica && change.changes_rotation()) ANEL_TRY(put_marker(files, folders, Marker::new_rotation));
     ANEL_TRY(replace_settings(files, folders, wanted));
     return change;
+}
+
+std::string text_of(const DueText& due) {
+    const auto adopted = fmt::format(" and {} bytes of adopted text", due.unnumbered_bytes);
+    return fmt::format("up to {} messages{}", due.messages, due.unnumbered_bytes > 0 ? adopted : "");
 }
 
 void print_change(const SettingsChange& change) {
@@ -70,7 +75,7 @@ void print_change(const SettingsChange& change) {
     if (is_changed) fmt::print("before: {}\n", summary_of(change.format, change.before));
     fmt::print("output: {}\n", summary_of(change.format, change.after));
     if (!is_changed) return;
-    if (change.messages_due > 0) fmt::print("retention removes up to {} messages now\n", change.messages_due);
+    if (change.due.any()) fmt::print("retention removes {} now\n", text_of(change.due));
     if (const auto limit = change.after.retention.bytes; limit != 0 && change.after.rotation.bytes > limit / 2) {
         fmt::print("only whole files go, so far less than the limit may stay: lower --output-bytes\n");
     }
@@ -86,17 +91,18 @@ int run(const SettingsFlags& flags) {
     if (flags.json) {
         auto json = settings_json<nlohmann::json>(change->format, change->after);
         json["changed"] = change->after != change->before;
-        json["messages_due"] = change->messages_due;
+        json["messages_due"] = change->due.messages;
+        json["adopted_bytes_due"] = change->due.unnumbered_bytes;
         json["needs_restart"] = change->changes_rotation();
         print_json(json);
     } else {
         print_change(*change);
     }
-    if (change->messages_due == 0 || flags.yes) return exit_success;
+    if (!change->due.any() || flags.yes) return exit_success;
     return fail("settings",
-                fmt::format("nothing was changed, because these limits would remove up to {} messages now: if that is "
+                fmt::format("nothing was changed, because these limits would remove {} now: if that is "
                             "what you want, add --yes",
-                            change->messages_due),
+                            text_of(change->due)),
                 exit_incomplete);
 }
 

@@ -78,6 +78,7 @@ std::string exact_text(std::uint64_t value, std::span<const Unit> units) {
 std::optional<std::uint64_t> parse_bytes(std::string_view text) { return parse_quantity(text, size_units, 1); }
 
 std::optional<std::uint64_t> parse_duration(std::string_view text, std::chrono::milliseconds unit) {
+    if (text.ends_with('M')) return std::nullopt;  // it may mean months, and would be taken for minutes
     const auto unit_ms = static_cast<std::uint64_t>(unit.count());
     const auto ms = parse_quantity(text, time_units, unit_ms);
     return ms && *ms % unit_ms == 0 ? std::optional{*ms / unit_ms} : std::nullopt;

@@ -46,11 +46,11 @@ std::vector<std::string> FolderChecks::warnings(const std::vector<ReaderName>& r
     std::vector<std::string> lines;
     for (const auto& reader : readers) {
         if (!has_cursor(stopped_, reader)) continue;
-        lines.push_back(
-            fmt::format("the reader {} has stopped, so messages after {} are not signed: start anel sign again. If it "
-                        "is to run only "
-                        "now and then, give it a name that does not begin with signer, and remove this one",
-                        reader.name, reader.committed_to.value));
+        lines.push_back(fmt::format(
+            "the reader {} has stopped or is slow, so messages after {} are not signed yet: start anel sign "
+            "again. If it is to sign only now and then, as with a long --interval-ms, give it a name that does "
+            "not begin with signer, and remove this one",
+            reader.name, reader.committed_to.value));
     }
     if (!damage_.empty()) lines.push_back("a reader has met damage: " + damage_.begin()->second);
     return lines;

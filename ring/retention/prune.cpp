@@ -22,6 +22,12 @@ std::optional<ReaderName> slowest_before(const std::vector<ReaderName>& readers,
     return slowest != readers.end() && slowest->committed_to < last ? std::optional{*slowest} : std::nullopt;
 }
 
+/// Rounds up to whole blocks. A quiet ring with short periods has files of a line or two, and those fill a disk, too.
+std::uint64_t in_blocks(std::uint64_t bytes) {
+    constexpr std::uint64_t disk_block_bytes = 4096;
+    return (bytes + disk_block_bytes - 1) / disk_block_bytes * disk_block_bytes;
+}
+
 class Pruner {
 public:
     Pruner(FileSystem& files, const OpenedLedger& ledger, const OutputSettings& stored, const PruneOptions& options)
@@ -29,6 +35,7 @@ public:
           folders_{ledger.folders},
           output_{ledger.output},
           manifest_{ledger.output.manifest()},
+          unnumbered_bytes_{ledger.file.identity().unnumbered_bytes},
           checkpoint_{ledger.mark ? ledger.mark->round : Round{}},
           stored_{stored},
           options_{options},
@@ -68,18 +75,27 @@ public:
         return report_;
     }
 
-    /// @param end  the last message of the ledger
-    Result<std::uint64_t> count_due_messages(Sequence end) {
-        std::uint64_t messages = 0;
+    /// @param end, last_round  of the ledger
+    Result<DueText> count_due(Sequence end, Round last_round) {
+        DueText due;
+        const auto add = [&](const OutputFile& file, Sequence last, std::uint64_t text_end) {
+            due.messages += last.value - std::min(last, file.base_sequence).value;
+            due.unnumbered_bytes += std::min(unnumbered_bytes_, text_end) - std::min(unnumbered_bytes_, file.base);
+        };
         const auto rotated = ANEL_TRY(measure());
+        // Only checkpoints write the index, so that of output.txt will grow.
+        const auto& newest = manifest_.back();
+        const auto rounds = last_round.value - std::min(last_round.value, newest.base_round);
+        const auto index = in_blocks(rounds * sizeof(IndexEntry));
+        report_.retained_bytes += index - std::min(index, bytes_of_file(index_name(newest.number)).value_or(0));
         for (const auto& [number, file] : rotated) {
-            if (!is_due(number)) return messages;
-            const auto last = manifest_.after(number).base_sequence;
-            if (file.has_text) messages += last.value - manifest_.file(number).base_sequence.value;
+            if (!is_due(number)) return due;
+            const auto& next = manifest_.after(number);
+            if (file.has_text) add(manifest_.file(number), next.base_sequence, next.base);
             count_as_removed(file);
         }
-        const auto before = std::min(end, manifest_.back().base_sequence);
-        return messages + (exceeds(report_.retained_bytes) ? end.value - before.value : 0);
+        if (exceeds(report_.retained_bytes)) add(newest, end, UINT64_MAX);
+        return due;
     }
 
 private:
@@ -101,12 +117,9 @@ private:
         disk_.available += file.bytes;
     }
 
-    /// In whole blocks. A quiet ring with short periods has files of a line or two, and those fill a disk, too.
     [[nodiscard]] std::optional<std::uint64_t> bytes_of_file(const std::string& name) const {
-        constexpr std::uint64_t disk_block_bytes = 4096;
         const auto status = status_at(folders_.data.get(), name.c_str());
-        if (!status) return std::nullopt;
-        return (status->bytes + disk_block_bytes - 1) / disk_block_bytes * disk_block_bytes;
+        return status ? std::optional{in_blocks(status->bytes)} : std::nullopt;
     }
 
     Result<Rotated> measure(std::uint64_t number) const {
@@ -136,9 +149,11 @@ private:
             report_.retained_bytes += file.bytes;
             compressible_ += file.compressible;
         }
-        for (const auto& name : {std::string{output_name}, index_name(newest)}) {
-            report_.retained_bytes += bytes_of_file(name).value_or(0);
-        }
+        const auto text = bytes_of_file(output_name).value_or(0);
+        report_.retained_bytes += text + bytes_of_file(index_name(newest)).value_or(0);
+        // With a new limit comes a smaller rotation. Then output.txt becomes an archive when the nodes have restarted.
+        const bool is_overdue = stored_.rotation.bytes != 0 && text > in_blocks(stored_.rotation.bytes);
+        if (is_overdue && stored_.compress != Compress::off) compressible_ += text;
         return rotated;
     }
 
@@ -183,6 +198,7 @@ private:
     const Folders& folders_;
     const OutputReader& output_;
     const Manifest& manifest_;
+    std::uint64_t unnumbered_bytes_;
     Round checkpoint_;
     OutputSettings stored_;
     const PruneOptions& options_;
@@ -224,13 +240,13 @@ Result<PruneReport> prune(FileSystem& files, const std::filesystem::path& folder
     return Pruner{files, ledger, ANEL_TRY(read_settings(files, ledger.folders)), options}.run();
 }
 
-Result<std::uint64_t> count_due_messages(FileSystem& files, const std::filesystem::path& folder, RetentionLimits limits,
-                                         WallTime now_us) {
+Result<DueText> count_due(FileSystem& files, const std::filesystem::path& folder, RetentionLimits limits,
+                          WallTime now_us) {
     const auto ledger = ANEL_TRY(open_to_read(files, folder));
     FolderReader reader{folder};
     if (const auto read = reader.refresh(); !read) return failure(ErrorCode::io_failed, read.error().text);
     const PruneOptions options{.limits = limits, .now_us = now_us};
-    return Pruner{files, ledger, {}, options}.count_due_messages(reader.end());
+    return Pruner{files, ledger, {}, options}.count_due(reader.end(), reader.last_round());
 }
 
 }  // namespace anel

@@ -59,10 +59,16 @@ struct PruneReport {
 [[nodiscard]] Result<PruneReport> prune(FileSystem& files, const std::filesystem::path& folder,
                                         const PruneOptions& options);
 
-/// How many messages these limits would remove, if no reader held them back, no file became an archive, and output.txt
+struct DueText {
+    std::uint64_t messages = 0;
+    std::uint64_t unnumbered_bytes = 0;  ///< of adopted text, which has no sequences
+    [[nodiscard]] bool any() const { return messages + unnumbered_bytes > 0; }
+};
+
+/// What these limits would remove, if no reader held them back, no file became an archive, and output.txt
 /// were rotated now. Fails as prune() does.
-[[nodiscard]] Result<std::uint64_t> count_due_messages(FileSystem& files, const std::filesystem::path& folder,
-                                                       RetentionLimits limits, WallTime now_us);
+[[nodiscard]] Result<DueText> count_due(FileSystem& files, const std::filesystem::path& folder, RetentionLimits limits,
+                                        WallTime now_us);
 
 /// How many of the first files were rotated `days` ago or earlier. A clock may be wrong by years, so the age of a file is
 /// added up in steps: from its end, over the starts of later files, to now. Each step goes forward in time, and counts a

@@ -30,13 +30,17 @@ void compare_heads(const std::vector<HeadFile>& found, HeadsReport& report) {
             report.refused.push_back(fmt::format("{} and {} have two roots for the same {} messages",
                                                  one->path.string(), other.path.string(), one->head.size));
         };
+        auto own = read_tree(one->path, one->head);
         const auto front = tree ? tree->front(one->head.size) : std::nullopt;
         if (one != found.rbegin() && std::prev(one)->head.size == one->head.size) {
             if (std::prev(one)->head.root != one->head.root) report_roots(*std::prev(one));
         } else if (front && front->root() != one->head.root) {
             report_roots(*later);
+        } else if (own && tree && own->contradicts(*tree)) {
+            report.refused.push_back(fmt::format("{} and {} are heads of two histories, as their frontiers show",
+                                                 one->path.string(), later->path.string()));
         }
-        if (auto own = read_tree(one->path, one->head)) {
+        if (own) {
             tree = std::move(own);
             later = &*one;
         }
@@ -69,6 +73,12 @@ Result<std::vector<HeadFile>> read_heads(const std::filesystem::path& heads, con
     return found;
 }
 
+/// Whether the file is named as a permanent head, in the folder of a month. Any other was added to be checked.
+bool is_signers_own(const std::filesystem::path& path) {
+    const auto month = path.parent_path().filename().string();
+    return last_by_name(path) && month.size() == 7 && month.find_first_not_of("0123456789") == 4 && month[4] == '-';
+}
+
 /// Goes once through the messages, from each head to the next.
 class HeadsAuditor {
 public:
@@ -85,7 +95,7 @@ public:
         for (const auto& file : heads) {
             if (file.head.last() > bounds_.end) return report_cut();
             if (file.head.last() >= judged_) judge(file);
-            else if (!last_by_name(file.path)) report_.unchecked.push_back(file.path.string());
+            else if (!is_signers_own(file.path)) report_.unchecked.push_back(file.path.string());
         }
         if (!accounted_ || judged_ != bounds_.end) return;
         const std::uint64_t text_end = reader_.output().size().value_or(0);

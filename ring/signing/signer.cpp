@@ -22,6 +22,12 @@ bool is_an_hour_after(WallTime later_us, WallTime begun_us) {
     return later_us / second_us - begun_us / second_us >= 3600;
 }
 
+/// A round from a clock that is far ahead counts as of now. Otherwise no later round would be an hour after it.
+WallTime believable(WallTime round_us) {
+    const auto now = std::chrono::floor<std::chrono::microseconds>(std::chrono::system_clock::now().time_since_epoch());
+    return std::chrono::microseconds{round_us} > now + std::chrono::hours{2} ? now.count() : round_us;
+}
+
 tl::unexpected<Error> refuse_heads(const std::filesystem::path& folder, std::string_view why) {
     return failure(ErrorCode::bad_configuration, fmt::format("--heads {}: {}", folder.string(), why));
 }
@@ -104,14 +110,15 @@ ReadResult<void> Signer::take(const ReadBatch& batch) {
     Tree grown;
     for (const auto& round : batch.rounds) {
         ANEL_ASSERT(round.first == state_.cursor.sequence.next());
+        const auto wall_us = believable(round.wall_us);
         const bool begins_range = std::exchange(begins_file, false) || state_.range_bytes >= range_bytes_max ||
-                                  is_an_hour_after(round.wall_us, state_.wall_us);
+                                  is_an_hour_after(wall_us, state_.wall_us);
         if (begins_range && !is_empty()) ANEL_TRY(end_range());
         grown = state_.tree;
         ANEL_TRY(for_each_leaf(round, [&](Sequence, std::string_view leaf) { grown.add(leaf_hash(leaf)); }));
         std::swap(state_.tree, grown);
         state_.cursor = {state_.cursor.ledger, round.last(), round.hash};
-        if (state_.range_bytes == 0) state_.wall_us = round.wall_us;
+        if (state_.range_bytes == 0) state_.wall_us = wall_us;
         state_.range_bytes += round.text.size();
     }
     return {};

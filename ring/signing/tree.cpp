@@ -60,6 +60,13 @@ std::optional<Tree> Tree::front(std::uint64_t leaves) const {
     return with_frontier(leaves, {frontier_.begin(), frontier_.begin() + std::popcount(leaves)});
 }
 
+bool Tree::contradicts(const Tree& other) const {
+    // They share the subtrees of the bits above the highest one in which their sizes differ.
+    const auto below = std::bit_width(size_ ^ other.size_);
+    const auto shared = below < 64 ? std::popcount(size_ >> below) : 0;
+    return !std::equal(frontier_.begin(), frontier_.begin() + shared, other.frontier_.begin());
+}
+
 void PathFinder::add(const Hash& leaf) {
     if (size_ < index_) left_.add(leaf);
     // The highest bit in which two indexes differ is the height at which their ways to the root meet.

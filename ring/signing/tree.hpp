@@ -43,6 +43,8 @@ public:
     [[nodiscard]] Hash root() const;
     /// The tree of its first leaves; none: the frontier does not tell, because they end inside one of its subtrees.
     [[nodiscard]] std::optional<Tree> front(std::uint64_t leaves) const;
+    /// Whether the two frontiers have different roots for the same subtree.
+    [[nodiscard]] bool contradicts(const Tree& other) const;
 
 private:
     std::uint64_t size_ = 0;

@@ -34,6 +34,15 @@ class Export(ReadingTest):
         self.assert_fails(run("export", ring.data, ring.rows), 0, r"left in output.txt.*anel rotate.*sequences 7 to 8",
                           [b"output.000001.jsonl: 6 rows"])
 
+    def test_a_file_that_was_put_back_after_retention_had_removed_it_is_left_out(self):
+        ring = self.filled(3)
+        ring.write([b"x" * 100_000])
+        text = ring.file(1).read_bytes()
+        run("prune", ring.data, "--retention-bytes", "64k")
+        self.assertFalse(ring.file(2).exists())
+        ring.file(1).write_bytes(text)
+        self.assertNotIn(b"000001", self.must("export", ring.data, ring.rows))
+
     def test_export_tails_new_files_refuses_a_second_export_and_ends_on_sigterm(self):
         ring = self.filled(1)
         export = self.start("export", ring.data, ring.rows, "--follow")

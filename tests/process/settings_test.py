@@ -2,6 +2,7 @@
 
 import json
 import pathlib
+import tempfile
 
 from common import BINARIES, HttpRing, main, push_text, wait_until
 from parts.reading import ReadingTest, change, numbered, run
@@ -67,6 +68,7 @@ class Settings(ReadingTest):
         self.assertEqual(rotation("--output-bytes", "500", "--retention-days", "30d"), (500, 86400, 0))
         self.assert_fails(run("settings", ring.data, "--output-seconds", "25h"), 2, "needs a new file each day")
         self.assert_fails(run("settings", ring.data, "--retention-days", "6m"), 2, "retention_days.*allowed")
+        self.assert_fails(run("settings", ring.data, "--output-seconds", "1M"), 2, "output_seconds.*allowed")
         self.assertEqual(rotation("--retention-bytes", "0", "--retention-days", "0"), (500, 0, 10))
 
     def test_an_output_that_is_larger_than_the_new_limit_counts_although_it_is_not_rotated_yet(self):
@@ -74,6 +76,22 @@ class Settings(ReadingTest):
         ring.write([LARGE])
         code, out, _ = run("settings", ring.data, "--retention-bytes", "100k", "--json")
         self.assertEqual((code, json.loads(out)["messages_due"], json.loads(out)["changed"]), (1, 3, False))
+
+    def test_text_that_was_adopted_counts_although_it_has_no_sequences(self):
+        folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        (folder / "output.txt").write_bytes(LARGE + b"\n")
+        self.must("repair", "--adopt", folder)
+        code, _, said = run("settings", folder, "--retention-bytes", "100k")
+        self.assertEqual(code, 1)
+        self.assertIn(f"{len(LARGE) + 1} bytes of adopted text", said)
+
+    def test_an_index_counts_although_no_checkpoint_has_written_it(self):
+        ring = self.filled(0)
+        ring.write([LARGE])
+        for _ in range(100):
+            push_text(ring, 0, "x")
+        blocks = -(-pathlib.Path(ring.data, "output.txt").stat().st_size // 4096)
+        self.assertEqual(run("settings", ring.data, "--retention-bytes", 4096 * (blocks + 1))[0], 1)
 
     def test_a_backup_has_the_settings_and_the_rights_and_passes_verify(self):
         ring = self.filled(1, ANEL_RETENTION_DAYS="30")

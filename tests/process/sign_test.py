@@ -107,6 +107,21 @@ class Heads(SigningTest):
         shutil.copy(held, self.heads / "held")
         self.assert_caught(ring.data, "two roots for the same 4 messages")
 
+    def test_two_histories_fail_the_audit_by_a_subtree_that_their_frontiers_share(self):
+        ring = self.filled(0)
+        self.sign(ring.data, "--unnamed")
+        self.must("backup", ring.data, self.desk / "old")
+        true = shutil.copytree(self.heads, self.desk / "true")
+        for heads, messages in (true, [b"pay 100", b"4", b"5"]), (self.heads, [b"pay 900", b"4", b"5", b"6"]):
+            ring.restore(self.desk / "old")
+            ring.write(messages)
+            ring.rotate()
+            ring.write([b"last"])
+            self.sign(ring.data, "--unnamed", heads=heads)
+        ring.file(1).unlink()
+        shutil.copytree(next(true.glob("2*")), self.heads / "held")
+        self.assert_caught(ring.data, "heads of two histories")
+
     def test_a_tree_that_was_begun_late_says_so(self):
         ring = self.filled(2)
         change(ring.file(1), b"message 3", b"massage")

@@ -96,7 +96,7 @@ private:
 
     /// Whether a file is removed. One that is being copied back counts as removed until it has all its bytes.
     [[nodiscard]] bool is_away(std::uint64_t file) {
-        if (manifest_.is_trimmed(file)) return true;
+        if (manifest_.is_trimmed(file) || reader_.output().is_expired(file).value_or(false)) return true;
         const std::filesystem::path folder{flags_.folder};
         const std::uint64_t bytes = manifest_.after(file).base - manifest_.file(file).base;
         const auto status = status_at(AT_FDCWD, (folder / rotated_name(file)).c_str());

@@ -203,9 +203,9 @@ BOOST_AUTO_TEST_CASE(whichever_of_two_clocks_begins_the_files_they_go_a_day_earl
 
 BOOST_FIXTURE_TEST_CASE(without_limits_of_its_own_it_goes_by_those_of_the_ledger, KeptFolder) {
     BOOST_TEST(pruned({}).removed.empty());
-    BOOST_TEST(count_due_messages(files, folder.path(), {.bytes = 5 * 8192}, 0).value() == 0U);
-    BOOST_TEST(count_due_messages(files, folder.path(), {.bytes = 3 * 8192}, 0).value() == 4U);
-    BOOST_TEST(count_due_messages(files, folder.path(), nearly_nothing, 0).value() == 10U);
+    BOOST_TEST(count_due(files, folder.path(), {.bytes = 5 * 8192}, 0)->messages == 0U);
+    BOOST_TEST(count_due(files, folder.path(), {.bytes = 3 * 8192}, 0)->messages == 4U);
+    BOOST_TEST(count_due(files, folder.path(), nearly_nothing, 0)->messages == 10U);
     BOOST_REQUIRE(replace_settings(files, ledger->folders(), {.retention = {.bytes = 3 * 8192}}));
     pruned({});
     BOOST_TEST(finished() == (Numbers{3, 4}));
@@ -235,6 +235,15 @@ BOOST_FIXTURE_TEST_CASE(files_that_wait_to_be_compressed_are_not_removed_for_the
     BOOST_TEST(finished() == (Numbers{1, 2, 3, 4}));
     pruned({.not_compressible = {3, 4}});
     BOOST_TEST(finished() == (Numbers{2, 3, 4}));
+}
+
+BOOST_FIXTURE_TEST_CASE(nor_for_the_size_of_an_output_that_waits_for_its_rotation, KeptFolder) {
+    std::filesystem::resize_file(folder.path() / output_name, 100 * 4096);
+    BOOST_REQUIRE(
+        replace_settings(files, ledger->folders(),
+                         {.rotation = {.bytes = 4096}, .retention = {.bytes = 7 * 4096}, .compress = Compress::zstd}));
+    if (!disk_space_at(ledger->folders().data.get()).has_room()) return;
+    BOOST_TEST(pruned({}).removed.empty());
 }
 
 BOOST_FIXTURE_TEST_CASE(a_file_that_is_put_back_after_its_removal_is_named_and_left_alone, KeptFolder) {

@@ -140,6 +140,16 @@ BOOST_FIXTURE_TEST_CASE(of_a_head_every_ten_minutes_one_is_kept_for_each_hour_al
     BOOST_TEST(std::filesystem::exists(folder.path() / "1970-01/00000000000000000006.head"));
 }
 
+BOOST_FIXTURE_TEST_CASE(a_round_from_a_clock_that_is_far_ahead_does_not_stop_the_hourly_heads, Desk) {
+    const WallTime now_us = 1'000'000 * std::time(nullptr);
+    auto signer = open();
+    for (const WallTime minutes : {500'000, 1})
+        BOOST_REQUIRE(give(signer, leaf_of("a"), false, now_us + minutes * minute_us));
+    BOOST_TEST(kept().empty());
+    BOOST_REQUIRE(give(signer, leaf_of("b"), false, now_us + 70 * minute_us));
+    BOOST_TEST((kept() == std::set<std::uint64_t>{2}));
+}
+
 BOOST_FIXTURE_TEST_CASE(a_head_is_kept_after_16_mib_also_across_restarts, Desk) {
     const auto text = leaf_of(std::string(range_bytes_max / 2, 'x'));
     for (const auto& leaf : {text, text, leaf_of("a"), leaf_of("b")}) {
