@@ -2,16 +2,15 @@
 
 #include <fmt/format.h>
 #include <spdlog/spdlog.h>
-#include <sys/inotify.h>
 
 #include <algorithm>
 #include <atomic>
 #include <thread>
 
-#include "common/file_watch.hpp"
 #include "common/try.hpp"
 #include "ring/feed/waiting_readers.hpp"
-#include "ring/reading/folder_source.hpp"
+#include "ring/reading/folder_reader.hpp"
+#include "ring/reading/round_watch.hpp"
 #include "ring/transport/guard/public_port.hpp"
 #include "ring/transport/mailbox.hpp"
 
@@ -20,9 +19,8 @@ namespace {
 
 using std::chrono::milliseconds;
 
-/// The feed polls the ledger at most once per `poll_interval`, and sends all that became durable meanwhile together.
-/// While a round waits for its sync, the interval doubles with each poll, up to this.
-constexpr milliseconds slow_poll_interval{80};
+/// A folder that could not be read is tried again after this.
+constexpr milliseconds refresh_again_after{80};
 constexpr milliseconds close_linger{200};
 constexpr std::chrono::seconds open_again_after{1};
 /// An idle feed closes the folder. Otherwise a file that it has open would take space forever after its removal.
@@ -76,11 +74,10 @@ public:
 
 private:
     void run() {
-        writes_.add(options_.folder, IN_MODIFY);
         while (wait()) {
             receive();
             close_folder_if_idle();
-            if (readers_.waiting() > 0 && options_.now() >= poll_at_) refresh();
+            if (readers_.waiting() > 0 && options_.now() >= refresh_at_) refresh();
             answer_due();
             options_.metrics.waiting = readers_.waiting();
         }
@@ -99,26 +96,25 @@ private:
     /// @return false: the feed has to stop
     bool wait() {
         bool stop = false;
-        bool written = false;
+        bool woken = false;
         bool news = false;
         polled_.clear();
         port_.watch(polled_);
         polled_.add(news_.descriptor(), news);
         polled_.add(stop_.descriptor(), stop);
         auto wakeup = readers_.next_wakeup();
-        if (wakeup) {
-            // All that is written is durable, and no reader waits for capacity, so nothing changes until output.txt is
-            // written. In all other cases nothing would wake this thread, so it polls.
-            const bool is_watched = is_settled_ && !readers_.lacks_capacity() && options_.now() >= poll_at_;
-            if (!is_watched) wakeup = std::min(*wakeup, poll_at_);
-            else if (writes_.descriptor() >= 0) polled_.add(writes_.descriptor(), written);
+        if (wakeup && options_.now() < refresh_at_) {
+            wakeup = std::min(*wakeup, refresh_at_);
+        } else if (wakeup && (watch_.descriptor() < 0 || readers_.lacks_capacity())) {
+            wakeup = std::min(*wakeup, options_.now() + RoundWatch::poll_interval);  // nothing would wake this thread
+        } else if (wakeup) {
+            polled_.add(watch_.descriptor(), woken);
         }
         if (!wakeup) wakeup = close_at_;
         std::optional<milliseconds> at_most;
         if (wakeup) at_most = std::max(milliseconds{0}, std::chrono::ceil<milliseconds>(*wakeup - options_.now()));
         if (!last_error_.empty() && !at_most) at_most = open_again_after;
         polled_.wait(at_most);
-        if (written) writes_.clear();
         if (news || !last_error_.empty()) take_news();
         return !stop;
     }
@@ -147,15 +143,14 @@ private:
     }
 
     void refresh() {
+        watch_.rearm();
         if (const auto refreshed = reader_.refresh(); !refreshed) {
-            poll_at_ = options_.now() + slow_poll_interval;
+            refresh_at_ = options_.now() + refresh_again_after;
             return refuse(readers_.refuse_all(refreshed.error()));
         }
-        const bool grew = std::exchange(end_, reader_.end()) != reader_.end();
-        is_settled_ = reader_.is_settled();
         options_.metrics.round = reader_.last_round().value;
-        poll_after_ = grew || is_settled_ ? poll_interval : std::min(slow_poll_interval, 2 * poll_after_);
-        poll_at_ = options_.now() + poll_after_;
+        if (reader_.end() != end_) refresh_at_ = options_.now() + RoundWatch::refreshes_apart;
+        end_ = reader_.end();
     }
 
     void answer_due() {
@@ -232,13 +227,11 @@ private:
     PublicPort port_;
     std::string last_error_;  ///< why the port is closed; empty: it is open
     Mailbox<std::monostate> stop_;
-    FileWatch writes_;  ///< to the newest file of the output. If none are reported, each heartbeat checks
+    RoundWatch watch_{options_.folder};
     PollSet polled_;
-    Sequence end_;  ///< as of the last refresh
-    bool is_settled_ = true;
-    Instant poll_at_{};
+    Sequence end_;                     ///< as of the last refresh
+    Instant refresh_at_{};             ///< not before
     std::optional<Instant> close_at_;  ///< none: the folder is closed
-    milliseconds poll_after_ = poll_interval;
     std::map<Sender, BytesInFlight> in_flight_;
     std::thread thread_;  ///< last, because it uses all the others
 };

@@ -78,7 +78,9 @@ Result<void> FileLedger::commit(SegmentNumber segment, RoundRecord&& record) {
     } while (!written && written.error().code == ErrorCode::disk_full && remove_oldest_spare(files_, folders_));
     if (!written) return written;
     ANEL_TRY(decide(segment, round));
-    return write_output(round);
+    ANEL_TRY(write_output(round));
+    if (is_copy_) file_.wake_readers();  // the log has made the round durable
+    return {};
 }
 
 Result<void> FileLedger::write_record(SegmentNumber number, RoundRecord&& record) {

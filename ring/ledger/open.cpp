@@ -107,7 +107,7 @@ Result<std::unique_ptr<FileLedger>> FileLedger::open(const LedgerOptions& option
 Result<void> FileLedger::start(const LedgerOptions& options) {
     is_copy_ = options.copy_of.has_value();
     auto callback = options.durable ? options.durable : [](const tl::expected<Round, Error>&) {};
-    sync_ = std::make_unique<SyncThread>(files_, std::move(callback), options.sync_took);
+    sync_ = std::make_unique<SyncThread>(files_, file_, std::move(callback), options.sync_took);
     auto own = ANEL_TRY(OutputWriter::reopen(files_, folders_));
     ANEL_TRY(go_to_newest());
     // The output may have moved to a new file since `own` was opened. Open that one, too, and then check what is

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cerrno>
 
+#include "ring/ledger/check_start.hpp"
 #include "ring/ledger/disk/errors.hpp"
 
 namespace anel {
@@ -44,6 +45,17 @@ std::optional<std::uint64_t> DurableRounds::text_end() const {
     return std::max(last_.output_end(), segments_.back()->header().gap_begin);
 }
 
+Result<void> DurableRounds::make_durable_here() {
+    if (segments_.empty()) return {};
+    const Segment& newest = *segments_.back();
+    return newest.base_round().value + newest.durable() < last_.round.value ? sync(newest) : Result<void>{};
+}
+
+Result<void> DurableRounds::sync(const Segment& segment) {
+    if (view_.files.fdatasync(segment.fd()) == 0 || errno == EINVAL || errno == EROFS) return {};
+    return io_failure("sync the journal", errno);
+}
+
 Result<void> DurableRounds::begin_at_checkpoint() {
     const auto untrimmed = ANEL_TRY(find_untrimmed_journal(view_));
     if (untrimmed.newest.value == 0) return {};  // nothing was ever decided
@@ -69,18 +81,15 @@ Result<void> DurableRounds::tail_journal() {
             return fenced("segment {} was trimmed meanwhile", segment.number().value);
         }
         // Read in this order, because a round is decided before it is durable.
-        const std::uint64_t durable = reach_ == Reach::durable ? segment.durable() : UINT64_MAX;
+        std::uint64_t durable = reach_ == Reach::durable ? segment.durable() : UINT64_MAX;
         const std::uint64_t decided = ANEL_TRY(segment.slots());
+        if (durable < decided && ANEL_TRY(is_replica(opened_.folders))) durable = decided;
         const std::uint64_t slots = next || segment.from_earlier_boot() ? decided : std::min(durable, decided);
         // The records of another boot may be those of a ring on the other side of a share, which has not synced them
         // yet.
         const bool is_new = segment.base_round().value + slots > last_.round.value;
-        if (!next && is_new && slots > durable && view_.files.fdatasync(segment.fd()) != 0 && errno != EINVAL &&
-            errno != EROFS) {
-            return io_failure("sync the journal", errno);
-        }
+        if (!next && is_new && slots > durable) ANEL_TRY(sync(segment));
         ANEL_TRY(take_slots(segment, slots));
-        is_settled_ = slots == decided;
         if (!next) return opened_.output.open_up_to(segment.header().output);
         // A segment that was made since the machine started proves that all text before it is in the output.
         if (!next->from_earlier_boot()) segments_.clear();

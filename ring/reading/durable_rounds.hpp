@@ -6,6 +6,9 @@
 //
 // A ring on the other side of a shared folder looks the same at first, because its boot is not ours. But its words go
 // on changing, and from then on they count.
+//
+// In a replica all decided rounds count, because they are durable in the replicated log. After a power cut the folder may
+// end before what its readers were given, until its node has read the log again.
 #pragma once
 
 #include <deque>
@@ -45,8 +48,8 @@ public:
     /// The offset of the output up to which its bytes are final. The last round's may still be on their way. None: no
     /// node has run since the machine started, so a power cut may have left anything there.
     [[nodiscard]] std::optional<std::uint64_t> text_end() const;
-    /// Whether no decided round was waiting for its sync at the last refresh.
-    [[nodiscard]] bool is_settled() const { return is_settled_; }
+    /// Makes sure that this folder keeps all rounds so far through a power cut. Only a replica may need a sync for that.
+    [[nodiscard]] Result<void> make_durable_here();
 
     /// The file of the output that has this round, and its last round so far.
     [[nodiscard]] const OutputFile& file_of(Round round) const { return output().manifest().with_round(round); }
@@ -65,6 +68,7 @@ public:
     void close_files();
 
 private:
+    [[nodiscard]] Result<void> sync(const Segment& segment);
     [[nodiscard]] Result<void> begin_at_checkpoint();
     /// `fenced`: the journal was trimmed meanwhile.
     [[nodiscard]] Result<void> tail_journal();
@@ -81,7 +85,6 @@ private:
     std::deque<IndexEntry> recent_;  ///< from the journal, up to the last durable round
     std::size_t forget_at_ = 0;      ///< when `recent_` is this long, its older part is left to the index
     IndexEntry last_{.first = {1}, .rising_from = {}, .round = {}};
-    bool is_settled_ = true;
     OutputFile index_file_;  ///< the file that was asked for last
     std::optional<IndexReader> index_;
     Bytes record_;

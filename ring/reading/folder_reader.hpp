@@ -45,8 +45,8 @@ public:
     [[nodiscard]] Round last_round() const { return rounds_->last_round(); }
     /// As DurableRounds::text_end().
     [[nodiscard]] std::optional<std::uint64_t> text_end() const { return rounds_->text_end(); }
-    /// Whether no decided round was waiting for its sync. Then nothing changes until output.txt is written.
-    [[nodiscard]] bool is_settled() const { return rounds_->is_settled(); }
+    /// As in DurableRounds.
+    [[nodiscard]] Result<void> make_durable_here() { return rounds_->make_durable_here(); }
     [[nodiscard]] const Manifest& manifest() const { return rounds_->output().manifest(); }
     /// The bytes of its files, unchecked.
     [[nodiscard]] const OutputReader& output() const { return rounds_->output(); }

@@ -53,6 +53,10 @@ ReadResult<CommittedCursor> FolderReader::commit_cursor(const CommitCursor& requ
     if (request.done) ANEL_TRY(read(*request.done, 0));  // checks that it is of this history
     // A reader of another machine's copy may be ahead of this one.
     const Sequence done = std::min(request.done.value_or(Cursor{}).sequence, end());
+    // A name has no hash that could show another history. So not even a power cut may leave it ahead of its folder.
+    if (request.done && (!found || done > found->committed_to)) {
+        if (const auto synced = rounds_->make_durable_here(); !synced) return cannot_commit(name, synced.error(), user);
+    }
     const auto& folders = rounds_->ledger().folders;
     if (!found && request.done && request.may_make) {
         const auto all = ANEL_TRY(list_readers(files_, folders));

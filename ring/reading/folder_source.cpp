@@ -1,7 +1,5 @@
 #include "ring/reading/folder_source.hpp"
 
-#include <sys/inotify.h>
-
 #include <thread>
 
 namespace anel {
@@ -36,9 +34,10 @@ ReadResult<std::optional<ReadBatch>> FolderSource::read(const Cursor& cursor, st
 ReadResult<ReadBatch> FolderSource::read_or_wait(const Cursor& cursor, std::size_t bytes,
                                                  std::chrono::milliseconds wait) {
     auto batch = ANEL_TRY(reader_.read(cursor, bytes));
-    if (!batch.rounds.empty()) pause_ = poll_interval;
     if (!batch.rounds.empty() || bytes == 0) return batch;
-    await_news(wait);
+    if (watch_) watch_->wait(wait);
+    else watch_.emplace(folder_);  // it has missed the wake-ups since the last refresh, so there is no wait
+    watch_->rearm();
     ANEL_TRY(reader_.refresh());
     return reader_.read(cursor, bytes);
 }
@@ -46,19 +45,6 @@ ReadResult<ReadBatch> FolderSource::read_or_wait(const Cursor& cursor, std::size
 ReadResult<std::optional<CommittedCursor>> FolderSource::commit_cursor(const CommitCursor& request,
                                                                        std::chrono::milliseconds) {
     return ANEL_TRY(reader_.commit_cursor(request));
-}
-
-void FolderSource::await_news(std::chrono::milliseconds wait) {
-    if (!writes_) {
-        writes_.emplace().add(folder_, IN_MODIFY);  // misses earlier writes, so the caller polls at once
-    } else if (reader_.is_settled()) {
-        pause_ = poll_interval;
-        writes_->wait(wait);
-    } else {
-        // The sync may never come, if the ring was killed.
-        pause_ = std::min(pause_, std::max(wait, poll_interval));
-        std::this_thread::sleep_for(std::min(std::exchange(pause_, 2 * pause_), wait));
-    }
 }
 
 }  // namespace anel

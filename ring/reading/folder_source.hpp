@@ -1,13 +1,10 @@
 // A data folder as a source of messages, for a reader that waits for new ones.
 #pragma once
 
-#include "common/file_watch.hpp"
 #include "ring/reading/folder_reader.hpp"
+#include "ring/reading/round_watch.hpp"
 
 namespace anel {
-
-/// The time between two polls while a round waits for its sync. Nothing tells a reader when a sync ends.
-inline constexpr std::chrono::milliseconds poll_interval{5};
 
 class FolderSource final : public MessageSource {
 public:
@@ -28,13 +25,10 @@ private:
     template <class Answer>
     [[nodiscard]] ReadResult<std::optional<Answer>> unless_cached(ReadResult<Answer> answer,
                                                                   std::chrono::milliseconds wait);
-    /// Waits until more may be durable.
-    void await_news(std::chrono::milliseconds wait);
 
     std::filesystem::path folder_;
     FolderReader reader_;
-    std::optional<FileWatch> writes_;  ///< made for the first wait: a user may have only few of these
-    std::chrono::milliseconds pause_ = poll_interval;
+    std::optional<RoundWatch> watch_;  ///< made for the first wait: a user may have only few of these
     std::optional<std::chrono::steady_clock::time_point> failing_since_;
 };
 

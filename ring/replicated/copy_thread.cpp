@@ -9,7 +9,8 @@ constexpr std::chrono::milliseconds sync_every{100};
 /// idle.
 constexpr std::uint64_t sync_from_bytes = 1024 * 1024;
 /// The thread sleeps this long when it has written everything. Waking it for each small round would slow down each ack.
-constexpr std::chrono::milliseconds rest{5};
+/// Readers wait this long at most.
+constexpr std::chrono::milliseconds rest{1};
 
 }  // namespace
 

@@ -49,7 +49,7 @@ public:
 
     /// Writes the round that continues end(). Any error ends the node.
     [[nodiscard]] Result<void> write(LoggedRound next);
-    /// Makes what was written durable, soon. Readers of the feed wait for that, and nobody else does.
+    /// Makes what was written durable, soon. Nobody waits for that.
     void sync();
     [[nodiscard]] std::uint64_t unsynced_bytes() const { return unsynced_bytes_; }
 

@@ -86,6 +86,7 @@ ReadResult<bool> Mirror::update() {
     ANEL_TRY(check_target());
     const auto bounds = ANEL_TRY(reader_.find({}));
     if (!reader_.text_end()) return read_failure(ReadFault::no_ledger, "no node has run since the machine started");
+    ANEL_TRY(reader_.make_durable_here());  // after a power cut the copy must not be longer than the folder's text
     if (!ANEL_TRY(has_same_history())) ANEL_TRY(set_aside("is not a copy of this ledger"));
     const auto cursor = ANEL_TRY(reader_.read({bounds.ledger, reader_.end()}, 0)).next;
     const auto oldest = ANEL_TRY(reader_.output().oldest()).number;

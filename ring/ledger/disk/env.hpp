@@ -35,7 +35,8 @@ struct FileCall {
         rename,  ///< `from` becomes `name`
         lock,
         watch,
-        map,  ///< returns the address
+        wake,  ///< the readers of a folder
+        map,   ///< returns the address
         load,
         exchange,  ///< returns 1 if the word was changed, else 0
     };

@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <fmt/format.h>
+#include <unistd.h>
 
 #include <array>
 
@@ -69,6 +70,12 @@ SegmentNumber LedgerFile::named_segment() const { return {words_.load(named_segm
 void LedgerFile::raise_named_segment(SegmentNumber number) {
     // On a full disk the word stays too low, which does no harm.
     static_cast<void>(words_.raise(named_segment_word, number.value));
+}
+
+void LedgerFile::wake_readers() const {
+    char ignored = 0;
+    // The byte is in the page that is mapped, so it is in memory. After an error the readers time out.
+    file_call({.kind = FileCall::wake, .fd = fd()}, [&] { return ::pread(fd(), &ignored, 1, 0); });
 }
 
 }  // namespace anel

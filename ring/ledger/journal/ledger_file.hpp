@@ -60,6 +60,9 @@ public:
     [[nodiscard]] SegmentNumber named_segment() const;
     void raise_named_segment(SegmentNumber number);
 
+    /// Wakes those who wait for more rounds (ring/reading/round_watch.hpp). It never waits, and any thread may call it.
+    void wake_readers() const;
+
 private:
     Descriptor fd_;
     MappedPage words_;

@@ -20,8 +20,10 @@ constexpr std::chrono::minutes stall_counts_for{10};
 
 }  // namespace
 
-SyncThread::SyncThread(FileSystem& files, DurableCallback callback, SyncTookCallback took)
-    : files_{files}, callback_{std::move(callback)}, took_{std::move(took)}, thread_{[this] { run(); }} {}
+SyncThread::SyncThread(FileSystem& files, const LedgerFile& ledger, DurableCallback callback, SyncTookCallback took)
+    : files_{files}, ledger_{ledger}, callback_{std::move(callback)}, took_{std::move(took)}, thread_{[this] {
+          run();
+      }} {}
 
 SyncThread::~SyncThread() {
     {
@@ -133,8 +135,9 @@ void SyncThread::answer(std::unique_lock<Mutex>& lock) {
     }
     if (!durable) {
         fail(durable.error());
-    } else if (report) {
-        callback_(*durable);
+    } else {
+        if (report) callback_(*durable);
+        ledger_.wake_readers();  // also if another node did the sync: it may have died before it woke them
     }
     lock.lock();
     if (durable && watched_.contains(number)) {

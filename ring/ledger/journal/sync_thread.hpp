@@ -19,6 +19,7 @@
 #include <mutex>
 #include <vector>
 
+#include "ring/ledger/journal/ledger_file.hpp"
 #include "ring/ledger/journal/segment.hpp"
 
 namespace anel {
@@ -31,7 +32,7 @@ using SyncTookCallback = std::function<void(std::chrono::microseconds)>;
 
 class SyncThread {
 public:
-    SyncThread(FileSystem& files, DurableCallback callback, SyncTookCallback took);
+    SyncThread(FileSystem& files, const LedgerFile& ledger, DurableCallback callback, SyncTookCallback took);
     SyncThread(const SyncThread&) = delete;
     SyncThread& operator=(const SyncThread&) = delete;
     ~SyncThread();  ///< waits for the sync that runs; further requests are dropped
@@ -73,6 +74,7 @@ private:
     [[nodiscard]] Result<void> write_again(Watched& watched, std::uint64_t slots);
 
     FileSystem& files_;
+    const LedgerFile& ledger_;
     DurableCallback callback_;
     SyncTookCallback took_;
     std::atomic<bool> failed_{false};

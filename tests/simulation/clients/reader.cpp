@@ -43,6 +43,9 @@ void Reader::take_cursor(FolderReader& folder) {
     const auto cursor = commit_cursor(folder, std::nullopt);
     if (!cursor && site_.reader_has_name) throw Violation{"S2: the name of a reader is lost"};
     if (cursor && cursor->sequence > handled_) throw Violation{"S2: a name is ahead of its reader"};
+    if (cursor && cursor->sequence > folder.end() && !site_.judge.was_restored()) {
+        throw Violation{"S7: a name is ahead of its folder"};
+    }
     cursor_ = cursor ? *cursor : commit_cursor(folder, Cursor{}).value();
     site_.reader_has_name = true;
 }
@@ -53,14 +56,20 @@ void Reader::follow(Station& station) {
     FolderReader folder{station.data()};
     if (is_named_) take_cursor(folder);
     while (true) {
-        if (read_some(station, folder)) continue;
+        const auto wakes = station.wakes;
+        const bool was_calm = !world_.faults;
+        const auto outcome = read_some(station, folder);
+        if (outcome == Outcome::messages) continue;
+        const auto pause = world_.random.between(100us, 1000ms);
         // Now and then it falls behind by many checkpoints.
-        const bool is_eager = world_.faults && world_.random.chance(0.95);
-        site_.kernel.sleep(world_.random.between(100us, is_eager ? 60ms : 1000ms));
+        if (outcome == Outcome::error || world_.random.chance(0.05)) site_.kernel.sleep(pause);
+        if (outcome == Outcome::error || wakes != station.wakes) continue;
+        // Without faults no wake-up may be lost. If one is, this reader never gets to the end.
+        site_.kernel.wait_for(&station.wakes, was_calm ? std::nullopt : std::optional{world_.now() + pause});
     }
 }
 
-bool Reader::read_some(Station& station, FolderReader& folder) {
+Reader::Outcome Reader::read_some(Station& station, FolderReader& folder) {
     const auto closings = station.closings;
     const bool was_closed = station.is_closed;
     const Before before{.was_empty = site_.judge.newest() == Round{}, .was_recovered = station.folder->is_recovered()};
@@ -70,7 +79,7 @@ bool Reader::read_some(Station& station, FolderReader& folder) {
     const bool is_disturbed = was_closed || closings != station.closings;
     if (!batch) {
         told(batch.error(), before, is_disturbed);
-        return false;
+        return Outcome::error;
     }
     for (const auto& round : batch->rounds) {
         // A backup may have a round that was decided and not durable yet.
@@ -79,7 +88,7 @@ bool Reader::read_some(Station& station, FolderReader& folder) {
     }
     handled_ = std::max(handled_, cursor_.sequence);
     if (is_named_ && !batch->rounds.empty()) commit_cursor(folder, cursor_);
-    return !batch->rounds.empty();
+    return batch->rounds.empty() ? Outcome::nothing : Outcome::messages;
 }
 
 void Reader::told(const ReadError& error, Before before, bool is_disturbed) {

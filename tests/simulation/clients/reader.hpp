@@ -1,5 +1,5 @@
 // A reader that tails a folder with the shipped FolderReader, and keeps its cursor when it is killed. It must get each
-// message once and in order, or be told why not.
+// message once and in order, or be told why not. At the end of the folder it sleeps until a node wakes it.
 #pragma once
 
 #include "tests/simulation/site.hpp"
@@ -27,6 +27,7 @@ private:
         bool was_empty;
         bool was_recovered;
     };
+    enum class Outcome { messages, nothing, error };
 
     void follow(Station& station);
     /// A named reader stores no cursor of its own.
@@ -34,8 +35,7 @@ private:
     /// Asks as CommitCursor does, and ends the process if the disk fails.
     /// @return the committed cursor; none: there is no name
     std::optional<Cursor> commit_cursor(FolderReader& folder, std::optional<Cursor> done);
-    /// @return whether there may be more
-    [[nodiscard]] bool read_some(Station& station, FolderReader& folder);
+    [[nodiscard]] Outcome read_some(Station& station, FolderReader& folder);
     void told(const ReadError& error, Before before, bool is_disturbed);
 
     Site& site_;

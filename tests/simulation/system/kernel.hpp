@@ -19,6 +19,7 @@ struct Program;
 struct Machine {
     std::string path;  ///< of its disk
     std::uint64_t boots = 1;
+    std::uint64_t wakes = 0;  ///< how often the readers of its folder were woken. They wait for this member
     bool is_disk_full = false;
     SimTime without_descriptors_until{0};
     /// The operator works on its folder. No node starts meanwhile, and the power stays on.

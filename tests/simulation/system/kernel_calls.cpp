@@ -40,6 +40,7 @@ std::string describe_call(const FileCall& call, const std::string& file) {
         case FileCall::rename: return fmt::format("rename {} to {}", call.from, path);
         case FileCall::lock: return "lock " + file;
         case FileCall::watch: return "watch";
+        case FileCall::wake: return "wake the readers";
         case FileCall::map: return "map " + file;
         case FileCall::load: return fmt::format("load word {} of {}", offset_of_word(call) / 8, file);
         case FileCall::exchange:
@@ -146,6 +147,10 @@ void Kernel::after_call(const FileCall& what, std::int64_t result) {
         world_.trace.mix(std::hash<std::string_view>{}({static_cast<const char*>(piece.iov_base), piece.iov_len}));
     }
     auto& machine = program_->machine;
+    if (what.kind == FileCall::wake) {
+        ++machine.wakes;
+        wake_all(&machine.wakes);
+    }
     try {
         if (is_change(what) || is_sync(what)) machine.watch(*program_, what, file);
     } catch (...) {

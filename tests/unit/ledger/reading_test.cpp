@@ -1,5 +1,7 @@
 // What a reader of a folder is given while nodes decide, sleep, rotate and trim, and while people remove, change and
 // restore files.
+#include <poll.h>
+
 #include <boost/test/unit_test.hpp>
 #include <fstream>
 #include <numeric>
@@ -8,6 +10,7 @@
 #include "ring/inspect/audit.hpp"
 #include "ring/inspect/backup.hpp"
 #include "ring/inspect/repair.hpp"
+#include "ring/reading/round_watch.hpp"
 #include "tests/unit/common/seed.hpp"
 #include "tests/unit/ledger/world/messages.hpp"
 #include "tests/unit/ledger/world/world.hpp"
@@ -108,6 +111,35 @@ void check_error(const Given& given, ReadFault fault, std::string_view begin, st
 }
 
 }  // namespace
+
+BOOST_AUTO_TEST_CASE(it_is_woken_by_a_sync_and_neither_by_a_write_nor_by_a_refresh) {
+    const Folder folder;
+    Writer writer{folder.path()};
+    FolderReader reader{folder.path()};
+    BOOST_REQUIRE(reader.refresh());
+    RoundWatch watch{folder.path()};
+    const auto is_woken = [&](int within_ms) {
+        pollfd events{watch.descriptor(), POLLIN, 0};
+        return ::poll(&events, 1, within_ms) == 1;
+    };
+    for (int round = 0; round < 2; ++round) {
+        watch.rearm();
+        writer.add(1);
+        BOOST_REQUIRE(reader.refresh());
+        BOOST_TEST(!is_woken(0));
+        writer.sync();
+        BOOST_TEST(is_woken(0));
+    }
+}
+
+BOOST_AUTO_TEST_CASE(in_a_replica_a_message_is_given_once_it_is_decided) {
+    const Folder folder;
+    Writer writer{folder.path()};
+    writer.add(2);
+    BOOST_TEST(read_from(folder.path()).sequences.empty());
+    std::ofstream{folder.path() / ".anel/replica"}.close();
+    BOOST_TEST(read_from(folder.path()).sequences == from_to(1, 2));
+}
 
 // The trap: a reader sees text that a power cut would take back.
 BOOST_AUTO_TEST_CASE(a_message_is_given_once_it_is_durable) {
