@@ -16,6 +16,9 @@ _JSONL = re.compile(
     rb'\{"sequence":(\d{1,20}),"round":\d{1,20},"time":"[^"]+","node":(\d{1,20}),"client' + _VALUE
     + rb',"client_sequence":(\d{1,20}),"timestamp":(-?\d{1,19}),"message' + _VALUE + rb"\}\n"
 )
+# The same for a text that has no escapes and no base64. They begin only at the start of a line.
+_PLAIN_CLASSIC = re.compile(b"(?m)^" + _CLASSIC.pattern)
+_PLAIN_JSONL = re.compile(b"(?m)^" + _JSONL.pattern.replace(_VALUE, b'":"([^"]*)"'))
 _ESCAPE = re.compile(rb'\\(?:([nrt\\"])|x([0-9a-fA-F]{2})|u([0-9a-fA-F]{4})|)')
 _LETTERS = {b"n": b"\n", b"r": b"\r", b"t": b"\t", b"\\": b"\\", b'"': b'"'}
 
@@ -47,11 +50,33 @@ class RoundText(NamedTuple):
     def messages(self, ledger: str) -> Iterator[Message]:
         """@raise Unreadable: the rest of the text is not what a ring writes."""
         try:
-            yield from self._parse(ledger)
+            yield from self._parse_plain(ledger) or self._parse(ledger)
         except ValueError:
             which = f"sequence {self.last}" if self.first == self.last else f"sequences {self.first} to {self.last}"
             why = f"the text of round {self.round} is not what a ring writes"
             raise Unreadable("damaged", f"{which} cannot be read: {why}", self.last + 1) from None
+
+    def _parse_plain(self, ledger: str) -> list[Message]:
+        """The usual round, in less than half the time. Empty: it is no such round."""
+        text, number, time, digest = self.text.removesuffix(_SEPARATOR), self.round, self.time, self.hash
+        sequences = range(self.first, self.last + 1)
+        is_jsonl = text.startswith(b"{")
+        if b"\\" in text or not text.endswith(b"\n") or text.count(b"\n") != len(sequences) * (1 if is_jsonl else 2):
+            return []
+        new = tuple.__new__  # Message(...) would call a function in Python
+        if is_jsonl:
+            messages = [
+                new(Message, (sequence, number, time, int(node), payload, f"{ledger}:{sequence}:{digest}",
+                              client.decode("utf-8", "surrogateescape"), int(client_sequence), int(timestamp)))
+                for sequence, (named, node, client, client_sequence, timestamp, payload)
+                in zip(sequences, _PLAIN_JSONL.findall(text)) if int(named) == sequence
+            ]
+        else:
+            messages = [
+                new(Message, (sequence, number, time, int(node), payload, f"{ledger}:{sequence}:{digest}", None, None, None))
+                for sequence, (node, payload) in zip(sequences, _PLAIN_CLASSIC.findall(text))
+            ]
+        return messages if len(messages) == len(sequences) else []
 
     def _parse(self, ledger: str) -> Iterator[Message]:
         at = 0

@@ -22,6 +22,9 @@ from .tailer import Asker, Start, Tailer
 LOOK_UP_PAUSE = 0.01  # s, between two checks whether a name has been looked up
 COMMIT_INTERVAL = 0.2  # s, between two commits of a named reader
 
+_process = os.getpid()  # to ask the system would take as long as to parse a message
+os.register_at_fork(after_in_child=lambda: globals().update(_process=os.getpid()))
+
 
 class _Line:
     """The connection of one Asker."""
@@ -211,6 +214,11 @@ class Reader(ReaderShell):
 
         @raise Unreadable: no node can give the next message.
         """
+        # If the message is here and nothing else is due, this is much quicker than `_steps`.
+        name = self._name
+        if self._process == _process and (name is None or name.told and monotonic() < self._pass_at):
+            if message := self._tailer.position.next():
+                return message
         for step in self._steps(timeout):
             if isinstance(step, Message):
                 return step
