@@ -4,11 +4,10 @@
 #include <poll.h>
 #include <sys/epoll.h>
 
+#include <array>
+
 namespace anel::client {
 namespace {
-
-/// A node may forget a client that is silent for this long. The client says hello again when it resumes.
-constexpr std::chrono::seconds heartbeat_ttl{30};
 
 int milliseconds(Duration duration) {
     return static_cast<int>(std::chrono::duration_cast<std::chrono::milliseconds>(duration).count());
@@ -33,15 +32,12 @@ bool is_readable(zmq::socket_t& socket) {
 
 }  // namespace
 
-std::optional<std::string> Link::open(const std::string& endpoint, Duration heartbeat_timeout) {
+std::optional<std::string> Link::open(const std::string& endpoint) {
     const auto prepare = [&](zmq::socket_t& socket) {
         socket.set(zmq::sockopt::sndhwm, 0);  // the session's window is the limit
         socket.set(zmq::sockopt::rcvhwm, 0);
         socket.set(zmq::sockopt::immediate, true);
         socket.set(zmq::sockopt::handshake_ivl, milliseconds(timing_.connect_timeout()));
-        socket.set(zmq::sockopt::heartbeat_ivl, milliseconds(timing_.heartbeat_interval()));
-        socket.set(zmq::sockopt::heartbeat_timeout, milliseconds(heartbeat_timeout));
-        socket.set(zmq::sockopt::heartbeat_ttl, milliseconds(heartbeat_ttl));
     };
     try {
         dealer_.open(endpoint, prepare);
@@ -85,8 +81,9 @@ bool Link::has_reply() { return is_open() && is_readable(dealer_.socket()); }
 bool Link::can_receive() { return has_reply() || (is_open() && is_readable(dealer_.monitor())); }
 
 std::optional<Input> Link::wait_for_reply(std::chrono::milliseconds at_most) {
-    pollfd socket{dealer_.socket().get(zmq::sockopt::fd), POLLIN, 0};
-    if (!has_reply()) (void)::poll(&socket, 1, milliseconds(at_most));
+    std::array<pollfd, 2> sockets{
+        {{dealer_.socket().get(zmq::sockopt::fd), POLLIN, 0}, {dealer_.monitor().get(zmq::sockopt::fd), POLLIN, 0}}};
+    if (!has_reply()) (void)::poll(sockets.data(), sockets.size(), milliseconds(at_most));
     return next_reply();
 }
 

@@ -20,7 +20,7 @@ public:
         : timing_{timing}, dealer_{context, std::move(key)} {}
 
     /// @return why the address cannot be used, or none if the connection is being made.
-    [[nodiscard]] std::optional<std::string> open(const std::string& endpoint, Duration heartbeat_timeout);
+    [[nodiscard]] std::optional<std::string> open(const std::string& endpoint);
     void close();
     [[nodiscard]] bool is_open() const { return dealer_.is_open(); }
     void send(const Blob& frame);
@@ -39,6 +39,7 @@ public:
     /// Until unmute(), replies do not wake the other thread. Events of the connection do.
     void mute();
     void unmute();
+    /// An event of the connection ends the wait, too, and is left to receive().
     [[nodiscard]] std::optional<Input> wait_for_reply(std::chrono::milliseconds at_most);
 
 private:

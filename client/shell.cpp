@@ -25,8 +25,9 @@ std::chrono::steady_clock::time_point after(std::chrono::milliseconds time) {
 }
 
 constexpr std::size_t replies_at_once = 256;
-/// A user's thread waits at the socket for this long. If an ack takes longer, it hardly matters which thread reads it.
-constexpr std::chrono::milliseconds ack_wait_max{5};
+/// A user's thread waits at the socket for this long, with its signals blocked. If an ack takes longer, it hardly matters
+/// which thread reads it.
+constexpr std::chrono::milliseconds ack_wait_max{100};
 
 /// Blocks signals on a thread while it uses a socket: they go to another thread, or arrive later. Otherwise libzmq
 /// fails in the middle of an operation, with EINTR.
@@ -113,7 +114,7 @@ tl::expected<Taken, Refused> Shell::push(std::span<const std::string_view> paylo
     const bool wanted = session_.wants_step();
     const bool alone = wanted && !in_callback && session_.sends_alone();
     lock.unlock();
-    if (wanted && !(alone && send_alone(awaited_until ? std::optional{taken->last} : std::nullopt))) wake();
+    if (wanted && !(alone && send_alone(taken->last, awaited_until))) wake();
     return taken;
 }
 
@@ -139,9 +140,9 @@ tl::expected<Taken, Refused> Shell::add(Timestamp timestamp, std::span<const std
 
 /// Sends a message on the user's thread when nothing else is in flight, so that it does not wait until the client's own
 /// thread is awake.
-/// @param awaited  the caller waits for the outcome of this message, so it may as well read the ack
+/// @param awaited_until  the caller waits for the outcome of this message, so it may as well read the ack
 /// @return false if the client's own thread has something to do.
-bool Shell::send_alone(std::optional<Ordinal> awaited) {
+bool Shell::send_alone(Ordinal ordinal, std::optional<std::chrono::steady_clock::time_point> awaited_until) {
     const std::unique_lock link{link_mutex_, std::try_to_lock};
     if (!link || pending_input_ || !link_.is_open()) return false;
     Actions actions;
@@ -150,22 +151,25 @@ bool Shell::send_alone(std::optional<Ordinal> awaited) {
         if (!session_.sends_alone()) return false;
         session_.step(Ticked{}, session_time(), actions);
         // The ack must not lead to a callback of the user: those are called on the client's own thread.
-        if (options_.on_settled || session_.unsettled_messages() > 1 || awaited != session_.last_ordinal())
-            awaited.reset();
+        if (options_.on_settled || session_.unsettled_messages() > 1 || ordinal != session_.last_ordinal())
+            awaited_until.reset();
     }
     const SignalBlock blocked;
-    if (awaited) link_.mute();
+    if (awaited_until) link_.mute();
     for (const auto& action : actions) {
         if (const auto* send = std::get_if<SendFrame>(&action)) link_.send(send->frame);
     }
-    if (awaited) await_ack();
-    return !pending_input_ && !link_.has_reply();
+    if (awaited_until) await_ack(*awaited_until);
+    if (pending_input_ || link_.has_reply()) return false;
+    const std::lock_guard lock{mutex_};
+    return session_.next_wakeup().value_or(Instant::max()) >= asleep_until_;
 }
 
 /// Reads the answer to a lone message. Only the usual case is handled here: it is an ack, and no other message was
 /// pushed meanwhile. Everything else is left to the client's own thread.
-void Shell::await_ack() {
-    pending_input_ = link_.wait_for_reply(ack_wait_max);
+void Shell::await_ack(std::chrono::steady_clock::time_point until) {
+    const auto left = std::chrono::floor<std::chrono::milliseconds>(until - std::chrono::steady_clock::now());
+    pending_input_ = link_.wait_for_reply(std::clamp(left, {}, ack_wait_max));
     link_.unmute();
     const auto* replied = pending_input_ ? std::get_if<Replied>(&*pending_input_) : nullptr;
     if (replied == nullptr || !std::holds_alternative<Ack>(replied->reply)) return;
@@ -252,21 +256,23 @@ void Shell::wake() {
 /// The session's clock stops during callbacks. Nothing is sent or read then, and that is not the fault of the node.
 Instant Shell::session_time() const { return now() - in_callbacks_; }
 
-int Shell::poll_milliseconds() {
+/// @param was_woken  its last sleep did not time out   @return -1: for ever
+int Shell::poll_milliseconds(bool was_woken) {
     const std::lock_guard lock{mutex_};
     if (stopping_ || session_.wants_step()) return 0;
-    // A message that is sent on a user's thread does not wake this thread, which must still be awake when the answer is
-    // due.
     const auto time = session_time();
-    const auto due = std::min(session_.next_wakeup().value_or(Instant::max()), time + options_.timing.answer_timeout);
-    const auto wait = std::chrono::ceil<std::chrono::milliseconds>(due - time).count();
+    asleep_until_ = session_.next_wakeup().value_or(Instant::max());
+    // A user's thread that sends a message has to wake this one, unless it wakes up before the answer is overdue.
+    if (was_woken) asleep_until_ = std::min(asleep_until_, time + options_.timing.probe_after());
+    if (asleep_until_ == Instant::max()) return -1;
+    const auto wait = std::chrono::ceil<std::chrono::milliseconds>(asleep_until_ - time).count();
     return static_cast<int>(std::clamp<std::int64_t>(wait, 0, 60'000));
 }
 
 void Shell::run() {
     const SignalBlock blocked;
     std::unique_lock link{link_mutex_};
-    while (true) {
+    for (bool was_woken = false;;) {
         step(Ticked{});
         bool stop = false;
         bool leave = false;
@@ -278,9 +284,9 @@ void Shell::run() {
         if (leave) step(LeaveRequested{});
         if (stop) break;
         std::array<pollfd, 2> descriptors{{{wake_fd_.get(), POLLIN, 0}, {link_.descriptor(), POLLIN, 0}}};
-        const auto wait = link_.can_receive() ? 0 : poll_milliseconds();
+        const auto wait = link_.can_receive() ? 0 : poll_milliseconds(was_woken);
         link.unlock();
-        (void)::poll(descriptors.data(), descriptors.size(), wait);
+        was_woken = ::poll(descriptors.data(), descriptors.size(), wait) != 0;
         link.lock();
         if (descriptors[0].revents != 0) {
             std::uint64_t count = 0;
@@ -323,7 +329,7 @@ void Shell::connect() {
     target_node_.reset();
     if (!*endpoint) {
         pending_input_ = Disconnected{endpoint->error().message()};
-    } else if (const auto why = link_.open(**endpoint, heartbeat_timeout_)) {
+    } else if (const auto why = link_.open(**endpoint)) {
         pending_input_ = Disconnected{"the address cannot be used: " + *why};
     } else {
         pending_input_ = LookedUp{};
@@ -336,7 +342,6 @@ void Shell::perform(const Action& action) {
                        const auto address = parse_address(open.node);
                        if (address) {
                            target_node_ = *address;
-                           heartbeat_timeout_ = open.heartbeat_timeout;
                            connect();
                        } else {
                            pending_input_ = Disconnected{address.error().message()};

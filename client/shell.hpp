@@ -57,8 +57,8 @@ private:
     };
 
     void run();
-    bool send_alone(std::optional<Ordinal> awaited);
-    void await_ack();
+    bool send_alone(Ordinal ordinal, std::optional<std::chrono::steady_clock::time_point> awaited_until);
+    void await_ack(std::chrono::steady_clock::time_point until);
     [[nodiscard]] bool is_own_thread() const { return std::this_thread::get_id() == thread_id_; }
     [[nodiscard]] std::chrono::steady_clock::time_point end_of_wait(std::chrono::milliseconds deadline) const;
     void step(const Input& input) { step(input, std::unique_lock{mutex_}); }
@@ -70,7 +70,7 @@ private:
     void deliver_loss(const Lost& lost);
     tl::expected<Taken, Refused> add(Timestamp timestamp, std::span<const std::string_view> payloads);
     void wake();
-    int poll_milliseconds();
+    int poll_milliseconds(bool was_woken);
     [[nodiscard]] Instant session_time() const;
 
     const Options options_;
@@ -83,7 +83,7 @@ private:
     std::atomic<bool> woken_{false};
     Resolver resolver_;
     std::optional<Endpoint> target_node_;  ///< the node to connect to, while its name is being looked up
-    Duration heartbeat_timeout_{};         ///< for the link to that node
+    Instant asleep_until_{};               ///< the client's own thread wakes up by then, in the session's time
     Duration in_callbacks_{};              ///< how long all callbacks have taken
     std::optional<Input> pending_input_;   ///< what connect() or await_ack() found out, for the session's next step
     Actions spare_actions_;                ///< empty between two steps; kept for its capacity

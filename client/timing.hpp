@@ -5,9 +5,10 @@
 
 namespace anel::client {
 
-/// All times are derived from `answer_timeout`: how long a node may be silent while it owes an answer. If a large frame
-/// gets no answer on two connections in a row, the next connections wait longer for answers and heartbeats.
+/// All times are derived from `answer_timeout`: how long a node may leave a request without its answer. While acks are
+/// slow, or after a timeout, the client waits longer than this says.
 struct Timing {
+    static constexpr int probes_per_answer_timeout = 16;
     std::chrono::microseconds answer_timeout = std::chrono::seconds{2};
 
     /// A connection that is not made within this time has failed.
@@ -19,11 +20,12 @@ struct Timing {
     /// One node lacks messages that were acked, and a named one is silent. The client waits this long for it before it
     /// reports a loss. That is longer than a restart with an election.
     [[nodiscard]] std::chrono::microseconds loss_timeout() const { return answer_timeout * 5; }
-    /// The time between ZMTP heartbeats. They detect a frozen node whose kernel still keeps the connection open.
-    [[nodiscard]] std::chrono::microseconds heartbeat_interval() const { return answer_timeout / 16; }
-    /// A heartbeat that is not answered within this time ends the connection. Together with the interval that is about
+    /// If a node owes an answer and is silent for this long, the client sends a probe, which a node answers at once. That
+    /// detects a frozen node whose kernel still keeps the connection open. A client that waits for nothing is silent.
+    [[nodiscard]] std::chrono::microseconds probe_after() const { return answer_timeout / probes_per_answer_timeout; }
+    /// The client leaves a node that does not answer a probe within this time. Together with probe_after() that is about
     /// the time after which the ring itself continues without a frozen node.
-    [[nodiscard]] std::chrono::microseconds heartbeat_timeout() const { return answer_timeout / 8; }
+    [[nodiscard]] std::chrono::microseconds probe_timeout() const { return 2 * probe_after(); }
 };
 
 }  // namespace anel::client

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "client/options.hpp"
+#include "client/session/ack_times.hpp"
 #include "client/session/batch.hpp"
 #include "client/session/claim.hpp"
 #include "client/session/holder_redirect.hpp"
@@ -44,7 +45,6 @@ using Input = std::variant<LookingUp, LookedUp, Connected, Disconnected, Replied
 // --- actions, to be performed in order -----------------------------------------------------------
 struct OpenLink {  ///< a new socket to the node at this address; the last one is closed already
     std::string node;
-    Duration heartbeat_timeout;
 };
 struct CloseLink {};
 struct SendFrame {
@@ -173,9 +173,8 @@ private:
     void fail_over(const ClientError& error, Instant now, Actions& actions);
     [[nodiscard]] bool go_to(const std::string& address);
     [[nodiscard]] bool redirect_to_holder(Instant now, Actions& actions);
-    void lose_link(const std::string& why, Instant now, Actions& actions);
-    [[nodiscard]] bool has_more_time() const { return link_timing_.answer_timeout > options_.timing.answer_timeout; }
-    [[nodiscard]] bool proves_fast(Instant now);
+    [[nodiscard]] bool awaits_answer() const;
+    void probe_or_leave(Instant now, Actions& actions);
     void greet(Instant now, Actions& actions);
     /// The session epoch that a hello has to name, because something was pushed in that session; otherwise 0.
     [[nodiscard]] Round session_epoch_to_name() const { return sent_.value == 0 ? Round{} : session_epoch_; }
@@ -183,8 +182,9 @@ private:
     void send_pending(Instant now, Actions& actions);
     void send_next(Actions& actions);
     void leave_if_asked(Instant now, Actions& actions);
-    void expect_answer(Instant now) { answer_deadline_ = now + link_timing_.answer_timeout; }
-    void expect_progress(Instant now) { progress_deadline_ = now + link_timing_.progress_timeout(); }
+    void expect_answer(Instant now);
+    void expect_sign_of_life(Instant now);
+    void expect_progress(Instant now) { progress_deadline_ = now + ack_times_.timing().progress_timeout(); }
 
     // session_replies.cpp: the answers of a node
     void on(const Replied& input, Instant now, Actions& actions);
@@ -225,11 +225,11 @@ private:
     std::size_t failures_in_row_ = 0;
     std::size_t hellos_in_row_ = 0;   ///< hellos on this link since the last ack
     std::size_t final_refusals_ = 0;  ///< of messages that another node may have, since the last ack
-    std::size_t stalls_ = 0;          ///< links since the last ack that may have been too slow for their first frame
-    Timing link_timing_;              ///< how long the node may be silent on this link
-    ClientSequence timed_{0};         ///< its ack measures how fast this link is
+    AckTimes ack_times_{options_.timing};
+    ClientSequence timed_{0};  ///< its ack is the next that `ack_times_` gets; 0: none
     Instant timed_since_{};
-    Instant slow_until_{};
+    Instant probe_deadline_{};  ///< for sending a probe, or for the answer to it
+    bool is_probing_ = false;
     bool leave_requested_ = false;
     std::optional<Claim::Purpose> claim_;
     bool was_welcomed_ = false;

@@ -10,8 +10,6 @@ namespace anel::client {
 namespace {
 
 constexpr std::size_t pause_doublings_max = 2;
-/// Even a slow link carries this much within the usual time for an answer.
-constexpr std::size_t slow_link_bytes = 16 * 1024;
 
 /// Why the batch is too large for a node, or none if it fits.
 ///
@@ -45,7 +43,6 @@ bool Session::wants_step() const {
 }
 
 bool Session::sends_alone() const {
-    if (has_more_time()) return false;  // the ack may lead to a new link
     if (redirect_.target()) return false;
     return state_ == LinkState::pushing && backlog_.empty() && !open_.empty() && !why_too_large(open_, node_limits_) &&
            !leave_requested_;
@@ -54,12 +51,12 @@ bool Session::sends_alone() const {
 std::optional<Instant> Session::next_wakeup() const {
     switch (state_) {
         case LinkState::waiting: return pause_until_;
-        case LinkState::connecting:
+        case LinkState::connecting: return answer_deadline_;
         case LinkState::greeting:
-        case LinkState::leaving: return answer_deadline_;
+        case LinkState::leaving: return std::min(probe_deadline_, answer_deadline_);
         case LinkState::paused: return std::min(pause_until_, progress_deadline_);
         case LinkState::pushing:
-            if (next_ > 0) return std::min(answer_deadline_, progress_deadline_);
+            if (next_ > 0) return std::min({probe_deadline_, answer_deadline_, progress_deadline_});
             return std::nullopt;
         case LinkState::ended: return std::nullopt;
     }
@@ -75,9 +72,7 @@ void Session::open_link(Instant now, Actions& actions) {
     redirect_.start_over();
     answer_deadline_ = now + options_.timing.connect_timeout();
     timed_ = {};
-    link_timing_ = options_.timing;
-    if (stalls_ > 1) link_timing_.answer_timeout *= 1 << (stalls_ - 1);
-    actions.emplace_back(OpenLink{nodes_[node_], link_timing_.heartbeat_timeout()});
+    actions.emplace_back(OpenLink{nodes_[node_]});
 }
 
 void Session::close_link(Actions& actions) {
@@ -135,21 +130,30 @@ bool Session::redirect_to_holder(Instant now, Actions& actions) {
     return true;
 }
 
-/// The node is silent or gone. Or the link is slow, and the frame is still on its way, with the heartbeats queued after
-/// it. So from the second time on, each new link gets twice the time, as far as the size of the frame can explain it.
-///
-/// For example, 900 kB need 3.6 s at 2 Mbit/s. They get 2 s, 2 s again, then 4 s, and never more than 64 s.
-void Session::lose_link(const std::string& why, Instant now, Actions& actions) {
-    if (skipped_ < next_ && backlog_[skipped_].batch.frame_bytes() > slow_link_bytes << stalls_) ++stalls_;
-    fail_over({Code::unreachable, why}, now, actions);
+bool Session::awaits_answer() const {
+    return state_ == LinkState::greeting || state_ == LinkState::leaving || (state_ == LinkState::pushing && next_ > 0);
 }
 
-/// Whether a link that got more time no longer needs it: everything that was in flight at one moment was acked within
-/// the usual time for a heartbeat. Small messages are quick on a slow link too, so a late ack counts for a while.
-bool Session::proves_fast(Instant now) {
-    if (!has_more_time() || state_ != LinkState::pushing || acked_ < timed_) return false;
-    if (now - timed_since_ > options_.timing.heartbeat_timeout()) slow_until_ = now + link_timing_.progress_timeout();
-    return now >= slow_until_;
+void Session::expect_answer(Instant now) {
+    answer_deadline_ = now + ack_times_.timing().answer_timeout;
+    expect_sign_of_life(now);
+}
+
+void Session::expect_sign_of_life(Instant now) {
+    probe_deadline_ = now + ack_times_.timing().probe_after();
+    is_probing_ = false;
+}
+
+/// The answer is overdue. The probe is `nodes`, which a node answers without the ring.
+void Session::probe_or_leave(Instant now, Actions& actions) {
+    if (is_probing_ || now >= answer_deadline_) {
+        ack_times_.timed_out();
+        fail_over({Code::unreachable, "no answer in time"}, now, actions);
+        return;
+    }
+    probe_deadline_ = now + ack_times_.timing().probe_timeout();
+    is_probing_ = true;
+    actions.emplace_back(SendFrame{Blob::of(encode(NodesRequest{}))});
 }
 
 void Session::greet(Instant now, Actions& actions) {
@@ -197,7 +201,7 @@ void Session::send_pending(Instant now, Actions& actions) {
             return;
         }
     }
-    if (timed_ <= acked_) {
+    if (timed_.value == 0 && next_ > 0) {
         timed_ = assigned_;
         timed_since_ = now;
     }
@@ -229,8 +233,7 @@ void Session::on(const Connected&, Instant now, Actions& actions) {
 void Session::on(const Disconnected& input, Instant now, Actions& actions) {
     if (state_ == LinkState::waiting) return;
     if (input.code == Code::unsupported) forget_suspected_loss();  // like any other refusal that is not final
-    if (input.code == Code::unreachable) lose_link(input.why, now, actions);
-    else fail_over({input.code, input.why}, now, actions);
+    fail_over({input.code, input.why}, now, actions);
 }
 
 void Session::on(const LeaveRequested&, Instant now, Actions& actions) {
@@ -239,6 +242,7 @@ void Session::on(const LeaveRequested&, Instant now, Actions& actions) {
 }
 
 void Session::on(const Ticked&, Instant now, Actions& actions) {
+    if (awaits_answer() && now >= std::min(probe_deadline_, answer_deadline_)) return probe_or_leave(now, actions);
     switch (state_) {
         case LinkState::waiting:
             if (now >= pause_until_) open_link(now, actions);
@@ -250,10 +254,6 @@ void Session::on(const Ticked&, Instant now, Actions& actions) {
                 fail_over({Code::unreachable, fmt::format("the name '{}' was not resolved in time", resolving_)}, now,
                           actions);
             return;
-        case LinkState::greeting:
-        case LinkState::leaving:
-            if (now >= answer_deadline_) fail_over({Code::unreachable, "no answer in time"}, now, actions);
-            return;
         case LinkState::paused:
             if (now >= progress_deadline_) {
                 fail_over({Code::unreachable, "busy for too long"}, now, actions);
@@ -264,11 +264,11 @@ void Session::on(const Ticked&, Instant now, Actions& actions) {
             }
             return;
         case LinkState::pushing:
-            if (next_ > 0 && now >= answer_deadline_) lose_link("no answer in time", now, actions);
-            else if (next_ > 0 && now >= progress_deadline_)
-                fail_over({Code::unreachable, "no ack in time"}, now, actions);
+            if (next_ > 0 && now >= progress_deadline_) fail_over({Code::unreachable, "no ack in time"}, now, actions);
             else send_pending(now, actions);
             return;
+        case LinkState::greeting:
+        case LinkState::leaving:
         case LinkState::ended: return;
     }
 }

@@ -83,6 +83,7 @@ void Session::learn_nodes(const std::vector<std::string>& living) {
 /// of ours has stopped, and a stranger has taken its port. Or the client reaches its node through a tunnel, and that
 /// node calls itself 127.0.0.1:5000, which on the client's machine is a ring of its own.
 void Session::on_reply(const NodesReply& ring, Instant now, Actions& actions) {
+    expect_sign_of_life(now);
     if (cursor_.ledger == LedgerId{}) cursor_.ledger = ring.ledger;
     const auto other_ledger = [&](std::string_view what) {
         return ClientError{Code::other_ledger, fmt::format("{} {}: it has ledger {:016x}, and this client {:016x}",
@@ -172,7 +173,10 @@ void Session::on_reply(const Welcome& welcome, Instant now, Actions& actions) {
     in_flight_bytes_ = 0;
     // A refusal stays while messages wait: a node with a full disk, for example, welcomes and then refuses again.
     if (unsettled_messages_ == 0 || (last_error_ && last_error_->code == Code::unreachable)) last_error_.reset();
-    if (unsettled_messages_ == 0) failures_in_row_ = 0;
+    if (unsettled_messages_ == 0) {
+        failures_in_row_ = 0;
+        ack_times_.answered();
+    }
     state_ = LinkState::pushing;
     expect_answer(now);
     expect_progress(now);
@@ -185,14 +189,13 @@ void Session::on_reply(const Ack& ack, Instant now, Actions& actions) {
     last_error_.reset();
     failures_in_row_ = 0;
     hellos_in_row_ = 0;
-    stalls_ = 0;
     final_refusals_ = 0;
     if (!options_.stay) redirect_.acked(ack.holder, node(), now);
     if (unsettled_messages_ == 0) redirect_.on_idle(now);
-    if (proves_fast(now)) {  // only a new socket can have another time for heartbeats
-        close_link(actions);
-        open_link(now, actions);
-        return;
+    if (timed_.value != 0 && timed_ <= acked_) {
+        timed_ = {};
+        ack_times_.add(now - timed_since_);
+        ack_times_.answered();
     }
     expect_answer(now);
     expect_progress(now);

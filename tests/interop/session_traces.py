@@ -104,8 +104,7 @@ class Player(World):
         super().record(action)
         match action:
             case OpenLink(node):
-                milliseconds = round(self.session.link_timing.heartbeat_timeout * 1000)
-                self.log.append(f"open {node.host}" + f" heartbeat={milliseconds}" * (milliseconds != 250))
+                self.log.append(f"open {node.host}")
             case Send(frame):
                 self.record_request(msgpack.unpackb(frame)[1:])
             case Settled():
@@ -120,9 +119,13 @@ class Player(World):
         assert request[1:3] in ([], ["tea", self.session.instance])
         match request:
             case "hello", _, instance, sent, *more:
+                if self.log[-1:] == ["probe"]:  # each link begins with that question
+                    self.log.pop()
                 self.log.append(f"hello {instance} sent={sent} session_epoch={more[0] if more else 0}{after(*more[1:])}")
             case "push", _, _, first, messages:
                 self.log.append(" ".join([f"push {first}", *(shown(payload) for _, payload in messages)]))
+            case "nodes", *_:
+                self.log.append("probe")
             case "bye", *_:
                 self.log.append("bye")
 

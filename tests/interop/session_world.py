@@ -108,7 +108,8 @@ class FakeRing:
             self.seen = max(self.seen, world.hellos[-1])
             world.welcome(len(self.written) - self.begun)
         elif self.take():
-            world.tick(3 if self.dice(3) else 0.02)
+            due = world.session.next_wakeup() or world.now
+            world.tick(max(3, due - world.now) if self.dice(3) else 0.02)
 
     def take(self):
         """@return false when something else than an ack was said."""

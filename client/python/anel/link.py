@@ -43,7 +43,7 @@ class Link:
         self._socket: zmq.Socket[Any] | None = None
         self._monitor: zmq.Socket[Any] | None = None
 
-    def open(self, endpoint: str, heartbeat_timeout: float) -> None:
+    def open(self, endpoint: str) -> None:
         """@raise zmq.ZMQError: the endpoint cannot be used."""
         self.close()
         socket = self._socket = self._context.socket(zmq.DEALER)
@@ -54,9 +54,6 @@ class Link:
             (zmq.IPV6, int("[" in endpoint)),
             (zmq.IMMEDIATE, 1),
             (zmq.HANDSHAKE_IVL, _milliseconds(self._timing.connect_timeout)),
-            (zmq.HEARTBEAT_IVL, _milliseconds(self._timing.heartbeat_interval)),
-            (zmq.HEARTBEAT_TIMEOUT, _milliseconds(heartbeat_timeout)),
-            (zmq.HEARTBEAT_TTL, 30_000),  # a node may forget this client after this much silence
         ):
             socket.setsockopt(option, value)
         if self._key is not None:

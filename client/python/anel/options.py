@@ -9,11 +9,12 @@ from typing import Iterable, NamedTuple
 from .wire import BATCH_MESSAGES_MAX, CLIENT_ID_BYTES_MAX, Limits
 
 NODES_MAX = 64
+PROBES_PER_ANSWER_TIMEOUT = 16
 
 
 @dataclass(frozen=True)
 class Timing:
-    """All times, in seconds. They are derived from one: how long a node may be silent while it owes an answer."""
+    """All times, in seconds. They are derived from one: how long a node may leave a request without its answer."""
 
     answer_timeout: float = 2.0
 
@@ -37,13 +38,13 @@ class Timing:
         return self.answer_timeout * 5
 
     @property
-    def heartbeat_interval(self) -> float:
-        """The time between ZMTP heartbeats. They detect a frozen node whose kernel still keeps the connection open."""
-        return self.answer_timeout / 16
+    def probe_after(self) -> float:
+        """A node that owes an answer and is silent for this long gets a probe. That detects a frozen node."""
+        return self.answer_timeout / PROBES_PER_ANSWER_TIMEOUT
 
     @property
-    def heartbeat_timeout(self) -> float:
-        return self.answer_timeout / 8
+    def probe_timeout(self) -> float:
+        return 2 * self.probe_after
 
 
 @dataclass(frozen=True)

@@ -14,6 +14,7 @@ from .outcome import Closed, Lost, Refused, Unknown, durables
 from .session_link import SessionLink
 
 HELLOS_IN_ROW_MAX = 3
+QUICK_ACKS_MAX = 32  # after so many, the slow ones before them hardly count
 BUSY = "the node takes no more messages for now"
 HINTS = {  # what people can do about refusals that are not final
     "disk_full": "free some space on the disk of the data folder",
@@ -69,7 +70,7 @@ class Session(SessionLink):
         """None: the session has work, or must see the next ack itself."""
         if not self.is_idle() or self.backlog.messages or self._leave_requested:
             return None
-        if self.link_timing != self.timing or self._redirect.target is not None:
+        if self._redirect.target is not None:
             return None
         packed_bytes_max = min(self._message_bytes + wire.MESSAGE_OVERHEAD, self._batch_bytes - wire.PUSH_OVERHEAD)
         return Terms(self.client_id, self.instance, self.backlog.acked, packed_bytes_max, self.node, self._redirect)
@@ -92,10 +93,7 @@ class Session(SessionLink):
             case Disconnected() if self.state is State.WAITING:
                 pass
             case Disconnected(why, wrong_way):
-                if wrong_way:
-                    self._fail_over(why, now, "handshake")
-                else:
-                    self._lose_link(why, now)
+                self._fail_over(why, now, "handshake" if wrong_way else "closed")
             case Leave():
                 self._leave_requested = True
                 if self._said_hello:
@@ -131,6 +129,7 @@ class Session(SessionLink):
                 if self.state is State.GREETING:
                     self._on_welcome(reply, now)
             case wire.Nodes():
+                self._expect_sign_of_life(now)
                 if why := self._history.why_foreign(reply):
                     self._pass_over(why, now)
             case wire.Busy():
@@ -185,6 +184,7 @@ class Session(SessionLink):
             self._clear_error()
         if backlog.messages == 0:
             self._route.failures_in_row = 0
+            self._ack_times.answered()
         self.state = State.PUSHING
         self._expect_answer(now)
         self._expect_progress(now)
@@ -199,20 +199,22 @@ class Session(SessionLink):
         self._route.failures_in_row = 0
         self._hellos_in_row = 0
         self._final_refusals = 0
-        self._stalls = 0
         self._clear_error()
         self._redirect.acked(ack.holder, self.node, now)
         if self.backlog.messages == 0:
             self._redirect.on_idle(now)
-        if self._proves_fast(now):  # only a new socket can have another time for heartbeats
-            self._relink("the link is not slow", now)
-            return
+        if 0 < self._timed <= ack.last:
+            self._timed = 0
+            self._ack_times.add(now - self._timed_since)
+            self._ack_times.answered()
         self._expect_answer(now)
         self._expect_progress(now)
         self._send_pending(now)
 
     def _on_returned(self, returned: Returned, now: float) -> None:
         if returned.ack is not None:
+            for _ in range(min(returned.ack.last - self.backlog.acked, QUICK_ACKS_MAX)):
+                self._ack_times.add(0)  # a caller reads only acks that come at once
             self.backlog.skip_numbers(returned.ack.last)
         if returned.sent is not None:
             self.backlog.add_sent(*returned.sent)

@@ -8,15 +8,15 @@ from __future__ import annotations
 from typing import Callable, Sequence
 
 from . import wire
+from .ack_times import AckTimes
 from .backlog import Backlog, Batch
 from .events import Action, Claim, CloseLink, Ended, OpenLink, Send, State
 from .history import History
-from .options import Address, Options, Timing
+from .options import Address, Options
 from .outcome import Closed, Error, Refused, Unknown
 from .route import Route
 
 PAUSE_DOUBLINGS_MAX = 2
-SLOW_LINK_BYTES = 16 * 1024  # even a slow link carries this much in the usual time
 
 
 class SessionLink:
@@ -38,11 +38,11 @@ class SessionLink:
         self._new_instance = new_instance
         self.options = options
         self.timing = options.timing
-        self.link_timing = self.timing  # for answers and heartbeats on the present link
-        self._stalls = 0  # links since the last ack that may have been too slow for their first frame
-        self._timed = 0  # the client sequence whose ack tells how fast this link is
+        self._ack_times = AckTimes(self.timing)
+        self._timed = 0  # the client sequence whose ack is the next that `_ack_times` gets; 0: none
         self._timed_since = 0.0
-        self._slow_until = 0.0
+        self._probe_deadline = 0.0  # for sending a probe, or for the answer to it
+        self._is_probing = False
         self._route = Route(nodes, options)
         self._redirect = self._route.redirect
         known, former_ledgers = (claim.cursor, claim.former_ledgers) if claim else (wire.ClientCursor(), frozenset())
@@ -80,31 +80,34 @@ class SessionLink:
         match self.state:
             case State.WAITING:
                 return self._pause_until
-            case State.CONNECTING | State.GREETING | State.LEAVING:
+            case State.CONNECTING:
                 return self._answer_deadline
+            case State.GREETING | State.LEAVING:
+                return min(self._probe_deadline, self._answer_deadline)
             case State.PAUSED:
                 return min(self._pause_until, self._progress_deadline)
             case State.PUSHING if self.backlog.next > 0:
-                return min(self._answer_deadline, self._progress_deadline)
+                return min(self._probe_deadline, self._answer_deadline, self._progress_deadline)
         return None
 
     # --- the link ---------------------------------------------------------------------------------------
     def _tick(self, now: float) -> None:
+        is_overdue = now >= min(self._probe_deadline, self._answer_deadline)
         match self.state:
             case State.WAITING if now >= self._pause_until:
                 self._open_link(now)
             case State.CONNECTING if now >= self._answer_deadline:
                 self._fail_over(self._late, now)
-            case State.GREETING | State.LEAVING if now >= self._answer_deadline:
-                self._fail_over("no answer in time", now)
+            case State.GREETING | State.LEAVING if is_overdue:
+                self._probe_or_leave(now)
             case State.PAUSED if now >= self._progress_deadline:
                 self._fail_over("busy for too long", now)
             case State.PAUSED if now >= self._pause_until:
                 self.state = State.PUSHING
                 self._expect_answer(now)
                 self._send_pending(now)
-            case State.PUSHING if self.backlog.next > 0 and now >= self._answer_deadline:
-                self._lose_link("no answer in time", now)
+            case State.PUSHING if self.backlog.next > 0 and is_overdue:
+                self._probe_or_leave(now)
             case State.PUSHING if self.backlog.next > 0 and now >= self._progress_deadline:
                 self._fail_over("no ack in time", now)
             case State.PUSHING:
@@ -115,8 +118,6 @@ class SessionLink:
         self._hellos_in_row = 0
         self._timed = 0
         self._redirect.start_over()
-        doublings = max(self._stalls - 1, 0)
-        self.link_timing = Timing(self.timing.answer_timeout * 2**doublings)
         self._actions.append(OpenLink(self.node))
 
     def _relink(self, why: str, now: float) -> None:
@@ -132,28 +133,14 @@ class SessionLink:
         self._actions.append(CloseLink("a new session begins"))
         self._open_link(now)
 
-    def _lose_link(self, why: str, now: float) -> None:
-        """The node is silent or gone. Or the link is slow, and the heartbeats are queued after a large frame.
-
-        So from the second time on, each new link gets twice the time. For example, 1 MB needs 0.8 s at 10 Mbit/s. Its
-        heartbeats get 0.25 s, 0.25 s again, 0.5 s, and then 1 s. The time grows only as far as the size can explain it.
-        """
-        in_flight = self.backlog.batches[self.backlog.skipped : self.backlog.next]
-        if in_flight and in_flight[0].frame_bytes > SLOW_LINK_BYTES << self._stalls:
-            self._stalls += 1
-        self._fail_over(why, now)
-
-    def _proves_fast(self, now: float) -> bool:
-        """Whether a link that got more time no longer needs it.
-
-        That is so if everything that was in flight at one moment was acked within the usual time for a heartbeat. Small
-        messages are quick on a slow link too, so a late ack counts for a while.
-        """
-        if self.link_timing == self.timing or self.state is not State.PUSHING or self.backlog.acked < self._timed:
-            return False
-        if now - self._timed_since > self.timing.heartbeat_timeout:
-            self._slow_until = now + self.link_timing.progress_timeout
-        return now >= self._slow_until
+    def _probe_or_leave(self, now: float) -> None:
+        """The answer is overdue. The probe is `nodes`, which a node answers without the ring."""
+        if self._is_probing or now >= self._answer_deadline:
+            self._ack_times.timed_out()
+            self._fail_over("no answer in time", now)
+        else:
+            self._probe_deadline, self._is_probing = now + self._ack_times.timing.probe_timeout, True
+            self._actions.append(Send(wire.ask_nodes()))
 
     def _record_error(self, reason: str, code: str) -> None:
         """A node's refusal says more than a failure to reach the others, so it is kept until that node's next turn."""
@@ -196,10 +183,14 @@ class SessionLink:
         return True
 
     def _expect_answer(self, now: float) -> None:
-        self._answer_deadline = now + self.link_timing.answer_timeout
+        self._answer_deadline = now + self._ack_times.timing.answer_timeout
+        self._expect_sign_of_life(now)
+
+    def _expect_sign_of_life(self, now: float) -> None:
+        self._probe_deadline, self._is_probing = now + self._ack_times.timing.probe_after, False
 
     def _expect_progress(self, now: float) -> None:
-        self._progress_deadline = now + self.link_timing.progress_timeout
+        self._progress_deadline = now + self._ack_times.timing.progress_timeout
 
     def _end(self, sent: Error, unsent: Error) -> None:
         self.state = State.ENDED
@@ -280,7 +271,7 @@ class SessionLink:
                     self._end(Unknown(error.code, error.text), error)
                     return
                 self._actions += backlog.refuse(backlog.next, error)
-        if self._timed <= backlog.acked:
+        if not self._timed and backlog.next > 0:
             self._timed, self._timed_since = backlog.assigned, now
         if self._leave_requested and backlog.messages == 0:
             self.state = State.LEAVING

@@ -251,7 +251,7 @@ class Shell:
             if endpoint is None:
                 return
             self._wanted = None
-            self._link.open(endpoint, self._session.link_timing.heartbeat_timeout)
+            self._link.open(endpoint)
         except (LookupError, RuntimeError, zmq.ZMQError) as error:  # RuntimeError: no thread can be started
             self._wanted = None
             self._step(Disconnected(str(error)))

@@ -174,7 +174,7 @@ class Threaded(Shell):
         if self._loan is None:
             return
         self._watch_only([])
-        returned, answer = self._loan.recall(self._session.timing.heartbeat_timeout)
+        returned, answer = self._loan.recall(self._session.timing.probe_timeout)
         if self._loan.is_written_off:
             self._link = self._new_link()
         self._watch_only(self._link.descriptors())

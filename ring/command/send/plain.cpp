@@ -82,8 +82,9 @@ public:
         std::fputs(text.c_str(), stdout);
         std::fflush(stdout);
     }
-    /// How long to wait for input. Not for long while a sequence is to come: the next input may depend on it.
-    [[nodiscard]] int poll_ms() const { return lines_ && lines_->waits() ? 5 : 250; }
+    /// How long to wait for input. Not for long while a sequence is to come: the next input may depend on it. While no
+    /// message is under way, only a signal that came just before the wait can end the command.
+    [[nodiscard]] int poll_ms() const { return lines_ && lines_->waits() ? 5 : client_.unsettled() > 0 ? 250 : 2000; }
 
     void finish() {
         // Time without progress counts from the last push at the earliest.

@@ -50,7 +50,8 @@ void run_ring(World& world, FakeRing& ring, std::mt19937_64& random) {
         if (dice(7)) return void(world.step(Disconnected{"gone"}));
         if (dice(2)) world.ack(first + push.payloads.size() - 1);
     }
-    world.tick(dice(3) ? Duration{3s} : Duration{20ms});
+    const auto until_due = world.session.next_wakeup().value_or(world.now) - world.now;
+    world.tick(dice(3) ? std::max<Duration>(3s, until_due) : Duration{20ms});
 }
 
 }  // namespace

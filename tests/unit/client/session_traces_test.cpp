@@ -174,15 +174,13 @@ private:
     void note_one(const Lost& lost) {
         log_.push_back(fmt::format("lost {}..{}", lost.first.value_or(Sequence{}).value, lost.last.value));
     }
-    void note_one(const OpenLink& open) {
-        log_.push_back("open " + split(open.node, ':')[0]);
-        const auto ms = open.heartbeat_timeout / milliseconds{1};
-        if (ms != 250) log_.back() += fmt::format(" heartbeat={}", ms);
-    }
+    void note_one(const OpenLink& open) { log_.push_back("open " + split(open.node, ':')[0]); }
     void note_one(const SendFrame& send) {
         const auto request = World::request_of(send);
         if (std::holds_alternative<ByeRequest>(request)) log_.emplace_back("bye");
+        if (std::holds_alternative<NodesRequest>(request)) log_.emplace_back("probe");
         if (const auto* hello = std::get_if<HelloRequest>(&request)) {
+            if (!log_.empty() && log_.back() == "probe") log_.pop_back();  // each link begins with that question
             log_.push_back(fmt::format("hello {} sent={} session_epoch={}{}", hello->instance.value, hello->sent.value,
                                        hello->session_epoch.value, shown(hello->cursor)));
         }

@@ -80,7 +80,7 @@ BOOST_AUTO_TEST_CASE(flush_waits_for_the_callbacks_of_a_client_that_gives_up) {
 }
 
 BOOST_AUTO_TEST_CASE(a_slow_callback_does_not_count_against_the_node) {
-    wanted.timing.answer_timeout = 8s;  // the played node gets an eighth of it to answer a heartbeat
+    wanted.timing.answer_timeout = 8s;  // the played node answers no probe, and gets 1.5 s for an ack
     Client client{wanted};
     BOOST_REQUIRE(
         client.push("a", 1, [&](const Outcome&) { std::this_thread::sleep_for(wanted.timing.answer_timeout); }));
