@@ -72,12 +72,17 @@ struct Context {
     }
 
     TimeoutFactor timeout_factor{};
-    /// The token timeout, or more for a while after it has proved too short.
-    [[nodiscard]] Duration adapted_timeout() const {
-        return config.timing.token_timeout * timeout_factor.times(now.steady, config.timing.token_timeout);
+    /// One of the times of `config.timing`, or more for a while after this machine has proved too slow for them.
+    [[nodiscard]] Duration adapted(Duration Timing::*time) const {
+        return config.timing.*time * timeout_factor.times(now.steady, config.timing.token_timeout);
     }
+    /// When that time from now is over.
+    [[nodiscard]] Instant after(Duration Timing::*time) const { return now.steady + adapted(time); }
+    void was_too_hasty() { timeout_factor.was_mistaken(now.steady, config.timing.token_timeout); }
     /// How long a silence may last before it ends an epoch that has its token.
-    [[nodiscard]] Duration overdue_after() const { return std::max(adapted_timeout(), config.timing.silence); }
+    [[nodiscard]] Duration overdue_after() const {
+        return std::max(adapted(&Timing::token_timeout), config.timing.silence);
+    }
 
     [[nodiscard]] LinkId new_link() { return last_link = last_link.next(); }
     LinkId last_link{};

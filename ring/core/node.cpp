@@ -45,7 +45,7 @@ public:
         if (membership_.phase() == Phase::stopped) return {};
         context_.now.steady = std::max(context_.now.steady, now.steady);
         context_.now.wall_us = now.wall_us;
-        if (due_ && context_.now.steady > *due_ + context_.config.timing.asleep) {
+        if (due_ && context_.now.steady > *due_ + context_.adapted(&Timing::asleep)) {
             token_handler_.forgive();
             membership_.was_asleep();
         }
@@ -56,7 +56,10 @@ public:
         }
         std::visit([&](const auto& kind) { handle(kind); }, input);
         // What a remote ledger has decided is durable, so no member has to wait for a DurableNotice.
-        if (context_.config.remote_ledger) raise_durable(context_.tip.round);
+        if (context_.config.remote_ledger) {
+            raise_durable(context_.tip.round);
+            if (std::holds_alternative<RoundWritten>(input)) token_handler_.acks_sent();
+        }
         finish_step();
         if (context_.config.remote_ledger) context_.ledger_wait.asked(context_.actions, context_.now.steady);
         due_ = next_wakeup();
@@ -214,6 +217,7 @@ private:
     }
     void handle(const BecameDurable& durable) {
         raise_durable(durable.round);
+        if (!context_.config.remote_ledger) token_handler_.acks_sent();
         token_handler_.became_durable(durable.round);
     }
     void handle(const FreeSpaceFound&) { context_.check_free_space_at.reset(); }

@@ -194,7 +194,7 @@ void Simulation::liveness_phase() {
 void Simulation::idle_phase() {
     world_.tell([] { return "--- everything is acked"; });
     site_.servers.answer_at_last();
-    run_until(world_.now() + 8s);
+    run_until(world_.now() + world_.plan.whole_within);
     for (const auto& host : hosts_) {
         if (host->removed()) continue;
         if (!host->alive() || host->node()->status().phase != Phase::operational ||

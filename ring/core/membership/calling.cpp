@@ -31,7 +31,7 @@ void Calling::again(Duration wait) {
 void Calling::read_register() {
     context_.act(ReadRegister{});
     reads_register_ = true;
-    poll_at_ = answers_until_ = context_.now.steady + context_.config.timing.call_again;  // if no LivingNodes comes
+    poll_at_ = answers_until_ = context_.after(&Timing::call_again);  // if no LivingNodes comes
 }
 
 void Calling::ticked() {
@@ -49,7 +49,7 @@ void Calling::go_on() {
     if (phase_ == Phase::calling) {
         answers_are_over();
     } else if (const auto until = excluded_.keeps_away_until(now); until && living_.size() > 1) {
-        poll_at_ = std::min(*until, now + context_.config.timing.call_again);
+        poll_at_ = std::min(*until, context_.after(&Timing::call_again));
     } else if (now < calls_at()) {
         poll_at_ = calls_at();
     } else {
@@ -68,7 +68,7 @@ Instant Calling::calls_at() const {
     for (const auto node : expected()) {
         if (node < context_.config.self) ++rank;
     }
-    return not_before_ + rank * context_.config.timing.call_stagger;
+    return not_before_ + rank * context_.adapted(&Timing::call_stagger);
 }
 
 /// The nodes that are likely to answer a call.
@@ -86,7 +86,7 @@ void Calling::call() {
     first_ = false;
     call_ = CallId{context_.random() | 1U};
     answers_.clear();
-    answers_until_ = context_.now.steady + context_.config.timing.call_again;
+    answers_until_ = context_.after(&Timing::call_again);
     offer_link(context_.config.self, call_);
 }
 
@@ -97,7 +97,7 @@ void Calling::offer_link(NodeId candidate, CallId call) {
         context_.act(CloseLink{offers_.front().link});
         offers_.pop_front();
     }
-    const auto timeout = context_.now.steady + context_.config.timing.answer_backoff;
+    const auto timeout = context_.after(&Timing::answer_backoff);
     offers_.push_back({call, candidate, context_.new_link(), {}, std::nullopt, timeout});
     context_.act(BindLink{offers_.back().link});
 }
@@ -143,7 +143,7 @@ void Calling::call_arrived(NodeId from, const Call& call) {
     if (phase_ == Phase::granting) return;
     if (phase_ == Phase::calling) {
         if (from > context_.config.self) return;  // the lower id wins: that candidate will answer this node's call
-        again(context_.config.timing.answer_backoff);
+        again(context_.adapted(&Timing::answer_backoff));
     }
     if (const auto* offer = offer_by_call(call.call)) {
         if (!offer->address.empty()) answer(*offer);
@@ -158,7 +158,7 @@ void Calling::link_bound(LinkId link, const std::string& address) {
     if (offer == offers_.end()) return;
     offer->address = address;
     if (address.empty()) {  // no port was free, so nobody could connect to this node
-        again(context_.config.timing.call_again);
+        again(context_.adapted(&Timing::call_again));
     } else if (phase_ == Phase::seeking) {
         answer(*offer);
     } else if (phase_ == Phase::calling) {
@@ -172,18 +172,28 @@ void Calling::link_bound(LinkId link, const std::string& address) {
 /// Tells the candidate where this node's predecessor may connect, and gives it time before this node calls itself.
 void Calling::answer(const Offer& offer) {
     context_.tell(offer.candidate, Answer{offer.call, context_.highest, offer.address});
-    again(context_.config.timing.answer_backoff);
+    again(context_.adapted(&Timing::answer_backoff));
 }
 
 // --- candidate -----------------------------------------------------------------------------------
 
 void Calling::answer_arrived(NodeId from, Incarnation incarnation, const Answer& answer) {
-    if (phase_ != Phase::calling || answer.call != call_ || excluded_.has(from, context_.now.steady)) return;
+    if (excluded_.has(from, context_.now.steady)) return;
+    if (phase_ != Phase::calling || answer.call != call_) return answer_came_late(from);
     context_.highest = std::max(context_.highest, answer.highest);
     const bool had_most = most_answered();
     answers_[from] = Member{from, incarnation, answer.link_address};
+    if (most_answered()) late_.clear();
     if (all_answered()) ask_for_epoch();
-    else if (!had_most && most_answered()) answers_until_ = context_.now.steady + context_.config.timing.late_answers;
+    else if (!had_most && most_answered()) answers_until_ = context_.after(&Timing::late_answers);
+}
+
+/// One node may have been frozen. If most are late, the calls do not wait long enough.
+void Calling::answer_came_late(NodeId from) {
+    late_.insert(from);
+    if (late_.size() < 2 || 2 * late_.size() < living_.size()) return;
+    late_.clear();
+    context_.was_too_hasty();
 }
 
 bool Calling::all_answered() const {
@@ -197,7 +207,7 @@ bool Calling::most_answered() const { return 2 * (answers_.size() + 1) > expecte
 /// Nobody else will answer this call, and this node has read the register again.
 void Calling::answers_are_over() {
     if (all_answered() || most_answered() ||
-        context_.now.steady >= silent_since_ + context_.config.timing.ring_silent) {
+        context_.now.steady >= silent_since_ + context_.adapted(&Timing::ring_silent)) {
         ask_for_epoch();
     } else {
         // Two candidates that call in the same moment should not do so for ever.
@@ -227,7 +237,7 @@ void Calling::grant_refused(const GrantRefused& refused) {
     if (disk_full_) {
         others_first_until_ = context_.now.steady + context_.config.timing.token_timeout * living_.size();
     }
-    again(context_.config.timing.answer_backoff);
+    again(context_.adapted(&Timing::answer_backoff));
 }
 
 }  // namespace anel

@@ -29,6 +29,8 @@ namespace anel {
 /// frozen, nodes 1 and 2 would be two of five, and would continue after 600 ms. Had a network cut them off, the three
 /// would have a ring at once and write beats, and nodes 1 and 2 would send their clients there.
 ///
+/// On a slow machine all these times grow (timeout_factor.hpp).
+///
 /// None of this is needed for safety: the ledger grants each epoch once, and nobody can write under an older one.
 class Calling {
 public:
@@ -94,6 +96,7 @@ private:
     void answer(const Offer& offer);
     void offer_link(NodeId candidate, CallId call);
     void ask_for_epoch();
+    void answer_came_late(NodeId from);
     void answers_are_over();
     [[nodiscard]] Instant calls_at() const;
     [[nodiscard]] std::set<NodeId> expected() const;
@@ -117,6 +120,7 @@ private:
     int asked_ = 0;                ///< epochs that the ledger was asked for, and has not answered
     CallId call_;
     std::map<NodeId, Member> answers_;
+    std::set<NodeId> late_;  ///< they have answered a call that was over, since most answered one in time
     Instant answers_until_;
     std::deque<Offer> offers_;  ///< the newest is last. Older ones are kept: their candidates may have got the grant
 };

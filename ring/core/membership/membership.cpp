@@ -37,6 +37,8 @@ Phase Membership::phase() const {
 /// Drops the epoch's token and this node's bid in it.
 void Membership::leave_epoch() {
     if (stage_ == Stage::operational) without_ring_since_ = context_.now.steady;
+    ending_.had_token = stage_ == Stage::operational;
+    ending_.was_brief = context_.now.steady < entered_at_ + 3 * context_.overdue_after();
     token_handler_.end();
     clients_.epoch_left();
 }
@@ -88,7 +90,7 @@ void Membership::call_arrived(NodeId from, Incarnation incarnation, const Call& 
 }
 
 void Membership::answer_arrived(NodeId from, Incarnation incarnation, const Answer& answer) {
-    if (stage_ == Stage::searching) calling_.answer_arrived(from, incarnation, answer);
+    calling_.answer_arrived(from, incarnation, answer);
 }
 
 void Membership::ring_works_arrived(const RingWorks& works) {
@@ -100,7 +102,7 @@ void Membership::ring_works_arrived(const RingWorks& works) {
     }
     if (works.coordinator == context_.config.self || phase() == Phase::granting || phase() == Phase::stopped) return;
     calling_.ring_lives();
-    calling_.again(context_.config.timing.call_again);
+    calling_.again(context_.adapted(&Timing::call_again));
     if (view_ && works.epoch == view_->epoch) {
         // This node has left that very epoch, and the members have not heard so. They still count it as a member, so
         // they would answer a `join` with the same message for ever. It tells them that the epoch has to end.
@@ -138,6 +140,15 @@ bool Membership::nobody_is_gone(const View& before, const View& now) {
                                [&](const Member& known) { return now.has(known.id, known.incarnation); });
 }
 
+/// On a very slow machine no epoch has all members of the last one, because some are always late. There it shows in one
+/// epoch after the other that ends for a silence at once. A link that is blocked does that, too, and is no such sign.
+void Membership::learn_from_ending(const View& next) {
+    const auto ending = std::exchange(ending_, {});
+    if (!ending.was_brief || (ending.had_token && !ending.was_silent)) brief_epochs_ = 0;
+    else if (ending.was_silent && !ending.link_failed) ++brief_epochs_;
+    if (ending.was_silent && (nobody_is_gone(*view_, next) || brief_epochs_ > 1)) context_.was_too_hasty();
+}
+
 /// The ledger has granted an epoch to this node, which coordinates it. Nobody uses the epoch if this node was slow
 /// between the grant and the end of its reading, and another one has the next epoch by now.
 void Membership::granted(const Grant& grant, Epoch newest) {
@@ -152,9 +163,8 @@ void Membership::enter(const View& view) {
     if (inbound_) context_.act(CloseLink{*inbound_});
     if (outbound_) context_.act(CloseLink{*outbound_});
     outbound_.reset();
-    if (std::exchange(ended_silent_, false) && nobody_is_gone(*view_, view)) {
-        context_.timeout_factor.was_mistaken(context_.now.steady, context_.config.timing.token_timeout);
-    }
+    learn_from_ending(view);
+    entered_at_ = context_.now.steady;
     view_ = view;
     const auto inbound = calling_.end(view.find(context_.config.self)->link_address);
     ANEL_ASSERT(inbound);
@@ -170,7 +180,7 @@ void Membership::enter(const View& view) {
         context_.act(ConnectLink{*outbound_, successor().link_address});
         send_link_hello();
     }
-    repeat_at_ = context_.now.steady + context_.config.timing.link_hello_resend;
+    repeat_at_ = context_.after(&Timing::link_hello_resend);
     if (inbound->early_hello) link_hello_arrived(*inbound_, *inbound->early_hello);
 }
 
@@ -207,7 +217,7 @@ void Membership::link_hello_arrived(LinkId link, const LinkHello& hello) {
 void Membership::link_welcome_arrived(LinkId link, const LinkWelcome& welcome) {
     if (late_link_ && link == late_link_->link) {
         // The link works, and this node did not wait long enough.
-        context_.timeout_factor.was_mistaken(context_.now.steady, context_.config.timing.token_timeout);
+        context_.was_too_hasty();
         excluded_.link_works(late_link_->successor);
         context_.act(CloseLink{link});
         late_link_.reset();
@@ -269,7 +279,7 @@ void Membership::check_missing() {
 /// How long an epoch may take until its first token. The coordinator waits a little longer than the others, so that a
 /// member whose link does not work can say so first.
 Duration Membership::start_timeout() const {
-    const auto timeout = context_.adapted_timeout();
+    const auto timeout = context_.adapted(&Timing::token_timeout);
     return coordinates() ? timeout * 5 / 4 : timeout;
 }
 
@@ -319,7 +329,7 @@ void Membership::suspect_arrived(NodeId from, Incarnation incarnation, const Sus
     if (!known_why) seek();
     // The coordinator ended the epoch to admit somebody, and is about to call.
     if (suspect.reason == SuspectReason::join && from == view_->coordinator) {
-        calling_.again(context_.config.timing.call_stagger);
+        calling_.again(context_.adapted(&Timing::call_stagger));
     }
 }
 
@@ -327,9 +337,10 @@ void Membership::suspect_arrived(NodeId from, Incarnation incarnation, const Sus
 void Membership::record(const Suspect& suspect) {
     if (suspect.reason == SuspectReason::bid_lost) context_.bid_was_lost();
     // A link that does not come up in time also counts as a silence.
-    ended_silent_ = ended_silent_ || suspect.reason == SuspectReason::token_overdue ||
-                    suspect.reason == SuspectReason::start_overdue || suspect.reason == SuspectReason::link_failed;
     const bool link_failed = suspect.reason == SuspectReason::link_failed;
+    ending_.link_failed |= link_failed;
+    ending_.was_silent |=
+        link_failed || suspect.reason == SuspectReason::token_overdue || suspect.reason == SuspectReason::start_overdue;
     if (link_failed && suspect.about != context_.config.self) leave_out(suspect.about);
 }
 
@@ -359,7 +370,7 @@ void Membership::join_arrived(NodeId from, Incarnation incarnation) {
     // Other nodes may be about to ask as well, so the change waits a moment and admits all of them.
     if (admit_at_) return;
     joiner_ = from;
-    admit_at_ = std::max(context_.now.steady, since_ + context_.config.timing.admit_after);
+    admit_at_ = std::max(context_.now.steady, since_ + context_.adapted(&Timing::admit_after));
     if (*admit_at_ <= context_.now.steady) admit(from);
 }
 
@@ -382,7 +393,7 @@ void Membership::was_asleep() {
         tell_members(Join{view_->epoch});
     } else if (phase() == Phase::seeking || phase() == Phase::calling) {
         calling_.ring_lives();
-        calling_.again(context_.config.timing.call_stagger);
+        calling_.again(context_.adapted(&Timing::call_stagger));
     }
 }
 
@@ -396,14 +407,13 @@ void Membership::leave() {
 
 void Membership::ticked() {
     const auto now = context_.now.steady;
-    const auto& timing = context_.config.timing;
     switch (stage_) {
         case Stage::searching: calling_.ticked(); break;
         case Stage::entering:
             if (now >= since_ + start_timeout()) {
                 start_overdue();
             } else if (now >= repeat_at_) {
-                repeat_at_ = now + timing.link_hello_resend;
+                repeat_at_ = context_.after(&Timing::link_hello_resend);
                 if (outbound_ && !outbound_works_) send_link_hello();
                 if (coordinates()) send_views();
                 else ready_if_linked();
@@ -413,7 +423,7 @@ void Membership::ticked() {
             if (admit_at_ && now >= *admit_at_) {
                 admit(joiner_);
             } else if (beat_at_ && now >= *beat_at_) {
-                beat_at_ = now + timing.ring_beat;
+                beat_at_ = now + context_.config.timing.ring_beat;
                 context_.act(Beat{});
                 context_.act(ReadRegister{});
                 may_be_over_ = true;

@@ -102,6 +102,7 @@ private:
     void seek();
     void enter(const View& view);
     [[nodiscard]] static bool nobody_is_gone(const View& before, const View& now);
+    void learn_from_ending(const View& next);
     void ready_if_linked();
     void start_if_all_ready();
     void admit(NodeId joiner);
@@ -130,8 +131,16 @@ private:
     Instant without_ring_since_;
     std::optional<NodeId> coordinator_to_join_;  ///< to be asked for admission, once this node has read the ledger
 
-    std::optional<View> view_;   ///< the present one, or the last one
-    bool ended_silent_ = false;  ///< the last epoch ended because a member was silent for too long
+    std::optional<View> view_;  ///< the present one, or the last one
+    Instant entered_at_;
+    /// How the last epoch ended.
+    struct Ending {
+        bool was_silent = false;  ///< a member was silent for too long
+        bool link_failed = false;
+        bool had_token = false;
+        bool was_brief = false;  ///< it lasted for a few timeouts at most
+    } ending_;
+    int brief_epochs_ = 0;  ///< that ended for a silence, since the last one that worked
     std::optional<LinkId> inbound_;
     std::optional<LinkId> outbound_;
     bool inbound_works_ = false;

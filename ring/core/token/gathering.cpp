@@ -24,8 +24,8 @@ void Gathering::acks_sent(const Actions& actions, Instant now) {
 }
 
 bool Gathering::waits(std::size_t bytes, Instant now) {
-    if (expected_ == 0 || bytes >= enough_bytes) return false;
-    if (!until_ && now < acked_at_ + expected_for) until_ = now + wait_max;
+    if (expected_ == 0 || wait_max_ == Duration{0} || bytes >= enough_bytes) return false;
+    if (!until_ && now < acked_at_ + expected_for) until_ = now + wait_max_;
     return until_ && now < *until_;
 }
 

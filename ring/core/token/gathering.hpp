@@ -18,11 +18,18 @@ class Gathering {
 public:
     /// The longest wait, from the first request on. That is about the time of a quick sync.
     static constexpr Duration wait_max = std::chrono::microseconds{200};
+    /// The same with a replicated log, if an append has ever been quicker than this. Otherwise the machines are far apart,
+    /// clients would not be back in time, and there is no wait.
+    static constexpr Duration remote_wait_max = std::chrono::milliseconds{2};
     /// If none of the clients has come back this long after their acks, they are not expected any more.
     static constexpr Duration expected_for = std::chrono::milliseconds{3};
     /// A round with this many bytes is worth a sync already.
     static constexpr std::size_t enough_bytes = 64 * 1024;
 
+    /// A replicated log has decided a round of this node in this time.
+    void append_took(Duration took) {
+        if (wait_max_ != remote_wait_max) wait_max_ = took < remote_wait_max ? remote_wait_max : Duration{0};
+    }
     /// A sync has returned, and these actions have its acks. If several clients get one, all are expected back.
     void acks_sent(const Actions& actions, Instant now);
     /// A request of a client has come, or a member's wake.
@@ -41,6 +48,7 @@ public:
     }
 
 private:
+    Duration wait_max_ = wait_max;
     std::size_t expected_ = 0;
     Instant acked_at_;
     std::optional<Instant> until_;

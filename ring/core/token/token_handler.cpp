@@ -268,6 +268,7 @@ void TokenHandler::rotated(SegmentNumber segment) {
 
 void TokenHandler::decide(RoundRecord record) {
     hold_ = Hold::deciding;
+    deciding_since_ = context_.now.steady;
     ++asked_;
     result_ = result_of(record, segment_);
     context_.act(DecideRound{segment_, std::move(record)});
@@ -290,6 +291,7 @@ void TokenHandler::round_refused(DecideRefusal why) {
 
 void TokenHandler::round_written(std::uint64_t hash) {
     if (!takes_answer()) return;
+    if (context_.config.remote_ledger) gathering_.append_took(context_.now.steady - deciding_since_);
     set_hash(result_->changes, hash);
     apply_round(*result_, context_.config.self);
     undurable_.emplace_back(result_->round, bidders_);
@@ -419,7 +421,7 @@ void TokenHandler::go_solo() {
 }
 
 void TokenHandler::send() {
-    resend_at_ = context_.now.steady + context_.config.timing.hop_resend;
+    resend_at_ = context_.after(&Timing::hop_resend);
     context_.act(SendLink{*outbound_, *sent_, spills_bid()});
 }
 
@@ -484,7 +486,6 @@ void TokenHandler::ticked() {
 void TokenHandler::became_durable(Round round) {
     // The wait for more work restarts: until now the clients were silent only because they waited for their acks.
     hold_until_ = context_.now.steady + context_.config.timing.hold_token;
-    gathering_.acks_sent(context_.actions, context_.now.steady);
     std::uint64_t waiting = 0;
     while (!undurable_.empty() && undurable_.front().first <= round) {
         waiting |= undurable_.front().second;
@@ -532,9 +533,9 @@ void TokenHandler::results_told(NodeId holder, std::vector<RoundResult> results)
     wait_.served();
 }
 
-/// With a linger, rounds are meant to wait for all members. On several machines the holder may be far from a client.
+/// With a linger, rounds are meant to wait for all members.
 std::optional<NodeId> TokenHandler::holder_hint() const {
-    if (context_.config.remote_ledger || context_.config.linger > Duration::zero()) return std::nullopt;
+    if (context_.config.linger > Duration::zero()) return std::nullopt;
     return hint_.for_clients_of(context_.config.self);
 }
 

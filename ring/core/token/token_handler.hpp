@@ -61,6 +61,8 @@ public:
     void wake_arrived(NodeId from, const Wake& wake);
     void wake_acked() { wait_.wake_acked(); }
     void request_arrived() { gathering_.request_came(); }
+    /// The actions of this step have the acks of rounds that this node wrote.
+    void acks_sent() { gathering_.acks_sent(context_.actions, context_.now.steady); }
     /// Acts on the work that earlier steps brought: a holder closes or opens a round, another member wakes the holder.
     /// Called after every step that brought no new work itself (see `work_waits_` in node.cpp).
     void act_on_work();
@@ -190,6 +192,7 @@ private:
     TokenWait wait_;
     ReportedWork reported_;
     Gathering gathering_;
+    Instant deciding_since_;
     HolderHint hint_;
     std::optional<NodeId> lone_bidder_;  ///< the last rounds that closed here held nothing but this member's copies
     unsigned lone_rounds_ = 0;           ///< how many such rounds there were in a row

@@ -25,10 +25,10 @@ void TokenWait::wait_if_needed() {
     since_ = sign_of_life_at_ = context_.now.steady;
     if (left_with_bids_) {
         // The token is on a busy lap and comes by itself. Only if it does not come soon, somebody is woken.
-        wake_at_ = context_.now.steady + context_.config.timing.wake_delay;
+        wake_at_ = context_.after(&Timing::wake_delay);
         return;
     }
-    wake_at_ = context_.now.steady + context_.config.timing.wake_resend;
+    wake_at_ = context_.after(&Timing::wake_resend);
     if (presumed_holder_ != context_.config.self) context_.tell(presumed_holder_, wake());
 }
 
@@ -40,7 +40,7 @@ void TokenWait::probe() {
 void TokenWait::wake_acked() {
     sign_of_life_at_ = context_.now.steady;
     probing_ = false;
-    if (wake_at_) wake_at_ = context_.now.steady + context_.config.timing.wake_delay;
+    if (wake_at_) wake_at_ = context_.after(&Timing::wake_delay);
 }
 
 void TokenWait::served() {
@@ -56,7 +56,7 @@ bool TokenWait::ticked() {
     if (!since_) return true;
     if (now >= sign_of_life_at_ + context_.overdue_after()) return false;
     if (wake_at_ && now >= *wake_at_) {
-        wake_at_ = now + context_.config.timing.wake_resend;
+        wake_at_ = context_.after(&Timing::wake_resend);
         auto message = wake();
         message.all = false;  // the answer to the last wake may be lost, so this one asks for the token itself
         for (const auto& member : view_.members) {

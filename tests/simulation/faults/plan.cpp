@@ -187,10 +187,22 @@ void draw_slept_hellos(Plan& plan, Random& random) {
     if (random.chance(0.5)) retire_soon(plan, random);
 }
 
+/// A lap of the token takes up to 4 s, which is 13 timeouts.
+Plan slowed(Plan plan, Random& random) {
+    plan.delay_max = std::min(random.between(30ms, 400ms), Duration{4s} / static_cast<int>(plan.nodes));
+    plan.delay_min = plan.delay_max / 2;
+    plan.clients = 4;
+    plan.text_clients = 0;  // they give up before a lap is over
+    plan.liveness_bound = 10min;
+    plan.whole_within = 2min;
+    return plan;
+}
+
 }  // namespace
 
 std::optional<FaultLevel> fault_level_named(std::string_view name) {
-    for (const auto level : {FaultLevel::none, FaultLevel::links, FaultLevel::crash, FaultLevel::all}) {
+    for (const auto level :
+         {FaultLevel::none, FaultLevel::slow, FaultLevel::links, FaultLevel::crash, FaultLevel::all}) {
         if (name_of(level) == name) return level;
     }
     return std::nullopt;
@@ -199,6 +211,7 @@ std::optional<FaultLevel> fault_level_named(std::string_view name) {
 std::string_view name_of(FaultLevel level) {
     switch (level) {
         case FaultLevel::none: return "none";
+        case FaultLevel::slow: return "slow";
         case FaultLevel::links: return "links";
         case FaultLevel::crash: return "crash";
         case FaultLevel::all: return "all";
@@ -216,6 +229,7 @@ Plan plan_of(std::uint64_t seed, const PlanRange& range) {
     plan.messages_each = random.between(5, 60);
     plan.fault_phase = random.between(500ms, 4000ms);
     if (random.chance(0.3)) plan.sync_max = 30ms;
+    if (range.level == FaultLevel::slow) return slowed(plan, random);
     draw_config(plan.config, random);
     const bool is_about_ledger = range.nodes_min <= 3 && random.chance(0.4);
     if (is_about_ledger) work_the_ledger(plan, random);

@@ -12,7 +12,8 @@
 
 namespace anel::simulation {
 
-enum class FaultLevel { none, links, crash, all };
+/// `slow` has no faults, but a machine so busy that each message takes tenths of a second, to the end.
+enum class FaultLevel { none, slow, links, crash, all };
 [[nodiscard]] std::optional<FaultLevel> fault_level_named(std::string_view name);
 [[nodiscard]] std::string_view name_of(FaultLevel level);
 
@@ -30,6 +31,7 @@ struct Plan {
     Duration fault_phase{0};
     Duration start_takes{0};  ///< at least; so nodes that are started together are ready together
     Duration liveness_bound = std::chrono::seconds{30};
+    Duration whole_within = std::chrono::seconds{8};  ///< after the last ack, the ring has all nodes and rests
 
     // Between nodes.
     Duration delay_min = std::chrono::microseconds{50};

@@ -18,8 +18,9 @@ struct BusyRing : SmallRing {
     std::vector<std::uint64_t> node_of;
     std::vector<std::uint64_t> sent;
 
-    explicit BusyRing(std::vector<std::uint64_t> nodes, const NodeConfig& config = {})
+    explicit BusyRing(std::vector<std::uint64_t> nodes, const NodeConfig& config = {}, Duration append = {})
         : SmallRing{3, config}, node_of{std::move(nodes)}, sent(node_of.size()) {
+        ledger_delay = append;
         boot_all();
         run(1s);
         for (std::size_t client = 0; client < sent.size(); ++client) greet(client);
@@ -168,14 +169,32 @@ BOOST_AUTO_TEST_CASE(a_member_names_the_holder_until_the_token_has_come_to_it) {
     BOOST_TEST(!ring.named_by(2).has_value());
 }
 
-BOOST_AUTO_TEST_CASE(a_ring_with_a_linger_or_on_several_machines_names_no_holder) {
+BOOST_AUTO_TEST_CASE(on_several_machines_clients_share_an_append_unless_the_machines_are_far_apart) {
+    for (const auto append : {1ms, 3ms}) {
+        NodeConfig config;
+        config.remote_ledger = true;
+        BusyRing ring{{0, 0, 0}, config, append};
+        const auto before = ring.ledger.rounds.size();
+        // In each step, one client in turn sends its next message, if it has the ack of the last one.
+        for (std::size_t step = 0; step < 3000; ++step) {
+            const auto client = step % 3;
+            if (ring.told<Ack>(0, std::to_string(client)).size() == ring.sent[client]) ring.send(client);
+            ring.run(100us);
+        }
+        const auto messages = ring.sent[0] + ring.sent[1] + ring.sent[2];
+        const auto per_round = static_cast<double>(messages) / static_cast<double>(ring.ledger.rounds.size() - before);
+        BOOST_TEST((append == 1ms ? per_round > 2.9 : per_round < 1.6), per_round);
+    }
+}
+
+BOOST_AUTO_TEST_CASE(a_ring_on_several_machines_names_its_holder_and_one_with_a_linger_does_not) {
     for (const bool remote : {false, true}) {
         NodeConfig config;
         config.remote_ledger = remote;
         config.linger = remote ? 0ms : 1ms;
         BusyRing ring{{2}, config};
         (void)ring.ack_time(0);
-        BOOST_TEST(!ring.named_by(2).has_value());
+        BOOST_TEST(ring.named_by(2).has_value() == remote);
     }
 }
 

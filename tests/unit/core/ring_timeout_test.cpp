@@ -23,10 +23,10 @@ BOOST_AUTO_TEST_CASE(a_late_token_among_living_nodes_makes_the_ring_wait_longer_
     BOOST_TEST(epochs <= 15U);  // of timeouts that do not grow there are 50
     BOOST_TEST((ring.status(0).overdue_after == TimeoutFactor::times_max * timeout));
     ring.tokens_lost = false;
-    ring.run(5s);
+    ring.run(15s);
     check_one_ring(ring, 3);
     BOOST_TEST(times(ring, "late") == 1U);
-    ring.run(timeout * TimeoutFactor::forgotten_after * 3);
+    ring.run(timeout * TimeoutFactor::forgotten_after * 5);
     ring.say(0, "one", push("one0", 7, 2, {"much later"}));
     BOOST_TEST((ring.status(0).overdue_after == timeout));
 }
