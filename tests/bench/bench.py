@@ -25,6 +25,7 @@ import sending
 import signing
 import tables
 import waiting
+import watching
 from common import TimedOut
 from results import Results
 from servers import NotHere
@@ -109,7 +110,7 @@ def all_rows(options, bench):
         return longrun.rows(options)
     gigabytes = options.read_gigabytes or (0.02 if options.quick else 1)
     earlier = [waiting.fixed_rate(bench.with_binaries(options.before))] if options.before else []
-    return [*waiting.rows(), *earlier, *rows.anel_rows(), *rows.peer_rows(), *rows.sweep_rows(options.quick),
+    return [*waiting.rows(), *watching.rows(), *earlier, *rows.anel_rows(), *rows.peer_rows(), *rows.sweep_rows(options.quick),
             *reading.rows(gigabytes), *sending.rows(gigabytes), *retention.rows(), *archives.rows(gigabytes),
             *signing.rows(options.quick)]
 
@@ -145,7 +146,7 @@ def main():
             bench.take_in_turn(several)
         print(f"{len(picked)} rows in {(time.monotonic() - begun) / 60:.1f} minutes")
     made = tables.all_tables(bench.results)
-    for name in ("waiting", "lone", "musts", "peers", "reading", "sending", "retention",
+    for name in ("waiting", "watching", "lone", "musts", "peers", "reading", "sending", "retention",
                  "long" if options.long else "latency"):
         print(f"\n{made[name]}")
     if options.before:

@@ -93,7 +93,7 @@ def anel_rows():
     ]
 
 
-COMPARED = ("anel-latency", "anel-one-each", "anel-100")  # with an earlier build, for `--before`
+COMPARED = ("anel-latency", "anel-one-each", "anel-100", "many-silent")  # with an earlier build, for `--before`
 
 
 def of_earlier(row, earlier):

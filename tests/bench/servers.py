@@ -1,8 +1,7 @@
 """The other systems, each in a folder of its own on ports that are free, started as processes and ended by pid.
 
-Debian's packages, as they are, and Redis 8 where micromamba can get it. Debian's Redis server is a second name of a program
-in redis-tools. etcd and NATS are unpacked beside the build (`./dev bench` does it), because installing them would start
-them as services of this machine.
+Redis 8 where micromamba can get it, or else Debian's, whose server is a second name of a program in redis-tools. NATS is
+the one of the engine's tests. etcd is Debian's, unpacked beside the build, because installing it would start a service.
 """
 
 import json
@@ -145,19 +144,23 @@ class Etcd(Servers):
 
 
 class Nats(Servers):
-    """Five servers, a stream with five replicas. This version has no setting that syncs each write: the folder's files
-    are made synchronous instead (chattr +S), which the file system has to know."""
+    """Five servers that sync each write, and a stream with five replicas."""
 
     @staticmethod
-    def version(unpacked):
-        return subprocess.run([find_program("nats-server", unpacked), "--version"], capture_output=True, text=True,
+    def program():
+        fetch = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "engine", "fetch.sh")
+        found = subprocess.run([fetch], capture_output=True, text=True, check=False)
+        if found.returncode != 0:
+            raise NotHere(found.stderr.strip())
+        return found.stdout.strip()
+
+    @classmethod
+    def version(cls, _):
+        return subprocess.run([cls.program(), "--version"], capture_output=True, text=True,
                               check=True).stdout.split()[1].lstrip("v")
 
     def start(self):
-        program = find_program("nats-server", self.unpacked)
-        made = subprocess.run(["chattr", "+S", self.folder], capture_output=True, text=True, check=False)
-        if made.returncode != 0:
-            raise NotHere("chattr +S does not work here: " + made.stderr.strip())
+        program = self.program()
         all_ports = free_ports(2 * NODES)
         self.ports, cluster_ports = all_ports[:NODES], all_ports[NODES:]
         routes = ", ".join(f'"nats://127.0.0.1:{port}"' for port in cluster_ports)
@@ -165,7 +168,7 @@ class Nats(Servers):
             path = os.path.join(self.folder, f"n{node}.conf")
             with open(path, "w", encoding="ascii") as file:
                 file.write(f'listen: "127.0.0.1:{self.ports[node]}"\nserver_name: "n{node}"\n'
-                           f'jetstream {{ store_dir: "{self.folder}/n{node}", max_file: 20GB }}\n'
+                           f'jetstream {{ store_dir: "{self.folder}/n{node}", max_file: 20GB, sync_interval: always }}\n'
                            f'cluster {{ name: "bench", listen: "127.0.0.1:{cluster_ports[node]}", routes: [{routes}] }}\n')
             self.launch([program, "-c", path])
         self.wait_serving(self.make_stream, "nats with a stream of five replicas")

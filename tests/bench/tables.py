@@ -7,6 +7,7 @@ import reading
 import rows
 import sending
 import waiting
+import watching
 
 
 def number(value):
@@ -65,7 +66,8 @@ def before_table(results):
     """Today's build against an earlier one, measured in turn."""
     figures = [(f"{what}, {key}", name, (path, f"{key}_us")) for what, name, path in LONE[:3] for key in ("p50", "p99")]
     figures += [("5 clients, one message in flight each, msgs/s", "anel-one-each", ("messages_per_second",)),
-                ("100 B in batches, msgs/s", "anel-100", ("messages_per_second",))]
+                ("100 B in batches, msgs/s", "anel-100", ("messages_per_second",)),
+                ("500 silent clients, % of a core", "many-silent", ("percent_of_a_core",))]
     body = []
     for what, name, path in figures:
         now, before = (results.median(row, *path) for row in (name, f"before-{name}"))
@@ -75,9 +77,9 @@ def before_table(results):
     return markdown(("", "before", "now", "ratio"), body)
 
 
-def waiting_table(results):
+def pair_table(results, pairs):
     body = []
-    for pair in waiting.PAIRS:
+    for pair in pairs:
         ours, theirs, ratio = (results.median(pair.name, key) for key in ("ours", "theirs", "ratio"))
         body.append((pair.load, pair.peer, number(ours), number(theirs), spread(results, pair.name, "ratio"),
                      f"{number(pair.must)} {pair.verdict(ratio)}" if pair.must else ""))
@@ -142,6 +144,7 @@ def bare_table(results):
 def idle_table(results):
     return markdown(("idle ring of 5", "measured"), [
         ("processor, all nodes, % of one core", spread(results, "anel-idle", "percent_of_a_core")),
+        ("the same with 500 silent clients, and theirs", spread(results, "many-silent", "percent_of_a_core")),
         ("switches a second, all nodes", spread(results, "anel-idle", "switches_per_second")),
         ("bytes written to disk", spread(results, "anel-idle", "written_bytes")),
         ("largest node, MiB", spread(results, "anel-idle", "largest_node_mib")),
@@ -207,7 +210,8 @@ def all_tables(results):
     """By the names that stand in the page's markers."""
     return {
         "machine": machine_table(results.all.get("machine", {}).get("about", {})),
-        "waiting": waiting_table(results),
+        "waiting": pair_table(results, waiting.PAIRS),
+        "watching": pair_table(results, watching.PAIRS),
         "lone": ack_table(results, "ack of a lone message, us", LONE),
         "musts": must_table(musts.all_musts(results)),
         "retention": must_table(musts.retention_musts(results)),

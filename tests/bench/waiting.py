@@ -1,6 +1,6 @@
 """Ordinary load: programs that each send one message and wait for its ack, beside peers with the same promise.
 
-Each row is measured in pairs. Anel and the peer take turns to be first, and the figure is the median of the pairs' ratios,
+Each client is a process. Each row is measured in pairs. Anel and the peer take turns to be first, and the figure is the median of the pairs' ratios,
 because the speed of a shared machine changes from one minute to the next.
 """
 
@@ -12,7 +12,7 @@ from typing import Callable
 
 import measure
 import servers
-from common import Ring
+from common import Ring, free_ports
 from rows import AS_IT_COMES, Row
 
 HERE = os.path.dirname(os.path.abspath(__file__))
@@ -44,6 +44,9 @@ class Pair:
                 runs.append({**run, "ratio": run["ours"] / max(run["theirs"], 1)})
         return runs
 
+    def row(self):
+        return Row(self.name, "pair", f"{self.load}, beside {self.peer}", self.runs)
+
     def taken(self, figures):
         for key in self.figure:
             figures = figures[key]
@@ -57,20 +60,24 @@ class Pair:
 
 
 @contextlib.contextmanager
-def ring_of_five(place):
+def ring_of_five(place, feeds=False):
     """A healthy ring, whose output is verified at the end."""
-    with place.folder() as folder, Ring(place.binaries, folder=folder) as ring:
-        ring.wait_healthy()
-        yield ring
-        ring.stop()
-        measure.verify(place, ring, 600)
+    with place.folder() as folder:
+        ring = Ring(place.binaries, folder=folder)
+        for node, port in zip(ring.nodes, free_ports(len(ring.nodes)) if feeds else []):
+            node.environment["ANEL_FEED_PORT"] = str(port)
+        with ring:
+            ring.wait_healthy()
+            yield ring
+            ring.stop()
+            measure.verify(place, ring, 600)
 
 
-def on_ring(once):
+def on_ring(once, feeds=False):
     """The side of a ring of five. `once(place, ring, seconds)` makes a run."""
     @contextlib.contextmanager
     def side(bench):
-        with ring_of_five(bench.place) as ring:
+        with ring_of_five(bench.place, feeds) as ring:
             yield lambda seconds: once(bench.place, ring, seconds)
     return side
 
@@ -90,18 +97,20 @@ def fresh(once):
 
 def warm_up(clients):
     """Seconds in which all connect, and those of the library go to the holder."""
-    return 0.5 + clients / 1000
+    return 0.5 + clients / 200
 
 
 def anel(kind, clients, nodes):
     """Clients of bench_load, which start at the first `nodes` nodes."""
     return on_ring(lambda place, ring, seconds: measure.load(
-        place, kind, seconds, [node.port for node in ring.nodes[:nodes]], clients=clients, warm_up=warm_up(clients)))
+        place, kind, seconds, [node.port for node in ring.nodes[:nodes]], clients=clients, warm_up=warm_up(clients),
+        processes="true"))
 
 
 def redis(clients):
     return on_redis(lambda place, server, seconds: measure.load(
-        place, "redis", seconds, server.ports, clients=clients, warm_up=warm_up(clients), **server.load_options))
+        place, "redis", seconds, server.ports, clients=clients, warm_up=warm_up(clients), processes="true",
+        **server.load_options))
 
 
 def script(name, *arguments):
@@ -126,7 +135,7 @@ PAIRS = [
     Pair("wait-lone", "a lone message of the library, p50 in us", "Redis", anel("library", 1, 5), redis(1), figure=P50),
     *(Pair(f"wait-library-{clients}", f"{clients} clients of the library", "Redis", anel("library", clients, 5),
            redis(clients), must) for clients, must in ((5, 0.8), (50, None), (500, None))),
-    *(Pair(f"wait-bare-{clients}", f"{clients} bare sockets at one node", "Redis", anel("anel", clients, 1),
+    *(Pair(f"wait-bare-{clients}", f"{clients} plain sockets at one node", "Redis", anel("anel", clients, 1),
            redis(clients), must) for clients, must in ((5, 1.05), (50, 0.8), (500, None))),
     *(Pair(f"wait-sqlite-{clients}", f"{clients} {'client' if clients == 1 else 'clients'} of the library", "SQLite",
            anel("library", clients, 5), sqlite(clients)) for clients in (1, 5, 50)),
@@ -157,4 +166,4 @@ def fixed_rate(earlier):
 
 
 def rows():
-    return [Row(pair.name, "pair", f"{pair.load}, beside {pair.peer}", pair.runs) for pair in PAIRS]
+    return [pair.row() for pair in PAIRS]

@@ -14,25 +14,12 @@
 #include <stdexcept>
 #include <system_error>
 
-#include "common/descriptor.hpp"
+#include "tests/bench/load/processes.hpp"
 
 namespace anel::bench {
 namespace {
 
 [[noreturn]] void fail(const char* what) { throw std::system_error{errno, std::generic_category(), what}; }
-
-Descriptor connected(const Load& load, std::uint16_t port) {
-    Descriptor socket{::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)};
-    if (socket.get() < 0) fail("socket");
-    sockaddr_in address{};
-    address.sin_family = AF_INET;
-    address.sin_port = htons(port);
-    ::inet_pton(AF_INET, load.host.c_str(), &address.sin_addr);
-    if (::connect(socket.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0) fail("connect");
-    const int yes = 1;
-    ::setsockopt(socket.get(), IPPROTO_TCP, TCP_NODELAY, &yes, sizeof yes);
-    return socket;
-}
 
 /// One client: its conversation on a socket that never blocks.
 class Talker {
@@ -42,7 +29,7 @@ public:
           client_{client},
           conversation_{std::move(conversation)},
           poller_{poller},
-          socket_{connected(load, load.ports[client % load.ports.size()])},
+          socket_{connected(load, client)},
           out_{conversation_->greeting()} {
         wait_for(EPOLL_CTL_ADD, EPOLLIN);
     }
@@ -93,29 +80,52 @@ private:
     std::deque<Clock::time_point> asked_;
 };
 
-}  // namespace
-
-void run_conversations(const Load& load, const MakeConversation& make) {
+/// Serves the clients from `first` to before `end` on this thread.
+void converse(const Load& load, const MakeConversation& make, std::size_t first, std::size_t end, Meter& meter) {
     const Descriptor poller{::epoll_create1(EPOLL_CLOEXEC)};
     if (poller.get() < 0) fail("epoll_create1");
     std::vector<char> buffer(256 * 1024);
     std::array<epoll_event, 256> ready{};
-    Meter meter{load};
     const auto serve = [&](int timeout_ms) {
         const int count = ::epoll_wait(poller.get(), ready.data(), static_cast<int>(ready.size()), timeout_ms);
         if (count < 0 && errno != EINTR) fail("epoll_wait");
         for (const auto& event : std::span{ready}.first(static_cast<std::size_t>(std::max(count, 0)))) {
             auto& talker = *static_cast<Talker*>(event.data.ptr);
             talker.listen(buffer, meter);
+            meter.pace();
             talker.ask();
         }
     };
     std::deque<Talker> talkers;
-    for (std::size_t client = 0; client < load.clients; ++client) {
+    for (std::size_t client = first; client < end; ++client) {
         talkers.emplace_back(load, client, make(load, client), poller.get()).ask();
         serve(0);  // a server may limit how many handshakes are open at once
     }
     while (!meter.over()) serve(100);
+}
+
+}  // namespace
+
+Descriptor connected(const Load& load, std::size_t client) {
+    Descriptor socket{::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)};
+    if (socket.get() < 0) fail("socket");
+    sockaddr_in address{};
+    address.sin_family = AF_INET;
+    address.sin_port = htons(load.port(client));
+    ::inet_pton(AF_INET, load.host(client).c_str(), &address.sin_addr);
+    if (::connect(socket.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0) fail("connect");
+    const int yes = 1;
+    ::setsockopt(socket.get(), IPPROTO_TCP, TCP_NODELAY, &yes, sizeof yes);
+    return socket;
+}
+
+void run_conversations(const Load& load, const MakeConversation& make) {
+    if (load.processes) {
+        return run_clients(load,
+                           [&](std::size_t number, Meter& meter) { converse(load, make, number, number + 1, meter); });
+    }
+    Meter meter{load};
+    converse(load, make, 0, load.clients, meter);
     meter.report();
 }
 

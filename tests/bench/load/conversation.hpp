@@ -7,6 +7,7 @@
 #include <string>
 #include <string_view>
 
+#include "common/descriptor.hpp"
 #include "tests/bench/load/load.hpp"
 
 namespace anel::bench {
@@ -29,8 +30,11 @@ public:
 
 using MakeConversation = std::function<std::unique_ptr<Conversation>(const Load&, std::size_t client)>;
 
-/// Drives one conversation a client, and reports. One thread serves them all: on few cores, a thread for each would take
-/// half of the rate from a fast server.
+/// A socket that blocks, to the server of this client. @throws std::system_error
+[[nodiscard]] Descriptor connected(const Load& load, std::size_t client);
+
+/// Drives one conversation a client, and reports. Without `processes` one thread serves them all, which leaves the most
+/// processor time to the server.
 void run_conversations(const Load& load, const MakeConversation& make);
 
 }  // namespace anel::bench

@@ -46,8 +46,7 @@ std::string lines(const Load& load) {
 }  // namespace
 
 void run_flock(const Load& load) {
-    Meter meter{load};
-    const auto count = run_processes(load.clients, [&](std::size_t number, Shared* all) {
+    run_clients(load, [&](std::size_t number, Meter& meter) {
         AppendedFile file{load.path};
         const auto bytes = lines(load);
         while (!meter.over()) {
@@ -56,9 +55,7 @@ void run_flock(const Load& load) {
             file.unlock();
             meter.acked(number, load.batch);
         }
-        all[number].count = meter.messages();
     });
-    report_count(count, load.seconds);
 }
 
 void run_disk(const Load& load) {

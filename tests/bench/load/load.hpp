@@ -11,8 +11,9 @@ namespace anel::bench {
 using Clock = std::chrono::steady_clock;
 
 struct Load {
-    std::string host = "127.0.0.1";
-    std::vector<std::uint16_t> ports;  ///< client i talks to the i-th, round about
+    std::vector<std::string> hosts{"127.0.0.1"};
+    std::vector<std::uint16_t> ports;  ///< client i talks to the i-th host and port, round about
+    std::size_t first = 0;             ///< added to i for clients of the library
     std::string path;                  ///< of the file, where there is no server
     std::size_t clients = 5;
     std::size_t size = 100;  ///< bytes of a message
@@ -21,6 +22,16 @@ struct Load {
     double warm_up = 1;      ///< seconds that do not count
     double seconds = 3;
     bool idempotent = false;  ///< Redis: each message has an id, so that a repeat is dropped; from Redis 8.6 on
+    bool processes = false;   ///< each client on a plain socket is a process, as the others always are
+    unsigned rate = 0;        ///< messages a second of one client; 0: as many as it can
+
+    [[nodiscard]] const std::string& host(std::size_t client) const { return hosts[client % hosts.size()]; }
+    [[nodiscard]] std::uint16_t port(std::size_t client) const { return ports[client % ports.size()]; }
+    [[nodiscard]] std::string address(std::size_t client) const {
+        return host(client) + ':' + std::to_string(port(client));
+    }
+    /// With a rate it begins with the time of `Clock`.
+    [[nodiscard]] std::string payload() const;
 };
 
 /// Counts acked messages of all clients, and each ack's latency where one request is in flight.
@@ -29,6 +40,8 @@ public:
     explicit Meter(const Load& load);
 
     [[nodiscard]] bool over() const { return Clock::now() >= end_; }
+    /// With a rate, waits until the next message is due.
+    void pace();
     /// To be called by one thread for one `client`.
     void acked(std::size_t client, std::size_t messages);
     void took(std::size_t client, Clock::duration latency);
@@ -43,6 +56,8 @@ private:
         std::vector<std::int64_t> latencies_us;
     };
     double seconds_;
+    Clock::duration interval_;
+    Clock::time_point due_ = Clock::now();
     Clock::time_point begin_;
     Clock::time_point end_;
     std::vector<Count> counts_;
@@ -56,6 +71,10 @@ void run_nats(const Load& load);
 void run_etcd(const Load& load);
 void run_anel(const Load& load);
 void run_library(const Load& load);
+void run_dealer(const Load& load);
+/// Prints the messages of the stream as they come, until it is killed.
+void run_redis_reader(const Load& load);
+void run_delays(const Load& load);
 void run_flock(const Load& load);
 void run_pair(const Load& load);
 void run_disk(const Load& load);

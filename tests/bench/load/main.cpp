@@ -7,13 +7,18 @@
 
 int main(int argc, char** argv) {
     using namespace anel::bench;
-    const std::map<std::string, void (*)(const Load&)> kinds{
-        {"redis", run_redis}, {"nats", run_nats}, {"etcd", run_etcd}, {"flock", run_flock},
-        {"pair", run_pair},   {"disk", run_disk}, {"anel", run_anel}, {"library", run_library}};
+    const std::map<std::string, void (*)(const Load&)> kinds{{"redis", run_redis},   {"nats", run_nats},
+                                                             {"etcd", run_etcd},     {"flock", run_flock},
+                                                             {"pair", run_pair},     {"disk", run_disk},
+                                                             {"anel", run_anel},     {"library", run_library},
+                                                             {"dealer", run_dealer}, {"redis-reader", run_redis_reader},
+                                                             {"delays", run_delays}};
     CLI::App app{"Loads one of the systems that Anel is compared with, and prints what became durable as JSON."};
     std::string kind;
     Load load;
     app.add_option("kind", kind, "What is loaded")->required()->check(CLI::IsMember(kinds));
+    app.add_option("--hosts", load.hosts, "Addresses of the servers")->delimiter(',');
+    app.add_option("--first", load.first, "The node at which the first client of the library begins");
     app.add_option("--ports", load.ports, "Ports of the servers")->delimiter(',');
     app.add_option("--path", load.path, "The file, for flock and disk");
     app.add_option("--clients", load.clients, "How many clients")->check(CLI::Range(1, 20'000))->capture_default_str();
@@ -25,9 +30,11 @@ int main(int argc, char** argv) {
     app.add_option("--warm-up", load.warm_up, "Seconds that do not count")->capture_default_str();
     app.add_option("--seconds", load.seconds, "Seconds that count")->capture_default_str();
     app.add_option("--idempotent", load.idempotent, "Whether Redis drops repeats")->capture_default_str();
+    app.add_option("--processes", load.processes, "Whether each client on a plain socket is a process");
+    app.add_option("--rate", load.rate, "Messages a second of one client, for library and redis");
     CLI11_PARSE(app, argc, argv);
     const bool on_file = kind == "flock" || kind == "disk";
-    if (on_file ? load.path.empty() : load.ports.empty() && kind != "pair") {
+    if (on_file ? load.path.empty() : load.ports.empty() && kind != "pair" && kind != "delays") {
         std::cerr << "bench_load: " << kind << " needs " << (on_file ? "--path" : "--ports") << '\n';
         return 2;
     }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cmath>
 #include <nlohmann/json.hpp>
+#include <thread>
 
 #include "tests/bench/load/load.hpp"
 
@@ -25,11 +26,22 @@ nlohmann::json count_of(std::uint64_t messages, double seconds) {
 
 }  // namespace
 
+std::string Load::payload() const {
+    auto text = rate == 0 ? "" : std::to_string(Clock::now().time_since_epoch().count());
+    text.resize(size, 'x');
+    return text;
+}
+
 Meter::Meter(const Load& load)
     : seconds_{load.seconds},
+      interval_{load.rate == 0 ? Clock::duration{} : in_seconds(1.0 / load.rate)},
       begin_{Clock::now() + in_seconds(load.warm_up)},
       end_{begin_ + in_seconds(load.seconds)},
       counts_(load.clients) {}
+
+void Meter::pace() {
+    if (interval_.count() != 0) std::this_thread::sleep_until(due_ += interval_);
+}
 
 void Meter::acked(std::size_t client, std::size_t messages) {
     const auto now = Clock::now();

@@ -13,14 +13,16 @@ namespace {
 class NatsConversation : public Conversation {
 public:
     NatsConversation(const Load& load, std::size_t client)
-        : inbox_{fmt::format("_INBOX.{}.{}", ::getpid(), client)},
-          command_{fmt::format("PUB bench {} {}\r\n{}\r\n", inbox_, load.size, std::string(load.size, 'x'))} {}
+        : inbox_{fmt::format("_INBOX.{}.{}", ::getpid(), client)}, payload_{load.payload()} {}
 
     std::string greeting() override {
-        return fmt::format("CONNECT {{\"verbose\":false,\"pedantic\":false}}\r\nSUB {} 1\r\n", inbox_);
+        return fmt::format("CONNECT {{\"verbose\":false,\"pedantic\":false,\"headers\":true}}\r\nSUB {} 1\r\n", inbox_);
     }
     bool request(std::string& out) override {
-        out += command_;
+        // With an id the stream drops a repeat, as Anel does.
+        const auto headers = fmt::format("NATS/1.0\r\nNats-Msg-Id: {}.{}\r\n\r\n", inbox_, ++sent_);
+        out += fmt::format("HPUB bench {} {} {}\r\n{}{}\r\n", inbox_, headers.size(), headers.size() + payload_.size(),
+                           headers, payload_);
         return true;
     }
     Taken take(std::string_view in, std::string& out) override {
@@ -54,7 +56,8 @@ private:
     }
 
     std::string inbox_;
-    std::string command_;
+    std::string payload_;
+    std::uint64_t sent_ = 0;
 };
 
 }  // namespace

@@ -67,4 +67,17 @@ std::uint64_t run_processes(std::size_t processes, const std::function<void(std:
     return sum;
 }
 
+void run_clients(const Load& load, const std::function<void(std::size_t, Meter&)>& work) {
+    Meter meter{load};
+    if (load.clients == 1) {
+        work(0, meter);
+        return meter.report();
+    }
+    const auto count = run_processes(load.clients, [&](std::size_t number, Shared* all) {
+        work(number, meter);
+        all[number].count = meter.messages();
+    });
+    report_count(count, load.seconds);
+}
+
 }  // namespace anel::bench

@@ -5,6 +5,8 @@
 #include <cstdint>
 #include <functional>
 
+#include "tests/bench/load/load.hpp"
+
 namespace anel::bench {
 
 /// What a process leaves for the others, in memory that all of them share.
@@ -16,5 +18,8 @@ struct alignas(64) Shared {
 /// Runs `work(number, all)` in so many processes and waits for them; they end with this one, or when one of them fails.
 /// @return the sum of what they counted   @throws std::runtime_error when one of them fails
 std::uint64_t run_processes(std::size_t processes, const std::function<void(std::size_t number, Shared* all)>& work);
+
+/// Runs each client as a process, and reports. Latencies are reported only if there is one client.
+void run_clients(const Load& load, const std::function<void(std::size_t number, Meter& meter)>& work);
 
 }  // namespace anel::bench

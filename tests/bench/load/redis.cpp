@@ -2,6 +2,8 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
+#include <array>
+#include <cstdio>
 #include <stdexcept>
 
 #include "tests/bench/load/conversation.hpp"
@@ -9,16 +11,20 @@
 namespace anel::bench {
 namespace {
 
+std::string bulk(std::string_view text) { return fmt::format("${}\r\n{}\r\n", text.size(), text); }
+
 class RedisConversation : public Conversation {
 public:
     RedisConversation(const Load& load, std::size_t client)
-        : producer_{load.idempotent ? bulk(fmt::format("{}-{}", ::getpid(), client)) : ""},
-          entry_{bulk("*") + bulk("m") + bulk(std::string(load.size, 'x'))} {}
+        : load_{load},
+          producer_{load.idempotent ? bulk(fmt::format("{}-{}", ::getpid(), client)) : ""},
+          entry_{entry()} {}
 
     bool request(std::string& out) override {
         out += producer_.empty() ? "*5\r\n" : "*8\r\n";
         out += "$4\r\nXADD\r\n$3\r\nlog\r\n";
         if (!producer_.empty()) out += "$4\r\nIDMP\r\n" + producer_ + bulk(std::to_string(++sent_));
+        if (load_.rate != 0) entry_ = entry();
         out += entry_;
         return true;
     }
@@ -38,14 +44,37 @@ public:
     }
 
 private:
-    static std::string bulk(std::string_view text) { return fmt::format("${}\r\n{}\r\n", text.size(), text); }
+    [[nodiscard]] std::string entry() const { return bulk("*") + bulk("m") + bulk(load_.payload()); }
 
+    const Load& load_;
     std::string producer_;
     std::string entry_;
     std::uint64_t sent_ = 0;
 };
 
 }  // namespace
+
+void run_redis_reader(const Load& load) {
+    const auto socket = connected(load, 0);
+    const std::unique_ptr<FILE, int (*)(FILE*)> in{::fdopen(::dup(socket.get()), "r"), std::fclose};
+    std::array<char, 4096> buffer{};
+    const auto line = [&](int skipped) {
+        for (; skipped >= 0; --skipped) {
+            if (!std::fgets(buffer.data(), buffer.size(), in.get())) throw std::runtime_error{"redis has ended"};
+        }
+        const std::string_view text{buffer.data()};
+        return text.substr(0, text.find('\r'));
+    };
+    for (std::string last = "$";; std::fflush(stdout)) {
+        const auto request = fmt::format("XREAD BLOCK 0 STREAMS log {}\r\n", last);
+        if (::write(socket.get(), request.data(), request.size()) < 0) throw std::runtime_error{"redis has ended"};
+        // [["log", [[id, ["m", message]], ...]]]: a line for each list, and two for each text.
+        for (auto entries = std::stoul(std::string{line(4).substr(1)}); entries > 0; --entries) {
+            last = line(2);
+            fmt::print("{}\n", line(4));
+        }
+    }
+}
 
 void run_redis(const Load& load) {
     run_conversations(

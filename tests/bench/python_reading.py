@@ -1,0 +1,42 @@
+"""A Python program reads stored messages: with the package of client/python, or redis-py with hiredis.
+
+    python_reading.py anel|redis ADDRESS COUNT
+"""
+
+import itertools
+import json
+import os
+import sys
+import time
+
+import redis
+
+sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "client", "python"))
+
+import anel  # noqa: E402
+
+
+def of_anel(address):
+    with anel.Reader(address) as reader:
+        for message in reader:
+            yield message.payload
+
+
+def of_redis(address):
+    server, last = redis.Redis.from_url(f"redis://{address}"), b"0"
+    while True:
+        for last, fields in server.xread({"log": last}, count=2000, block=0)[0][1]:
+            yield fields[b"m"]
+
+
+def main():
+    if len(sys.argv) != 4 or not redis.utils.HIREDIS_AVAILABLE:
+        sys.exit(__doc__)
+    payloads, count = {"anel": of_anel, "redis": of_redis}[sys.argv[1]](sys.argv[2]), int(sys.argv[3])
+    begun = time.perf_counter()
+    assert sum(map(len, itertools.islice(payloads, count))) == 100 * count
+    print(json.dumps({"messages_per_second": round(count / (time.perf_counter() - begun))}))
+    payloads.close()
+
+
+main()
