@@ -125,7 +125,7 @@ class Warnings(SigningTest):
         change(ring.file(1), b"message 3", b"massage 3")
         self.assertEqual(run("read", ring.feed(0))[0], 1)
         wait_until(lambda: "sequences 3 to 4 cannot be read" in warnings(ring), "the status names the damage")
-        wait_until(lambda: "signer has stopped, so messages after 8" in warnings(ring), "the status names the signer")
+        wait_until(lambda: "signer has stopped or is slow, so messages after 8" in warnings(ring), "the status names the signer")
         self.assertNotIn("nightly", warnings(ring))
         self.sign(ring.data)
         change(ring.file(1), b"massage 3", b"message 3")

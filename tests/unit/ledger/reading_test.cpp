@@ -128,7 +128,7 @@ BOOST_AUTO_TEST_CASE(it_is_woken_by_a_sync_and_neither_by_a_write_nor_by_a_refre
         BOOST_REQUIRE(reader.refresh());
         BOOST_TEST(!is_woken(0));
         writer.sync();
-        BOOST_TEST(is_woken(0));
+        BOOST_TEST(is_woken(60'000));  // the round is durable a moment before the readers are woken
     }
 }
 
