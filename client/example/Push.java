@@ -21,6 +21,7 @@ public class Push {
         List<Object> batch = new ArrayList<>();
         for (String line; batch.size() < 100 && (line = LINES.readLine()) != null; ) {
             batch.add(List.of(System.currentTimeMillis() * 1000, line));
+            if (!LINES.ready()) break; // no line waits for the next
         }
         return batch;
     }

@@ -8,19 +8,25 @@ import { Dealer } from "zeromq";
 
 const FINAL = ["too_large", "malformed", "conflict", "session_retired"]; // any other node would say the same
 const msgpack = new Packr({ useRecords: false, int64AsType: "number" });
-const lines = createInterface({ input: process.stdin })[Symbol.asyncIterator]();
 const [nodes, id] = [process.argv[2].split(","), process.argv[3]];
 const instance = randomBytes(8).readBigUInt64BE();
 let sessionEpoch = 0; // from the first node's welcome
 let sent = 0; // the last client sequence that any node was sent
 let acked = 0; // the last one that is durable
 
+const input = createInterface({ input: process.stdin });
+const lines = []; // read, and in no batch yet
+let [hasEnded, wake] = [false, () => {}];
+input.on("line", (line) => {
+  if (lines.push([Date.now() * 1000, line]) > 1000 && !hasEnded) input.pause();
+  wake();
+});
+input.on("close", () => ((hasEnded = true), wake()));
+
+// The lines that have come, up to 100. It waits only for the first.
 async function nextBatch() {
-  const batch = [];
-  for (let line; batch.length < 100 && !(line = await lines.next()).done; ) {
-    batch.push([Date.now() * 1000, line.value]);
-  }
-  return batch;
+  if (lines.length === 0 && !hasEnded) await new Promise((resolve) => ((wake = resolve), input.resume()));
+  return lines.splice(0, 100);
 }
 
 const ask = (socket, ...request) => socket.send(msgpack.pack([1, ...request]));

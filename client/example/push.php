@@ -9,6 +9,8 @@ function next_batch(): array
     $batch = [];
     while (count($batch) < 100 && ($line = fgets(STDIN)) !== false) {
         $batch[] = [microtime(true) * 1e6, rtrim($line, "\n")];
+        [$input, $none] = [[STDIN], null];
+        if (stream_select($input, $none, $none, 0) === 0) break; // no line waits for the next
     }
     return $batch;
 }

@@ -4,6 +4,7 @@
 use strict;
 use warnings;
 use Data::MessagePack;
+use IO::Select;
 use Time::HiRes qw(sleep time);
 use ZMQ::FFI qw(ZMQ_DEALER ZMQ_RCVTIMEO);
 
@@ -23,6 +24,7 @@ sub next_batch {
     while (@batch < 100 && defined(my $line = <STDIN>)) {
         chomp $line;
         push @batch, [time * 1e6, $line];
+        last unless IO::Select->new(\*STDIN)->can_read(0);    # no line waits for the next
     }
     return @batch;
 }

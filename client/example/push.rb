@@ -8,7 +8,12 @@ FINAL = %w[too_large malformed conflict session_retired].freeze # any other node
 Unavailable = Class.new(StandardError)
 
 def next_batch
-  $stdin.first(100).map { |line| [Process.clock_gettime(Process::CLOCK_REALTIME, :microsecond), line.chomp] }
+  batch = []
+  while batch.size < 100 && (line = $stdin.gets)
+    batch << [Process.clock_gettime(Process::CLOCK_REALTIME, :microsecond), line.chomp]
+    break unless IO.select([$stdin], nil, nil, 0) # no line waits for the next
+  end
+  batch
 end
 
 def ask(socket, *request)

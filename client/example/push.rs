@@ -1,7 +1,7 @@
 //! Pushes each line of standard input to a ring, once and in order. Exit code 0: all of them are durable.
 //! Usage: cargo run -- 127.0.0.1:5001,127.0.0.1:5002 CLIENT_ID <lines
 use serde::{de::IgnoredAny, Deserialize, Serialize};
-use std::io::{stdin, Read};
+use std::io::{stdin, BufRead, Read};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use std::{env, error::Error, fs::File, process::exit, thread::sleep};
 
@@ -20,7 +20,9 @@ use Field::*;
 
 fn next_batch() -> Vec<(u64, String)> {
     let now = SystemTime::now().duration_since(UNIX_EPOCH).expect("a time after 1970");
-    let lines = stdin().lines().take(100);
+    // Only the lines that have come: none waits for the next.
+    let here = stdin().lock().fill_buf().expect("input").iter().filter(|byte| **byte == b'\n').count();
+    let lines = stdin().lines().take(here.clamp(1, 100));
     lines.map(|line| (now.as_micros() as u64, line.expect("a line of UTF-8"))).collect()
 }
 
