@@ -280,6 +280,7 @@ Result<std::vector<std::string>> list_names(int folder, std::string_view what) {
     const int problem = file_call({.kind = FileCall::list, .fd = fd}, read_names) == 0 ? 0 : errno;
     ::closedir(listing);
     if (problem != 0) return io_failure(fmt::format("list {}", what), problem);
+    std::erase_if(names, [](const std::string& name) { return name == "." || name == ".."; });
     return names;
 }
 
