@@ -77,6 +77,21 @@ class WithARing(Programs):
         self.new_ring().start()
         self.ring.wait_healthy()
 
+    def test_a_client_id_names_the_records_of_each_process(self):
+        self.new_ring().nodes[0].environment["ANEL_FORMAT"] = "jsonl"
+        self.ring.start()
+        self.run_quietly("""
+configure(client_id="orders")
+logging.info("parent")
+if os.fork() == 0:
+    logging.info("child")
+    os._exit(0)
+os.wait()
+logging.info("parent again")
+""")
+        self.assertEqual(self.ring.anel("read", self.ring.data, "--raw", "--client", "orders/*").stdout.splitlines(),
+                         ["parent", "child", "parent again"])
+
     def test_the_example_of_the_readme_runs(self):
         self.run_quietly(example_with("dictConfig").replace("127.0.0.1:5001..5004", self.ring.addresses()))
         self.assertRegex("".join(self.written()), r"^[-\d]+ [:,\d]+ \d+ INFO the kettle is on$")
@@ -242,7 +257,7 @@ class WhileTheRingIsAway(Programs):
         for wait in (True, False):
             with self.subTest(wait=wait):
                 _, errors = self.finish(self.start(f"""
-configure(wait={wait}, timeout=0.2, options={{"window_messages": 10}})
+configure(wait={wait}, when_away="drop", timeout=0.2, options={{"window_messages": 10}})
 for number in range(2000):  # it would take minutes if each of them waited
     logging.info("record")
 """))
@@ -252,7 +267,7 @@ for number in range(2000):  # it would take minutes if each of them waited
 
     def test_the_records_of_the_window_are_delivered_when_it_is_back(self):
         program = self.start("""
-configure(timeout=0.2, options={"window_messages": 10})
+configure(when_away="drop", timeout=0.2, options={"window_messages": 10})
 for number in range(15):
     logging.info("record %d", number)
 print(flush=True)
@@ -264,9 +279,18 @@ sys.stdin.read()
         self.assertRegex(self.finish(program)[1][-1], "^could not deliver 5 records; the last reason was would_block")
         self.assertEqual(self.written(), numbered("record", 10))
 
+    def test_by_default_an_exit_does_not_wait_for_ever_either(self):
+        _, errors = self.finish(self.start("""
+import atexit
+configure(wait=False, timeout=0.2, options={"window_messages": 2})
+logging.info("record")
+atexit.register(lambda: [logging.info("last words") for _ in range(3)])
+"""))
+        self.assertRegex(errors[-1], r"^could not deliver \d records?; ")
+
     def test_block_waits_until_it_is_back(self):
         program = self.start("""
-configure(when_away="block", timeout=0.01)
+configure(timeout=0.01)
 logging.info("record")
 os._exit(0)
 """)
@@ -296,7 +320,8 @@ for _ in range(2):
         self.assertRegex(errors[-1], "^could not deliver 2 records")
 
     def test_a_wrong_argument_is_refused_before_the_first_record(self):
-        for name, value in (("when_away", "wait"), ("wait", "no"), ("timeout", 0), ("timeout", None),
+        for name, value in (("when_away", "wait"), ("client_id", ""), ("client_id", 60 * "x"), ("wait", "no"),
+                            ("timeout", 0), ("timeout", None),
                             ("key", "missing"), ("options", {"window_bytes": 0}), ("nodes", "nowhere")):
             with self.subTest(name), self.assertRaises(ValueError):
                 anel.logging.Handler(**{"nodes": "127.0.0.1:5000", name: value})

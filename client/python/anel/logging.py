@@ -6,7 +6,9 @@ import logging
 import multiprocessing
 import multiprocessing.util
 import os
+import secrets
 import sys
+import threading
 from contextlib import suppress
 from math import inf
 from time import monotonic
@@ -14,7 +16,7 @@ from typing import Any, Iterable, Literal, Mapping, get_args
 
 from .client import Client
 from .key import KeyFile, read_key
-from .options import Options, parse_nodes
+from .options import Options, check_client_id, parse_nodes
 from .outcome import Durable, Error, Outcome, Refused
 from .shell import packed
 from .threaded import Token
@@ -34,10 +36,21 @@ def _records(count: int) -> str:
     return "1 record" if count == 1 else f"{count} records"
 
 
+def _is_exiting() -> bool:
+    """Whether this is a hook of `atexit`, which the main thread runs after its end, or one of multiprocessing."""
+    main = threading.main_thread()
+    return _at_exit.is_exiting() or threading.current_thread() is main and not main.is_alive()
+
+
+def _id_of_process(client_id: str) -> str:
+    """Two processes must not have one id: the second would take the session from the first."""
+    return f"{client_id}/{secrets.token_hex(6)}"
+
+
 class _Forwarder(Client):
     """The client of a handler in one process. It counts the records that it could not deliver, and says so."""
 
-    def __init__(self, nodes: list[str], key: Any, options: Options, away_after: float) -> None:
+    def __init__(self, nodes: list[str], client_id: str | None, key: Any, options: Options, away_after: float) -> None:
         self.is_away = False  # a record has waited for `away_after` seconds, and no ack has come since
         self._away_after = away_after
         self._waits_since = inf  # records have been without any ack since then
@@ -45,7 +58,7 @@ class _Forwarder(Client):
         self._dropped = 0  # records that were not accepted
         self._why = ""  # why the last lost record was lost
         self._codes_said: set[str] = set()
-        super().__init__(nodes, key=key, options=options)
+        super().__init__(nodes, client_id=client_id and _id_of_process(client_id), key=key, options=options)
         self._end_warning.detach()  # it would warn before `dismiss` has run
 
     @property
@@ -117,6 +130,9 @@ class _Forwarder(Client):
     def _post_failed(self, error: Error) -> None:
         """`_report_loss` has already reported it."""
 
+    def _warn_of_outage(self, text: str) -> None:
+        """`_report_away` does that, if records wait."""
+
     def _warn(self, text: str) -> None:
         _say(text)
 
@@ -135,18 +151,21 @@ class Handler(logging.Handler):
         nodes: str | Iterable[str],
         level: int | str = logging.NOTSET,
         *,
+        client_id: str | None = None,
         wait: bool = True,
-        when_away: WhenAway = "drop",
+        when_away: WhenAway = "block",
         timeout: float = 3.0,
         key: KeyFile | None = None,
         options: Options | Mapping[str, Any] = Options(),
     ) -> None:
         """`nodes`, `key` and `options` are those of `anel.Client`; the options may be a dictionary.
 
+        client_id: names the program in the format `jsonl`. Each process adds to it: "orders" becomes orders/5f0c19ab77e2.
         wait: whether `emit` waits for the ack. Without it, `emit` waits only while the window is full.
-        when_away: what `emit` does if that takes longer than `timeout` seconds. "drop": it returns, and until the next
-            ack it does not wait again; records stay in the window, and those that do not fit are dropped. "block": it
-            goes on waiting. "raise": it raises TimeoutError or `anel.Error`, as it does for any record that fails.
+        when_away: what `emit` does if that takes longer than `timeout` seconds. "block": it goes on waiting, except in a
+            hook at exit. "drop": it returns, and until the next ack it does not wait again; records stay in the window,
+            and those that do not fit are dropped. "raise": it raises TimeoutError or `anel.Error`, as it does for any
+            record that fails.
         timeout: also how long `flush` waits, and `close`.
         @raise ValueError: an argument cannot be used.
         """
@@ -156,6 +175,10 @@ class Handler(logging.Handler):
             raise ValueError(f"wait is {wait!r}; it must be True or False")
         if not isinstance(timeout, (int, float)) or not 0 < timeout <= 86_400:
             raise ValueError(f"timeout is {timeout!r}; it must be a number of seconds above 0, and a day at most")
+        if client_id is not None:
+            check_client_id(client_id)
+            check_client_id(_id_of_process(client_id))
+        self._client_id = client_id
         self._nodes = [str(node) for node in parse_nodes(nodes)]
         self._key = None if key is None else read_key(key)  # now, because a worker may run as another user
         self._options = options if isinstance(options, Options) else Options(**options)
@@ -186,7 +209,8 @@ class Handler(logging.Handler):
         timeout = {"block": None, "raise": self._timeout, "drop": 0 if forwarder.is_away else self._timeout}
         # In these two cases no hook at exit will come: it has run, or the process will be terminated, as a Pool does.
         wait = self._wait or _at_exit.is_exiting() or multiprocessing.current_process().daemon
-        error = forwarder.deliver(message, timeout[self._when_away], wait=wait)
+        when_away = "drop" if self._when_away == "block" and _is_exiting() else self._when_away
+        error = forwarder.deliver(message, timeout[when_away], wait=wait)
         if error is not None and self._when_away == "raise":
             raise error
 
@@ -211,7 +235,7 @@ class Handler(logging.Handler):
         self.acquire()
         try:
             if self._forwarder is None or not self._forwarder.can_serve:
-                self._forwarder = _Forwarder(self._nodes, self._key, self._options, self._timeout)
+                self._forwarder = _Forwarder(self._nodes, self._client_id, self._key, self._options, self._timeout)
                 self._dismiss_at_exit(self._forwarder)
                 # A child of a fork server forgets its hooks after it has imported the program, which may have logged.
                 _at_exit.register_after_fork(self._forwarder, self._dismiss_at_exit)

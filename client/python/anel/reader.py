@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import logging
 import math
 import os
 import selectors
@@ -15,6 +16,7 @@ from .link import GONE, why_gone
 from .messages import Message
 from .name import Name
 from .options import check_process, parse_nodes
+from .outage import OutageWarning
 from .outcome import Error
 from .resolver import Resolver
 from .tailer import Asker, Start, Tailer
@@ -97,6 +99,10 @@ class _Line:
         self._asker.disconnected()
 
 
+def _warn(text: str) -> None:
+    logging.getLogger("anel").warning("anel: reader: %s. A node has a feed only if ANEL_FEED_PORT is set", text)
+
+
 def _receive(socket: zmq.Socket[Any]) -> list[bytes]:
     try:
         return socket.recv_multipart(zmq.NOBLOCK)
@@ -126,6 +132,7 @@ class ReaderShell:
         self._naming = _Line(self._name, secret) if self._name else self._reading
         self._awaited = self._reading
         self._pass_at = 0.0
+        self._outage = OutageWarning()
         self._process = os.getpid()
 
     @property
@@ -193,7 +200,9 @@ class ReaderShell:
 
     def _cycle(self, line: _Line) -> float:
         self._awaited = line
-        return line.cycle()
+        wait = line.cycle()
+        self._outage.update(error.text if (error := self.last_error) else "", _warn)
+        return wait
 
     def _descriptors(self) -> list[int]:
         return self._awaited.descriptors()

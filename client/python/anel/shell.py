@@ -20,6 +20,7 @@ from .events import Welcomed
 from .key import Key, KeyFile, read_key
 from .link import Link
 from .options import Address, Options, check_client_id, parse_nodes
+from .outage import OutageWarning
 from .outcome import Durable, Error, Lost
 from .resolver import Resolver
 from .session import Session
@@ -84,6 +85,7 @@ class Shell:
         self._losses: list[Lost] = []
         self._failed = 0
         self._warned = ""  # why a posted message has failed, as last logged since the last flush
+        self._outage = OutageWarning()
         self._link = self._new_link()
         self._watched: list[int] = []  # descriptors of the link
         self._resolver = Resolver(self._wake)
@@ -155,6 +157,9 @@ class Shell:
     def _warn(self, text: str) -> None:
         logging.getLogger("anel").warning("anel: client '%s': %s", self.client_id, text)
 
+    def _warn_of_outage(self, text: str) -> None:
+        self._warn(text)
+
     def _post_failed(self, error: Error) -> None:
         """A posted message has no future, and its program may never flush. So each new reason is logged."""
         if not self._is_giving_up and self._warned != str(error):
@@ -176,6 +181,7 @@ class Shell:
             for event in self._link.receive():
                 self._step(event)
             self._step(Tick())
+            self._outage.update("" if self._ended else self._with_node(self._session.error_text), self._warn_of_outage)
         except BaseException as error:
             self._step(Abandon("closed", f"internal error in the client: {error!r}"))  # so that nobody waits for ever
             raise
