@@ -6,7 +6,8 @@
 # ANEL_BUILD_TARGET (runtime: build in the image; prebuilt: take build/release/bin), ANEL_IMAGE,
 # ANEL_DEBIAN (the image's release of Debian; with prebuilt it must be the one on which the programs were built),
 # ANEL_HOST_PORT_1..5 (where the host reaches the nodes on 127.0.0.1: 5001 to 5005; 0: any free port),
-# ANEL_HOST_HTTP_PORT (the status page of the first node, 8080), ANEL_HOST_FEED_PORT (its feed, 7001),
+# ANEL_HOST_HTTP_PORT and ANEL_HOST_HTTP_PORT_2 (the status pages of the first two nodes: 8080, and the next port),
+# ANEL_HOST_FEED_PORT (the feed of the first node, 7001),
 # and for a new ledger ANEL_FORMAT (classic, or jsonl with sequence, time and sender; it cannot be changed later),
 # ANEL_OUTPUT_BYTES and ANEL_OUTPUT_SECONDS (when output.txt is rotated; by default never),
 # ANEL_OUTPUT_SECONDS_MIN (the least age at which ANEL_OUTPUT_BYTES rotates a file, 10),
@@ -154,7 +155,10 @@ services:
   cluster_sync_2:
     <<: *node
     environment: {<<: *node_environment, ID: 1, PORT: 5002, CLUSTER_PORT: 5101, ANEL_ADVERTISE: cluster_sync_2}
-    ports: ["127.0.0.1:${ANEL_HOST_PORT_2:-5002}:5002"]
+    ports:
+      - "127.0.0.1:${ANEL_HOST_PORT_2:-5002}:5002"
+      # The status page goes on here when the first node is killed.
+      - "127.0.0.1:${ANEL_HOST_HTTP_PORT_2:-8081}:8080"
   cluster_sync_3:
     <<: *node
     environment: {<<: *node_environment, ID: 2, PORT: 5003, CLUSTER_PORT: 5102, ANEL_ADVERTISE: cluster_sync_3}

@@ -42,14 +42,10 @@ nlohmann::ordered_json readers_json(const std::vector<ReaderName>& readers, Sequ
 }
 
 /// Adds the fields that only a ring on several machines has.
-void add_machines(nlohmann::ordered_json& json, const Report& report, const ClusterHealth& health) {
+void add_machines(nlohmann::ordered_json& json, const ClusterHealth& health) {
     json["copies"] = health.copies();
     json["copies_wanted"] = health.copies_wanted();
-    json["living"] = nlohmann::ordered_json::array();
     json["unreached"] = nlohmann::ordered_json::array();
-    for (const auto& [node, at] : report.living) {
-        json["living"].push_back({{"node", node.value}, {"nodes", at.nodes}, {"clients", at.clients}});
-    }
     for (const auto node : health.unreached()) json["unreached"].push_back(node.value);
 }
 
@@ -139,6 +135,7 @@ nlohmann::ordered_json status_object(const Report& report, const ProcessInfo& pr
         {"memory_bytes_max", process.settings.memory_bytes},
         {"uptime_ms", ms(steady_now() - process.started.steady)},
         {"token_timeout_ms", ms(config.timing.token_timeout)},
+        {"linger_ms", ms(config.linger)},
         {"overdue_after_ms", ms(node.overdue_after)},
         {"timing", timing_json(config.timing)},
         {"format", name_of(config.format)},
@@ -151,7 +148,11 @@ nlohmann::ordered_json status_object(const Report& report, const ProcessInfo& pr
         json["epoch"] = node.view->epoch.value;
         json["coordinator"] = node.view->coordinator.value;
     }
-    if (config.remote_ledger) add_machines(json, report, process.health.now());
+    json["living"] = nlohmann::ordered_json::array();
+    for (const auto& [id, at] : report.living) {
+        json["living"].push_back({{"node", id.value}, {"nodes", at.nodes}, {"clients", at.clients}});
+    }
+    if (config.remote_ledger) add_machines(json, process.health.now());
     return json;
 }
 

@@ -137,16 +137,28 @@ class Page(unittest.TestCase):
         since = f"[...document.querySelectorAll('#views li')].map(view => view.innerText).join().split({without})[0]"
         self.until(f"/node 2: it joins/.test({since})", "the reason is told")
 
-    def test_a_node_that_served_the_page_is_missed_and_heard_again(self):
+    def forget_lost_connections(self):
+        """The browser's own word for them is no complaint of the page."""
+        self.browser.complaints[:] = [text for text in self.browser.complaints if "net::ERR_" not in text]
+
+    def test_the_page_goes_on_at_another_node_when_its_own_is_killed(self):
         self.ring.nodes[1].kill()
+        others = [str(port) for node, port in enumerate(self.ring.http) if node != 1]
+        self.until(f"{others}.includes(location.port) && document.getElementById('health')?.innerText === 'degraded'",
+                   "another node serves the page")
+        self.ring.nodes[1].start()
+        self.until("document.getElementById('health').innerText === 'healthy'", "the ring is whole again")
+        self.forget_lost_connections()
+
+    def test_without_any_node_the_page_says_that_it_is_old_and_goes_on_later(self):
+        for node in 0, 2, 3, 4, 1:
+            self.ring.nodes[node].kill()
         self.until("!document.getElementById('notice').hidden && "
                    "document.getElementById('health').innerText === 'no news'", "the page says that it is old")
-        # The browser's own word for a lost connection is no complaint of the page.
-        self.browser.complaints.clear()
-        self.ring.nodes[1].start()
-        self.until("document.getElementById('notice').hidden && "
+        self.ring.start()
+        self.until("document.getElementById('notice')?.hidden && "
                    "document.getElementById('health').innerText === 'healthy'", "the page goes on by itself")
-        self.browser.complaints[:] = [text for text in self.browser.complaints if "ERR_CONNECTION" not in text]
+        self.forget_lost_connections()
 
     def test_everything_is_reached_by_keyboard_and_the_focus_is_seen(self):
         reached = []

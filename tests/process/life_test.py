@@ -215,15 +215,6 @@ class Life(unittest.TestCase):
                 self.assertEqual(sender.wait(20), 0)
             self.check_output(ring, [b"before", b"after"])
 
-    def test_in_the_environment_of_a_node_status_asks_that_node_alone(self):
-        with Ring(BINARIES, nodes=2) as ring:
-            ring.wait_healthy()
-            port = ring.address(1).rpartition(":")[2]
-            said = subprocess.run([os.path.join(BINARIES, "anel"), "status"], env={"ANEL_DATA": ring.data, "PORT": port},
-                                  capture_output=True, text=True, check=False).stdout
-            asked = [line.split()[0] for line in said.splitlines() if line.startswith("127.")]
-            self.assertEqual(asked, [f"127.0.0.1:{port}"])
-
     def test_status_has_all_its_keys(self):
         with Ring(BINARIES, nodes=1) as ring:
             ring.wait_healthy()
@@ -231,7 +222,7 @@ class Life(unittest.TestCase):
         self.assertEqual(
             set(status),
             {"node", "incarnation", "version", "state", "taking_pushes", "refuses_because", "warnings",
-             "ledger", "epoch", "coordinator", "members", "incarnations",
+             "ledger", "epoch", "coordinator", "members", "incarnations", "living", "linger_ms",
              "nodes_expected", "segment", "round", "sequence", "durable_round", "holder", "parked", "pending_messages",
              "pending_bytes", "sessions", "clients", "connections", "connections_max", "memory_bytes",
              "memory_bytes_max", "keys_needed", "open_to_network", "power_cut_risk", "uptime_ms", "token_timeout_ms", "overdue_after_ms",

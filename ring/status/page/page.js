@@ -145,6 +145,8 @@ function roundText(ring, picture) {
   if (ring.members.length === 0) return "No node is in a ring; clients are refused.";
   const work = picture.point.queue > 0 ? "messages wait for the next round" : "nobody has work";
   if (ring.parked) sentences.push(`The token is parked at node ${ring.holder}: ${work}.`);
+  const linger = Math.max(0, ...picture.nodes.map((node) => node.status?.linger_ms ?? 0));
+  if (linger > 0) sentences.push(`Each round waits ${time(linger)} on purpose (ANEL_LINGER_MS), and so do the acks.`);
   const hops = picture.point.hops;
   if (!ring.parked && hops > 0) {
     const laps = hops / ring.members.length;
@@ -413,6 +415,20 @@ function lost(text) {
   at("health").className = "pill";
   put(at("health"), "no news");
 }
+/// On this machine the page goes on at a node that answers. Its port is as far from ours as the nodes' ports are apart, or
+/// in containers, where all have the same one, their numbers.
+async function goToAnotherNode() {
+  const all = shown ? shown.picture.nodes.filter((node) => node.answers && node.status.http_port) : [];
+  const own = all.find((node) => node.id === shown.picture.served_by);
+  if (!own || !["127.0.0.1", "localhost"].includes(location.hostname)) return;
+  const others = all.filter((node) => node !== own).sort((a, b) => Math.abs(a.id - own.id) - Math.abs(b.id - own.id));
+  for (const node of others) {
+    const port = Number(location.port) + (node.status.http_port - own.status.http_port || node.id - own.id);
+    const page = `http://${location.hostname}:${port}/`;
+    const probe = fetch(page + "healthz", { mode: "no-cors", signal: AbortSignal.timeout(POLL_MS) });
+    if (await probe.then(() => true, () => false)) return location.replace(page);
+  }
+}
 /// The node's picture of the ring; null if there is none, and then the page says why.
 async function fetchPicture() {
   try {
@@ -421,6 +437,7 @@ async function fetchPicture() {
     lost((await answer.text()).trim());
   } catch (error) {
     lost("The node does not answer; what is shown is old.");
+    await goToAnotherNode();
   }
   return null;
 }
