@@ -42,6 +42,9 @@ struct Options {
     /// in flight are Unknown then, and later ones are sent as usual. Without this function the client prints a line on
     /// standard error. A Producer ends instead, and does not call it.
     std::function<void(const Lost&)> on_lost{};
+    /// Called on the client's own thread, once in each outage, when no node has served it for five seconds. Without this
+    /// function the client prints the line on standard error.
+    std::function<void(const std::string&)> on_warning{};
     /// Under lasting load the client goes to the node that holds the token, where it is served faster, even if `nodes`
     /// does not name that one. With this it stays at its node for as long as that serves it.
     bool stay = false;

@@ -8,6 +8,7 @@
 #include "client/checks.hpp"
 #include "client/clock.hpp"
 #include "client/feed_source.hpp"
+#include "client/outage_warning.hpp"
 #include "common/reading/named_reader.hpp"
 #include "common/reading/tailer.hpp"
 #include "common/try.hpp"
@@ -65,10 +66,10 @@ private:
 
 class Reader::Body {
 public:
-    Body(std::unique_ptr<FeedSource> source, const Selection& selection, const std::string& name)
-        : source_{std::move(source)}, selection_{selection} {
-        if (name.empty()) tailer_.emplace(*source_, selection_);
-        else named_.emplace(*source_, name);
+    Body(std::unique_ptr<FeedSource> source, const Selection& selection, const ReaderOptions& options)
+        : source_{std::move(source)}, selection_{selection}, outage_{options.on_warning} {
+        if (options.name.empty()) tailer_.emplace(*source_, selection_);
+        else named_.emplace(*source_, options.name);
     }
 
     tl::expected<std::optional<ReadMessage>, Unreadable> next(std::chrono::milliseconds timeout) {
@@ -78,6 +79,7 @@ public:
                 if (is_final(stepped.error().fault)) return tl::unexpected{unreadable(stepped.error())};
                 last_error_ = stepped.error().text;
             }
+            outage_.update(last_error_, now());
         } while (received_.empty() && !countdown.is_over());
         if (received_.empty()) return std::nullopt;
         auto message = std::move(received_.front());
@@ -151,6 +153,7 @@ private:
 
     std::unique_ptr<FeedSource> source_;
     Selection selection_;
+    OutageWarning outage_;
     std::optional<NamedReader> named_;
     std::optional<Tailer> tailer_;  ///< none: the committed cursor is not known yet
     std::optional<Cursor> given_;   ///< with a name: after the last message that the caller has got; none: not begun
@@ -163,7 +166,7 @@ Expected<Reader> Reader::open(const ReaderOptions& options) {
     const auto selection = ANEL_TRY(selection_of(options).map_error(cannot_start));
     if (!options.name.empty()) ANEL_TRY(check_reader_name(options.name).map_error(cannot_start));
     auto source = ANEL_TRY(FeedSource::open(options.feeds, options.key_file).map_error(cannot_start));
-    return Reader{std::make_unique<Body>(std::move(source), selection, options.name)};
+    return Reader{std::make_unique<Body>(std::move(source), selection, options)};
 }
 
 Reader::Reader(std::unique_ptr<Body> body) : body_{std::move(body)} {}

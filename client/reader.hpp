@@ -3,6 +3,7 @@
 
 #include <chrono>
 #include <filesystem>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -38,6 +39,9 @@ struct ReaderOptions {
     /// A named reader commits its cursor, and retention removes nothing after it (docs/RETENTION.md). `start` then
     /// counts only for a new name, unless it is a cursor. A message is taken as handled when the next one is asked for.
     std::string name{};
+    /// Called in next(), once in each outage, when no node has answered for five seconds. Without this function the reader
+    /// prints the line on standard error.
+    std::function<void(const std::string&)> on_warning{};
 };
 
 /// A durable message.

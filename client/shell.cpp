@@ -283,6 +283,8 @@ void Shell::run() {
         }
         if (leave) step(LeaveRequested{});
         if (stop) break;
+        const auto error = last_error();
+        outage_.update(error ? fmt::format("client '{}': {}", options_.client_id, to_text(*error)) : "", now());
         std::array<pollfd, 2> descriptors{{{wake_fd_.get(), POLLIN, 0}, {link_.descriptor(), POLLIN, 0}}};
         const auto wait = link_.can_receive() ? 0 : poll_milliseconds(was_woken);
         link.unlock();

@@ -14,6 +14,7 @@
 #include "client/checks.hpp"
 #include "client/client.hpp"
 #include "client/link.hpp"
+#include "client/outage_warning.hpp"
 #include "client/resolver.hpp"
 #include "client/session/session.hpp"
 #include "common/descriptor.hpp"
@@ -86,7 +87,8 @@ private:
     Instant asleep_until_{};               ///< the client's own thread wakes up by then, in the session's time
     Duration in_callbacks_{};              ///< how long all callbacks have taken
     std::optional<Input> pending_input_;   ///< what connect() or await_ack() found out, for the session's next step
-    Actions spare_actions_;                ///< empty between two steps; kept for its capacity
+    OutageWarning outage_{options_.on_warning};
+    Actions spare_actions_;  ///< empty between two steps; kept for its capacity
 
     std::mutex mutex_;  ///< guards everything below
     std::condition_variable changed_;

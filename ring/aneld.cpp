@@ -138,6 +138,7 @@ Result<Ending> run(Settings settings) {
     Mailbox<Result<Input>> answers;
     const auto ledger_options = ledger_options_of(settings, sync_us, answers);
     start_log(settings);
+    for (const auto& line : unknown_variables(own_variables())) spdlog::warn("{}", line);
     // The servers of a remote ledger may need minutes, and this node must react to signals meanwhile.
     std::optional<ExitOnSignal> until_loop;
     if (settings.node.remote_ledger) until_loop.emplace(signals);

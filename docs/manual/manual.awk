@@ -1,4 +1,4 @@
-# Turns one --help of CLI11 into man page source.
+# Turns one --help (ring/daemon/help_text.hpp) into man page source.
 # If HEADING is set, it begins with a .SS that has the usage line.
 function safe(text) {
     gsub(/\\/, "\\e", text)
@@ -19,7 +19,7 @@ function end_block() {
 }
 NR == 1 { description = $0 }
 /^Usage: / { usage = substr($0, 8); next }
-/^(Positionals|Options|Settings|Subcommands):$/ {
+/^(Positionals|Options|Settings|Settings of a new ledger|Subcommands):$/ {
     end_option()
     section = $0
     if (!begun++) {

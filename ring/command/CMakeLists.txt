@@ -20,8 +20,8 @@ target_link_libraries(anel_doctor PUBLIC anel_command ring_inspect ring_settings
 
 # A ring of processes on this machine: `anel up` runs one, and the bench measures one.
 add_library(anel_local_ring STATIC
-  commands.cpp up/children.cpp up/local_ring.cpp)
-target_link_libraries(anel_local_ring PUBLIC anel_command PRIVATE anel_client anel_ask)
+  commands.cpp this_machine.cpp up/children.cpp up/local_ring.cpp)
+target_link_libraries(anel_local_ring PUBLIC anel_command ring_settings PRIVATE anel_client anel_ask)
 
 # Where the lines of `anel send --resume` and `--follow` come from. Writers of logs compress with gzip or zstd.
 find_package(ZLIB REQUIRED)
@@ -33,7 +33,7 @@ target_link_libraries(anel_sources PUBLIC anel_local_ring PRIVATE ZLIB::ZLIB Pkg
 
 add_executable(anel
   backup.cpp command_line.cpp completion.cpp key.cpp key_change.cpp
-  main.cpp repair.cpp rotate.cpp verify.cpp
+  main.cpp repair.cpp reset.cpp rotate.cpp verify.cpp
   prune.cpp reader_names.cpp settings.cpp
   doctor/command.cpp
   export/export.cpp

@@ -1,14 +1,16 @@
 #include "ring/command/commands.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <signal.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <csignal>
 #include <cstdlib>
-#include <filesystem>
 #include <thread>
+
+#include "client/options.hpp"
 
 namespace anel::command {
 namespace {
@@ -16,12 +18,6 @@ namespace {
 volatile std::sig_atomic_t signal_seen = 0;
 
 void remember(int) { signal_seen = 1; }
-
-std::string default_nodes() {
-    // PORT counts only together with ANEL_DATA, because many programs use that name.
-    const auto port = variable("ANEL_DATA").empty() ? "" : variable("PORT");
-    return "127.0.0.1:" + (port.empty() ? "5000..5004" : port);
-}
 
 void set_handler(int flags) {
     struct sigaction action {};
@@ -40,11 +36,16 @@ std::string variable(const char* name) {
 }
 
 void add_nodes_option(Command& command, std::string& nodes) {
-    nodes = default_nodes();
-    auto& option =
-        command.add("--nodes", &nodes, "Comma-separated list of host:port; host:5000..5004 means five ports", "LIST");
-    option.variable = "ANEL_NODES";
-    option.show_default = true;
+    constexpr auto help =
+        "Comma-separated list of host:port; host:5000..5004 means five ports (default: the nodes of this machine)";
+    command.add("--nodes", &nodes, help, "LIST").variable = "ANEL_NODES";
+}
+
+Result<std::vector<std::string>> nodes_of(const std::string& option, const std::string& folder) {
+    auto nodes =
+        client::parse_nodes(option.empty() ? fmt::format("{}", fmt::join(default_nodes(folder), ",")) : option);
+    if (!nodes) return failure(ErrorCode::bad_configuration, "--nodes: " + nodes.error().text);
+    return std::move(*nodes);
 }
 
 void add_key_option(Command& command, std::string& key_file) {
@@ -52,7 +53,7 @@ void add_key_option(Command& command, std::string& key_file) {
 }
 
 void add_folder_argument(Command& command, std::string& folder) {
-    command.add("folder", &folder, "The data folder (default: ANEL_DATA, shared_data or .)", "FOLDER");
+    command.add("folder", &folder, fmt::format("The data folder ({})", default_folder_help), "FOLDER");
 }
 
 void add_timeout_option(Command& command, double& seconds, const std::string& help) {
@@ -62,12 +63,6 @@ void add_timeout_option(Command& command, double& seconds, const std::string& he
 Result<int> timeout_ms_of(double seconds) {
     if (seconds >= 0.001 && seconds <= 86400) return static_cast<int>(seconds * 1000);
     return failure(ErrorCode::bad_configuration, fmt::format("--timeout {}: allowed: 0.001 to 86400 seconds", seconds));
-}
-
-std::string default_data_folder() {
-    if (auto folder = variable("ANEL_DATA"); !folder.empty()) return folder;
-    std::error_code ignored;
-    return std::filesystem::is_directory("shared_data", ignored) ? "shared_data" : ".";
 }
 
 int fail(const char* command, const std::string& text, int exit_code) {

@@ -7,6 +7,7 @@
 
 #include "common/result.hpp"
 #include "ring/command/command_line.hpp"
+#include "ring/command/this_machine.hpp"
 
 namespace anel::command {
 
@@ -30,6 +31,7 @@ Command verify_command();
 Command sign_command();
 Command prove_command();
 Command repair_command();
+Command reset_command();
 Command backup_command();
 Command rotate_command();
 Command settings_command();
@@ -39,9 +41,11 @@ Command doctor_command();
 Command key_command();
 Command reader_command();
 
-/// Adds `--nodes`. Its default is ANEL_NODES; else in a node's container that node, and elsewhere the five ports of the
-/// demonstration.
+/// Adds `--nodes`. Its default is ANEL_NODES, or else it stays empty.
 void add_nodes_option(Command& command, std::string& nodes);
+/// The addresses of `--nodes`; without it, default_nodes() of this folder. `bad_configuration`.
+[[nodiscard]] Result<std::vector<std::string>> nodes_of(const std::string& option,
+                                                        const std::string& folder = default_data_folder());
 /// Adds `--key`. Its default is ANEL_KEY.
 void add_key_option(Command& command, std::string& key_file);
 /// Adds the data folder as an optional argument. No command takes it as an option.
@@ -52,8 +56,6 @@ void add_timeout_option(Command& command, double& seconds, const std::string& he
 [[nodiscard]] Result<int> timeout_ms_of(double seconds);
 /// The value of an environment variable; empty if it is not set.
 [[nodiscard]] std::string variable(const char* name);
-/// The folder of output.txt if none is named: ANEL_DATA, else ./shared_data, else the current folder.
-[[nodiscard]] std::string default_data_folder();
 
 /// Prints "anel COMMAND: text" to standard error, and returns `exit_code`.
 int fail(const char* command, const std::string& text, int exit_code);

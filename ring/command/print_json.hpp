@@ -2,7 +2,7 @@
 // command.
 #pragma once
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
 namespace anel::command {

@@ -37,7 +37,7 @@ int run(const RepairFlags& flags) {
     options.folder = flags.folder.empty() ? default_data_folder() : flags.folder;
     options.mode = flags.adopt ? RepairMode::adopt : RepairMode::rewrite;
     options.dry_run = flags.dry_run;
-    auto environment = values_of_environment();
+    auto environment = values_of(own_variables());
     for (const auto& setting : setting_table()) {
         if (setting.scope == Setting::Scope::node) environment.erase(setting.name);
     }
@@ -49,6 +49,7 @@ int run(const RepairFlags& flags) {
     options.progress = progress.callback();
     const auto report = repair(options);
     progress.clear();
+    if (!flags.dry_run) give_to_owner("repair", options.folder);
     if (!report) {
         return fail("repair", report.error().message(),
                     report.error().code == ErrorCode::folder_unusable ? exit_usage : exit_cannot);

@@ -18,8 +18,8 @@ struct RotateOptions {
 };
 
 int run(const RotateOptions& options) {
-    auto nodes = client::parse_nodes(options.nodes);
-    if (!nodes) return fail("rotate", "--nodes: " + nodes.error().text, exit_usage);
+    auto nodes = nodes_of(options.nodes);
+    if (!nodes) return fail("rotate", nodes.error());
     client::Options wanted{.nodes = std::move(*nodes),
                            .client_id = fmt::format("{}{:016x}", rotate_prefix, random_number())};
     if (!options.key_file.empty()) wanted.key_file = options.key_file;

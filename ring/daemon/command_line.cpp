@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "common/try.hpp"
+#include "ring/daemon/help_text.hpp"
 #include "ring/replicated/engine_address.hpp"
 
 namespace anel {
@@ -25,12 +26,13 @@ Exit codes: 0 stopped as told, 2 configuration, 10 sync failed, 11 ledger damage
 
 }  // namespace
 
-Result<CommandLine> read_command_line(std::vector<std::string> arguments) {
+Result<CommandLine> read_command_line(std::vector<std::string> arguments, const Variables& variables) {
     CLI::App app{
         "aneld, a node of the ring: accepts messages from clients and writes them to output.txt, together with the "
         "other nodes.",
         "aneld"};
     app.footer(footer);
+    app.formatter_fn(help_text);
     std::string file;
     bool print_config = false;
     app.set_help_flag("-h,--help", "Print this and exit");
@@ -58,8 +60,8 @@ Result<CommandLine> read_command_line(std::vector<std::string> arguments) {
         return failure(ErrorCode::bad_configuration, fmt::format("{}; aneld --help lists what is allowed", what));
     }
 
-    std::vector<Source> sources{{"flag", std::move(flags)}, {"environment", values_of_environment()}};
-    if (const char* variable = std::getenv("ANEL_CONFIG"); file.empty() && variable != nullptr) file = variable;
+    std::vector<Source> sources{{"flag", std::move(flags)}, {"environment", values_of(variables)}};
+    if (file.empty() && variables.contains("ANEL_CONFIG")) file = variables.at("ANEL_CONFIG");
     if (!file.empty()) {
         auto values = ANEL_TRY(values_of_file(file));
         sources.push_back({"file " + file, std::move(values)});

@@ -78,13 +78,6 @@ std::string to_show(const Setting& setting, std::string_view value) {
     return setting.name == "ledger" ? hide_passwords(value) : std::string{value};
 }
 
-/// Kubernetes tells each pod where the Services of its namespace are. For example, a Service named anel-http becomes
-/// ANEL_HTTP_PORT=tcp://10.96.0.8:8080.
-bool names_a_service(std::string_view variable, std::string_view value) {
-    return variable.ends_with("_PORT") &&
-           (value.starts_with("tcp://") || value.starts_with("udp://") || value.starts_with("sctp://"));
-}
-
 constexpr auto lines_allowed = "allowed: lines of the form key = 123 or key = \"text\"";
 
 /// No setting is a table or a list. toml++ 3.3 aborts on some malformed ones, so we refuse them all before parsing.
@@ -130,12 +123,11 @@ std::string bind_host_of(const Settings& settings, const std::string& own_host) 
     return is_loopback(own_host) ? own_host : "*";
 }
 
-Values values_of_environment() {
+Values values_of(const Variables& variables) {
     Values values;
     for (const auto& setting : setting_table()) {
-        const char* value = std::getenv(setting.environment.c_str());
-        if (value == nullptr || *value == '\0' || names_a_service(setting.environment, value)) continue;
-        values[setting.name] = value;
+        if (const auto found = variables.find(setting.environment); found != variables.end())
+            values[setting.name] = found->second;
     }
     return values;
 }

@@ -12,6 +12,7 @@
 
 #include "common/result.hpp"
 #include "ring/core/config.hpp"
+#include "ring/daemon/variables.hpp"
 #include "ring/ledger/output_settings.hpp"
 #include "ring/transport/address.hpp"
 #include "ring/transport/links.hpp"
@@ -81,9 +82,8 @@ struct Source {
 /// together. @param settings  has the values that no source has
 [[nodiscard]] Result<Settings> resolve_settings(const std::vector<Source>& sources, Settings settings = {});
 
-/// The environment variables of the settings. An empty variable counts as not set, and so does one in which
-/// Kubernetes names the address of a Service.
-[[nodiscard]] Values values_of_environment();
+/// The values of those variables that belong to settings.
+[[nodiscard]] Values values_of(const Variables& variables);
 /// A TOML file without tables. Values are strings and whole numbers. Unknown names are refused.
 [[nodiscard]] Result<Values> values_of_file(const std::string& path);
 [[nodiscard]] Result<Values> values_of_toml(std::string_view text, const std::string& name);

@@ -62,6 +62,12 @@ std::string ending(const RepairReport& report, const RepairOptions& options) {
                 "{}",
                 appended->hint, accept);
         }
+        using enum FindingKind;
+        if (!report.has(lost, changed, unchecked, index_lost, damaged, sessions)) {
+            return fmt::format(
+                "nothing that this ledger has is lost, but {}. To go on with it: {}",
+                report.has(output_missing) ? "output.txt must be written anew" : "these are not its own files", accept);
+        }
         return fmt::format(
             "CANNOT be restored from the journal, which begins at byte {}: put the old bytes back, or accept the file "
             "as it is: {}",

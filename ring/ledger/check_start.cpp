@@ -127,9 +127,12 @@ Result<void> check_is_no_replica(const Folders& folders) {
 }
 
 tl::unexpected<Error> output_is_missing(const Folders& folders) {
+    auto hint = hints::adopt(folders.path, "put it back, or ");
+    hint.text +=
+        fmt::format("; to start afresh, the hidden folder .anel must go, too: anel reset {}", folders.path.string());
     return modified_externally(
         fmt::format("{} is missing, but its ledger is there", (folders.path / output_name).string()),
-        hint_for(folders, hints::adopt(folders.path, "put it back, or ")));
+        hint_for(folders, std::move(hint)));
 }
 
 }  // namespace anel

@@ -62,10 +62,9 @@ Result<RegisterFiles> RegisterFiles::open(const std::filesystem::path& folder) {
 }
 
 Registrations RegisterFiles::living_in(const std::filesystem::path& folder) {
-    std::error_code error;
-    if (!std::filesystem::exists(folder / ".anel" / "nodes", error)) return {};
-    auto nodes = open(folder);
-    return nodes ? nodes->refresh() : Registrations{};
+    RegisterFiles all;
+    all.folder_ = Descriptor{::open((folder / ".anel" / "nodes").c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
+    return all.folder_.valid() ? all.refresh() : Registrations{};
 }
 
 bool RegisterFiles::has_node(const std::filesystem::path& folder) {

@@ -32,7 +32,7 @@ class RegisterFiles final : public NodeRegister {
 public:
     /// Opens the register of a data folder, or makes it. Its ledger has to be there. `folder_unusable`.
     [[nodiscard]] static Result<RegisterFiles> open(const std::filesystem::path& folder);
-    /// For a program that is no node. It makes no register where there is none.
+    /// For a program that is no node. It only reads.
     [[nodiscard]] static Registrations living_in(const std::filesystem::path& folder);
     /// Whether a process has an id there, even if it has not signed on.
     [[nodiscard]] static bool has_node(const std::filesystem::path& folder);

@@ -10,6 +10,8 @@ endfunction()
 install_for_debian(FILES ${debian}/aneld@.service DESTINATION lib/systemd/system)
 install_for_debian(FILES ${debian}/aneld.env ${debian}/aneld-0.env ${debian}/aneld-1.env ${debian}/aneld-2.env
                    DESTINATION /etc/anel)
+install_for_debian(FILES ${CMAKE_SOURCE_DIR}/compose/observe/alarms.yml ${debian}/prometheus.yml
+                   DESTINATION ${CMAKE_INSTALL_DATADIR}/anel)
 install_for_debian(FILES ${debian}/copyright DESTINATION ${documents})
 install_for_debian(FILES ${CMAKE_SOURCE_DIR}/docs/OPERATIONS.md ${CMAKE_SOURCE_DIR}/docs/PROTOCOL.md
                    ${CMAKE_SOURCE_DIR}/docs/RETENTION.md DESTINATION ${documents})

@@ -24,7 +24,8 @@ Result<OpenedLedger> open_to_read(FileSystem& files, const std::filesystem::path
                 "name the data folder instead (with Compose: docker compose exec cluster_sync_1 anel ..., and no "
                 "folder)");
         }
-        return unusable(fmt::format("there is no ledger in {}", folder.string()));
+        return unusable(fmt::format("there is no ledger in {}", folder.string()),
+                        folder == "." ? "name the data folder" : "");
     }
     ANEL_TRY(check_inner_folders(folders));
     const auto boot = ANEL_TRY(this_boot());

@@ -3,6 +3,7 @@
 anel_test(client TIER full COMPILES)
 anel_test(manual TIER full)
 anel_test(python TIER full)
+anel_test(newest TIER release COMPILES)
 # A build for debugging has no checks of lengths: they need an optimising compiler.
 if(NOT CMAKE_BUILD_TYPE STREQUAL Debug)
   anel_test(hardening)

@@ -46,7 +46,7 @@ check_content() {
     for wanted in ./usr/bin/aneld ./usr/bin/anel ./usr/share/man/man1/anel.1.gz ./usr/share/man/man8/aneld.8.gz \
         ./usr/share/bash-completion/completions/anel ./usr/share/zsh/vendor-completions/_anel \
         ./usr/lib/systemd/system/aneld@.service ./etc/anel/aneld.env ./usr/share/doc/anel/copyright \
-        ./usr/share/doc/anel/changelog.gz; do
+        ./usr/share/doc/anel/changelog.gz ./usr/share/anel/alarms.yml; do
         grep -q " $wanted\$" "$list" || fail "$wanted is not in the package"
     done
     strange=$(grep -vE '^(drwxr-xr-x|-rw-r--r--|-rwxr-xr-x) root/root ' "$list" || true)

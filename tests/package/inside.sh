@@ -4,7 +4,6 @@ set -euo pipefail
 package=$1
 data=/var/lib/anel
 unit=/usr/lib/systemd/system/aneld@.service
-nodes=127.0.0.1:5000..5002
 declare -A processes=()
 
 say() { printf 'package test: %s\n' "$*"; }
@@ -45,7 +44,7 @@ start_node() {
         2>>"/tmp/node-$id.log" &
     processes[$id]=$!
 }
-healthy() { anel status --nodes $nodes --healthy >/dev/null 2>&1; }
+healthy() { anel status --healthy >/dev/null 2>&1; }
 start_ring() {
     local id
     for id in 0 1 2; do start_node "$id"; done
@@ -61,8 +60,9 @@ stop_ring() {
     done
     processes=()
 }
-send() { anel send --nodes $nodes "$1" >/dev/null || fail "anel send"; }
-messages() { grep -c '^Mensagem: ' "$data/output.txt"; }
+send() { anel send "$1" >/dev/null || fail "anel send"; }
+doctor() { anel doctor 2>&1 || true; }
+messages() { grep -c '^{"sequence":' "$data/output.txt"; }
 owner() { stat -c %U:%G "$1"; }
 quiet_dpkg() { dpkg "$@" >/tmp/dpkg.log 2>&1 || { cat /tmp/dpkg.log; fail "dpkg $*"; }; }
 
@@ -78,7 +78,52 @@ installed() {
     send one
     [ "$(messages)" -eq 1 ] || fail "the message is not in the file"
     [ "$(owner $data/output.txt)" = anel:anel ] || fail "output.txt belongs to $(owner $data/output.txt)"
+    [ "$(anel read --raw)" = one ] || fail "anel read does not find the folder"
+    [ "$(anel read 127.0.0.1:7000..7002 --raw)" = one ] || fail "there is no feed"
+    [ "$(anel status | grep -c '^127\.0\.0\.1:')" -eq 3 ] || fail "anel status: $(anel status)"
+    [ "$(anel status --page | wc -l)" -eq 3 ] || fail "not every node has a status page"
+    ! doctor | grep ^fail || fail "the doctor faults a healthy ring"
     say "installed and running as the unit says"
+}
+
+# Root does what the commands say, without naming a folder or a port, and the ring runs again.
+mended_by_root() {
+    local before
+    before=$(messages)
+    stop_ring
+    sed -i '' $data/output.txt
+    [[ $(doctor) =~ fail\ +ledger.*(anel\ repair\ --adopt\ [a-z/]+) ]] || fail "the doctor on a replaced file: $(doctor)"
+    ${BASH_REMATCH[1]} >/dev/null || fail "the doctor's advice"
+    start_ring
+
+    anel backup $data /tmp/backup >/dev/null || fail "anel backup"
+    stop_ring
+    mv $data /tmp/old
+    cp -r /tmp/backup $data
+    anel repair --adopt >/dev/null || fail "anel repair --adopt of a backup"
+    start_ring
+    [ "$(messages)" -eq "$before" ] || fail "$(messages) messages, not $before"
+    stop_ring
+
+    chown -R 0:0 $data/.anel/journal
+    [[ $(doctor) =~ fail\ +owner.*run\ (anel\ repair\ [a-z/]+) ]] || fail "the doctor on files of root: $(doctor)"
+    ${BASH_REMATCH[1]} >/dev/null || fail "the doctor's advice"
+
+    local slip
+    for slip in PORT=5001 PORT= ANEL_DATA=/tmp/elsewhere ANEL_TOKEN_TIMEOUT_MS=3; do
+        echo $slip >>/etc/anel/aneld-2.env
+        [[ $(doctor) =~ /etc/anel/aneld-2.env ]] || fail "the doctor on $slip: $(doctor)"
+        sed -i '$d' /etc/anel/aneld-2.env
+    done
+
+    mkdir /tmp/other
+    aneld --data /tmp/other --port 5001 2>/dev/null &
+    processes[1]=$!
+    wait_until "the other program does not listen" anel status --nodes 127.0.0.1:5001 --healthy >/dev/null
+    [[ $(doctor) =~ fail\ +client\ port\ +[a-z0-9.]+:5001 ]] || fail "the doctor on a port that is taken: $(doctor)"
+    stop_ring
+    start_ring
+    say "mended by root, as the doctor says"
 }
 
 upgraded() {
@@ -206,12 +251,13 @@ services() {
 
 # Without a ledger nothing stays.
 purged_unused() {
-    rm -rf "${data:?}"/* "$data/.anel"
+    anel reset --yes >/dev/null
     quiet_dpkg -P anel
     [ ! -e $data ] || fail "an empty $data is left"
 }
 
 installed
+mended_by_root
 upgraded
 removed_and_purged
 installed_again

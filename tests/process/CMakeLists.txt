@@ -7,6 +7,7 @@ anel_test(redirect SANITIZED)
 anel_test(named SANITIZED)
 anel_test(resume SANITIZED)
 anel_test(mirror SANITIZED)
+anel_test(first_use SANITIZED)
 anel_test(pages)  # a sanitizer has an mmap of its own
 foreach(name admission feed hostile http)
   anel_test(${name} SANITIZED FIGURES)

@@ -180,7 +180,7 @@ class Resume(Sending):
         self.send()
         self.ring.restore(backup)
         for _ in range(2):
-            self.assertRegex(self.send(code=3), "^anel send: lost: .*\nwhat to do: .*--restart-at N ")
+            self.assertRegex(self.send(code=3), "^anel send: lost: .*\nwhat to do: [^;]*--restart-at 3 sends the 2 lost ")
         self.send("--restart-at", "3")
         self.send()
         self.assert_all()

@@ -3,12 +3,13 @@
 import codecs
 import json
 import os
+import random
 import subprocess
 import tempfile
 import time
 import unittest
 
-from common import BINARIES, Ring, main, wait_until
+from common import BINARIES, SEED, Ring, main, wait_until
 
 
 class Send(unittest.TestCase):
@@ -80,10 +81,32 @@ class Command(unittest.TestCase):
         sender.communicate(b"late\n", timeout=60)
         self.assertGreaterEqual(time.monotonic() - begun, 1)
 
-    def test_an_argument_in_brackets_is_one_message(self):
-        texts = ["[1,2]", "[]", "[a]", ""]
-        self.assertEqual(self.ring.anel("send", "--id", "[id]", *texts).returncode, 0)
-        self.assertEqual(self.ring.output().messages, [text.encode() for text in texts])
+    def test_each_argument_is_written_as_it_is_or_the_command_is_refused(self):
+        pieces = ["a", " ", "+", "++", "%%", "-", "--", "-z", "-h", "-1", "--nope", "=", ",", "[", "]", "[1,2]", "{}", '"', "'",
+                  "send", "status", "@", "/", ";", ""]
+        chance = random.Random(SEED)
+        lists = [["a", piece, "b"] for piece in pieces]
+        lists += [["".join(chance.choices(pieces, k=chance.randint(1, 3))) for _ in range(3)] for _ in range(60)]
+        written = []
+        for texts in lists:
+            # An argument that is an option, or names standard input, is not meant as a message.
+            if "-" in texts:
+                continue
+            for before in [["--"]] if {"--", "-z", "-h"} & set(texts) else [["--"], []]:
+                sent = self.ring.anel("send", *before, *texts, stdin=subprocess.DEVNULL)
+                if sent.returncode == 0:
+                    written += [text.encode() for text in texts]
+                else:
+                    self.assertEqual((sent.returncode, before), (2, []), (texts, sent.stderr))
+                    self.assertTrue(any(text.startswith("-") for text in texts), (texts, sent.stderr))
+                self.assertEqual(self.ring.output().messages, written, (before, texts))
+
+    def test_the_value_of_an_option_is_taken_as_it_is(self):
+        self.assertEqual(self.ring.anel("send", "--id=", "a", "--id", "x").returncode, 2)
+        self.assertEqual(self.ring.anel("send", "--timeout", "1,5", "a").returncode, 2)
+        self.assertEqual(self.ring.anel("send", "--id=", "a", "--", "--help").returncode, 0)
+        self.assertEqual(self.ring.anel("send", "--id", "[1,2]", "b").returncode, 0)
+        self.assertEqual(self.ring.output().messages, [b"a", b"--help", b"b"])
 
     def test_with_z_every_byte_but_nul_is_part_of_a_message(self):
         ring = self.ring

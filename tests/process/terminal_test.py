@@ -22,7 +22,7 @@ from common import (ANELD, BINARIES, TIMEOUT, TIMEOUT_MS, Output, Ring, free_por
 
 ANEL = os.path.join(BINARIES, "anel")
 OPERATIONS = pathlib.Path(__file__).resolve().parent.parent.parent / "docs" / "OPERATIONS.md"
-PRINT_NO_DATA = {"migrate", "mirror", "rotate", "completion", "demo"}
+PRINT_NO_DATA = {"migrate", "mirror", "reset", "rotate", "completion", "demo"}
 
 
 def help_of(*words):

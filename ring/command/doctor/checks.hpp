@@ -34,9 +34,9 @@ using Findings = std::vector<Finding>;
 /// Checks that this machine has the ring's secret key, if it needs one, and that others cannot read it.
 [[nodiscard]] Findings check_secret_key(const std::string& data);
 
-/// Binds each of this node's ports for a moment, unless a node of this folder has it. Asks all nodes that run on the
+/// Binds each port of these nodes, which have one folder, for a moment, unless a node of this folder has it. Asks all nodes that run on the
 /// folder, connects to their cluster ports, and asks the nodes at `clients` (host:port) with `access`.
-[[nodiscard]] Findings check_network(const Settings& settings, const std::vector<std::string>& clients,
+[[nodiscard]] Findings check_network(const std::vector<Settings>& nodes, const std::vector<std::string>& clients,
                                      const StatusAccess& access, int timeout_ms);
 
 /// Checks that the servers which store the ledger of a ring on several machines can keep Anel's promises, and that

@@ -73,8 +73,8 @@ Finding judge_living(const std::string& what, const Registration& at, const Node
 /// Checks that as many nodes run on this data folder as should.
 /// @param expected  the highest number that this program or a running node was given
 Finding judge_number(const Settings& settings, std::size_t running, std::size_t expected) {
-    if (::access((settings.data + "/.anel/nodes").c_str(), W_OK) != 0 && errno != ENOENT) {
-        return {Level::warn, "nodes", settings.data, "only a user who may write there can see them; try anel status"};
+    if (::access((settings.data + "/.anel/nodes").c_str(), R_OK) != 0 && errno != ENOENT) {
+        return {Level::warn, "nodes", settings.data, "only a user who may read there can see them; try anel status"};
     }
     if (expected == 0) {
         return {Level::ok, "nodes", settings.data,
@@ -83,7 +83,8 @@ Finding judge_number(const Settings& settings, std::size_t running, std::size_t 
     const auto text = fmt::format("{} of {} running", running, expected);
     if (running >= expected) return {Level::ok, "nodes", settings.data, text};
     return {Level::warn, "nodes", settings.data,
-            text + (settings.ledger.empty() ? ": start the others; if they run, they have another data folder"
+            text + (settings.ledger.empty() ? ": start the others; if they end at once, their log says why; if they "
+                                              "run, they have another data folder"
                                             : ": start the others; if they run, run anel doctor on their machines")};
 }
 
@@ -203,14 +204,21 @@ std::optional<Mismatch> mismatch_in(const std::string& data, const std::string& 
 
 }  // namespace
 
-Findings check_network(const Settings& settings, const std::vector<std::string>& clients, const StatusAccess& access,
-                       int timeout_ms) {
+Findings check_network(const std::vector<Settings>& nodes, const std::vector<std::string>& clients,
+                       const StatusAccess& access, int timeout_ms) {
+    const auto& settings = nodes.front();
     const auto running = ask_running(settings, timeout_ms);
     const auto& living = running.living;
     // On several machines, only the node itself knows its id and the other nodes.
     const bool knows_all = settings.ledger.empty() || running.told_by_own;
     const auto name = [&](NodeId node) { return knows_all ? fmt::format("node {}", node.value) : "this node"; };
     auto findings = check_ports(settings, running.own ? std::optional{name(*running.own)} : std::nullopt);
+    for (const auto& other : std::span{nodes}.subspan(1)) {
+        const bool runs = other.id && living.contains(*other.id);
+        for (auto& one : check_ports(other, runs ? std::optional{name(*other.id)} : std::nullopt)) {
+            if (one.what.ends_with(" port")) findings.push_back(std::move(one));
+        }
+    }
     Versions versions{{ANEL_VERSION, {}}};
     std::uint64_t expected = settings.nodes_expected;
     for (std::size_t index = 0; const auto& [node, at] : living) {

@@ -33,7 +33,7 @@ RunningNodes ask_running(const Settings& settings, int timeout_ms) {
     const auto here = RegisterFiles::living_in(settings.data);
     auto answers = ask_each(here, settings, timeout_ms);
     const auto* status = here.size() == 1 && answers.front().status ? &*answers.front().status : nullptr;
-    if (status == nullptr || !status->contains("living")) {
+    if (status == nullptr || !status->contains("copies")) {
         const bool is_alone_here = !settings.ledger.empty() && !here.empty();
         return {here, std::move(answers), is_alone_here ? here.begin()->first : running_of(settings, here), false};
     }

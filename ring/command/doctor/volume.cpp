@@ -13,6 +13,7 @@
 #include "ring/ledger/disk/durable_file.hpp"
 #include "ring/ledger/disk/folder_errors.hpp"
 #include "ring/ledger/disk/power_cut_risk.hpp"
+#include "ring/ledger/register_files.hpp"
 #include "ring/reading/opened_ledger.hpp"
 #include "ring/replicated/local_copy.hpp"
 
@@ -109,7 +110,9 @@ Finding ledger_in(const std::string& folder, FileSystem& files, const Settings& 
     };
     auto opened = open_to_read(files, folder);
     if (!opened) return failed(opened.error());
-    for (const auto& checked : {settings.ledger.empty() ? check_is_no_replica(opened->folders) : Result<void>{},
+    // A node that runs on a replica has ANEL_LEDGER, even if this program has not.
+    const bool lacks_log = settings.ledger.empty() && !RegisterFiles::has_node(folder);
+    for (const auto& checked : {lacks_log ? check_is_no_replica(opened->folders) : Result<void>{},
                                 check_start(opened->folders, opened->file, opened->mark, opened->output)}) {
         if (checked) continue;
         if (!settings.ledger.empty() && checked.error().code == ErrorCode::modified_externally &&

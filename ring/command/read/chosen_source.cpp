@@ -12,7 +12,7 @@ namespace anel::command {
 
 void add_where_option(Command& command, std::vector<std::string>& where) {
     command.add("where", &where,
-                "The data folder (default: ANEL_DATA, shared_data or .), or the feeds of nodes, written as for --nodes",
+                fmt::format("The data folder ({}), or the feeds of nodes, written as for --nodes", default_folder_help),
                 "FOLDER|HOST:PORT");
 }
 

@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "common/try.hpp"
 #include "ring/command/commands.hpp"
 #include "ring/command/send/options.hpp"
 
@@ -58,9 +59,9 @@ void add_resume_options(Command& command, SendOptions& options) {
 }  // namespace
 
 Result<client::Options> client_options(const SendOptions& options) {
-    auto nodes = client::parse_nodes(options.nodes);
-    if (!nodes) return failure(ErrorCode::bad_configuration, "--nodes: " + nodes.error().text);
-    client::Options wanted{.nodes = std::move(*nodes), .client_id = options.id};
+    client::Options wanted{.nodes = ANEL_TRY(nodes_of(options.nodes)), .client_id = options.id};
+    if (options.resume || !options.follow.empty())
+        wanted.on_warning = [](const std::string&) {};  // they have their own
     wanted.first_node = options.first_node;
     wanted.stay = options.stay;
     if (!options.key_file.empty()) wanted.key_file = options.key_file;

@@ -1,6 +1,7 @@
 // Reads the text of a file that gzip or zstd has compressed.
 #pragma once
 
+#include <cstdint>
 #include <memory>
 #include <span>
 #include <string>

@@ -128,8 +128,8 @@ private:
 /// @param separator  ends a line. Every other byte is part of the message
 /// @return false: nothing more can be pushed. An error: the file could not be read to its end.
 Result<bool> push_lines(int file, std::string_view name, char separator, PlainSender& sender) {
-    constexpr std::size_t chunk_bytes = 64 * 1024;
-    std::vector<char> chunk(chunk_bytes);
+    constexpr std::size_t read_bytes_max = 64 * 1024;
+    std::vector<char> chunk(read_bytes_max);
     std::string text;  // read, and not pushed yet
     std::vector<std::string_view> lines;
     while (sender.wait_for_capacity() && !sender.has_ended()) {

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "client/producer.hpp"
+#include "client/producer_state.hpp"
 #include "ring/command/send/line_source.hpp"
 
 namespace anel::command {
@@ -15,15 +17,56 @@ constexpr auto at_any_line =
 std::string ways_from_the_state(const SendState& state) {
     const auto open = state.saved_count() - state.durable;
     const auto doubled = open == 0 ? "" : fmt::format(", and may write up to {} twice", open);
-    return fmt::format("--restart-at acked goes on after the last line that this state file knows as acked{}; {}",
-                       doubled, at_any_line);
+    return fmt::format(
+        "--restart-at acked goes on after the last line that this state file knows as acked, and leaves out "
+        "those that the ring has lost{}; {}",
+        doubled, at_any_line);
+}
+
+/// How many of the state's messages the ring has after a loss; none: it does not say. This takes the session over, which
+/// the state cannot continue anyway.
+std::optional<std::uint64_t> count_in_ring(const SendState& state, const SendOptions& options) {
+    const auto before = client::parse_producer_state(state.producer);
+    const auto wanted = client_options(options);
+    if (!before || !wanted) return std::nullopt;
+    const auto forget = [](const std::string&) { return tl::expected<void, std::string>{}; };
+    client::Producer asking{*wanted, {client::Producer::state_at(0), forget}};
+    if (!asking.resume(std::chrono::seconds{5})) return std::nullopt;
+    const auto last = client::parse_producer_state(asking.progress().state).value_or(*before).last;
+    if (last >= before->last) return std::nullopt;
+    return before->count - std::min(before->count, before->last.value - last.value);
+}
+
+/// The way that sends the lost lines again. A line that was cut into several messages makes it begin a little early.
+std::string way_to_lose_nothing(const SendState& state, const SendOptions& options) {
+    const auto count = count_in_ring(state, options);
+    if (!count) return {};
+    std::vector<std::uint64_t> sources;  // whose lines may be among the last
+    for (const auto& [key, file] : state.files.all()) {
+        if (!file.is_copy && !file.is_skipped && !file.finished && state.durable_lines(key) > 0) sources.push_back(key);
+    }
+    const auto lost = state.durable - std::min(state.durable, *count);
+    const auto lines = sources.size() == 1 ? state.durable_lines(sources.front()) : 0;
+    if (lost == 0) return {};
+    if (lost > lines && !options.resume) {
+        return fmt::format(
+            "the ring lacks the last {} lines, which are in several files, so send those with anel send "
+            "--file first; then ",
+            lost);
+    }
+    const auto where =
+        options.resume ? "" : fmt::format(", unless {} was rotated since", state.files.at(sources.front()).name);
+    return fmt::format("--restart-at {} sends the {} lost lines again, and all after them{}; ",
+                       lines - std::min(lines, lost) + 1, lost, where);
 }
 
 }  // namespace
 
-tl::unexpected<Error> explain(const client::ClientError& error, const SendState& state, const StateFile& file) {
+tl::unexpected<Error> explain(const client::ClientError& error, const SendState& state, const StateFile& file,
+                              const SendOptions& options) {
     if (error.code == Code::other_history) {
-        auto refusal = refuse_to_guess("lost: " + error.text, "", ways_from_the_state(state));
+        auto refusal = refuse_to_guess("lost: " + error.text, "",
+                                       way_to_lose_nothing(state, options) + ways_from_the_state(state));
         refusal.value().code = ErrorCode::modified_externally;
         return refusal;
     }

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "client/error.hpp"
+#include "ring/command/send/options.hpp"
 #include "ring/command/send/state_file.hpp"
 
 namespace anel::command {
@@ -9,6 +10,6 @@ namespace anel::command {
 /// Says why, and how to go on. `bad_configuration`: the count would not tell which lines are in the ledger.
 /// `modified_externally`: lines that were acked are gone.
 [[nodiscard]] tl::unexpected<Error> explain(const client::ClientError& error, const SendState& state,
-                                            const StateFile& file);
+                                            const StateFile& file, const SendOptions& options);
 
 }  // namespace anel::command

@@ -132,7 +132,7 @@ private:
             ANEL_TRY(keep_up());
             const auto count = producer_->resume(wait_before_acks);
             if (count) return *count;
-            if (count.error().code != Code::timeout) return explain(count.error(), state_, file_);
+            if (count.error().code != Code::timeout) return explain(count.error(), state_, file_, options_);
             if (signalled() || gives_up()) return failure(ErrorCode::unreachable, "nothing was sent" + why_stuck());
         }
     }
@@ -192,7 +192,7 @@ private:
         const auto why = why_stuck();
         record_acks();
         ANEL_TRY(file_.save(state_));
-        if (ended) return explain(*ended, state_, file_);
+        if (ended) return explain(*ended, state_, file_, options_);
         if (state_.batches.empty()) return {};
         return failure(ErrorCode::unreachable,
                        fmt::format("{} messages have no ack{}\nwhat to do: run the same command again; it sends what "

@@ -9,8 +9,9 @@
 #include <chrono>
 #include <utility>
 
-#include "client/options.hpp"
+#include "common/limits.hpp"
 #include "common/lines.hpp"
+#include "common/try.hpp"
 #include "ring/command/commands.hpp"
 #include "ring/command/print_json.hpp"
 #include "ring/command/status/ask_nodes.hpp"
@@ -113,13 +114,42 @@ private:
     steady_clock::time_point drawn_at_;
 };
 
-int watch(const StatusOptions& options, const std::vector<std::string>& nodes, const StatusAccess& access) {
+/// Asks the nodes of --nodes. Without that option it asks those that it can find, and then all others that they know.
+Result<std::vector<NodeAnswer>> ask_ring(const StatusOptions& options, const StatusAccess& access) {
+    const auto timeout_ms = ANEL_TRY(timeout_ms_of(options.timeout_s));
+    auto found = ask_all(ANEL_TRY(nodes_of(options.nodes, options.data)), timeout_ms, access);
+    const auto knows = [](const NodeAnswer& one) { return one.status && one.status->contains("living"); };
+    const auto first = std::ranges::find_if(found, knows);
+    // A container's health check is about its own node.
+    if (!options.nodes.empty() || first == found.end() || (options.healthy && found.size() == 1)) return found;
+    std::vector<std::string> others;
+    for (const auto& living : first->status->at("living")) {
+        const auto is_it = [&](const NodeAnswer& one) {
+            return one.status && field_of(*one.status, "node") == field_of(living, "node");
+        };
+        if (std::ranges::none_of(found, is_it)) others.push_back(as_seen_from_here(field_of(living, "clients")));
+    }
+    std::vector<NodeAnswer> answers;
+    for (const auto& one : found) {
+        if (one.status || std::erase(others, one.address) > 0) answers.push_back(one);
+    }
+    for (auto& one : ask_all(others, timeout_ms, access)) {
+        if (one.cause != NodeAnswer::Cause::key)
+            answers.push_back(std::move(one));  // each machine has its own status key
+    }
+    std::ranges::stable_sort(answers, {}, [](const NodeAnswer& one) {
+        return one.status ? one.status->value("node", limits::nodes_max) : limits::nodes_max;
+    });
+    return answers;
+}
+
+int watch(const StatusOptions& options, const StatusAccess& access) {
     catch_signals_while_printing();
     Screen screen;
     while (!signalled()) {
         const auto due = steady_clock::now() + std::chrono::milliseconds{options.interval_ms};
         const auto wall = std::chrono::system_clock::now();
-        const auto answers = ask_all(nodes, *timeout_ms_of(options.timeout_s), access);
+        const auto answers = ask_ring(options, access).value_or(std::vector<NodeAnswer>{});
         if (signalled()) break;
         if (options.json) {
             auto json = answers_as_json(answers, health_of(answers));
@@ -139,15 +169,16 @@ int print_pages(const StatusOptions& options, const std::vector<NodeAnswer>& ans
     FileSystem files;
     const auto token = page_token(files, options.data);
     if (!token) return fail("status", token.error().message(), exit_usage);
-    bool any = false;
+    auto links = nlohmann::json::array();
     for (const auto& answer : answers) {
         const auto port = answer.status ? answer.status->value("http_port", 0) : 0;
         if (port == 0) continue;
-        any = true;
         const auto host = answer.address.substr(0, answer.address.rfind(':'));
-        fmt::print("http://{}:{}/?token={}\n", host, port, *token);
+        links.push_back(fmt::format("http://{}:{}/?token={}", host, port, *token));
+        if (!options.json) fmt::print("{}\n", links.back().get<std::string>());
     }
-    if (any) return exit_success;
+    if (options.json) print_json({{"pages", links}});
+    if (!links.empty()) return exit_success;
     return fail("status", "no node that answers has a status page: set ANEL_HTTP_PORT",
                 std::max(exit_usage, exit_code_of(health_of(answers))));
 }
@@ -162,15 +193,14 @@ std::string warnings_of(const std::vector<NodeAnswer>& answers, const std::strin
 }
 
 int run(const StatusOptions& options) {
-    const auto nodes = client::parse_nodes(options.nodes);
-    if (!nodes) return fail("status", "--nodes: " + nodes.error().text, exit_usage);
+    if (const auto nodes = nodes_of(options.nodes, options.data); !nodes) return fail("status", nodes.error());
     const auto timeout_ms = timeout_ms_of(options.timeout_s);
     if (!timeout_ms) return fail("status", timeout_ms.error());
     if (options.interval_ms <= 0) return fail("status", "--interval-ms: the smallest allowed value is 1", exit_usage);
     const auto access = status_access(options.data, options.key_file);
     if (!access) return fail("status", access.error().message(), exit_usage);
-    if (options.watch) return watch(options, *nodes, *access);
-    const auto answers = ask_all(*nodes, *timeout_ms, *access);
+    if (options.watch) return watch(options, *access);
+    const auto answers = ask_ring(options, *access).value_or(std::vector<NodeAnswer>{});
     if (options.page) return print_pages(options, answers);
     const auto health = health_of(answers);
     if (options.json) print_json(answers_as_json(answers, health));
@@ -200,6 +230,7 @@ Command status_command() {
     interval.needs = "--watch";
     add_timeout_option(command, options->timeout_s, "How long to wait for an answer");
     command.footer =
+        "Without --nodes it shows all nodes of the ring that runs on the data folder.\n"
         "A ring with keys answers whoever can read its data folder, or has a key that may push.\n"
         "Exit code: 0 healthy, 1 degraded or two rings, 2 usage, 3 no ring, 4 no node answered; with --watch 0.\n"
         "Colours are for terminals; NO_COLOR=1 turns them off.\n\n"

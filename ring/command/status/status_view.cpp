@@ -145,6 +145,11 @@ static std::vector<std::string> warning_lines(const std::vector<NodeAnswer>& ans
     std::set<std::string> said;
     std::vector<std::string> lines;
     for (const auto& answer : answers) {
+        const auto members = answer.status && is_operational(*answer.status) ? size_of(*answer.status, "members") : 0;
+        const auto expected = members > 0 ? parse_number(field_of(*answer.status, "nodes_expected")).value_or(0) : 0;
+        const auto missing =
+            fmt::format("warning: the ring has {} of {} nodes; anel doctor may say why", members, expected);
+        if (members < expected && said.insert(missing).second) lines.push_back(missing);
         for (const auto& line : warnings_of(answer)) {
             if (said.insert(line).second) lines.push_back(fmt::format("warning: {}: {}", answer.address, line));
         }

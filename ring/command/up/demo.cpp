@@ -77,8 +77,8 @@ std::optional<Round> wait_for_others(const std::vector<std::string>& nodes, cons
 }
 
 int run(const DemoOptions& options) {
-    auto nodes = client::parse_nodes(options.nodes);
-    if (!nodes) return fail("demo", "--nodes: " + nodes.error().text, exit_usage);
+    auto nodes = nodes_of(options.nodes);
+    if (!nodes) return fail("demo", nodes.error());
     client::Options wanted{.nodes = *nodes};
     wanted.client_id = options.id;
     if (!options.key_file.empty()) wanted.key_file = options.key_file;

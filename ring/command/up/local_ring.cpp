@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <span>
 #include <thread>
 
 #include "client/options.hpp"
@@ -40,16 +41,19 @@ std::string LocalRing::problem_of(const Options& options) {
     if (options.nodes == 0 || options.nodes > limits::nodes_max) {
         return fmt::format("--nodes {}: 1 to {} are allowed", options.nodes, limits::nodes_max);
     }
-    const auto clients = options.base_port;
-    const auto http = options.http_base_port;
-    auto problem = ports_problem("--base-port", clients, options.nodes);
-    if (!problem.empty() || http == 0) return problem;
-    if (http < clients + options.nodes && clients < http + options.nodes) {
-        return fmt::format(
-            "--http-base-port {}: its ports overlap those of --base-port {}; keep the two at least {} apart", http,
-            clients, options.nodes);
+    std::vector<std::pair<const char*, std::uint64_t>> ranges{{"--base-port", options.base_port}};
+    if (options.http_base_port != 0) ranges.emplace_back("--http-base-port", options.http_base_port);
+    if (options.feed_base_port != 0) ranges.emplace_back("--feed-base-port", options.feed_base_port);
+    for (auto range = ranges.begin(); range != ranges.end(); ++range) {
+        const auto& [flag, first] = *range;
+        for (const auto& [other_flag, other] : std::span{ranges.begin(), range}) {
+            if (first >= other + options.nodes || other >= first + options.nodes) continue;
+            return fmt::format("{} {}: its ports overlap those of {} {}; keep the two at least {} apart", flag, first,
+                               other_flag, other, options.nodes);
+        }
+        if (auto problem = ports_problem(flag, first, options.nodes); !problem.empty()) return problem;
     }
-    return ports_problem("--http-base-port", http, options.nodes);
+    return {};
 }
 
 std::string LocalRing::start() {
@@ -68,7 +72,9 @@ std::string LocalRing::start_node(std::uint64_t node) {
         {"ANEL_NODES_EXPECTED", std::to_string(options_.nodes)},
         {"ANEL_DATA", options_.data.string()},
         {"ANEL_HTTP_PORT", std::to_string(options_.http_base_port == 0 ? 0 : options_.http_base_port + node)},
+        {"ANEL_FEED_PORT", std::to_string(options_.feed_base_port == 0 ? 0 : options_.feed_base_port + node)},
         {"ANEL_LINGER_MS", std::to_string(options_.linger_ms)}};
+    if (!options_.format.empty()) environment["ANEL_FORMAT"] = options_.format;
     if (options_.output_bytes != 0) environment["ANEL_OUTPUT_BYTES"] = std::to_string(options_.output_bytes);
     return children_.start({fmt::format("node {}", node),
                             {(program_folder() / "aneld").string()},

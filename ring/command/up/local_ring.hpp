@@ -19,6 +19,8 @@ public:
         std::uint64_t nodes = 5;
         std::uint64_t base_port = 5000;    ///< client port of node 0; the others follow
         std::uint64_t http_base_port = 0;  ///< status page of node 0; the others follow; 0: none
+        std::uint64_t feed_base_port = 0;  ///< the same for the feeds
+        std::string format{};              ///< of a new ledger; empty: as the environment says
         std::filesystem::path data{};
         std::filesystem::path logs{};
         std::uint64_t linger_ms = 0;

@@ -17,6 +17,7 @@
 #include "ring/command/up/local_ring.hpp"
 #include "ring/ledger/disk/durable_file.hpp"
 #include "ring/reading/folder_source.hpp"
+#include "ring/reading/opened_ledger.hpp"
 
 namespace anel::command {
 namespace {
@@ -30,6 +31,7 @@ struct UpOptions {
     std::string data = "shared_data";
     double seconds = 0;
     std::optional<std::uint64_t> linger_ms;
+    std::optional<std::uint64_t> feed_base_port;
     std::uint64_t interval_ms = 1000;
     bool quiet = false;
     bool json = false;
@@ -41,6 +43,17 @@ constexpr auto form_timeout = 10s;
 
 bool in_step(const UpOptions& options) { return options.clients > 0 && options.interval_ms > 0 && !options.linger_ms; }
 
+std::string format_problem(const UpOptions& options) {
+    FileSystem files;
+    const auto ledger = open_to_read(files, options.data);
+    const auto wanted = options.ring.format.empty() ? variable("ANEL_FORMAT") : options.ring.format;
+    if (!ledger || wanted.empty() || wanted == name_of(ledger->file.identity().format)) return {};
+    return fmt::format(
+        "{} has the format {}, which never changes: for {} name another folder, or start afresh with anel "
+        "reset {}",
+        options.data, name_of(ledger->file.identity().format), wanted, options.data);
+}
+
 /// Completes the options of the ring: checks them, and makes the data folder and one for the logs.
 /// @return an error for people; empty: none.
 std::string prepare(UpOptions& options) {
@@ -48,6 +61,9 @@ std::string prepare(UpOptions& options) {
     const auto linger =
         DemoStep::linger(std::chrono::milliseconds{std::min<std::uint64_t>(options.interval_ms, 60'000)});
     ring.linger_ms = options.linger_ms.value_or(in_step(options) ? static_cast<std::uint64_t>(linger / 1ms) : 0);
+    // The usual ring has the usual feeds, if they are free. A second ring beside it has none.
+    ring.feed_base_port = options.feed_base_port.value_or(ring.base_port == LocalRing::Options{}.base_port ? 7000 : 0);
+    if (!options.feed_base_port && !LocalRing::problem_of(ring).empty()) ring.feed_base_port = 0;
     if (auto problem = LocalRing::problem_of(ring); !problem.empty()) return problem;
     if (program_folder().empty()) return "its own program cannot be found";
     std::error_code error;
@@ -56,6 +72,7 @@ std::string prepare(UpOptions& options) {
         if (!error) error = make_durable_folder(ring.data);
     }
     if (error) return fmt::format("data folder {}: {}", options.data, error.message());
+    if (auto problem = format_problem(options); !problem.empty()) return problem;
     auto pattern = (std::filesystem::temp_directory_path(error) / "anel-up-XXXXXX").string();
     if (::mkdtemp(pattern.data()) == nullptr) return fmt::format("{}: {}", pattern, std::strerror(errno));
     ring.logs = pattern;
@@ -116,6 +133,16 @@ private:
         }
         fmt::print(stderr, "anel up: {} nodes on {}, {} clients, {}; logs in {}; Ctrl-C stops all\n", ring.nodes, nodes,
                    options_.clients, (ring.data / "output.txt").string(), ring.logs.string());
+        if (ring.feed_base_port != 0) {
+            fmt::print(stderr, "anel up: feeds for readers on 127.0.0.1:{}..{}\n", ring.feed_base_port,
+                       ring.feed_base_port + ring.nodes - 1);
+        }
+        if (in_step(options_)) {
+            fmt::print(stderr,
+                       "anel up: each round waits {} ms on purpose, to have a line of each client; with "
+                       "--linger-ms 0 none waits\n",
+                       ring.linger_ms);
+        }
         if (ring.http_base_port != 0) {
             fmt::print(stderr, "anel up: the ring in a browser: http://127.0.0.1:{}/\n", ring.http_base_port);
         }
@@ -193,6 +220,14 @@ Command up_command() {
         .add("--http-base-port", &options->ring.http_base_port,
              "Port of node 0's status page; the others follow; 0: none")
         .show_default = true;
+    command
+        .add("--feed-base-port", &options->feed_base_port,
+             "Port of node 0's feed; the others follow; 0: none (default: 7000 if it is free and --base-port is 5000)")
+        .variable = "ANEL_FEED_PORT";
+    command
+        .add("--format", &options->ring.format,
+             "Of a new output.txt, for good: classic (the default), or jsonl with sequence, time and sender")
+        .one_of = {"classic", "jsonl"};
     command.add("--seconds", &options->seconds, "Stop after this many seconds", "S");
     command.add("--linger-ms", &options->linger_ms,
                 "How long an idle ring waits for more messages (default: until each demo client has sent one)", "MS");

@@ -1,6 +1,14 @@
 #include "ring/transport/guard/guarded_port.hpp"
 
 namespace anel {
+namespace {
+
+constexpr auto wrong_socket_hint =
+    "a connection ended before its handshake did. Unless that was a check of the port, nothing that it sent has "
+    "arrived: "
+    "a ZeroMQ socket must be REQ or DEALER, not PUSH or PUB";
+
+}  // namespace
 
 GuardedPort::GuardedPort(Guard& guard, zmq::context_t& context, Socket& of, const Endpoint& at,
                          std::size_t connections_max, std::atomic<std::uint64_t>* open)
@@ -41,7 +49,7 @@ void GuardedPort::read_events() {
             case ConnectionEvent::left_handshake:  // as a client without a key does if it sees the mismatch first
                 if (is_public() && encrypted_) refusal_ = "this ring needs a key, and it left before it showed one";
                 break;
-            case ConnectionEvent::greeted:
+            case ConnectionEvent::greeted: ungreeted_ -= std::min<std::size_t>(ungreeted_, 1); break;
             case ConnectionEvent::failed: break;
         }
     }
@@ -58,6 +66,7 @@ void GuardedPort::opened(int descriptor) {
     closed(descriptor);  // if the end of the last connection with this descriptor was not reported
     connections_.emplace(descriptor, Known{++last_serial_, peer_address(descriptor)});
     silent_.emplace(last_serial_, descriptor);
+    ++ungreeted_;
     if (open_ != nullptr) ++*open_;
     if (++uncut_ <= (is_public() ? guard_.connections_allowed(connections_max_) : connections_max_)) return;
     while (silent_.size() > 1 && guard_.has_spoken(silent_.begin()->second)) silent_.erase(silent_.begin());
@@ -75,6 +84,12 @@ void GuardedPort::closed(int descriptor) {
     const auto address = gone.mapped().serial <= confirmed_serial_ ? gone.mapped().address : unknown_address;
     if (refusal != nullptr && !gone.mapped().cut)
         guard_.refusals().add(&RefusalCounters::bad_handshakes, address, refusal);
+    // libzmq does not say which connection has finished its handshake, nor that one had the wrong type of socket.
+    if (ungreeted_ > 0 && !guard_.has_spoken(descriptor)) {
+        --ungreeted_;
+        if (is_public() && refusal == nullptr && !gone.mapped().cut)
+            guard_.refusals().add_hint(address, wrong_socket_hint);
+    }
     if (!gone.mapped().cut) give_up(gone.mapped());
     guard_.has_spoken(descriptor) = false;
     if (open_ != nullptr) --*open_;

@@ -61,6 +61,7 @@ private:
     std::uint16_t port_;
     std::map<int, Known> connections_;
     std::size_t uncut_ = 0;
+    std::size_t ungreeted_ = 0;  ///< how many connections have not finished their handshake
     std::uint64_t last_serial_ = 0;
     /// Connections up to this one were still open after their address was read, for libzmq reports an end before it
     /// closes the descriptor. The address of a later one may be that of the next connection with its descriptor.

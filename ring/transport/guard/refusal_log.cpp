@@ -28,6 +28,14 @@ void RefusalLog::add(Reason reason, std::string_view address, std::string_view w
     lines_.put(std::move(line));
 }
 
+void RefusalLog::add_hint(std::string_view address, std::string_view hint) {
+    constexpr std::size_t hinted_max = 64;
+    address = without_ipv4_mapping(address);
+    const std::lock_guard lock{mutex_};
+    if (hinted_.size() < hinted_max && hinted_.emplace(address).second)
+        lines_.put(fmt::format("{}: {}", address, hint));
+}
+
 RefusalCounters RefusalLog::counters() const {
     const std::lock_guard lock{mutex_};
     return counters_;

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <map>
 #include <mutex>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -28,6 +29,8 @@ public:
     /// @param address  numeric, without a port
     /// @param why  for the operator. It must not contain anything that the peer has sent
     void add(Reason reason, std::string_view address, std::string_view why, Clock::time_point now = Clock::now());
+    /// Logs a line about a peer that may be harmless, so it is not counted. Only once for an address, and for 64 at most.
+    void add_hint(std::string_view address, std::string_view hint);
     [[nodiscard]] RefusalCounters counters() const;
     /// Readable while lines wait.
     [[nodiscard]] int descriptor() const { return lines_.descriptor(); }
@@ -38,7 +41,8 @@ private:
     mutable std::mutex mutex_;  ///< guards what follows
     RefusalCounters counters_;
     std::map<std::string, Clock::time_point> logged_;  ///< the addresses of the last minute's lines, and when
-    std::uint64_t left_out_ = 0;                       ///< refusals since the last line
+    std::set<std::string> hinted_;
+    std::uint64_t left_out_ = 0;  ///< refusals since the last line
 };
 
 }  // namespace anel

@@ -1,0 +1,42 @@
+// Says once, after a while, that a client or a reader reaches nobody. They never give up, so a wrong address would
+// otherwise look like a ring that is slow, or has no messages.
+#pragma once
+
+#include <cstdio>
+#include <functional>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "common/instant.hpp"
+
+namespace anel::client {
+
+class OutageWarning {
+public:
+    static constexpr Duration warn_after = std::chrono::seconds{5};
+
+    /// @param warn  empty: the line goes to standard error
+    explicit OutageWarning(std::function<void(const std::string&)> warn) : warn_{std::move(warn)} {}
+
+    /// @param why  there is no progress now; empty: all is well
+    void update(const std::string& why, Instant now) {
+        if (why.empty()) {
+            since_.reset();
+            has_warned_ = false;
+            return;
+        }
+        since_ = since_.value_or(now);
+        if (now < *since_ + warn_after || std::exchange(has_warned_, true)) return;
+        const auto line = why + "; still trying";
+        if (warn_) warn_(line);
+        else std::fputs(("anel: " + line + "\n").c_str(), stderr);
+    }
+
+private:
+    std::function<void(const std::string&)> warn_;
+    std::optional<Instant> since_;
+    bool has_warned_ = false;
+};
+
+}  // namespace anel::client

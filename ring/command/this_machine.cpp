@@ -1,0 +1,148 @@
+#include "ring/command/this_machine.hpp"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <pwd.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <fstream>
+#include <functional>
+
+#include "common/endpoint.hpp"
+#include "common/lines.hpp"
+#include "ring/command/commands.hpp"
+#include "ring/ledger/disk/files.hpp"
+#include "ring/ledger/disk/folder.hpp"
+#include "ring/ledger/output/output_file.hpp"
+#include "ring/ledger/register_files.hpp"
+#include "ring/transport/address.hpp"
+
+namespace anel::command {
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr auto package_settings = "/etc/anel/aneld.env";
+constexpr auto package_user = "anel";
+
+bool is_there(const fs::path& path) { return ::access(path.c_str(), F_OK) == 0; }
+
+/// Adds the lines NAME=VALUE of one of systemd's environment files.
+Variables with_file(Variables variables, const fs::path& path) {
+    std::ifstream file{path};
+    for (std::string line; std::getline(file, line);) {
+        auto value = trimmed(line);
+        if (value.starts_with('#') || value.starts_with(';') || value.find('=') == value.npos) continue;
+        const std::string name{trimmed(take_until('=', value))};
+        value = trimmed(value);
+        const bool is_quoted = value.size() > 1 && value.front() == value.back() && value.find_first_of("\"'") == 0;
+        if (is_quoted) value = value.substr(1, value.size() - 2);
+        if (value.empty()) variables.erase(name);
+        else variables[name] = value;
+    }
+    return variables;
+}
+
+/// As in aneld@.service.
+Variables package_variables() { return with_file({{"ANEL_DATA", "/var/lib/anel"}}, package_settings); }
+
+bool is_in_nodes_container() { return !variable("ANEL_DATA").empty() && !variable("PORT").empty(); }
+
+using Visit = std::function<void(int file)>;
+
+/// No link is followed, and a file with several names is left out: the owner of the folder could lead root anywhere.
+void visit_files_of_root(int folder, const std::string& name, const Visit& visit) {
+    const Descriptor file{::openat(folder, name.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC)};
+    struct stat status {};
+    if (!file.valid() || ::fstat(file.get(), &status) != 0) return;
+    const bool is_folder = S_ISDIR(status.st_mode);
+    if (status.st_uid == 0 && (is_folder || (S_ISREG(status.st_mode) && status.st_nlink == 1))) visit(file.get());
+    if (!is_folder) return;
+    for (const auto& inner : list_names(file.get(), name).value_or(std::vector<std::string>{}))
+        visit_files_of_root(file.get(), inner, visit);
+}
+
+/// Finds the files of the ring that are root's and should not be, and gives them away if `gives`. @return how many
+std::size_t settle_owners(const fs::path& folder, bool gives) {
+    const Descriptor top{::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
+    struct stat owner {};
+    if (!top.valid() || ::fstat(top.get(), &owner) != 0) return 0;
+    std::size_t count = 0;
+    const auto settle = [&](int file) {
+        if (!gives || ::fchown(file, owner.st_uid, owner.st_gid) == 0) ++count;
+    };
+    if (owner.st_uid == 0) {  // as a backup is that root has moved into the package's place
+        const auto* user = package_nodes_of(folder).empty() ? nullptr : ::getpwnam(package_user);
+        if (user == nullptr) return 0;
+        owner.st_uid = user->pw_uid;
+        owner.st_gid = user->pw_gid;
+        settle(top.get());
+    }
+    for (const auto& name : list_names(top.get(), folder.native()).value_or(std::vector<std::string>{})) {
+        if (is_name_of_ring(name)) visit_files_of_root(top.get(), name, settle);
+    }
+    return count;
+}
+
+}  // namespace
+
+std::string default_data_folder() {
+    if (auto folder = variable("ANEL_DATA"); !folder.empty()) return folder;
+    if (is_there("shared_data/")) return "shared_data";
+    if (is_there(".anel") || is_there("output.txt") || !is_there(package_settings)) return ".";
+    return package_variables()["ANEL_DATA"];
+}
+
+std::string package_file_of(std::string_view id) { return fmt::format("/etc/anel/aneld-{}.env", id); }
+
+std::vector<Variables> package_nodes() {
+    std::vector<Variables> nodes;
+    if (!is_there(package_settings)) return nodes;
+    const auto shared = package_variables();
+    for (std::size_t number = 0; number < limits::nodes_max; ++number) {
+        const auto id = std::to_string(number);
+        if (is_there(package_file_of(id))) nodes.emplace_back(with_file(shared, package_file_of(id)))["ID"] = id;
+    }
+    return nodes;
+}
+
+std::vector<Variables> package_nodes_of(const fs::path& folder) {
+    auto nodes = package_nodes();
+    std::erase_if(nodes, [&](Variables& node) {
+        std::error_code ignored;
+        return node["ANEL_DATA"] != folder && !fs::equivalent(node["ANEL_DATA"], folder, ignored);
+    });
+    return nodes;
+}
+
+std::vector<std::string> default_nodes(const fs::path& folder) {
+    if (is_in_nodes_container()) return {"127.0.0.1:" + variable("PORT")};
+    std::vector<std::string> nodes;
+    for (const auto& [id, node] : RegisterFiles::living_in(folder)) nodes.push_back(as_seen_from_here(node.clients));
+    if (!nodes.empty()) return nodes;
+    for (auto& node : package_nodes_of(folder)) {
+        if (node.contains("PORT")) nodes.push_back("127.0.0.1:" + node["PORT"]);
+    }
+    return nodes.empty() ? std::vector<std::string>{"127.0.0.1:5000..5004"} : nodes;
+}
+
+std::string as_seen_from_here(const std::string& address) {
+    const auto endpoint = parse_endpoint(address);
+    if (!endpoint || is_numeric_host(endpoint->host) || resolve_host(endpoint->host)) return address;
+    return fmt::format("127.0.0.1:{}", endpoint->port);
+}
+
+bool is_name_of_ring(std::string_view name) {
+    return name == output_name || rotated_number(name) || name == ledger_folder || name == unfinished_ledger ||
+           name == mirror_state_name || name.starts_with(".anel.old-");
+}
+
+void give_to_owner(const char* command, const fs::path& folder) {
+    if (const auto count = ::geteuid() == 0 ? settle_owners(folder, true) : 0; count > 0)
+        fmt::print(stderr, "anel {}: {} files of root now belong to the user of {}\n", command, count, folder.string());
+}
+
+std::size_t count_files_of_root(const fs::path& folder) { return settle_owners(folder, false); }
+
+}  // namespace anel::command

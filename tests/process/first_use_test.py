@@ -1,0 +1,209 @@
+"""What a newcomer meets: commands find the ring, their advice works, and no mistake is met with silence."""
+
+import itertools
+import os
+import pathlib
+import re
+import select
+import shutil
+import subprocess
+import sys
+import unittest
+
+import zmq
+
+from common import BINARIES, REPOSITORY, TIMEOUT, Ring, free_ports, main, push_text, wait_until
+
+ANEL = os.path.join(BINARIES, "anel")
+NOBODY = 65534
+PLAIN = {name: value for name, value in os.environ.items() if not name.startswith("ANEL_")}
+
+
+class WithRing(unittest.TestCase):
+    def start(self, nodes=1, **settings):
+        self.ring = self.enterContext(Ring(BINARIES, nodes=nodes, settings=settings))
+        self.data = pathlib.Path(self.ring.data)
+        self.ring.wait_healthy()
+
+    def anel(self, *arguments, code=0, **variables):
+        """Runs in the data folder, without any setting. @return all that it has printed."""
+        done = subprocess.run([ANEL, *arguments], cwd=self.data, env=PLAIN | variables, timeout=TIMEOUT, text=True,
+                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False)
+        self.assertIn(done.returncode, code if isinstance(code, tuple) else (code,), done.stdout)
+        return done.stdout
+
+    def log(self):
+        return self.ring.log_tail(0, 1000)
+
+
+class Finding(WithRing):
+    def test_commands_find_the_nodes_of_the_folder_at_any_ports(self):
+        self.start(3)
+        self.anel("send", "hello")
+        self.assertEqual(self.anel("read", "--raw"), "hello\n")
+        self.assertEqual(re.findall(r"(?m)^\S+:(\d+) ", self.anel("status", "--timeout", str(TIMEOUT))),
+                         [str(node.port) for node in self.ring.nodes])
+
+    def test_in_the_container_of_one_node_the_status_shows_them_all(self):
+        self.start(3)
+        container = {"ANEL_DATA": str(self.data), "PORT": str(self.ring.nodes[1].port)}
+        said = self.anel("status", "--timeout", str(TIMEOUT), **container)
+        self.assertEqual(re.findall(r"(?m)^\S+:(\d+) ", said), [str(node.port) for node in self.ring.nodes])
+        self.ring.nodes[1].kill()
+        self.anel("status", "--healthy", "--timeout", "0.2", code=4, **container)  # its health is its own
+
+    def test_a_node_that_is_expected_is_missed(self):
+        self.start(2, ANEL_NODES_EXPECTED="2")
+        self.ring.nodes[0].kill()
+        self.ring.wait_healthy([1])
+        self.assertIn("the ring has 1 of 2 nodes", self.anel("status", "--timeout", str(TIMEOUT), code=1))
+
+
+class Advice(WithRing):
+    """Each case does what it is told, and finds a ring that works and has all its messages."""
+
+    def start_with_one_message(self):
+        self.ring = Ring(BINARIES, nodes=1)
+        self.addCleanup(self.ring.__exit__, None, None, None)
+        self.data, self.node = pathlib.Path(self.ring.data), self.ring.nodes[0]
+        if os.geteuid() == 0 and self.node_can_be_nobody():  # then root mends the folder of another user
+            os.chmod(self.ring.folder, 0o755)
+            os.chown(self.data, NOBODY, NOBODY)
+            self.node.command = [*self.as_nobody(), *self.node.command]
+        self.ring.start()
+        push_text(self.ring, 0, "one")
+
+    @staticmethod
+    def as_nobody():
+        return [shutil.which("setpriv"), f"--reuid={NOBODY}", f"--regid={NOBODY}", "--clear-groups"]
+
+    def node_can_be_nobody(self):
+        return subprocess.run([*self.as_nobody(), ANEL, "--version"], capture_output=True, check=False).returncode == 0
+
+    def refusal(self):
+        self.node.start()
+        self.assertIn(self.node.process.wait(TIMEOUT), (11, 12))
+        return self.ring.log_tail(0, 1)
+
+    def follow(self, said):
+        """Runs the first command that a text names, and then what that one names, until one succeeds."""
+        for _ in range(3):
+            if owner := re.search(r"chown -R \S+ \S+", said):
+                subprocess.run(owner[0].split(), check=True)
+                said = self.refusal()
+            hint = re.search(r"anel (repair(?: --adopt)?(?: /[\w/.-]*\w)?)", said)
+            self.assertTrue(hint, said)
+            done = self.ring.anel(*hint[1].split(), cwd=self.data)
+            if done.returncode == 0:
+                return
+            said = done.stdout + done.stderr
+            self.assertNotIn("CANNOT", said)
+        self.fail(f"the advice leads in a circle: {said}")
+
+    def remove(self):
+        (self.data / "output.txt").unlink()
+
+    def replace(self):
+        shutil.copy(self.data / "output.txt", self.data / "edited")
+        os.replace(self.data / "edited", self.data / "output.txt")
+
+    def restore(self):
+        backup = pathlib.Path(self.ring.folder, "backup")
+        self.anel("backup", self.data, backup)
+        self.remove()
+        shutil.rmtree(self.data / ".anel")
+        shutil.copytree(backup, self.data, dirs_exist_ok=True)
+
+    def test_whoever_is_asked_after_the_output_was_removed_replaced_or_restored(self):
+        askers = {"node": self.refusal,
+                  "doctor": lambda: self.anel("doctor", "--port", str(self.node.port), self.data, code=3),
+                  "verify": lambda: self.anel("verify", self.data, code=(0, 1)),
+                  "repair": lambda: self.anel("repair", self.data, code=1)}
+        for mishap, name in itertools.product((self.remove, self.replace, self.restore), askers):
+            with self.subTest(mishap=mishap.__name__, asked=name):
+                self.start_with_one_message()
+                self.ring.stop()
+                mishap()
+                self.follow(askers[name]())
+                self.ring.start()
+                self.ring.wait_healthy()
+                push_text(self.ring, 0, "two")
+                self.assertEqual(self.anel("read", "--raw"), "one\ntwo\n")
+                self.ring.stop()
+
+    def test_root_gives_away_only_the_files_of_the_ring(self):
+        self.start_with_one_message()
+        if self.data.stat().st_uid != NOBODY:
+            self.skipTest("it needs root, and programs that another user can run")
+        self.ring.stop()
+        outside = pathlib.Path(self.ring.folder, "outside")
+        outside.mkdir()
+        others = [outside / "linked", outside / "named twice", self.data / "output.log"]
+        for file in others:
+            file.touch()
+        (self.data / ".anel" / "folder").symlink_to(outside)
+        (self.data / ".anel" / "file").symlink_to(others[0])
+        (self.data / ".anel" / "second name").hardlink_to(others[1])
+        os.chown(self.data / "output.txt", 0, 0)
+        self.anel("settings", "--retention-days", "30")
+        self.assertEqual((self.data / "output.txt").stat().st_uid, NOBODY)
+        self.assertEqual({one.stat().st_uid for one in [outside.parent, outside, *others]}, {0})
+
+    def test_to_start_afresh_is_one_command_which_the_node_names(self):
+        self.start_with_one_message()
+        self.assertIn("running", self.anel("reset", "--yes", code=2))
+        self.ring.stop()
+        (self.data / "output.txt").unlink()
+        (self.data / ".anel_notes").touch()
+        self.assertIn(f"anel reset {self.data}", self.refusal())
+        self.assertIn("add --yes", self.anel("reset", code=1))
+        self.assertTrue((self.data / ".anel" / "ledger").exists())
+        self.anel("reset", "--yes")
+        self.assertEqual(os.listdir(self.data), [".anel_notes"])
+        self.ring.start()
+        self.assertEqual(push_text(self.ring, 0, "afresh"), 1)
+
+
+class NoSilence(WithRing):
+    def test_a_misspelt_variable_is_named_and_those_of_kubernetes_are_not(self):
+        self.start(ANEL_RETENTION_DAY="30", ANEL_SERVICE_HOST="10.0.0.1", ANEL_SERVICE_PORT_CLIENTS="5000",
+                   ANEL_PORT="tcp://10.0.0.1:5000", ANEL_PORT_5000_TCP_PROTO="tcp")
+        self.assertEqual(re.findall(r"(\w+) is set, but means nothing; the nearest name is (\w+)", self.log()),
+                         [("ANEL_RETENTION_DAY", "ANEL_RETENTION_DAYS")])
+        self.assertIn("the nearest name is ANEL_NODES", self.anel("read", ANEL_NODE="127.0.0.1:1"))
+
+    def test_a_misspelt_command_is_named(self):
+        self.start()
+        self.assertIn("stauts is not a command", self.anel("stauts", code=2))
+
+    def test_a_format_that_the_folder_cannot_have_is_refused_by_up(self):
+        self.start()
+        self.ring.stop()
+        said = self.anel("up", "--format", "jsonl", "--nodes", "1", "--base-port", str(free_ports(1)[0]), ".", code=2)
+        self.assertRegex(said, "has the format classic.*anel reset")
+
+    def test_a_push_socket_is_named_in_the_log(self):
+        self.start()
+        push_text(self.ring, 0, "from the right socket")
+        self.assertNotIn("not PUSH", self.log())
+        with self.ring.context.socket(zmq.PUSH) as pusher:
+            pusher.linger = 0
+            pusher.connect(self.ring.address(0))
+            wait_until(lambda: "REQ or DEALER, not PUSH" in self.log(), "the node says what is wrong")
+
+    def test_clients_and_readers_that_reach_nobody_say_so(self):
+        nowhere = f"127.0.0.1:{free_ports(1)[0]}"
+        commands = [[sys.executable, "-c", f"import anel; anel.Client('{nowhere}').send('a', timeout=600)"],
+                    [sys.executable, "-c", f"import anel; next(iter(anel.Reader('{nowhere}')))"],
+                    [ANEL, "send", "--nodes", nowhere, "--timeout", "600", "a"], [ANEL, "watch", nowhere]]
+        environment = dict(PLAIN, PYTHONPATH=str(REPOSITORY / "client" / "python"))
+        programs = [self.enterContext(subprocess.Popen(one, env=environment, stderr=subprocess.PIPE)) for one in commands]
+        for program in programs:
+            self.addCleanup(program.kill)
+        for program in programs:
+            self.assertTrue(select.select([program.stderr], [], [], TIMEOUT)[0], program.args)
+            self.assertIn(nowhere.encode(), program.stderr.readline(), program.args)
+
+
+if __name__ == "__main__":
+    main()
