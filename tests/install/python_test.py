@@ -59,6 +59,7 @@ class PythonPackage(unittest.TestCase):
         self.assertTrue(installed.is_relative_to(self.folder), installed)
         wanted = {path.name for path in (PACKAGE / "anel").iterdir() if path.suffix == ".py" or path.name == "py.typed"}
         self.assertLessEqual(wanted, {path.name for path in installed.iterdir()})
+        self.assertTrue(list(installed.parent.glob("anel-*.dist-info/**/LICENSE")), "it comes without its licence")
 
 
 if __name__ == "__main__":
