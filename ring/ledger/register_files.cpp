@@ -9,8 +9,10 @@
 #include <cerrno>
 #include <chrono>
 #include <cstring>
-#include <sstream>
+#include <map>
 
+#include "common/lines.hpp"
+#include "common/reading/cursor.hpp"
 #include "ring/ledger/disk/errors.hpp"
 #include "ring/ledger/disk/files.hpp"
 
@@ -167,13 +169,19 @@ std::optional<Registration> RegisterFiles::read(NodeId node) {
     }
     std::string text(file_bytes, ' ');
     if (::pread(file.get(), text.data(), text.size(), 0) < 0) return std::nullopt;
-    std::istringstream lines{text};
-    Registration found;
-    std::string incarnation, nodes, clients, key, end;
-    lines >> incarnation >> std::hex >> found.incarnation.value >> nodes >> found.nodes >> clients >> found.clients >>
-        key >> found.key >> end;
+    std::map<std::string_view, std::string> values;  // a later release may add lines
+    for (std::string_view rest = text; !rest.empty() && !values.contains("end");) {
+        auto line = take_until('\n', rest);
+        const auto name = take_until(' ', line);
+        values[name] = line;
+    }
     // Only blanks: the node has taken the id and is still reading the ledger.
-    return end == "end" ? std::optional{found} : std::nullopt;
+    for (const auto* name : {"incarnation", "nodes", "clients", "key", "end"}) {
+        if (!values.contains(name)) return std::nullopt;
+    }
+    const auto incarnation = parse_hash(values["incarnation"]);
+    if (!incarnation) return std::nullopt;
+    return Registration{Incarnation{*incarnation}, values["nodes"], values["clients"], values["key"]};
 }
 
 const Registrations& RegisterFiles::refresh() {

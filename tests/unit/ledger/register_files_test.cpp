@@ -48,6 +48,19 @@ BOOST_AUTO_TEST_CASE(a_node_takes_the_lowest_id_that_no_living_node_has) {
     BOOST_TEST(Registered(folder, NodeId{63}).id.value == 63);
 }
 
+BOOST_AUTO_TEST_CASE(a_line_that_a_later_release_adds_hides_no_node) {
+    const Folder folder;
+    Registered later{folder};
+    Registered looking{folder};
+    later.sign_on();
+    const auto path = folder.path() / ".anel" / "nodes" / "0";
+    std::string entry;
+    std::getline(std::ifstream{path}, entry, '\0');
+    entry.insert(entry.find("\nkey "), "\nspeaks 7 to 8");
+    std::ofstream{path} << entry;
+    BOOST_TEST((looking.nodes->refresh().at(later.id) == later.own));
+}
+
 BOOST_AUTO_TEST_CASE(a_node_that_has_signed_off_does_not_come_back_under_any_id) {
     const Folder folder;
     Registered seven{folder, NodeId{7}};
