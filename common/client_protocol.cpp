@@ -6,6 +6,7 @@
 #include <array>
 
 #include "common/assert.hpp"
+#include "common/msgpack/later_fields.hpp"
 #include "common/msgpack/msgpack_writer.hpp"
 #include "common/try.hpp"
 
@@ -162,7 +163,8 @@ private:
 /// Reads the fields of a reply, after its version and kind.
 class ReplyReader {
 public:
-    explicit ReplyReader(MsgpackReader reader) : reader_{reader} {}
+    /// @param later  how many fields follow those that this release knows
+    ReplyReader(MsgpackReader reader, std::uint32_t later) : reader_{reader}, later_{later} {}
 
     template <class Reply, class... Fields>
     Result<std::optional<ClientReply>> read(Fields Reply::*... fields) {
@@ -238,10 +240,12 @@ private:
     }
     template <class Reply>
     Result<std::optional<ClientReply>> finish(Reply reply) {
-        if (!reader_.done()) return failure(ErrorCode::malformed, "a reply from the node cannot be read");
+        if (!reader_.ok() || !are_whole_values(reader_.rest(), later_))
+            return failure(ErrorCode::malformed, "a reply from the node cannot be read");
         return std::optional<ClientReply>{std::move(reply)};
     }
     MsgpackReader reader_;
+    std::uint32_t later_;
 };
 
 }  // namespace
@@ -382,18 +386,19 @@ Result<std::optional<ClientReply>> decode_reply(BytesView frame) {
     if (*version != client_protocol_version) {
         return failure(ErrorCode::unsupported, fmt::format("the node speaks version {}, not 1", *version));
     }
-    ReplyReader fields{reader};
-    const auto is = [&](std::string_view name, std::uint32_t count) { return *kind == name && *elements == count + 2; };
-    if (is("ack", 6) || is("ack", 7)) return fields.ack(is("ack", 7));
-    if (is("welcome", 4)) return fields.welcome();
-    if (is("busy", 3)) return fields.read(&Busy::client_id, &Busy::first, &Busy::retry_after_ms);
-    if (is("reject", 4)) return fields.reject();
-    if (is("bye", 1)) return fields.read(&Byed::client_id);
-    if (is("nodes", 2)) return fields.read(&NodesReply::ledger, &NodesReply::nodes);
-    if (is("status", 1)) return fields.read(&StatusReply::json);
+    const auto is = [&](std::string_view name, std::uint32_t count) { return *kind == name && *elements >= count + 2; };
+    const auto first = [&](std::uint32_t count) { return ReplyReader{reader, *elements - 2 - count}; };
+    if (is("ack", 7)) return first(7).ack(true);
+    if (is("ack", 6)) return first(6).ack(false);
+    if (is("welcome", 4)) return first(4).welcome();
+    if (is("busy", 3)) return first(3).read(&Busy::client_id, &Busy::first, &Busy::retry_after_ms);
+    if (is("reject", 4)) return first(4).reject();
+    if (is("bye", 1)) return first(1).read(&Byed::client_id);
+    if (is("nodes", 2)) return first(2).read(&NodesReply::ledger, &NodesReply::nodes);
+    if (is("status", 1)) return first(1).read(&StatusReply::json);
     constexpr std::array known{"ack", "welcome", "busy", "reject", "bye", "nodes", "status"};
     if (std::find(known.begin(), known.end(), *kind) == known.end()) return std::nullopt;
-    return failure(ErrorCode::malformed, fmt::format("the node sent a '{}' with the wrong number of fields", *kind));
+    return failure(ErrorCode::malformed, fmt::format("the node sent a '{}' with too few fields", *kind));
 }
 
 }  // namespace anel

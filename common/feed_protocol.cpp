@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "common/msgpack/field_reader.hpp"
+#include "common/msgpack/later_fields.hpp"
 #include "common/msgpack/msgpack_writer.hpp"
 #include "common/try.hpp"
 
@@ -87,6 +88,8 @@ std::optional<FeedAnswer> read_bounds(FieldReader& reader) {
     if (!id || bounds.oldest.value == 0 || bounds.first.value == 0) return std::nullopt;
     bounds.ledger = {*id};
     bounds.format = format == name_of(OutputFormat::jsonl) ? OutputFormat::jsonl : OutputFormat::classic;
+    if (format != name_of(bounds.format))
+        return ReadError{ReadFault::unreadable, "its output has a format that is newer than this reader", {}};
     bounds.is_copy = is_copy != 0;
     return bounds;
 }
@@ -203,11 +206,19 @@ Result<FeedAnswer> decode_feed_answer(BytesView frame) {
     FieldReader reader{frame};
     const auto [kind, fields] = ANEL_TRY(reader.head(feed_protocol_version, "a message of the feed"));
     std::optional<FeedAnswer> answer;
-    if (kind == "bounds" && fields == 8) answer = read_bounds(reader);
-    if (kind == "batch" && (fields == 3 || fields == 4)) answer = read_batch(reader, fields == 4);
-    if (kind == "committed" && fields == 2) answer = read_committed(reader);
-    if (kind == "reject" && fields == 3) answer = read_reject(reader);
-    if (!answer || !reader.done()) return bad_frame("it does not answer as a feed does; is this its ANEL_FEED_PORT?");
+    std::uint32_t later = 0;
+    const auto is = [&, told = kind, count = fields](std::string_view name, std::uint32_t known) {
+        if (told != name || count < known) return false;
+        later = count - known;
+        return true;
+    };
+    if (is("bounds", 8)) answer = read_bounds(reader);
+    else if (is("batch", 4)) answer = read_batch(reader, true);
+    else if (is("batch", 3)) answer = read_batch(reader, false);
+    else if (is("committed", 2)) answer = read_committed(reader);
+    else if (is("reject", 3)) answer = read_reject(reader);
+    if (!answer || !are_whole_values(reader.rest(), later))
+        return bad_frame("it does not answer as a feed does; is this its ANEL_FEED_PORT?");
     return std::move(*answer);
 }
 

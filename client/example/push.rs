@@ -66,7 +66,7 @@ fn main() -> Result<(), Box<dyn Error>> {
             socket.connect(&format!("tcp://{node}"))?;
             ask(&socket, (1, "hello", id, instance, sent, session_epoch))?;
             match answer(&socket, "welcome")?[3..] {
-                [Number(last), _, Facts { session_epoch: told }] if sent == 0 => (acked, session_epoch) = (last, told),
+                [Number(last), _, Facts { session_epoch: told }, ..] if sent == 0 => (acked, session_epoch) = (last, told),
                 _ => {}
             }
             while !batch.is_empty() {

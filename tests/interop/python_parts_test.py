@@ -40,6 +40,17 @@ class Reading(unittest.TestCase):
         self.tailer.answered(msgpack.packb([1, *fields]), 0)
         return asked
 
+    def test_fields_that_a_later_node_appends_are_passed_over_but_not_a_later_format(self):
+        self.tailer = Tailer(parse_nodes("a:1"), "oldest")
+        self.answer("bounds", LEDGER, "parquet", *extent(5)[3:])
+        self.assertIn("newer than this reader", self.tailer.error_text)
+        self.answer(*extent(5), {"x": None})
+        self.answer(*batch(4), 0, {"x": None})
+        self.answer(*batch(5, (5, 1, TEA)), 0, {"x": None})
+        self.assertEqual(self.tailer.position.next().sequence, 5)
+        with self.assertRaisesRegex(Unreadable, "gone"):
+            self.answer("reject", "removed", "gone", 8, {"x": None})
+
     def test_an_answer_that_does_not_continue_the_cursor_is_not_believed(self):
         for bad in (batch(6, (6, 1, TEA)), batch(4, (4, 1, TEA)), batch(6, (5, 1, TEA)), batch(5),
                     batch(7, (5, 1, TEA), (7, 1, TEA)), batch(5, (5, 1, TEA), ledger=HASH), batch(4, (5, 0, b"")),
@@ -140,6 +151,13 @@ class Wire(unittest.TestCase):
                          [1, "push", "tea", 7, 2**40, [[-5, b""], [2**63 - 1, b"\xff" * 300]]])
         self.assertEqual(len(messages[1]), 300 + wire.MESSAGE_OVERHEAD)
         self.assertLessEqual(len(wire.push("x" * 64, 2**64 - 1, 2**64 - 1, [])), wire.PUSH_OVERHEAD)
+
+    def test_fields_that_a_later_node_appends_are_passed_over(self):
+        for known in (["ack", "tea", 2, 9, 1, [8, 2], HASH, ""], ["welcome", "tea", 0, 2, {"session_epoch": 1}],
+                      ["busy", "tea", 1, 5], ["reject", "tea", 1, "gap", "why"], ["bye", "tea"], ["nodes", 1, ["a:1"]]):
+            with self.subTest(known):
+                self.assertEqual(wire.decode(msgpack.packb([1, *known, 7, {"x": [None]}])),
+                                 wire.decode(msgpack.packb([1, *known])))
 
     def test_answers_that_no_node_sends_are_told_from_those_of_kinds_to_come(self):
         self.assertEqual(wire.decode(msgpack.packb([1, "news", {"a": 1.5}])), wire.Other("news"))

@@ -40,7 +40,7 @@ class Name(Asker):
 
     def take(self, answer: Any) -> bool:
         match answer:
-            case [1, "committed", str(committed), int(is_copy)]:
+            case [1, "committed", str(committed), int(is_copy), *_]:
                 found = Cursor.parse(committed) if committed else None
                 if is_copy and len(self._feeds) > 1:
                     # On several machines the first feed stores the name. On every machine that the reader visits it

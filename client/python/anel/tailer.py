@@ -28,6 +28,10 @@ _MICROSECOND = timedelta(microseconds=1)
 _CURSOR = re.compile(r"([0-9a-f]{16}|):([0-9]{1,18}):([0-9a-f]{16}|)")
 
 
+class NewerFormat(ValueError):
+    """The output has a format that only a later release can read."""
+
+
 class Cursor(NamedTuple):
     """The position after a message, in one history of one ledger. An empty ledger or hash stands for any."""
 
@@ -102,10 +106,12 @@ class Position:
         """
         asked = self.request()[1]
         match answer:
-            case [1, "bounds", str(ledger), _, int(oldest), int(end), int(first), _, _, _] if asked == "find":
+            case [1, "bounds", _, str(), *_] if answer[3] not in ("classic", "jsonl"):
+                raise NewerFormat
+            case [1, "bounds", str(ledger), _, int(oldest), int(end), int(first), _, _, _, *_] if asked == "find":
                 self._take_bounds(ledger, oldest, end, first)
                 return True
-            case [1, "batch", str(after), int(end), list(rounds)] if asked == "read":
+            case [1, "batch", str(after), int(end), list(rounds), *_] if asked == "read":
                 cursor = Cursor.parse(after)
                 self._take_batch(cursor, [_round_text(one) for one in rounds])
                 self._empty_answers = 0 if rounds else (self._empty_answers + 1) % EMPTY_ANSWERS_MAX
@@ -203,7 +209,7 @@ class Asker:
         self._asked_at = None
         try:
             match msgpack.unpackb(frame, unicode_errors="replace"):
-                case [1, "reject", str(code), str(text), int(resume)]:
+                case [1, "reject", str(code), str(text), int(resume), *_]:
                     if code in FINAL and not self._refusal:
                         self._refusal = Unreadable(code, text, resume or None)
                     why = text
@@ -212,6 +218,8 @@ class Asker:
                         self.visit += 1  # this node may be cut off from the others
                     self._failures, self._refusal, self.error_text = 0, None, ""
                     return
+        except NewerFormat:
+            why = "its output has a format that is newer than this reader"
         except (ValueError, TypeError, OverflowError, msgpack.UnpackException):
             why = "it does not answer as a feed does; is this its ANEL_FEED_PORT?"
         self.failed(why, now)

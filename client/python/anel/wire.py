@@ -148,20 +148,21 @@ def decode(frame: bytes) -> Reply:
 
 
 def _reply(kind: str, fields: list[Any]) -> Reply:
+    """A later release may append fields to any answer."""
     match kind, fields:
-        case "ack", [str(client_id), last, sequence, number, list(runs), str(digest), *holder] if _are_integers(
+        case "ack", [str(client_id), last, sequence, number, list(runs), str(digest), *more] if _are_integers(
             last, sequence, number
-        ) and list(map(type, holder)) in ([], [str]):
-            return Ack(client_id, last, sequence, number, _runs(runs, last), digest, *holder)
-        case "welcome", [str() as client_id, last, node, dict() as told] if _are_integers(last, node):
+        ) and (not more or isinstance(more[0], str)):
+            return Ack(client_id, last, sequence, number, _runs(runs, last), digest, *more[:1])
+        case "welcome", [str() as client_id, last, node, dict() as told, *_] if _are_integers(last, node):
             return Welcome(client_id, last, node, _limits(told), _session_epoch(told))
-        case "busy", [str() as client_id, first, retry_after_ms] if _are_integers(first, retry_after_ms):
+        case "busy", [str() as client_id, first, retry_after_ms, *_] if _are_integers(first, retry_after_ms):
             return Busy(client_id, first, retry_after_ms)
-        case "reject", [str() as client_id, sequence, str() as code, str() as text] if _is_integer(sequence):
+        case "reject", [str() as client_id, sequence, str() as code, str() as text, *_] if _is_integer(sequence):
             return Reject(client_id, sequence, code, text)
-        case "bye", [str() as client_id]:
+        case "bye", [str() as client_id, *_]:
             return Byed(client_id)
-        case "nodes", [ledger, list() as nodes] if _is_integer(ledger) and all(isinstance(node, str) for node in nodes):
+        case "nodes", [ledger, list(nodes), *_] if _is_integer(ledger) and all(isinstance(node, str) for node in nodes):
             return Nodes(ledger, nodes)
         case ("ack" | "welcome" | "busy" | "reject" | "bye" | "nodes"), _:
             raise Unreadable(f"the node sent a '{kind}' that cannot be read")

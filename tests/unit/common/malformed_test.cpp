@@ -192,6 +192,20 @@ BOOST_AUTO_TEST_CASE(replies_that_are_cut_or_longer_or_of_another_shape_are_refu
     BOOST_TEST(!decode_reply(as_bytes("OK 5")));
 }
 
+BOOST_AUTO_TEST_CASE(fields_that_a_later_node_appends_to_a_reply_are_passed_over) {
+    Ack ack{"id", {1}, {2}, {3}};
+    ack.holder = "a:1";
+    for (const auto& reply : std::vector<ClientReply>{Welcome{"id", {1}, {2}, {}, {3}}, ack, Busy{"id", {1}, 5},
+                                                      Reject{"id", {1}, RejectCode::gap, "why"}, Byed{"id"},
+                                                      StatusReply{"{}"}, NodesReply{{1}, {"a:1"}}}) {
+        auto frame = std::string{as_text(encode(reply))} + "\x07\x81\xa1x\x92\xc0\xc3";  // 7, {"x": [nil, true]}
+        frame[0] = static_cast<char>(frame[0] + 2);
+        BOOST_TEST((decode_reply(as_bytes(frame)).value() == reply));
+        frame.pop_back();
+        BOOST_TEST(!decode_reply(as_bytes(frame)));
+    }
+}
+
 BOOST_AUTO_TEST_CASE(a_reply_of_an_unknown_kind_is_ignored_without_an_error) {
     for (const auto& frame : {"\x93\x01" + str("dance") + "\x01", "\x92\x01" + str("dance"),
                               "\x93\x01" + str("dance") + "\x81\xa1x\xc0", "\x92\x01\xa0"s}) {

@@ -89,11 +89,29 @@ BOOST_AUTO_TEST_CASE(a_feed_message_that_is_cut_or_has_extra_bytes_is_refused) {
     }
 }
 
+BOOST_AUTO_TEST_CASE(fields_that_a_later_node_appends_to_an_answer_are_passed_over) {
+    auto batch = std::get<ReadBatch>(some_batch);
+    batch.begins_file = true;
+    Bounds bounds;
+    bounds.oldest = bounds.first = Sequence{1};
+    for (const FeedAnswer& answer : {FeedAnswer{batch}, FeedAnswer{bounds}, FeedAnswer{CommittedCursor{}},
+                                     FeedAnswer{ReadError{ReadFault::removed, "why", {3}}}}) {
+        auto frame = std::string{as_text(encode(answer))} + "\x07\x81\xa1x\x92\xc0\xc3";  // 7, {"x": [nil, true]}
+        frame[0] = static_cast<char>(frame[0] + 2);
+        BOOST_TEST((decode_feed_answer(as_bytes(frame)).value() == answer));
+    }
+    std::string frame{as_text(encode(FeedAnswer{bounds}))};
+    frame.replace(frame.find("classic"), 7, "parquet");
+    BOOST_TEST(
+        std::get<ReadError>(decode_feed_answer(as_bytes(frame)).value()).text.ends_with("newer than this reader"));
+}
+
 BOOST_AUTO_TEST_CASE(the_refusal_of_a_feed_request_says_what_is_wrong) {
     const auto text_of = [](const Bytes& frame) { return decode_feed_request(frame).error().message(); };
     const auto request = encode(FeedRequest{FeedRead{}});
     BOOST_TEST(text_of(with_byte(request, 1, 2)) == "version 2 is not supported, only version 1");
-    BOOST_TEST(text_of(with_byte(request, 3, 'l')) == "unknown kind; the requests of the feed are find, read and commit");
+    BOOST_TEST(text_of(with_byte(request, 3, 'l')) ==
+               "unknown kind; the requests of the feed are find, read and commit");
     BOOST_TEST(text_of(with_byte(request, 8, 'x')) ==
                "the cursor cannot be read; allowed: a string of the form ledger:sequence:hash");
     BOOST_TEST(text_of(Bytes(257)) == "the request has 257 bytes; the limit is 256");
