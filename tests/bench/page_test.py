@@ -11,6 +11,7 @@ import pictures
 import reading
 import rows
 import tables
+import waiting
 from results import Results
 
 ROOT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..")
@@ -75,7 +76,7 @@ class Musts(unittest.TestCase):
         def line(*ratios):
             results = made_up(1000)
             results.put("wait-library-5", [{"ours": 1, "theirs": 1, "ratio": ratio} for ratio in ratios])
-            return next(line for line in tables.waiting_table(results).split("\n") if "| 5 clients" in line)
+            return next(line for line in tables.pair_table(results, waiting.PAIRS).split("\n") if "| 5 clients" in line)
         self.assertIn("PASS", line(0.1, 0.73, 0.74))
         self.assertIn("FAIL", line(0.7, 0.71, 9))
 

@@ -47,7 +47,12 @@ class Page(unittest.TestCase):
     def until(self, condition, what):
         """Until a JavaScript expression is true."""
         def holds():
-            return self.browser.ask(f"Boolean({condition})")
+            try:
+                return self.browser.ask(f"Boolean({condition})")
+            except AssertionError as error:
+                if not str(error).startswith("Runtime.evaluate: "):
+                    raise
+                return False  # the browser is on its way to another node's page
         wait_until(holds, f"{what}: {condition}", step=0.1)
 
     def focus_moves_on(self):
@@ -144,7 +149,7 @@ class Page(unittest.TestCase):
     def test_the_page_goes_on_at_another_node_when_its_own_is_killed(self):
         self.ring.nodes[1].kill()
         others = [str(port) for node, port in enumerate(self.ring.http) if node != 1]
-        self.until(f"{others}.includes(location.port) && document.getElementById('health')?.innerText === 'degraded'",
+        self.until(f"{others}.includes(location.port) && document.getElementById('health')?.innerText === '4 of 5 nodes'",
                    "another node serves the page")
         self.ring.nodes[1].start()
         self.until("document.getElementById('health').innerText === 'healthy'", "the ring is whole again")
@@ -157,7 +162,7 @@ class Page(unittest.TestCase):
                    "document.getElementById('health').innerText === 'no news'", "the page says that it is old")
         self.ring.start()
         self.until("document.getElementById('notice')?.hidden && "
-                   "document.getElementById('health').innerText === 'healthy'", "the page goes on by itself")
+                   "document.getElementById('health')?.innerText === 'healthy'", "the page goes on by itself")
         self.forget_lost_connections()
 
     def test_everything_is_reached_by_keyboard_and_the_focus_is_seen(self):
