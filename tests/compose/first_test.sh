@@ -30,9 +30,11 @@ first_command() {
     wait_until "$healthy_within" "the ring does not start" has_started
 }
 press_ctrl_c() {
-    kill -INT -- "-$attached"
+    # Only to docker, which tells Compose. If Compose gets the signal itself it may count it twice, and kills everything.
+    kill -INT "$attached"
     wait "$attached" || true
-    [ "$(state '{{.State.Running}} {{.State.ExitCode}}' | sort -u)" = "false 0" ] || fail "not all have ended well"
+    [ "$(state '{{.State.Running}} {{.State.ExitCode}}' | sort -u)" = "false 0" ] ||
+        { tail -n 60 "$log"; fail "not all have ended well: $(state '{{.Name}} {{.State.Status}} {{.State.ExitCode}}' | xargs)"; }
 }
 
 # pushes_and_sees FOLDER TEXT: the README's client, and tail -F of the folder's output.txt.
@@ -73,6 +75,9 @@ say "on a disk: the first command works, and the ledger is in shared_data"
 rm -r shared_data/.anel
 ! docker compose up >"$log" 2>&1 </dev/null || fail "up succeeds without the ledger"
 tail -n 20 "$log" | grep -q "there is no ledger beside it" || { cat "$log"; fail "the reason is not among the last lines"; }
+docker compose stop >/dev/null 2>&1
+docker compose run --rm --no-deps -T cluster_sync_1 anel reset --yes >"$log" 2>&1 || { cat "$log"; fail "anel reset"; }
+[ ! -e shared_data/output.txt ] || fail "anel reset has left the output"
 docker compose down -v >/dev/null 2>&1
 
 # ---- on a share whose owner nobody may change ----------------------------------------------------------------------
