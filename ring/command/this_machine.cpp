@@ -47,8 +47,6 @@ Variables with_file(Variables variables, const fs::path& path) {
 /// As in aneld@.service.
 Variables package_variables() { return with_file({{"ANEL_DATA", "/var/lib/anel"}}, package_settings); }
 
-bool is_in_nodes_container() { return !variable("ANEL_DATA").empty() && !variable("PORT").empty(); }
-
 using Visit = std::function<void(int file)>;
 
 /// No link is followed, and a file with several names is left out: the owner of the folder could lead root anywhere.
@@ -115,6 +113,8 @@ std::vector<Variables> package_nodes_of(const fs::path& folder) {
     });
     return nodes;
 }
+
+bool is_in_nodes_container() { return !variable("ANEL_DATA").empty() && !variable("PORT").empty(); }
 
 std::vector<std::string> default_nodes(const fs::path& folder) {
     if (is_in_nodes_container()) return {"127.0.0.1:" + variable("PORT")};

@@ -26,6 +26,9 @@ inline constexpr auto default_folder_help = "default: ANEL_DATA, shared_data, th
 /// The file with the settings that only this node of the package has.
 [[nodiscard]] std::string package_file_of(std::string_view id);
 
+/// Whether the environment is that of one node: it has ANEL_DATA and PORT.
+[[nodiscard]] bool is_in_nodes_container();
+
 /// The client ports to try if none are named: in a node's container that node, else the nodes that run on this folder,
 /// else those that the package has for it, else the five of the demonstration.
 [[nodiscard]] std::vector<std::string> default_nodes(const std::filesystem::path& folder);

@@ -57,6 +57,8 @@ class Finding(WithRing):
         self.ring.nodes[0].kill()
         self.ring.wait_healthy([1])
         self.assertIn("the ring has 1 of 2 nodes", self.anel("status", "--timeout", str(TIMEOUT), code=1))
+        self.anel("status", "--healthy", "--timeout", str(TIMEOUT), code=1)
+        self.anel("status", "--healthy", "--timeout", str(TIMEOUT), ANEL_DATA=str(self.data), PORT=str(self.ring.nodes[1].port))
 
 
 class Advice(WithRing):

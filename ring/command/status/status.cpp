@@ -121,7 +121,7 @@ Result<std::vector<NodeAnswer>> ask_ring(const StatusOptions& options, const Sta
     const auto knows = [](const NodeAnswer& one) { return one.status && one.status->contains("living"); };
     const auto first = std::ranges::find_if(found, knows);
     // A container's health check is about its own node.
-    if (!options.nodes.empty() || first == found.end() || (options.healthy && found.size() == 1)) return found;
+    if (!options.nodes.empty() || first == found.end() || (options.healthy && is_in_nodes_container())) return found;
     std::vector<std::string> others;
     for (const auto& living : first->status->at("living")) {
         const auto is_it = [&](const NodeAnswer& one) {
@@ -192,6 +192,15 @@ std::string warnings_of(const std::vector<NodeAnswer>& answers, const std::strin
     return lines;
 }
 
+/// For --healthy. A node that has ended is not found and so not asked, but it must be missed if nobody named the nodes.
+bool all_serve(const StatusOptions& options, const std::vector<NodeAnswer>& answers) {
+    const bool is_whole_ring = options.nodes.empty() && !is_in_nodes_container();
+    return two_rings_of(answers).empty() && std::ranges::all_of(answers, [&](const NodeAnswer& one) {
+               return is_serving(one) &&
+                      (!is_whole_ring || one.status->value("nodes_expected", 0U) <= one.status->at("members").size());
+           });
+}
+
 int run(const StatusOptions& options) {
     if (const auto nodes = nodes_of(options.nodes, options.data); !nodes) return fail("status", nodes.error());
     const auto timeout_ms = timeout_ms_of(options.timeout_s);
@@ -207,9 +216,7 @@ int run(const StatusOptions& options) {
     else
         fmt::print("{}\n{}ring: {}\n", fmt::join(table_of(answers), "\n"),
                    two_rings_of(answers) + warnings_of(answers, options.data), name_of(health));
-    if (options.healthy && std::ranges::all_of(answers, is_serving) && two_rings_of(answers).empty())
-        return exit_success;
-    return exit_code_of(health);
+    return options.healthy && all_serve(options, answers) ? exit_success : exit_code_of(health);
 }
 
 }  // namespace
@@ -219,7 +226,8 @@ Command status_command() {
     Command command{"status", "Show the status of every node", [options] { return run(*options); }};
     add_nodes_option(command, options->nodes);
     command.add("--json", &options->json, "Print the answers of the nodes as JSON; with --watch, one line per refresh");
-    command.add("--healthy", &options->healthy, "For health checks: exit with 0 if every node asked takes messages");
+    command.add("--healthy", &options->healthy,
+                "For health checks: exit with 0 if every node takes messages, whatever they warn of");
     command.add("--watch", &options->watch, "Refresh until Ctrl-C").excludes = {"--healthy"};
     command.add("--page", &options->page, "Print links to the status pages, with the token they need").excludes = {
         "--healthy", "--watch"};
