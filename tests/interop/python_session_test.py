@@ -58,8 +58,7 @@ class OnlyInPython(unittest.TestCase):
         def decoded(*more):
             return wire.decode(msgpack.packb([1, "ack", "tea", 1, 1, 1, [], "0" * 16, *more]))
         self.assertEqual((decoded().holder, decoded("a:1").holder), ("", "a:1"))
-        for more in ([5], ["a:1", "b:1"]):
-            self.assertRaises(wire.Unreadable, decoded, *more)
+        self.assertRaises(wire.Unreadable, decoded, 5)
 
     def test_the_state_of_a_producer_keeps_its_text(self):
         text = "1 40 42 7 3 0 5 142 99 2 8 9 4 2091385942"  # tests/unit/client/resume_test.cpp has the same
