@@ -195,10 +195,10 @@ std::string warnings_of(const std::vector<NodeAnswer>& answers, const std::strin
 /// For --healthy. A node that has ended is not found and so not asked, but it must be missed if nobody named the nodes.
 bool all_serve(const StatusOptions& options, const std::vector<NodeAnswer>& answers) {
     const bool is_whole_ring = options.nodes.empty() && !is_in_nodes_container();
-    return two_rings_of(answers).empty() && std::ranges::all_of(answers, [&](const NodeAnswer& one) {
-               return is_serving(one) &&
-                      (!is_whole_ring || one.status->value("nodes_expected", 0U) <= one.status->at("members").size());
-           });
+    const auto serves = [&](const NodeAnswer& one) {
+        return is_serving(one) && !(is_whole_ring && misses_nodes(*one.status));
+    };
+    return two_rings_of(answers).empty() && std::ranges::all_of(answers, serves);
 }
 
 int run(const StatusOptions& options) {

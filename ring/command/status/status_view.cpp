@@ -98,6 +98,10 @@ std::string two_rings_of(const std::vector<NodeAnswer>& answers) {
     return {};
 }
 
+bool misses_nodes(const nlohmann::json& status) {
+    return size_of(status, "members") < parse_number(field_of(status, "nodes_expected")).value_or(0);
+}
+
 Health health_of(const std::vector<NodeAnswer>& answers) {
     bool answered = false;
     bool ring = false;
@@ -107,8 +111,7 @@ Health health_of(const std::vector<NodeAnswer>& answers) {
         if (!answer.status) continue;
         answered = true;
         if (is_operational(*answer.status)) ring = true;
-        const auto expected = parse_number(field_of(*answer.status, "nodes_expected")).value_or(0);
-        if (size_of(*answer.status, "members") < expected) complete = false;
+        if (misses_nodes(*answer.status)) complete = false;
         if (!warnings_of(answer).empty()) complete = false;
         // If the nodes agree with each other, the wrong clock may be ours.
         for (const auto& other : answers) {
@@ -145,11 +148,12 @@ static std::vector<std::string> warning_lines(const std::vector<NodeAnswer>& ans
     std::set<std::string> said;
     std::vector<std::string> lines;
     for (const auto& answer : answers) {
-        const auto members = answer.status && is_operational(*answer.status) ? size_of(*answer.status, "members") : 0;
-        const auto expected = members > 0 ? parse_number(field_of(*answer.status, "nodes_expected")).value_or(0) : 0;
-        const auto missing =
-            fmt::format("warning: the ring has {} of {} nodes; anel doctor may say why", members, expected);
-        if (members < expected && said.insert(missing).second) lines.push_back(missing);
+        if (answer.status && is_operational(*answer.status) && misses_nodes(*answer.status)) {
+            const auto line =
+                fmt::format("warning: the ring has {} of {} nodes; anel doctor may say why",
+                            size_of(*answer.status, "members"), field_of(*answer.status, "nodes_expected"));
+            if (said.insert(line).second) lines.push_back(line);
+        }
         for (const auto& line : warnings_of(answer)) {
             if (said.insert(line).second) lines.push_back(fmt::format("warning: {}: {}", answer.address, line));
         }

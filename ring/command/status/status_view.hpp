@@ -31,6 +31,8 @@ enum class Health {
 [[nodiscard]] std::string field_of(const nlohmann::json& status, const char* key);
 /// Whether the node is in a view and takes pushes.
 [[nodiscard]] bool is_serving(const NodeAnswer& answer);
+/// Whether the view of this node has fewer members than it expects.
+[[nodiscard]] bool misses_nodes(const nlohmann::json& status);
 /// The node's warnings, each with its hint. It may take messages all the same.
 [[nodiscard]] std::vector<std::string> warnings_of(const NodeAnswer& answer);
 /// A line that names two nodes which are not of one ring, and says what to do; empty if there are none.
