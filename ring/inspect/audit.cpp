@@ -318,7 +318,8 @@ Result<AuditReport> audit(const std::filesystem::path& folder, AuditScope scope,
     FileSystem files;
     auto opened = open_to_read(files, folder);
     if (opened) return audit(opened->view(files), opened->output, scope, progress);
-    if (opened.error().code == ErrorCode::folder_unusable) return forward_error(opened);
+    const auto code = opened.error().code;
+    if (code == ErrorCode::folder_unusable || code == ErrorCode::unsupported) return forward_error(opened);
     return concluded({}, forward_error(opened));
 }
 
@@ -328,6 +329,7 @@ Result<AuditReport> audit(const LedgerView& view, OutputReader& output, AuditSco
         AuditReport report;
         const auto pass = Auditor{view, output, scope, report}.run(progress);
         if (!pass && pass.error().code == ErrorCode::fenced) continue;
+        if (!pass && pass.error().code == ErrorCode::unsupported) return tl::unexpected{pass.error()};
         const auto explained = explain_findings(view, output, report);
         return concluded(std::move(report), pass ? explained : pass);
     }

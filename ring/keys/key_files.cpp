@@ -142,6 +142,7 @@ Result<Descriptor> make_key_folder(FileSystem& files, const Folders& folders, in
 
 Result<Folders> open_key_folders(const std::filesystem::path& data) {
     auto folders = ANEL_TRY(open_folder_to_read(data));
+    ANEL_TRY(check_not_newer(folders));
     if (ANEL_TRY(open_inner_folders(folders))) return folders;
     return unusable(fmt::format("there is no ledger in {}", data.string()));
 }

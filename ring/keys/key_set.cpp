@@ -6,12 +6,14 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/format_version.hpp"
 #include "common/lines.hpp"
+#include "common/try.hpp"
 
 namespace anel {
 namespace {
 
-constexpr std::string_view first_line = "anel keys 1";
+constexpr TextFormat keys_format{"keys", 1};
 /// Without it, a text that was cut short could read as an open ring.
 constexpr std::string_view last_line = "end";
 
@@ -74,7 +76,7 @@ void KeySet::merge(const KeySet& other) {
 }
 
 std::string to_text(const SharedKeys& keys) {
-    auto text = fmt::format("{}\nversion\t{}\n", first_line, keys.version);
+    auto text = fmt::format("{}version\t{}\n", keys_format.first_line(), keys.version);
     for (const auto& [key, one] : keys.set.entries) {
         text += fmt::format("key\t{}\t{}\t{}\t{}\t{}\t{}\n", key, one.name, one.server, one.rights, one.rate, one.ids);
     }
@@ -90,12 +92,14 @@ std::string to_text(const SharedKeys& keys) {
 
 Result<SharedKeys> parse_shared_keys(std::string_view text) {
     SharedKeys keys;
-    for (int number = 1;; ++number) {
+    bool is_right = ANEL_TRY(keys_format.take_first_line(text, "the list of keys"));
+    int number = 1;
+    for (; is_right; ++number) {
         const auto line = take_until('\n', text);
-        if (number > 1 && line == last_line && text.empty()) return keys;
-        if (number == 1 ? line == first_line : read_keys_line(line, keys)) continue;
-        return failure(ErrorCode::malformed, fmt::format("line {} is not as this version of Anel writes it", number));
+        if (line == last_line && text.empty()) return keys;
+        is_right = read_keys_line(line, keys);
     }
+    return failure(ErrorCode::malformed, fmt::format("line {} is not as this version of Anel writes it", number));
 }
 
 std::string warning_of(const KeyHolder& holder) {

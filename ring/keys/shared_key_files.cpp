@@ -30,7 +30,9 @@ Result<std::optional<SharedKeys>> read_shared_keys(const Folders& folders) {
     if (keys) return std::move(*keys);
     return unusable(
         fmt::format("{}: {}", (folders.path / ledger_folder / shared_keys_file).string(), keys.error().message()),
-        "move the file away, and the node gets the keys from the servers");
+        keys.error().code == ErrorCode::unsupported
+            ? ""
+            : "move the file away, and the node gets the keys from the servers");
 }
 
 Result<void> write_shared_keys(FileSystem& files, const Folders& folders, const SharedKeys& keys) {

@@ -16,11 +16,10 @@ namespace {
 constexpr const char* settings_name = "settings";
 constexpr const char* settings_path = ".anel/settings";
 constexpr std::array<char, 8> settings_magic{'A', 'N', 'E', 'L', 'S', 'E', 'T', '\n'};
-constexpr std::uint32_t settings_version = 1;
 
 struct SettingsFile {
     std::array<char, 8> magic = settings_magic;
-    std::uint32_t version = settings_version;
+    std::uint32_t version = folder_version;
     std::uint32_t crc = 0;  ///< CRC32C of the fields that follow
     OutputSettings settings;
 };
@@ -51,7 +50,7 @@ Result<OutputSettings> read_settings(FileSystem& files, const Folders& folders) 
     if (!fd.valid()) return OutputSettings{};
     const auto what = (folders.path / settings_path).string();
     const auto file = ANEL_TRY(read_header<SettingsFile>(fd.get(), 0, what));
-    if (file.magic == settings_magic) ANEL_TRY(check_version(file.version, settings_version, what));
+    if (file.magic == settings_magic) ANEL_TRY(check_version(file.version, what));
     if (file.magic != settings_magic || file.crc != crc_of_header(file) || file.settings.compress > Compress::zstd) {
         return ledger_damaged(what + " is damaged", "remove it, and store the settings again with anel settings");
     }

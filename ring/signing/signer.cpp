@@ -9,12 +9,15 @@
 #include <utility>
 
 #include "common/assert.hpp"
+#include "common/format_version.hpp"
 #include "common/lines.hpp"
 #include "common/random_number.hpp"
 #include "common/utc_time.hpp"
 
 namespace anel::signing {
 namespace {
+
+constexpr TextFormat state_format{"signer", 1};
 
 /// Only forward, or two nodes whose clocks differ would end a range whenever the token passes between them.
 bool is_an_hour_after(WallTime later_us, WallTime begun_us) {
@@ -33,13 +36,14 @@ tl::unexpected<Error> refuse_heads(const std::filesystem::path& folder, std::str
 }
 
 std::string state_text(const SignerState& state, const Head& head) {
-    return fmt::format("{}\n{}\n{}\n{}\n{}", to_text(state.cursor), state.wall_us, state.range_bytes,
-                       hash_lines(state.tree.frontier()), head.note);
+    return fmt::format("{}{}\n{}\n{}\n{}\n{}", state_format.first_line(), to_text(state.cursor), state.wall_us,
+                       state.range_bytes, hash_lines(state.tree.frontier()), head.note);
 }
 
 /// The head in the state vouches for the frontier, and for the cursor's sequence.
 Result<SignerState> parse_state(std::string_view text, const PublicKey& key) {
     const auto damaged = failure(ErrorCode::malformed, "it is damaged");
+    if (!ANEL_TRY(state_format.take_first_line(text, "it"))) return damaged;
     const auto cursor = parse_cursor(take_until('\n', text));
     const auto wall_us = parse_number<WallTime>(take_until('\n', text));
     const auto bytes = parse_number(take_until('\n', text));
@@ -73,7 +77,10 @@ Result<void> Signer::load() {
     if (ANEL_TRY(is_named(locked_.get(), signer_state_name))) {
         const auto text = ANEL_TRY(read_whole(folder_ / signer_state_name));
         auto state = parse_state(text, key_.public_key());
-        if (!state) return refuse(fmt::format("{}: {}", signer_state_name, state.error().message()));
+        if (!state) {
+            const auto why = fmt::format("{}: {}", signer_state_name, state.error().message());
+            return state.error().code == ErrorCode::unsupported ? refuse_heads(folder_, why) : refuse(why);
+        }
         state_ = std::move(*state);
         signed_cursor_ = state_.cursor;
         newest_ = sign_head(state_.origin, state_.tree, key_);

@@ -19,7 +19,8 @@ struct MirrorFlags {
 int run_mirror(const MirrorFlags& flags) {
     catch_signals();
     const auto warn = [](const std::string& text) { fmt::print(stderr, "anel mirror: {}\n", text); };
-    if (const auto folder = open_folder_to_read(flags.folder); !folder) return fail("mirror", folder.error());
+    if (const auto usable = open_folder_to_read(flags.folder).and_then(check_not_newer); !usable)
+        return fail("mirror", usable.error());
     const auto mirror = Mirror::open(flags.folder, flags.target, warn);
     if (!mirror) return fail("mirror", mirror.error());
     std::string last_error;

@@ -10,12 +10,14 @@
 #include <cerrno>
 #include <cstring>
 
+#include "common/format_version.hpp"
 #include "common/lines.hpp"
 #include "ring/ledger/disk/durable_file.hpp"
 
 namespace anel::command {
 namespace {
 
+constexpr TextFormat state_format{"mirror", 1};
 constexpr std::uint64_t chunk_bytes = 1024 * 1024;
 constexpr std::uint64_t update_bytes_max = 64 * chunk_bytes;
 /// A start compares about this much at most.
@@ -45,7 +47,7 @@ Result<std::unique_ptr<Mirror>> Mirror::open(const std::filesystem::path& folder
     if (::flock(mirror->target_.get(), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK) {
         return refuse_target(target, "another anel mirror is using this folder");
     }
-    mirror->state_ = mirror->load();
+    mirror->state_ = ANEL_TRY(mirror->load());
     return mirror;
 }
 
@@ -56,10 +58,11 @@ Result<void> Mirror::check_target() const {
     return refuse_target(path_, "it has a ledger of its own; name another folder for the copy");
 }
 
-std::optional<Mirror::State> Mirror::load() {
+Result<std::optional<Mirror::State>> Mirror::load() {
     const Descriptor file{open_at(target_.get(), mirror_state_name, O_RDONLY | O_NONBLOCK | O_CLOEXEC)};
     std::array<std::byte, 128> bytes{};
     auto text = as_text(bytes).substr(0, read_at(file.get(), bytes, 0, mirror_state_name).value_or(0));
+    if (!ANEL_TRY(state_format.take_first_line(text, (path_ / mirror_state_name).string()))) return std::nullopt;
     const auto cursor = parse_cursor(take_until(' ', text));
     const auto number = parse_number(take_until(' ', text));
     const auto right = parse_number(take_until('\n', text));
@@ -71,7 +74,7 @@ std::optional<Mirror::State> Mirror::load() {
 Result<void> Mirror::save() {
     if (state_ && state_->bytes > 0) ANEL_TRY(sync(output_name));
     const auto text = state_ ? fmt::format("{} {} {}\n", to_text(state_->cursor), state_->file, state_->bytes) : "";
-    ANEL_TRY(replace_file(files_, path_ / mirror_state_name, text));
+    ANEL_TRY(replace_file(files_, path_ / mirror_state_name, state_format.first_line() + text));
     saved_bytes_ = state_ ? state_->bytes : 0;
     return {};
 }

@@ -40,7 +40,8 @@ private:
     };
 
     Mirror(const std::filesystem::path& folder, std::filesystem::path target, Descriptor locked, Warn warn);
-    [[nodiscard]] std::optional<State> load();
+    /// None: there is no state, or it is damaged. `unsupported`: a later release has written it.
+    [[nodiscard]] Result<std::optional<State>> load();
     [[nodiscard]] Result<void> save();
     [[nodiscard]] ReadResult<bool> has_same_history();
     /// Moves all files of the copy into a new folder, and forgets the state.

@@ -7,6 +7,7 @@
 
 #include "common/assert.hpp"
 #include "common/escape.hpp"
+#include "common/format_version.hpp"
 #include "common/lines.hpp"
 #include "ring/core/xxh3.hpp"
 
@@ -130,10 +131,7 @@ Result<bool> apply_line(std::string_view line, SendState& state) {
     try {
         const auto json = nlohmann::json::parse(text);
         if (const auto version = json.at("version").get<std::uint64_t>(); version > state_version) {
-            return failure(ErrorCode::unsupported,
-                           fmt::format("a newer anel has written it (version {}, and this one reads up to {})", version,
-                                       state_version),
-                           "upgrade anel");
+            return newer_format("it", version, state_version);
         }
         from_json(json, state);
         for (const auto& [key, given] : json.at("files").items()) {

@@ -1,11 +1,13 @@
-// Every header of a ledger's file begins with the kind of file (`magic`), the `version` of its format, and a
-// checksum (`crc`) of the fields that follow. Those fields depend on the kind.
+// Every header of a ledger's file begins with the kind of file (`magic`), the `version` of the data folder, and
+// a checksum (`crc`) of the fields that follow. Those fields depend on the kind.
 #pragma once
 
 #include <fmt/format.h>
 
+#include <array>
 #include <cstddef>
 
+#include "common/format_version.hpp"
 #include "ring/ledger/disk/bytes.hpp"
 #include "ring/ledger/disk/crc32c.hpp"
 #include "ring/ledger/disk/files.hpp"
@@ -18,12 +20,20 @@ template <class Header>
     return crc32c(bytes_of(header).subspan(offsetof(Header, crc) + sizeof header.crc));
 }
 
+/// The one version of a data folder: of all files in `.anel`, with or without a header, and of the names beside it. The
+/// header of `.anel/ledger` has it at the same place in every release. Decision 0056 says how it may be raised.
+inline constexpr std::uint32_t folder_version = 8;
+inline constexpr std::array<char, 8> ledger_magic{'A', 'N', 'E', 'L', 'L', 'E', 'D', '\n'};
+
 /// Accepts only the version that this program writes, so the checksum need not cover it. `unsupported`.
-[[nodiscard]] inline Result<void> check_version(std::uint32_t found, std::uint32_t known, std::string_view what) {
-    if (found == known) return {};
-    return failure(ErrorCode::unsupported,
-                   fmt::format("{} has format version {}, this program knows {}", what, found, known),
-                   fmt::format("use the {} program that wrote it", found > known ? "newer" : "older"));
+[[nodiscard]] inline Result<void> check_version(std::uint32_t found, std::string_view what) {
+    if (found == folder_version) return {};
+    if (found > folder_version) return newer_format(what, found, folder_version);
+    return failure(
+        ErrorCode::unsupported,
+        fmt::format("{} is older than the first release (it has format version {}, and this program reads {})", what,
+                    found, folder_version),
+        "use the build that wrote it, or another data folder");
 }
 
 /// Reads the header at `offset` and checks nothing. If the file is too short for it, `magic` is empty.

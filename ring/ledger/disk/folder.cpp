@@ -13,6 +13,7 @@
 
 #include "ring/ledger/disk/durable_file.hpp"
 #include "ring/ledger/disk/errors.hpp"
+#include "ring/ledger/disk/file_header.hpp"
 #include "ring/ledger/disk/folder_errors.hpp"
 #include "ring/ledger/disk/mapped_page.hpp"
 
@@ -99,6 +100,19 @@ bool is_on_share(const std::filesystem::path& path) {
     return ::statfs(path.c_str(), &system) == 0 && unfit_name(static_cast<long>(system.f_type)) != nullptr;
 }
 
+Result<void> check_not_newer(const Folders& folders) {
+    struct Start {
+        std::array<char, 8> magic{};
+        std::uint32_t version = 0;
+    };
+    constexpr auto name = ".anel/ledger";
+    const Descriptor file{open_at(folders.data.get(), name, O_RDONLY | O_NONBLOCK | O_CLOEXEC)};
+    if (!file.valid()) return {};
+    const auto start = read_header<Start>(file.get(), MappedPage::bytes, name).value_or(Start{});
+    if (start.magic != ledger_magic || start.version <= folder_version) return {};
+    return check_version(start.version, (folders.path / name).string());
+}
+
 Result<Folders> open_data_folder(const std::filesystem::path& path, std::optional<long> magic) {
     const std::string name = path.string();
     Folders folders{.path = path, .data = {}, .anel = {}, .journal = {}, .checkpoint = {}};
@@ -122,6 +136,7 @@ Result<Folders> open_data_folder(const std::filesystem::path& path, std::optiona
             fmt::format("data folder {} is on {}, where shared maps and fsync cannot be relied on", name, kind),
             "put it on a file system of this machine (with Docker: a named volume)");
     }
+    ANEL_TRY(check_not_newer(folders));
     if (status_at(fd, mirror_state_name)) {
         return unusable(fmt::format("{} is the copy that anel mirror keeps, and no data folder", name),
                         fmt::format("name another, or stop the mirror and remove {}/{}", name, mirror_state_name));

@@ -35,7 +35,11 @@ struct Folders {
 /// 9p is not found, because it reports the type of its host.
 [[nodiscard]] bool is_on_share(const std::filesystem::path& path);
 
-/// Opens the data folder. `folder_unusable` with one line about what is wrong and what to do.
+/// `unsupported` if a later release has written this folder. Whoever may change a folder asks this first. Any other
+/// fault of the ledger's file is left to LedgerFile::open().
+[[nodiscard]] Result<void> check_not_newer(const Folders& folders);
+
+/// Opens the data folder. `folder_unusable` with one line about what is wrong and what to do, or as check_not_newer().
 /// @param magic  for tests: the file system type to assume instead of what statfs reports
 [[nodiscard]] Result<Folders> open_data_folder(const std::filesystem::path& path, std::optional<long> magic);
 

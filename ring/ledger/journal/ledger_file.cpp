@@ -13,12 +13,9 @@
 namespace anel {
 namespace {
 
-constexpr std::array<char, 8> ledger_magic{'A', 'N', 'E', 'L', 'L', 'E', 'D', '\n'};
-constexpr std::uint32_t ledger_version = 7;
-
 struct LedgerHeader {
     std::array<char, 8> magic = ledger_magic;
-    std::uint32_t version = ledger_version;
+    std::uint32_t version = folder_version;
     std::uint32_t crc = 0;  ///< CRC32C of the fields that follow
     LedgerIdentity identity;
 };
@@ -33,7 +30,7 @@ Result<std::optional<LedgerFile>> LedgerFile::open(FileSystem& files, const Fold
     if (header.magic != ledger_magic) {
         return ledger_damaged(fmt::format("{} is not the file of a ledger", what), hints::good_copy);
     }
-    ANEL_TRY(check_version(header.version, ledger_version, what));
+    ANEL_TRY(check_version(header.version, what));
     if (header.crc != crc_of_header(header) || header.identity.format > OutputFormat::jsonl) {
         return ledger_damaged(fmt::format("{} is damaged (its checksum is wrong)", what), hints::good_copy);
     }

@@ -18,7 +18,6 @@ namespace anel {
 namespace {
 
 constexpr std::array<char, 8> segment_magic{'A', 'N', 'E', 'L', 'S', 'E', 'G', '\n'};
-constexpr std::uint32_t segment_version = 4;
 
 /// A read error must not be taken for the end of the records.
 Result<std::size_t> read_record(int fd, std::span<std::byte> into, std::uint64_t offset) {
@@ -49,7 +48,7 @@ Result<BootId> this_boot() {
 
 Bytes Segment::first_pages(SegmentHeader header) {
     header.magic = segment_magic;
-    header.version = segment_version;
+    header.version = folder_version;
     header.crc = crc_of_header(header);
     Bytes pages(records_begin);
     std::memcpy(pages.data() + MappedPage::bytes, &header, sizeof header);
@@ -70,7 +69,7 @@ Result<std::unique_ptr<Segment>> Segment::open(FileSystem& files, int journal, S
     if (header.magic != segment_magic) {
         return ledger_damaged(fmt::format("{} is not a segment of a journal", what), hints::good_copy);
     }
-    ANEL_TRY(check_version(header.version, segment_version, what));
+    ANEL_TRY(check_version(header.version, what));
     if (header.crc != crc_of_header(header) || header.number != number.value || header.ledger != ledger.value) {
         return ledger_damaged(fmt::format("the header of {} is damaged or belongs to another ledger", what),
                               hints::good_copy);

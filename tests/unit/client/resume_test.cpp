@@ -49,7 +49,7 @@ BOOST_AUTO_TEST_CASE(a_state_file_of_a_newer_version_is_called_newer_also_after_
                                  << fmt::format("{} {:016x}\n", newer, XXH3_64bits(newer.data(), newer.size()));
     const auto file = command::read_state(folder.file());
     BOOST_REQUIRE(!file);
-    BOOST_TEST(file.error().message().find("a newer anel") != std::string::npos);
+    BOOST_TEST(file.error().message().find("is newer than this program") != std::string::npos);
 }
 
 BOOST_AUTO_TEST_CASE(a_count_inside_a_batch_says_how_many_of_its_messages_are_in_the_ledger) {

@@ -392,7 +392,7 @@ BOOST_AUTO_TEST_CASE(a_ledger_keeps_the_format_and_the_rotation_that_it_was_made
 
 BOOST_AUTO_TEST_CASE(each_file_of_an_older_or_a_newer_version_is_refused_with_the_same_code) {
     for (const auto& [name, header] : {std::pair{"ledger", 4096}, {"journal/1", 4096}, {"checkpoint/1", 0}}) {
-        for (const auto& [version, program] : {std::pair{'\x01', "older program"}, {'\xff', "newer program"}}) {
+        for (const auto& [version, program] : {std::pair{'\x01', "is older than"}, {'\xff', "is newer than"}}) {
             BOOST_TEST_INFO_SCOPE(name);
             const Folder folder;
             {
