@@ -14,7 +14,9 @@ namespace anel {
 namespace {
 
 constexpr auto protocol = client_protocol_version;
-constexpr std::uint32_t hello_fields_max = 5;  ///< the last one is the cursor
+constexpr std::uint32_t hello_cursor_field = 5;
+constexpr std::uint32_t hello_fields_max = 6;  ///< the last one has the options
+constexpr std::size_t hello_options_bytes_max = 4096;
 
 struct RejectName {
     RejectCode code;
@@ -88,21 +90,35 @@ private:
     Result<ClientRequest> read_hello(std::uint32_t fields) {
         if (fields < 3 || fields > hello_fields_max) {
             return bad(fmt::format(
-                "hello has 3 to 5 fields: client id, instance, sent, session epoch, cursor; this one has {}", fields));
+                "hello has 3 to 6 fields: client id, instance, sent, session epoch, cursor, options; this one has {}",
+                fields));
         }
         ANEL_TRY(read_sender());
         const auto sent = reader_.number();
         if (!sent) return reader_.wrong("sent", "a whole number, 0 or more");
         const auto session_epoch = fields > 3 ? reader_.number() : std::uint64_t{0};
         if (!session_epoch) return reader_.wrong("the session epoch", "a whole number, 0 or more");
-        std::optional<Cursor> cursor{std::in_place};
-        if (fields == hello_fields_max) {
-            const auto text = reader_.text();
-            cursor = text ? parse_cursor(*text) : std::nullopt;
-            if (!cursor || cursor->ledger == LedgerId{}) return bad("the cursor must be a string ledger:sequence:hash");
-        }
-        if (!reader_.done()) return trailing();
-        return HelloRequest{std::string{client_id_}, instance_, ClientSequence{*sent}, Round{*session_epoch}, *cursor};
+        const auto cursor = fields >= hello_cursor_field ? ANEL_TRY(read_cursor()) : Cursor{};
+        if (fields == hello_fields_max) ANEL_TRY(pass_over_options());
+        else if (!reader_.done()) return trailing();
+        return HelloRequest{std::string{client_id_}, instance_, ClientSequence{*sent}, Round{*session_epoch}, cursor};
+    }
+
+    Result<Cursor> read_cursor() {
+        const auto text = reader_.text();
+        if (text == "") return Cursor{};
+        const auto cursor = text ? parse_cursor(*text) : std::nullopt;
+        if (cursor && cursor->ledger != LedgerId{}) return *cursor;
+        return bad("the cursor must be a string ledger:sequence:hash, or an empty one");
+    }
+
+    /// This release knows no option.
+    Result<void> pass_over_options() const {
+        const auto options = reader_.rest();
+        if (options.size() <= hello_options_bytes_max && MsgpackReader{options}.map() && are_whole_values(options, 1))
+            return {};
+        return bad(
+            fmt::format("the options must be a map of at most {} bytes, and end the request", hello_options_bytes_max));
     }
 
     Result<ClientRequest> read_bye(std::uint32_t fields) {
@@ -289,10 +305,11 @@ std::optional<ClientRequest> decode_taken(BytesView frame) {
 
 std::optional<HelloRequest> decode_hello_with_cursor(BytesView frame) {
     // No other request has as many fields.
-    if (is_plain_text(frame) || MsgpackReader{frame}.array() != 2 + hello_fields_max) return std::nullopt;
+    if (is_plain_text(frame) || MsgpackReader{frame}.array() < 2 + hello_cursor_field) return std::nullopt;
     auto request = decode_taken(frame);
-    if (!request || !std::holds_alternative<HelloRequest>(*request)) return std::nullopt;
-    return std::get<HelloRequest>(std::move(*request));
+    auto* hello = request ? std::get_if<HelloRequest>(&*request) : nullptr;
+    if (hello == nullptr || hello->cursor.ledger == LedgerId{}) return std::nullopt;
+    return std::move(*hello);
 }
 
 Bytes encode(const HelloRequest& request) {

@@ -1,4 +1,5 @@
-// A later release may append fields to an answer, and this one has to pass over them (docs/PROTOCOL.md, section 1.5).
+// A later release may append fields to an answer and options to a hello, and this one has to pass over them
+// (docs/PROTOCOL.md, section 1.5).
 #pragma once
 
 #include <cstdint>

@@ -78,7 +78,7 @@ const std::vector<Refused> refused{
     {"\x92" + float64(1.5) + str("status"), "the version is a float with a fraction; it must be 1"},
     {"\x92\x01\x05", "the kind is 5; it must be a string"},
     {"\x94\x01" + str("hello") + str("tea") + "\x07",
-     "hello has 3 to 5 fields: client id, instance, sent, session epoch, cursor; this one has 2"},
+     "hello has 3 to 6 fields: client id, instance, sent, session epoch, cursor, options; this one has 2"},
     {"\x95\x01" + str("hello") + "\xc0\x07\x01", "the client id is nil; it must be a string of 1 to 64 bytes"},
     {"\x95\x01" + str("hello") + str("") + "\x07\x01",
      "the client id is a string of length 0; it must be a string of 1 to 64 bytes"},
