@@ -1,9 +1,10 @@
 cmake_minimum_required(VERSION 3.25)
-project(anel VERSION 0.1.0 DESCRIPTION "A durable token ring on ZeroMQ" LANGUAGES C CXX)
+project(anel VERSION 0.9.0 DESCRIPTION "A durable token ring on ZeroMQ" LANGUAGES C CXX)
 
 option(ANEL_WERROR "Treat warnings as errors" $ENV{ANEL_WERROR})
 option(ANEL_TESTS "Build the tests" ON)
 option(ANEL_PACKAGING "Build man pages, completions and what packages need" ON)
+set(ANEL_COMMIT "" CACHE STRING "The commit that --version names; empty: git knows it")
 set(ANEL_SANITIZE "" CACHE STRING "Sanitizers, comma separated: address,undefined or thread")
 
 set(CMAKE_CXX_STANDARD 20)
@@ -72,7 +73,6 @@ else()
   endif()
 endif()
 target_include_directories(anel_flags INTERFACE ${CMAKE_SOURCE_DIR})
-target_compile_definitions(anel_flags INTERFACE ANEL_VERSION="${PROJECT_VERSION}")
 
 add_subdirectory(common)
 add_subdirectory(client)

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <optional>
 #include <string_view>
+#include <vector>
 
 namespace anel {
 
@@ -33,6 +34,15 @@ std::optional<Number> parse_number(std::string_view text) {
     const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
     if (error != std::errc{} || end != text.data() + text.size()) return std::nullopt;
     return number;
+}
+
+/// The numbers of a list such as "7,8". Whatever else is between the commas is left out.
+inline std::vector<std::uint64_t> parse_numbers(std::string_view list) {
+    std::vector<std::uint64_t> numbers;
+    while (!list.empty()) {
+        if (const auto number = parse_number(take_until(',', list))) numbers.push_back(*number);
+    }
+    return numbers;
 }
 
 }  // namespace anel

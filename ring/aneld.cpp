@@ -12,6 +12,7 @@
 #include "common/feed_protocol.hpp"
 #include "common/random_number.hpp"
 #include "common/try.hpp"
+#include "ring/core/version.hpp"
 #include "ring/daemon/clock.hpp"
 #include "ring/daemon/command_line.hpp"
 #include "ring/daemon/daemon.hpp"
@@ -228,7 +229,7 @@ Result<Ending> run(Settings settings) {
     BidFiles bids{files, settings.data, self};
     Node node{settings.node, process.incarnation, history, std::mt19937_64{random_number()}, moment_now()};
     const auto at = transport->registration();
-    spdlog::info("anel {} incarnation {:016x}: clients at {}, nodes at {}, ledger {} up to round {}", ANEL_VERSION,
+    spdlog::info("anel {} incarnation {:016x}: clients at {}, nodes at {}, ledger {} up to round {}", version_text(),
                  process.incarnation.value, at.clients, at.nodes, settings.data, history.tip.round.value);
     std::optional<HealthMonitor> monitor;
     if (ask_copies) monitor.emplace(HealthMonitor::Parts{self, ask_copies, report_requests, context, key, health});

@@ -7,6 +7,7 @@
 
 #include "common/lines.hpp"
 #include "ring/command/commands.hpp"
+#include "ring/core/version.hpp"
 #include "ring/daemon/help_text.hpp"
 
 namespace anel::command {
@@ -102,7 +103,7 @@ void add_option(CLI::App& app, const Option& option) {
 int run_command_line(const std::vector<Command>& commands, int argc, char** argv) {
     CLI::App app{"Anel: a durable token ring. Messages pushed to any node are written to one file, exactly once.",
                  "anel"};
-    app.set_version_flag("--version", std::string{"anel "} + ANEL_VERSION);
+    app.set_version_flag("--version", "anel " + version_text());
     app.require_subcommand(1);
     app.formatter_fn(help_text);
     app.footer(

@@ -4,6 +4,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "common/ids.hpp"
 #include "common/result.hpp"
@@ -13,9 +14,11 @@ namespace anel {
 /// What a living node publishes about itself.
 struct Registration {
     Incarnation incarnation;
-    std::string nodes;    ///< where other nodes reach it: numeric host and cluster port, "172.18.0.3:6000"
-    std::string clients;  ///< where clients reach it
-    std::string key;      ///< its public CURVE key
+    std::string nodes;      ///< where other nodes reach it: numeric host and cluster port, "172.18.0.3:6000"
+    std::string clients;    ///< where clients reach it
+    std::string key;        ///< its public CURVE key
+    std::string version{};  ///< of its release
+    std::vector<std::uint64_t> protocols{};  ///< the versions of the ring protocol that it speaks
     friend bool operator==(const Registration&, const Registration&) = default;
 };
 using Registrations = std::map<NodeId, Registration>;

@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "common/try.hpp"
+#include "ring/core/version.hpp"
 #include "ring/daemon/help_text.hpp"
 #include "ring/replicated/engine_address.hpp"
 
@@ -36,7 +37,7 @@ Result<CommandLine> read_command_line(std::vector<std::string> arguments, const 
     std::string file;
     bool print_config = false;
     app.set_help_flag("-h,--help", "Print this and exit");
-    app.set_version_flag("--version", std::string{"aneld "} + ANEL_VERSION, "Print the version and exit");
+    app.set_version_flag("--version", "aneld " + version_text(), "Print the version and exit");
     app.add_option("--config", file, "A TOML file of settings (ANEL_CONFIG)")->type_name("FILE");
     app.add_flag("--print-config", print_config, "Print all settings as such a file and exit");
     Values flags;

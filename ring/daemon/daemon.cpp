@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "ring/core/version.hpp"
 #include "ring/daemon/clock.hpp"
 
 namespace anel {
@@ -104,7 +105,12 @@ void Daemon::reload_keys() {
 void Daemon::read_register() {
     const auto before = parts_.nodes.known();
     parts_.transport.nodes_are(parts_.nodes.refresh());
-    if (parts_.nodes.known() != before) tell_clients();
+    if (parts_.nodes.known() == before) return;
+    tell_clients();
+    const auto logged = std::exchange(mismatches_, protocol_mismatches(parts_.nodes.known()));
+    for (const auto& line : mismatches_) {
+        if (std::ranges::find(logged, line) == logged.end()) spdlog::warn("{}", line);
+    }
 }
 
 bool Daemon::tell_nodes(const Connection& client) {
@@ -196,7 +202,7 @@ Report Daemon::report() const {
     auto node = parts_.node.status();
     if (node.readiness == Readiness::ready && !serves_keys_) node.readiness = Readiness::no_keys;
     if (node.readiness == Readiness::ready && parts_.transport.has_stale_keys()) node.readiness = Readiness::no_ledger;
-    std::vector<std::string> warnings;
+    auto warnings = mismatches_;
     if (pause_) {
         node.leaving = false;
         node.readiness = Readiness::no_space;

@@ -150,6 +150,7 @@ private:
     std::string keys_error_;                 ///< why the port for clients is closed; empty: it is open
     bool serves_keys_ = true;                ///< that port is open, and some client may use it
     bool was_open_ = false;                  ///< when the keys were last read
+    std::vector<std::string> mismatches_;    ///< a warning for each living node that speaks another protocol
     Instant check_path_at_{};
     std::vector<Connection> status_asked_;
     std::set<Connection> listeners_;  ///< clients that are told when the list of living nodes changes

@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <sys/inotify.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -140,8 +141,9 @@ Result<void> RegisterFiles::sign_on(const Registration& own) {
         *this = std::move(again);
     }
     const int fd = files_[self_->value].get();
-    const auto entry = fmt::format("incarnation {:016x}\nnodes {}\nclients {}\nkey {}\nend\n", own.incarnation.value,
-                                   own.nodes, own.clients, own.key);
+    const auto entry =
+        fmt::format("incarnation {:016x}\nnodes {}\nclients {}\nkey {}\nversion {}\nprotocols {}\nend\n",
+                    own.incarnation.value, own.nodes, own.clients, own.key, own.version, fmt::join(own.protocols, ","));
     // The file may have older bytes again, if somebody has put the folder back while this node was paused.
     std::string there(entry.size(), ' ');
     if (own_ == own && ::pread(fd, there.data(), there.size(), 0) >= 0 && there == entry) return {};
@@ -181,7 +183,9 @@ std::optional<Registration> RegisterFiles::read(NodeId node) {
     }
     const auto incarnation = parse_hash(values["incarnation"]);
     if (!incarnation) return std::nullopt;
-    return Registration{Incarnation{*incarnation}, values["nodes"], values["clients"], values["key"]};
+    return Registration{Incarnation{*incarnation}, values["nodes"],
+                        values["clients"],         values["key"],
+                        values["version"],         parse_numbers(values["protocols"])};
 }
 
 const Registrations& RegisterFiles::refresh() {

@@ -10,6 +10,8 @@
 //     nodes 172.18.0.5:41873
 //     clients 172.18.0.5:5000
 //     key rq:rM>}U?@Lns47E1%kR.o@n%FcmmsL/@{H8]yf7
+//     version 1.0.0
+//     protocols 7
 //     end
 //
 // Blanks follow up to 512 bytes: the file never grows, so a node whose id was used before can start on a full

@@ -6,6 +6,7 @@
 #include <chrono>
 #include <future>
 
+#include "ring/core/version.hpp"
 #include "ring/transport/metrics_asker.hpp"
 
 namespace anel {
@@ -65,6 +66,7 @@ void HealthMonitor::ask_outsiders(const Report& report) {
     const auto& view = report.node.view;
     auto others = report.living;
     std::erase_if(others, [&](const auto& one) {
+        if (!can_talk_to(one.second)) return true;  // the loop warns of it, and the network is not to blame
         return one.first == parts_.self || (report.node.phase == Phase::operational && view && view->find(one.first));
     });
     std::map<NodeId, ClusterHealth::NodeOutsideView> outsiders;

@@ -3,6 +3,7 @@
 #include <limits>
 #include <vector>
 
+#include "ring/core/version.hpp"
 #include "ring/daemon/clock.hpp"
 #include "ring/status/report_text.hpp"
 
@@ -81,7 +82,7 @@ private:
 
 void put_state(Families& out, const Report& report, const ProcessInfo& process) {
     const auto& node = report.node;
-    out.labelled("build_info", "The version of this program; the value is always 1.", "version", ANEL_VERSION);
+    out.labelled("build_info", "The version of this program; the value is always 1.", "version", this_build().version);
     out.gauge("start_time_seconds", "When this process started, in seconds since 1970.",
               static_cast<double>(process.started.wall_us) * seconds_per_us);
     out.gauge("time_seconds", "The clock of this node, in seconds since 1970.",

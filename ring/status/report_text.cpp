@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "ring/core/version.hpp"
 #include "ring/daemon/clock.hpp"
 #include "ring/status/settings_json.hpp"
 
@@ -103,7 +104,9 @@ nlohmann::ordered_json status_object(const Report& report, const ProcessInfo& pr
     nlohmann::ordered_json json{
         {"node", config.self.value},
         {"incarnation", fmt::format("{:016x}", process.incarnation.value)},
-        {"version", ANEL_VERSION},
+        {"version", this_build().version},
+        {"commit", this_build().commit},
+        {"protocols", this_build().protocols},
         {"state", state_of(node)},
         {"taking_pushes", !why},
         {"refuses_because", why ? nlohmann::ordered_json(*why) : nullptr},
@@ -150,7 +153,11 @@ nlohmann::ordered_json status_object(const Report& report, const ProcessInfo& pr
     }
     json["living"] = nlohmann::ordered_json::array();
     for (const auto& [id, at] : report.living) {
-        json["living"].push_back({{"node", id.value}, {"nodes", at.nodes}, {"clients", at.clients}});
+        json["living"].push_back({{"node", id.value},
+                                  {"nodes", at.nodes},
+                                  {"clients", at.clients},
+                                  {"version", at.version},
+                                  {"protocols", at.protocols}});
     }
     if (config.remote_ledger) add_machines(json, process.health.now());
     return json;

@@ -5,6 +5,7 @@
 #include <span>
 #include <tuple>
 
+#include "ring/core/version.hpp"
 #include "ring/status/report_text.hpp"
 
 namespace anel {
@@ -136,7 +137,8 @@ Json RingPicture::point_of(std::uint64_t pending, Moment now) const {
 std::string RingPicture::draw(const std::map<NodeId, std::string>& documents, const OutputTail& tail, Moment now) {
     Basis basis;
     basis.at = now.steady;
-    Json picture{{"served_by", self_.value}, {"version", ANEL_VERSION}, {"token", nullptr}, {"nodes", Json::array()}};
+    Json picture{
+        {"served_by", self_.value}, {"version", this_build().version}, {"token", nullptr}, {"nodes", Json::array()}};
     std::uint64_t pending = 0;
     for (const auto& [id, said] : documents) {
         const auto document = Json::parse(said, nullptr, false);

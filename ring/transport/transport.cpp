@@ -45,8 +45,12 @@ Result<std::unique_ptr<Transport>> Transport::open(zmq::context_t& context, cons
 
 Registration Transport::registration() const {
     const auto& host = own_host_.numeric();
-    return {options_.incarnation, to_text({host, control_.port()}), to_text({host, clients_.port()}),
-            options_.key.shown};
+    return {options_.incarnation,
+            to_text({host, control_.port()}),
+            to_text({host, clients_.port()}),
+            options_.key.shown,
+            this_build().version,
+            this_build().protocols};
 }
 
 Result<void> Transport::clients_are(const ClientKeys& keys) {

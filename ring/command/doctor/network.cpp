@@ -16,6 +16,7 @@
 #include "ring/command/doctor/running.hpp"
 #include "ring/command/listening.hpp"
 #include "ring/command/status/ask_nodes.hpp"
+#include "ring/core/version.hpp"
 #include "ring/daemon/own_address.hpp"
 #include "ring/keys/key_files.hpp"
 #include "ring/ledger/journal/ledger_file.hpp"
@@ -103,18 +104,11 @@ Finding judge_client_port(const NodeAnswer& answer) {
                            : fmt::format("takes no messages now: {}", field_of(*answer.status, "refuses_because")))};
 }
 
-/// The nodes that run each version. This program's version always has an entry.
-using Versions = std::map<std::string, std::vector<std::uint64_t>>;
-
-/// Checks that the nodes and this program have the same version.
-Finding judge_versions(const Versions& versions) {
-    if (versions.size() == 1) return {Level::ok, "versions", "all nodes", ANEL_VERSION};
-    std::string list;
-    for (const auto& [version, nodes] : versions) {
-        list += fmt::format("{}{} ({}{})", list.empty() ? "" : ", ", version, nodes.empty() ? "this program" : "nodes ",
-                            fmt::join(nodes, ","));
-    }
-    return {Level::warn, "versions", "all nodes", list + ": finish the upgrade"};
+/// Checks that the nodes and this program are of the same build.
+Finding judge_versions(const std::vector<NodeAnswer>& answers) {
+    const auto versions = versions_of(answers);
+    if (versions.empty()) return {Level::ok, "versions", "all nodes", version_text()};
+    return {Level::warn, "versions", "all nodes", versions + "; finish the upgrade"};
 }
 
 /// The smallest sufficient number of link ports. It is more than a ring uses at one time, because old links are
@@ -219,7 +213,6 @@ Findings check_network(const std::vector<Settings>& nodes, const std::vector<std
             if (one.what.ends_with(" port")) findings.push_back(std::move(one));
         }
     }
-    Versions versions{{ANEL_VERSION, {}}};
     std::uint64_t expected = settings.nodes_expected;
     for (std::size_t index = 0; const auto& [node, at] : living) {
         const auto& answer = running.answers[index++];
@@ -227,11 +220,10 @@ Findings check_network(const std::vector<Settings>& nodes, const std::vector<std
             judge_living(name(node), at, answer, running.told_by_own && node != running.own, timeout_ms));
         repeat_warnings(answer, findings);
         if (!answer.status) continue;
-        versions[field_of(*answer.status, "version")].push_back(node.value);
         expected = std::max(expected, parse_number(field_of(*answer.status, "nodes_expected")).value_or(0));
     }
     if (knows_all) findings.push_back(judge_number(settings, living.size(), expected));
-    if (!living.empty()) findings.push_back(judge_versions(versions));
+    if (!living.empty()) findings.push_back(judge_versions(running.answers));
     for (const auto& answer : ask_all(clients, timeout_ms, access)) {
         findings.push_back(judge_client_port(answer));
         repeat_warnings(answer, findings);

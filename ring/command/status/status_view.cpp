@@ -1,12 +1,15 @@
 #include "ring/command/status/status_view.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
+#include <map>
 #include <set>
 
 #include "common/lines.hpp"
 #include "ring/core/ledger.hpp"
+#include "ring/core/version.hpp"
 
 namespace anel::command {
 
@@ -164,6 +167,19 @@ static std::vector<std::string> warning_lines(const std::vector<NodeAnswer>& ans
     return lines;
 }
 
+std::string versions_of(const std::vector<NodeAnswer>& answers) {
+    std::map<std::string, std::vector<std::string>> builds{{version_text(), {"this program"}}};
+    for (const auto& answer : answers) {
+        if (!answer.status || !answer.status->contains("version")) continue;
+        const auto field = [&](const char* key) { return field_of(*answer.status, key); };
+        builds[version_text(field("version"), field("commit"))].push_back("node " + field("node"));
+    }
+    if (builds.size() == 1) return {};
+    std::vector<std::string> parts;
+    for (const auto& [build, users] : builds) parts.push_back(fmt::format("{}: {}", build, fmt::join(users, ", ")));
+    return fmt::to_string(fmt::join(parts, "; "));
+}
+
 /// One line if all nodes have the same settings. On several machines each folder may have its own.
 static std::vector<std::string> settings_lines(const std::vector<NodeAnswer>& answers) {
     std::set<std::string> summaries;
@@ -225,6 +241,7 @@ std::vector<std::string> table_of(const std::vector<NodeAnswer>& answers) {
                                     field("sequence"), holder, field("pending_messages")));
         if (const auto why = field("refuses_because"); why != "-") lines.back() += "  " + why;
     }
+    if (const auto versions = versions_of(answers); !versions.empty()) lines.push_back("versions: " + versions);
     for (auto& line : settings_lines(answers)) lines.push_back(std::move(line));
     for (auto& line : reader_lines(answers)) lines.push_back(std::move(line));
     for (auto& line : warning_lines(answers)) lines.push_back(std::move(line));

@@ -37,10 +37,13 @@ enum class Health {
 [[nodiscard]] std::vector<std::string> warnings_of(const NodeAnswer& answer);
 /// A line that names two nodes which are not of one ring, and says what to do; empty if there are none.
 [[nodiscard]] std::string two_rings_of(const std::vector<NodeAnswer>& answers);
+/// Who runs which build: "1.0.0 (commit 4f2a9c1): this program, node 0; 1.1.0 (commit 77be03d): node 1". Empty if all
+/// nodes run the build of this program.
+[[nodiscard]] std::string versions_of(const std::vector<NodeAnswer>& answers);
 [[nodiscard]] Health health_of(const std::vector<NodeAnswer>& answers);
 [[nodiscard]] int exit_code_of(Health health);
 [[nodiscard]] std::string name_of(Health health);
-/// The lines of the table: its heading, one for each answer, and those for the settings, the named readers and the warnings.
+/// The lines of the table: its heading, one for each answer, and those for versions, settings, named readers and warnings.
 [[nodiscard]] std::vector<std::string> table_of(const std::vector<NodeAnswer>& answers);
 /// A line if some node listens beyond its own machine and asks for no key; otherwise empty.
 [[nodiscard]] std::string warning_of(const std::vector<NodeAnswer>& answers);

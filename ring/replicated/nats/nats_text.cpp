@@ -1,12 +1,14 @@
 #include "ring/replicated/nats/nats_text.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <array>
 #include <sstream>
 
 #include "common/base64.hpp"
+#include "common/format_version.hpp"
 #include "common/limits.hpp"
 #include "common/lines.hpp"
 #include "ring/replicated/log_entry.hpp"
@@ -66,16 +68,19 @@ std::optional<StreamDescription> parse_description(std::string_view text) {
 
 std::string to_text(const Announcement& told) {
     const auto word = [](const std::string& text) { return text.empty() ? "-" : text; };
-    return fmt::format("{} {} {:016x} {:016x} {} {} {} {:016x}", told.what, told.id.value, told.number,
+    return fmt::format("{} {} {:016x} {:016x} {} {} {} {:016x} {} {}", told.what, told.id.value, told.number,
                        told.node.incarnation.value, word(told.node.nodes), word(told.node.clients), word(told.node.key),
-                       told.ledger.value);
+                       told.ledger.value, word(told.node.version),
+                       word(fmt::to_string(fmt::join(told.node.protocols, ","))));
 }
 
 std::optional<Announcement> parse_announcement(std::string_view text) {
     std::istringstream words{std::string{text}};
     Announcement told;
+    std::string protocols;
     words >> told.what >> told.id.value >> std::hex >> told.number >> told.node.incarnation.value >> told.node.nodes >>
-        told.node.clients >> told.node.key >> told.ledger.value;
+        told.node.clients >> told.node.key >> told.ledger.value >> told.node.version >> protocols;
+    told.node.protocols = parse_numbers(protocols);
     if (!words || told.id.value >= limits::nodes_max) return std::nullopt;
     return told;
 }
@@ -138,8 +143,13 @@ std::optional<StreamFacts> stream_facts_of(const JetStreamAnswer& info) {
 
 Result<StreamDescription> description_of(const StreamFacts& stream, const EngineAddress& address) {
     if (const auto about = parse_description(stream.description)) return *about;
-    return wrong_ledger(fmt::format("the stream {} is not of this version of Anel", stream_of(address)),
-                        "choose another name");
+    const auto what = "the stream " + stream_of(address);
+    // In every layout the description begins and ends alike.
+    const std::string_view text = stream.description;
+    const auto layout =
+        text.starts_with("anel ledger ") ? parse_number(text.substr(text.rfind(' ') + 1)) : std::nullopt;
+    if (layout > entry_format) return newer_format(what, *layout, entry_format);
+    return wrong_ledger(what + " is not of this version of Anel", "choose another name");
 }
 
 bool is_misplaced(std::uint64_t position, std::string_view expected) {

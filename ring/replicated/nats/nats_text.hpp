@@ -23,8 +23,8 @@ struct StreamDescription {
 [[nodiscard]] std::optional<StreamDescription> parse_description(std::string_view text);
 
 /// What a node tells the others, for example "lives 2 5d1c07a9e5b7f3a2 8f11c07a9e5b7f01 10.0.0.3:6000 10.0.0.3:5000
-/// rq:rM... 4a550839ecf2e550": node 2, its number, its incarnation, where it is, its key, and its ledger. The addresses
-/// and the key are "-" while it starts.
+/// rq:rM... 4a550839ecf2e550 1.0.0 7": node 2, its number, its incarnation, where it is, its key, its ledger, its
+/// release and its ring protocols. What it does not know while it starts is "-". A later release may add words.
 struct Announcement {
     std::string what;  ///< "lives", "beats" or "leaves"
     NodeId id;

@@ -9,10 +9,9 @@
 #include "common/limits.hpp"
 #include "common/result.hpp"
 #include "ring/core/messages.hpp"
+#include "ring/core/version.hpp"
 
 namespace anel {
-
-inline constexpr std::uint64_t ring_protocol_version = 7;
 
 // --- control port: one frame each ----------------------------------------------------------------
 
