@@ -167,14 +167,13 @@ Result<int> list_keys(const Folders& folders, const KeyOptions& options) {
         const auto* may = !push ? "read" : read ? "push, read" : "push";
         const auto limit = rate == 0 ? "" : fmt::format("; {} bytes per second at each node", rate);
         if (!options.json) fmt::print("{}: may {} as {}{}\n", name, may, fmt::join(ids, ", "), limit);
-        list.push_back({{"name", name}, {"ids", ids}, {"push", push}, {"read", read}});
-        if (rate != 0) list.back()["rate"] = rate;
+        list.push_back({{"name", name}, {"ids", ids}, {"push", push}, {"read", read}, {"rate", rate}});
     }
     if (const auto waiting = key_changes(folders); waiting && !waiting->empty()) {
         exit_code =
             fail("key", fmt::format("{} changes have not reached the ring yet", waiting->size()), exit_incomplete);
     }
-    if (options.json) print_json(list);
+    if (options.json) print_json({{"keys", list}});
     else if (files.empty())
         fmt::print("{}\n", keys_are_needed(folders).value_or(true) ? nobody_has_a_key
                                                                    : "no client has a key: the ring serves everybody");
@@ -245,6 +244,7 @@ Result<int> do_action(KeyOptions options) {
     if ((options.action == "list") != options.name.empty()) {
         return refusal("new and remove take the NAME of a client, and list takes none");
     }
+    if (options.json && options.action != "list") return refusal("--json is only for anel key list");
     if (options.action == "new") return make_key(files, options);
     const auto folders = ANEL_TRY(open_key_folders(options.data));
     return options.action == "list" ? list_keys(folders, options) : remove_key(files, folders, options);

@@ -32,7 +32,8 @@ Result<void> print_readers(FileSystem& files, OpenedLedger opened, const ReaderF
     for (const auto& reader : readers) {
         const auto& [name, committed_to, key] = reader;
         const auto behind = reader.behind(rounds.last_sequence());
-        list.push_back({{"name", name}, {"sequence", committed_to.value}, {"behind", behind}, {"key", key}});
+        list.push_back({{"name", name}, {"sequence", committed_to.value}, {"behind", behind}, {"key", nullptr}});
+        if (!key.empty()) list.back()["key"] = key;
         if (!flags.json) fmt::print(row, name, width, committed_to.value, behind, key.empty() ? "-" : key);
     }
     if (flags.json) print_json({{"readers", list}});
@@ -45,6 +46,8 @@ Result<void> do_reader_action(ReaderFlags flags) {
     if ((flags.action == "list") != flags.name.empty()) {
         return failure(ErrorCode::bad_configuration, "remove takes the NAME of a reader, and list takes none");
     }
+    if (flags.json && flags.action != "list")
+        return failure(ErrorCode::bad_configuration, "--json is only for anel reader list");
     FileSystem files;
     auto opened = ANEL_TRY(open_to_read(files, flags.data));
     if (flags.action == "list") return print_readers(files, std::move(opened), flags);

@@ -214,8 +214,11 @@ class Printed(unittest.TestCase):
     def list_keys(self):
         self.must("key", "new", "plain", "classic")
         self.must("key", "new", "limited", "classic", "--rate", 100000)
-        for key in self.parse(self.must("key", "list", "classic", "--json")):
-            self.check_object(key, "anel key list")
+        self.one("anel key list", "key", "list", "classic")
+        for action in ("key", "new", "third"), ("key", "remove", "plain"), ("reader", "remove", "billing"):
+            done = run(*action, "classic", "--json", cwd=self.folder)
+            self.assertEqual((done.returncode, done.stdout), (2, b""))
+            self.assertIn(b"--json is only for", done.stderr)
 
 
 class Page(unittest.TestCase):

@@ -180,8 +180,8 @@ class Keys(unittest.TestCase):
         server, _ = zmq.auth.load_certificate(self.path("data", ".anel", "server.key"))
         shown, _ = zmq.auth.create_certificates(self.folder, "bob", {"server": server})
         os.rename(shown, self.path("data", ".anel", "clients", "bob.key"))
-        self.assertEqual(json.loads(self.anel("key", "list", "--json"))[1],
-                         {"name": "bob", "ids": ["bob", "bob/*"], "push": True, "read": True})
+        self.assertEqual(json.loads(self.anel("key", "list", "--json"))["keys"][1],
+                         {"name": "bob", "ids": ["bob", "bob/*"], "push": True, "read": True, "rate": 0})
         with Node(self.data) as node:
             self.send(node, "bob.key_secret")
             with anel.Client(f"127.0.0.1:{node.port}", key=self.path("bob.key_secret")) as client:
