@@ -1,5 +1,6 @@
 """All JSON that Anel prints has the fields and types of docs/JSON.md, and that page has no others."""
 
+import base64
 import collections
 import json
 import pathlib
@@ -131,7 +132,8 @@ class Printed(unittest.TestCase):
     def send_and_read(self):
         self.send("one", "two")
         self.send("--id", b"\xff", b"\xfe")
-        self.send("x" * 2000, b"\xfe" * 2000, code=1)
+        text, binary = self.send("x" * 2000, b"\xfe" * 2000, code=1)["refused"]
+        self.assertEqual((text["message"], base64.b64decode(binary["message_base64"])), ("x" * 2000, b"\xfe" * 2000))
         (self.folder / "app.log").write_text("a line\n")
         self.send("--id", "resumed", "--resume", "--state", "resumed.state", "--file", "app.log")
         follower = self.start("send", *self.nodes, "--id", "follower", "--state", "f.state", "--follow", "app.log")

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "common/base64.hpp"
 #include "common/escape.hpp"
 #include "ring/command/commands.hpp"
 #include "ring/command/print_json.hpp"
@@ -24,13 +25,22 @@ std::string shown(std::string_view text) {
     return text.size() <= shown_bytes ? line : line + "...";
 }
 
+/// Adds a field that keeps every byte, as the format jsonl does: as NAME_base64 if the bytes are not UTF-8.
+void add_exactly(nlohmann::json& object, const std::string& name, const std::string& bytes) {
+    if (is_utf8(bytes)) {
+        object[name] = bytes;
+        return;
+    }
+    std::string encoded;
+    append_base64(encoded, bytes);
+    object[name + "_base64"] = encoded;
+}
+
 nlohmann::json failed_as_json(const std::vector<Failed>& list) {
     auto out = nlohmann::json::array();
     for (const auto& one : list) {
-        out.push_back({{"number", one.message},
-                       {"message", one.text},
-                       {"code", name_of(one.error.code)},
-                       {"error", to_text(one.error)}});
+        out.push_back({{"number", one.message}, {"code", name_of(one.error.code)}, {"error", to_text(one.error)}});
+        add_exactly(out.back(), "message", one.text);
     }
     return out;
 }
@@ -95,15 +105,16 @@ void print_advice(const Client& client, const Tally::Result& result) {
 void print_send_json(const std::string& client_id, const Tally::Result& result, double seconds,
                      const SourceSummary& source) {
     const auto& sequence = result.last.sequence;
-    print_json_line({{"client", client_id},
-                     {"durable", result.durable},
-                     {"last_sequence", sequence ? nlohmann::json(sequence->value) : nlohmann::json()},
-                     {"last_line", source.last_line ? nlohmann::json(*source.last_line) : nlohmann::json()},
-                     {"refused", failed_as_json(result.refused)},
-                     {"unknown", failed_as_json(result.unknown)},
-                     {"lost", lost_as_json(result.lost)},
-                     {"possible_losses", source.possible_losses},
-                     {"seconds", seconds}});
+    nlohmann::json json{{"durable", result.durable},
+                        {"last_sequence", sequence ? nlohmann::json(sequence->value) : nlohmann::json()},
+                        {"last_line", source.last_line ? nlohmann::json(*source.last_line) : nlohmann::json()},
+                        {"refused", failed_as_json(result.refused)},
+                        {"unknown", failed_as_json(result.unknown)},
+                        {"lost", lost_as_json(result.lost)},
+                        {"possible_losses", source.possible_losses},
+                        {"seconds", seconds}};
+    add_exactly(json, "client", client_id);
+    print_json_line(json);
 }
 
 int print_send_summary(const SendOptions& options, const Client& client, const Tally::Result& result, double seconds) {
