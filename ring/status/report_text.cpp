@@ -154,8 +154,8 @@ nlohmann::ordered_json status_object(const Report& report, const ProcessInfo& pr
     json["living"] = nlohmann::ordered_json::array();
     for (const auto& [id, at] : report.living) {
         json["living"].push_back({{"node", id.value},
-                                  {"nodes", at.nodes},
-                                  {"clients", at.clients},
+                                  {"address", at.clients},
+                                  {"cluster_address", at.nodes},
                                   {"version", at.version},
                                   {"protocols", at.protocols}});
     }

@@ -40,7 +40,7 @@ RunningNodes ask_running(const Settings& settings, int timeout_ms) {
     const auto own = node_of(*status);
     Registrations living;
     for (const auto& one : (*status)["living"]) {
-        living[node_of(one)] = {{}, field_of(one, "nodes"), field_of(one, "clients"), {}};
+        living[node_of(one)] = {{}, field_of(one, "cluster_address"), field_of(one, "address"), {}};
     }
     // This node is asked where it listens, because what it announces may be wrong. If it is paused, it is not listed.
     auto others = living;

@@ -34,6 +34,17 @@ struct StatusOptions {
     int interval_ms = 1000;
 };
 
+/// For programs; name_of() is for people.
+const char* code_of(Health health) {
+    switch (health) {
+        case Health::healthy: return "healthy";
+        case Health::degraded: return "degraded";
+        case Health::no_ring: return "no_ring";
+        case Health::no_answer: return "no_answer";
+    }
+    return "";
+}
+
 nlohmann::json answers_as_json(const std::vector<NodeAnswer>& answers, Health health) {
     auto nodes = nlohmann::json::array();
     for (const auto& answer : answers) {
@@ -42,7 +53,7 @@ nlohmann::json answers_as_json(const std::vector<NodeAnswer>& answers, Health he
         else one["error"] = answer.problem;
         nodes.push_back(std::move(one));
     }
-    nlohmann::json json{{"ring", name_of(health)}, {"nodes", nodes}};
+    nlohmann::json json{{"ring", code_of(health)}, {"nodes", nodes}};
     if (const auto line = two_rings_of(answers); !line.empty()) json["two_rings"] = line.substr(0, line.size() - 1);
     return json;
 }
@@ -127,7 +138,7 @@ Result<std::vector<NodeAnswer>> ask_ring(const StatusOptions& options, const Sta
         const auto is_it = [&](const NodeAnswer& one) {
             return one.status && field_of(*one.status, "node") == field_of(living, "node");
         };
-        if (std::ranges::none_of(found, is_it)) others.push_back(as_seen_from_here(field_of(living, "clients")));
+        if (std::ranges::none_of(found, is_it)) others.push_back(as_seen_from_here(field_of(living, "address")));
     }
     std::vector<NodeAnswer> answers;
     for (const auto& one : found) {
