@@ -20,7 +20,7 @@ struct BackupFlags {
 
 void print_report(const BackupReport& report, const BackupFlags& flags) {
     if (flags.json) {
-        print_json({{"sound", report.sound()},
+        print_json({{"complete", report.sound()},
                     {"last_round", report.last_round.value},
                     {"last_sequence", report.last_sequence.value},
                     {"output_bytes", report.output_bytes},

@@ -28,7 +28,7 @@ nlohmann::json report_as_json(const RepairReport& report) {
             {"last_round", report.last_round.value},
             {"last_sequence", report.last_sequence.value},
             {"adopted", report.adopted},
-            {"old_ledger", json_of(report.old_ledger)},
+            {"old_ledger_folder", json_of(report.old_ledger)},
             {"needs_adoption", report.needs_adoption()}};
 }
 
@@ -56,7 +56,7 @@ int run(const RepairFlags& flags) {
     }
     if (flags.json) {
         auto json = report_as_json(*report);
-        json["keys"] = clients_in(options.folder);
+        json["key_names"] = clients_in(options.folder);
         print_json(json);
     } else {
         for (const auto& line : describe(*report, options)) fmt::print("{}\n", line);

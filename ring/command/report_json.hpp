@@ -14,8 +14,14 @@ inline nlohmann::json json_of(const std::vector<AuditFinding>& findings) {
     auto all = nlohmann::json::array();
     for (const auto& finding : findings) {
         nlohmann::json one{{"kind", name_of(finding.kind)}, {"fault", finding.is_fault}, {"text", finding.line()}};
-        if (finding.bytes.end != 0) one["bytes"] = {finding.bytes.begin, finding.bytes.end};
-        if (finding.first.value != 0) one["sequences"] = {finding.first.value, finding.last.value};
+        if (finding.bytes.end != 0) {
+            one["offset"] = finding.bytes.begin;
+            one["bytes"] = finding.bytes.end - finding.bytes.begin;
+        }
+        if (finding.first.value != 0) {
+            one["first_sequence"] = finding.first.value;
+            one["last_sequence"] = finding.last.value;
+        }
         all.push_back(std::move(one));
     }
     return all;

@@ -367,7 +367,7 @@ class Outside(unittest.TestCase):
                     os.mkdir(os.path.join(copies, str(turn)))
                     done = ring.anel("backup", "--json", ring.data, os.path.join(copies, str(turn), "data"))
                     self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
-                    self.assertTrue(json.loads(done.stdout)["sound"])
+                    self.assertTrue(json.loads(done.stdout)["complete"])
                 done = ring.anel("backup", ring.data, os.path.join(copies, "2", "data"))
                 self.assertEqual(done.returncode, 2)
                 self.assertIn("it must be an empty folder", done.stderr)

@@ -69,7 +69,7 @@ int verify_proof(const std::string& file, const signing::PublicKey& key, ProofOu
                     {"difference", nullptr},
                     {"origin", origin},
                     {"sequence", proof->sequence().value},
-                    {"text", proof->leaf}});
+                    {"leaf", proof->leaf}});
     } else if (output == ProofOutput::text) {
         fmt::print("proved: {} has signed this as sequence {} of the tree {}\n{}", key.name(), proof->sequence().value,
                    origin, proof->leaf);

@@ -71,4 +71,4 @@ class SigningTest(ReadingTest):
         proof = self.must("prove", sequence, where, "--heads", heads or self.heads)
         checked = json.loads(self.must("verify", "--proof", "-", "--public-key", self.public, "--json", input=proof))
         self.assertEqual(checked["sequence"], sequence)
-        return checked["text"].encode()
+        return checked["leaf"].encode()
