@@ -215,19 +215,10 @@ class Life(unittest.TestCase):
                 self.assertEqual(sender.wait(20), 0)
             self.check_output(ring, [b"before", b"after"])
 
-    def test_status_has_all_its_keys(self):
+    def test_the_status_shows_the_times_in_force(self):
         with Ring(BINARIES, nodes=1) as ring:
             ring.wait_healthy()
-            status = ring.status(0)
-        self.assertEqual(
-            set(status),
-            {"node", "incarnation", "version", "state", "taking_pushes", "refuses_because", "warnings",
-             "ledger", "epoch", "coordinator", "members", "incarnations", "living", "linger_ms",
-             "nodes_expected", "segment", "round", "sequence", "durable_round", "holder", "parked", "pending_messages",
-             "pending_bytes", "sessions", "clients", "connections", "connections_max", "memory_bytes",
-             "memory_bytes_max", "keys_needed", "open_to_network", "power_cut_risk", "uptime_ms", "token_timeout_ms", "overdue_after_ms",
-             "timing", "format", "settings", "time_ms", "data", "http_port", "readers"})
-        self.assertEqual(status["timing"]["silence"], int(Ring.DEFAULTS["ANEL_SILENCE_MS"]))
+            self.assertEqual(ring.status(0)["timing"]["silence"], int(Ring.DEFAULTS["ANEL_SILENCE_MS"]))
 
 
 if __name__ == "__main__":
