@@ -12,7 +12,7 @@ struct Ending {
     std::string text;  ///< empty if the node was asked to stop
 };
 
-/// docs/OPERATIONS.md lists the exit codes.
+/// docs/reference/exit-codes.md lists the exit codes.
 [[nodiscard]] constexpr int exit_code_of(ErrorCode code) {
     switch (code) {
         case ErrorCode::sync_failed: return 10;

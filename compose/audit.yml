@@ -2,7 +2,7 @@
 #
 #   docker compose -f compose/docker-compose.yml -f compose/audit.yml up --build
 #
-# docs/AUDIT.md goes through it step by step. Settings, from the environment: ANEL_AUDIT (the folder for the key and the
+# docs/reference/audit.md goes through it. Settings, from the environment: ANEL_AUDIT (the folder for the key and the
 # heads, ../audit), ANEL_SIGNER_UID (the signer's user, 2000; it must not be the ring's) and ANEL_SIGNER_NAME (of a new
 # key, example.com/anel). If clients need keys, give the signer one, as share/readers.secure.yml does for its reader.
 

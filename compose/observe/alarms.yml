@@ -1,4 +1,4 @@
-# docs/OPERATIONS.md, section 4, says what to do about each alarm.
+# docs/reference/alarms.md says what to do about each alarm.
 groups:
   - name: anel
     rules:

@@ -11,7 +11,7 @@
 
 namespace anel::command {
 
-// Exit codes that all commands have (docs/OPERATIONS.md, section 8). The others are defined with their command.
+// Exit codes that all commands have (docs/reference/exit-codes.md). The others are defined with their command.
 inline constexpr int exit_success = 0;
 inline constexpr int exit_incomplete = 1;
 inline constexpr int exit_usage = 2;

@@ -1,4 +1,4 @@
-// How a node shares out the memory and the open files that it may have. docs/OPERATIONS.md has the same as a table.
+// How a node shares out the memory and the open files that it may have. docs/reference/limits.md has a table.
 #pragma once
 
 #include "common/result.hpp"

@@ -100,7 +100,7 @@ private:
                 fmt::format("{}/output.txt has other text where the journal's rounds belong: something was inserted or "
                             "removed before byte {}, or the file and .anel are from different times",
                             view_.folders.path.string(), journal_begin_.offset),
-                "put the right file back, or begin a new ledger (OPERATIONS.md, section 7)");
+                "put the right file back, or begin a new ledger (reference/restoring.md)");
         }
         return check_end(newest);
     }

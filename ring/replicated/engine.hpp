@@ -23,8 +23,8 @@ struct LogStart {
 
 /// What to do with a copy that may have more than the log.
 inline constexpr auto keep_this_folder =
-    "keep this node's folder, which may have the last copy of acked messages (SCALE.md, \"If the servers lose the "
-    "log\")";
+    "keep this node's folder, which may have the last copy of acked messages "
+    "(reference/machines.md, \"If the servers lose the log\")";
 
 /// A connection to an engine, with the log of one ledger.
 struct Engine {

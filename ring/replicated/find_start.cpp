@@ -58,7 +58,7 @@ std::string hint_for_copy(const CopyEnd& copy, Sequence shared) {
     const auto from = shared.value == 0 ? std::string{} : fmt::format(" --sequence {}..", shared.next().value);
     return fmt::format(
         "keep this node's folder, which may have the last copy of acked messages; anel read {}{} shows those that the "
-        "log may lack. SCALE.md, \"A folder that does not fit\", says how to go on",
+        "log may lack. reference/machines.md, \"A folder that does not fit\", says how to go on",
         copy.folder.string(), from);
 }
 

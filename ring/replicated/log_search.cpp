@@ -22,7 +22,7 @@ Result<void> check_placed(const ReplicatedLog::Entry& entry) {
         fmt::format("the servers' replicas differ: one has stored an append at position {} that it should "
                     "have refused, as happens in an upgrade from nats-server 2.10. Keep all folders, stop "
                     "all nodes, finish the upgrade, run anel migrate on the folder with the most rounds, and "
-                    "take a new name in ANEL_LEDGER (SCALE.md, \"Upgrading the servers\")",
+                    "take a new name in ANEL_LEDGER (reference/machines.md, \"Upgrading the servers\")",
                     entry.position));
 }
 

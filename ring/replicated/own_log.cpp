@@ -16,8 +16,9 @@ Result<std::optional<Mismatch>> mismatch_of(const Folders& folders, LedgerId own
         return Mismatch{fmt::format(
             "{0} is a copy of another ledger ({1:016x}, {2} has {3:016x}): check the name in ANEL_LEDGER. "
             "If it is right, give the node another folder, and keep this one: it may have the last copy of "
-            "acked messages, which anel read {0} shows (SCALE.md, \"A folder that does not fit\"). But if that ledger "
-            "was begun by mistake, on servers that had lost this one, see \"If the servers lose the log\" there",
+            "acked messages, which anel read {0} shows (reference/machines.md, \"A folder that does not fit\"). "
+            "But if that ledger was begun by mistake, on servers that had lost this one, "
+            "see \"If the servers lose the log\" there",
             folder, own.value, name, on_servers->value)};
     }
     if (ANEL_TRY(has_marker(folders, Marker::founder))) return std::nullopt;

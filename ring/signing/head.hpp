@@ -1,4 +1,4 @@
-// A signed head: a checkpoint as c2sp.org/tlog-checkpoint specifies it. docs/AUDIT.md shows one.
+// A signed head: a checkpoint as c2sp.org/tlog-checkpoint specifies it. See docs/reference/audit.md.
 #pragma once
 
 #include <optional>

@@ -1,4 +1,4 @@
-// The folder of signed heads: the names of its files, and how they are read and written. docs/AUDIT.md lists them.
+// The folder of signed heads: the names of its files, and how they are read and written (docs/reference/audit.md).
 #pragma once
 
 #include <filesystem>

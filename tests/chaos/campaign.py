@@ -171,7 +171,7 @@ class Campaign:
         node.start()
 
     def give_up_folder(self, node, line):
-        """SCALE.md, "A folder that does not fit". @return where the folder is kept; None: it is gone."""
+        """reference/machines.md, "A folder that does not fit". @return where the folder is kept; None: it is gone."""
         folder = folder_of(node)
         if "it has no message of its own" in line:
             self.events.append(Advised(folder, output_of(folder), None))

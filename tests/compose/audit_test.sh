@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The four steps of docs/AUDIT.md on a real engine, with the commands as they stand on the page.
+# The four steps of docs/reference/audit.md on a real engine, with the commands as they stand on the page.
 #
 #   audit_test.sh BIN_DIR    the programs of BIN_DIR put into the image
 #
@@ -21,7 +21,7 @@ cd "$stage"
 # step NUMBER: runs that block of commands of the page, and keeps what it prints in $stage/printed.
 step() {
     # shellcheck disable=SC2154  # of common.sh
-    awk -v wanted="$1" '/^```/ { inside = /^```sh/ && ++block == wanted; next } inside' "$root/docs/AUDIT.md" |
+    awk -v wanted="$1" '/^```/ { inside = /^```sh/ && ++block == wanted; next } inside' "$root/docs/reference/audit.md" |
         sed 's/docker compose/compose/; /^export/! s/$/ || return/' >"$stage/step.sh"
     [ -s "$stage/step.sh" ] || fail "the page has no block $1"
     # shellcheck source=/dev/null

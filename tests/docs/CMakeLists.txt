@@ -1,7 +1,7 @@
 # The commands, tables, pictures and links of the pages. The commands use the default ports, as people do.
 anel_test(readme LOCK default_ports)
 anel_test(explained TIER full LOCK default_ports)
-foreach(name audit disk links operations pictures reading)
+foreach(name audit disk guides links pictures reading reference)
   anel_test(${name})
 endforeach()
 # Each runs by itself, because one that lacks its program is skipped. Cron needs two minutes, and journald all of systemd.

@@ -1,4 +1,4 @@
-"""The commands of docs/READING.md, and the reader of docs/PROTOCOL.md, do what those pages say."""
+"""The commands of docs/READING.md and its reference, and the reader of docs/PROTOCOL.md, do what those pages say."""
 
 import json
 import os
@@ -12,6 +12,7 @@ from common import BINARIES, TIMEOUT, REPOSITORY, free_ports
 from ring import Ring, output_bytes  # after common, which says where it is
 
 PAGE = (REPOSITORY / "docs" / "READING.md").read_text(encoding="utf-8").split("\n## In a program")[0]
+REFERENCE = (REPOSITORY / "docs" / "reference" / "reading.md").read_text(encoding="utf-8")
 
 
 def blocks(text, language):
@@ -35,9 +36,8 @@ class Reading(unittest.TestCase):
 
     def test_each_command_of_the_page_works(self):
         self.start(ANEL_FORMAT="jsonl")
-        trip, choices, resume, export = blocks(PAGE, "sh")
-        self.assertEqual(self.shell(trip), "hello, ring\n")
-        self.shell("anel send --id orders/7 two three; anel send four")
+        choices, resume = blocks(PAGE, "sh")  # guides_test.py runs those that are shown with their output
+        self.shell("anel send 'hello, ring'; anel send --id orders/7 two three; anel send four")
         chosen = {}
         for line in choices.splitlines():
             printed = self.shell(line.replace("anel watch", "anel watch --count 4"))
@@ -45,16 +45,15 @@ class Reading(unittest.TestCase):
         self.assertEqual([chosen[option] for option in ("--sequence", "-n", "--client")], [[2, 3], [1, 2, 3, 4], [3]])
         self.shell(f"{resume}anel send five\n{resume}")
         self.assertEqual((self.folder / "billing.txt").read_text(), "hello, ring\ntwo\nthree\nfour\nfive\n")
-        self.assertEqual(self.shell(export), "output.000001.csv: 5 rows\n")
 
     def test_the_object_and_the_error_are_printed_as_the_page_shows_them(self):
         self.start()
         self.shell("anel send 'hello, ring'; anel rotate; anel send two; anel rotate")
         self.shell("anel send three four; anel rotate")
-        shown, printed = json.loads(blocks(PAGE, "json")[0]), json.loads(self.shell("anel read --sequence 1 --json"))
+        shown, printed = json.loads(blocks(REFERENCE, "json")[0]), json.loads(self.shell("anel read --sequence 1 --json"))
         self.assertEqual(list(printed.items()), list((shown | {"time": printed["time"]}).items()))
         os.remove(self.folder / "shared_data" / "output.000003.txt")
-        error = re.search(r"^anel read: .*\n", PAGE, re.MULTILINE)[0]
+        error = re.search(r"^anel read: .*\n", REFERENCE, re.MULTILINE)[0]
         self.assertEqual(self.shell("anel read --raw", code=1), "hello, ring\ntwo\n" + error)
 
     def test_the_reader_of_the_protocol_prints_the_output_from_its_oldest_file_on(self):

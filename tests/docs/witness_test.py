@@ -1,4 +1,4 @@
-"""The recipe of docs/AUDIT.md with a real witness, litewitness: it cosigns three heads in a row, and refuses a fork."""
+"""The recipe of docs/reference/audit.md with a real witness, litewitness: it cosigns three heads in a row, and refuses a fork."""
 
 import os
 import pathlib
@@ -16,7 +16,7 @@ from harness import wait_until  # after common, which says where they are
 from ports import free_ports
 from ring import Ring
 
-PAGE = (REPOSITORY / "docs" / "AUDIT.md").read_text(encoding="utf-8")
+PAGE = (REPOSITORY / "docs" / "reference" / "audit.md").read_text(encoding="utf-8")
 
 
 def is_listening(port):

@@ -1,4 +1,4 @@
-"""The table of writers in docs/RECIPES.md, with the real programs, while the sender is killed and away.
+"""The table of writers in docs/reference/sending.md, with the real programs, while the sender is killed and away.
 
 `./dev test release` gets the programs.
 """
@@ -11,8 +11,10 @@ import shutil
 import subprocess
 import unittest
 
-from common import TIMEOUT, wait_until
-from recipes_test import PAGE, TOOLS, Recipe, program
+from common import TIMEOUT, REPOSITORY, wait_until
+from recipes_test import TOOLS, Recipe, program
+
+PAGE = (REPOSITORY / "docs" / "reference" / "sending.md").read_text(encoding="utf-8")
 
 JAVA = """
 public class Writer {

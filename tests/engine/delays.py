@@ -2,7 +2,7 @@
 
     /usr/bin/python3 delays.py [TURNS]
 
-The table and plots of docs/SCALE.md come from it. A lone message is measured at the machine whose server leads the
+The table and plots of docs/reference/machines.md come from it. A lone message is measured at the machine whose server leads the
 log, and at another one.
 """
 
@@ -76,7 +76,7 @@ def write(results):
     rows = [(what, *(spread(results, f"delay-{ping}", key) for ping in PINGS)) for key, what in FIGURES.items()]
     table = markdown(("there and back", *(f"{ping} ms" for ping in PINGS)), rows)
     print(table)
-    page.rewrite(os.path.join(ROOT, "docs", "SCALE.md"), {"delays": table})
+    page.rewrite(os.path.join(ROOT, "docs", "reference", "machines.md"), {"delays": table})
     for name, title, unit, series in PLOTS:
         lines = {words: pictures.points(results, "delay", PINGS, key) for words, key in series.items()}
         svg = plots.line_plot(title, "ms from one machine to another and back", unit, lines,

@@ -152,7 +152,7 @@ class EngineTest(unittest.TestCase):
             self.assertIn("is a copy of another ledger", self.refused_start(node.environment, 12))
 
     def test_a_lost_log_is_made_anew_only_on_purpose(self):
-        """As docs/SCALE.md tells. A node with a misspelt name, or without one, is refused in the same way."""
+        """As docs/reference/machines.md tells. A node with a misspelt name, or without one, is refused in the same way."""
         with EngineRing(BINARIES) as ring:
             ring.wait_healthy()
             ring.wait_same(push_text(ring, 0, "before"))

@@ -150,7 +150,7 @@ class Machines(Campaign):
 
     # --- backups and other folders ------------------------------------------------------------------
     def begin_new_log(self, source):
-        """SCALE.md, "If the servers lose the log"."""
+        """reference/machines.md, "If the servers lose the log"."""
         self.events.append(WentBack(output_of(source), is_adopted=True))
         self.while_down()
         copies = [self.new_name("copy") for _ in self.nodes]

@@ -71,8 +71,8 @@ class OneNode(EngineRing):
 
 
 def user_of_the_page(without=None):
-    """Lines for a server, with the user `anel`, who has the permissions that docs/SCALE.md lists."""
-    page = open_bytes(os.path.join(HERE, "..", "..", "docs", "SCALE.md")).decode()
+    """Lines for a server, with the user `anel`, who has the permissions that docs/reference/machines.md lists."""
+    page = open_bytes(os.path.join(HERE, "..", "..", "docs", "reference", "machines.md")).decode()
     permissions = re.search(r"(?ms)^permissions \{.*?^\}", page)[0]
     if without:
         permissions = permissions.replace(f'"{without}"', '"other"')

@@ -1,4 +1,5 @@
-"""From nats-server 2.10, which Debian 13 has, to the version that Anel asks for: docs/SCALE.md, "Upgrading the servers"."""
+"""From nats-server 2.10, which Debian 13 has, to the version that Anel asks for:
+docs/reference/machines.md, "Upgrading the servers"."""
 
 import base64
 import os

@@ -288,10 +288,10 @@ class Pages(WithARing):
         self.start()
         self.push(b"tea")
         pages = self.PAGE + (PACKAGE / "README.md").read_text(encoding="utf-8")
-        blocks = [one for one in re.findall(r"^```python\n(.*?)^```", pages, re.M | re.S) if ":7001" in one]
+        blocks = [one for one in re.findall(r"^```python\n(.*?)^```", pages, re.M | re.S) if ":700" in one]
         self.assertEqual(len(blocks), 3)
         for block in blocks:
-            code = re.sub(r'"127\.0\.0\.1:7001.*?"', repr(self.feeds), block)
+            code = re.sub(r'"127\.0\.0\.1:700.*?"', repr(self.feeds), block)
             with subprocess.Popen([sys.executable, "-uc", code], env=WITH_PACKAGE, stdout=subprocess.PIPE) as program:
                 line = program.stdout.readline()
                 program.kill()

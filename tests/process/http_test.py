@@ -19,7 +19,7 @@ from common import (TIMEOUT, TIMEOUT_MS, REPOSITORY, Dealer, free_ports, is_stop
 from parts.http_ring import HttpRing, wait_picture
 from parts.load import read_output
 
-OPERATIONS = REPOSITORY / "docs" / "OPERATIONS.md"
+PAGES = [REPOSITORY / "docs" / f"{name}.md" for name in ("MONITORING", "reference/alarms", "reference/metrics")]
 FEED_METRICS = ("connections", "waiting", "round", "answers_total", "bytes_total", "refused_total", "dropped_total")
 
 
@@ -138,8 +138,7 @@ class Http(unittest.TestCase):
         self.assertEqual(metrics["anel_round_messages_sum"], 4)
         self.assertGreater(metrics["anel_fsync_seconds_count"], 0)
         self.assertAlmostEqual(metrics["anel_start_time_seconds"], time.time(), delta=120)
-        with open(OPERATIONS, encoding="utf-8") as file:
-            documented = set(re.findall(r"[`(](anel_[a-z_]+)", file.read()))
+        documented = {name for page in PAGES for name in re.findall(r"[`(](anel_[a-z_]+)", page.read_text(encoding="utf-8"))}
         self.assertGreater(len(documented), 20)
         self.assertLessEqual(documented, set(re.findall(r"^# TYPE (anel_\w+)", text, re.MULTILINE)))
 

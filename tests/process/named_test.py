@@ -124,7 +124,7 @@ class Named(ReadingTest):
         self.assertIn("make an empty file", run("export", ring.data, ring.rows)[2])
 
         page = (REPOSITORY / "docs" / "RETENTION.md").read_text(encoding="utf-8")
-        commands = re.findall(r"^anel (?:prune|reader|read) .*", page, re.MULTILINE)
+        commands = re.findall(r"(?<=^\$ )anel (?:prune|reader|read --reader) .*", page, re.MULTILINE)
         self.assertGreater(len(commands), 3)
         for command in commands:
             subprocess.run(command.replace("anel", ANEL, 1), shell=True, cwd=ring.folder, check=True, timeout=TIMEOUT,

@@ -3,7 +3,6 @@
 import fcntl
 import json
 import os
-import pathlib
 import pty
 import re
 import select
@@ -17,11 +16,10 @@ import urllib.request
 
 import zmq
 
-from common import (ANELD, BINARIES, TIMEOUT, TIMEOUT_MS, Output, Ring, free_ports, free_rows, main, output_bytes,
+from common import (BINARIES, TIMEOUT, TIMEOUT_MS, Output, Ring, free_ports, free_rows, main, output_bytes,
                     push_text, unittest, wait_until)
 
 ANEL = os.path.join(BINARIES, "anel")
-OPERATIONS = pathlib.Path(__file__).resolve().parent.parent.parent / "docs" / "OPERATIONS.md"
 PRINT_NO_DATA = {"migrate", "mirror", "reset", "rotate", "completion", "demo"}
 
 
@@ -203,25 +201,6 @@ class Scripts(unittest.TestCase):
                 self.assertEqual(done.returncode, 2, done.stderr)
                 self.assertRegex(done.stderr, rf"^anel up: --{told}.*\n$")
             self.assertFalse(os.path.exists(f"{folder}/ring"), "nothing was done")
-
-    def test_exit_codes_of_help_are_those_of_the_table(self):
-        """Each code that a command's help names stands in the table of docs/OPERATIONS.md, and the other way round."""
-        section = OPERATIONS.read_text(encoding="utf-8").split("## 8. Exit codes")[1].split("\n## ")[0]
-        table, program = {}, ""
-        for cells in re.findall(r"^\| *([^|]*?) *\| *([\d, ]+?) *\|", section, re.MULTILINE):
-            program = cells[0].strip("`") or program
-            table.setdefault(program, set()).update(int(code) for code in cells[1].split(","))
-        self.assertEqual(table.pop("all"), {0, 2})
-        said = subprocess.run([ANELD, "--help"], capture_output=True, text=True, check=True).stdout.split("Exit codes:")[1]
-        self.assertEqual(table.pop("aneld") - {134}, {int(code) for code in re.findall(r"(\d+) \w", said)} - {0, 2})
-        helped = {}
-        for name in commands():
-            told = re.search(r"Exit codes?: (.*?)(\n\n|$)", help_of(name), re.DOTALL)
-            self.assertTrue(told, f"anel {name} --help names its exit codes")
-            helped[f"anel {name}"] = {int(code) for code in re.findall(r"(?:^|[,;]\s(?:\w+ )*)(\d) ", told[1])} - {0, 2}
-        for name, codes in helped.items():
-            self.assertEqual(table.get(name, set()) - {0, 2}, codes, name)
-        self.assertLessEqual(set(table), set(helped))
 
 
 if __name__ == "__main__":

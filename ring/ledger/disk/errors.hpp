@@ -1,4 +1,4 @@
-// The ledger's most common errors, and their hints. docs/OPERATIONS.md has more.
+// The ledger's most common errors, and their hints. docs/reference/messages.md has more.
 #pragma once
 
 #include <fmt/format.h>
@@ -51,7 +51,7 @@ inline Hint put_back(const std::filesystem::path& folder) {
 
 /// For a file that cannot be read back; the cause has already named it.
 inline constexpr const char* good_copy =
-    "stop all nodes and put a good copy of that file back, or begin a new ledger (OPERATIONS.md, section 7)";
+    "stop all nodes and put a good copy of that file back, or begin a new ledger (reference/restoring.md)";
 
 }  // namespace hints
 }  // namespace anel

@@ -60,8 +60,8 @@ std::optional<Error> fault_of(const ServerFacts& server) {
     std::sscanf(server.version.c_str(), "%d.%d", &number.first, &number.second);
     if (number < version_least) {
         return unsafe(fmt::format("the server {} runs nats-server {}", server.name, server.version),
-                      fmt::format("use {}.{} or newer (SCALE.md, \"Upgrading the servers\"), {}", version_least.first,
-                                  version_least.second, unless));
+                      fmt::format("use {}.{} or newer (reference/machines.md, \"Upgrading the servers\"), {}",
+                                  version_least.first, version_least.second, unless));
     }
     if (server.syncs_always) return {};
     return unsafe(

@@ -55,8 +55,8 @@ public:
         // The names of inboxes differ each time, but the warning must stay the same.
         std::string said = words;
         if (const auto inbox = said.find("_INBOX."); inbox != said.npos) said.replace(inbox, said.npos, "_INBOX.>\"");
-        return fmt::format("{} says: {}; SCALE.md lists the permissions that a node needs", without_login(server_),
-                           said);
+        return fmt::format("{} says: {}; reference/machines.md lists the permissions that a node needs",
+                           without_login(server_), said);
     }
     /// Ends a subscription, but frees it much later: the library's reading thread may be about to use it.
     void retire(NatsSubscription subscription) {

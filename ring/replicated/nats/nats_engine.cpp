@@ -66,7 +66,7 @@ Result<void> check_no_node_lives(NatsRegister& nodes, const EngineAddress& addre
         ErrorCode::unreachable,
         fmt::format("the servers have no ledger {}, but nodes of it still run, so this one begins no new one",
                     address.name),
-        "see SCALE.md, \"If the servers lose the log\"");
+        "see reference/machines.md, \"If the servers lose the log\"");
 }
 
 /// Polls for the stream until it is there and can be trusted.

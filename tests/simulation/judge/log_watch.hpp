@@ -1,4 +1,4 @@
-// Reads a replicated log, from its description alone (docs/SCALE.md), and tells the judge what is decided in it.
+// Reads a replicated log, from its description alone (docs/reference/machines.md), and tells the judge what is decided.
 #pragma once
 
 #include "common/blob.hpp"
