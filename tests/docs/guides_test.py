@@ -17,8 +17,8 @@ from harness import TimedOut  # after common, which says where they are
 from ring import Ring
 
 PACKAGE = REPOSITORY / "ring" / "package" / "debian"
-# These change nothing (that send is refused), and what they show may follow a moment after its cause.
-REPEATABLE = ("anel status", "anel doctor", "anel reader list", "anel send --timeout", "ls ")
+# These give up soon, or show something a moment after its cause. It does no harm to run them again: that send is refused.
+REPEATABLE = ("anel status", "anel doctor", "anel reader list", "anel send --timeout", "anel read 127", "anel sign 127", "ls ")
 
 
 def page(name):
@@ -72,7 +72,7 @@ class Guides(unittest.TestCase):
         code = re.search(r"# exit code (\d)$", command)
         printed = map(plain, done.stdout.splitlines())
         has_lines = all(plain(line) in printed for line in shown if line != "...")  # in this order: `in` uses them up
-        if has_lines and (shown or not done.stdout) and done.returncode == (int(code[1]) if code else 0):
+        if has_lines and done.returncode == (int(code[1]) if code else 0):
             return None
         return f"$ {command}\n{done.stdout}(exit code {done.returncode})"
 

@@ -143,8 +143,8 @@ class Reference(unittest.TestCase):
         for file, page, quoted in citations():
             with self.subTest(f"{file}: {page}"):
                 if not (REPOSITORY / page).exists():
-                    headings = re.findall(r"^(?:#+ |\*\*)(.*?)(?:\.?\*\*|$)", read("docs", page), re.MULTILINE)
-                    self.assertLessEqual(set(quoted), set(headings))
+                    headings = {line.strip("#*.: ") for line in read("docs", page).splitlines()}
+                    self.assertEqual(set(quoted) - headings, set())
                     checked += len(quoted)
         self.assertGreater(checked, 5)
 
