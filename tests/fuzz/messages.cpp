@@ -31,8 +31,13 @@ void read_request(BytesView input) {
     require(messages_of(std::get<PushRequest>(*taken)) == messages_of(*push), "a push has the same messages as taken");
 }
 std::vector<Bytes> requests() {
-    return {encode(HelloRequest{"alice", {7}, {3}, {2}}), encode(ByeRequest{"alice", {7}}), encode(StatusRequest{}),
-            encode(NodesRequest{}), encode_push("alice", {7}, {1}, {{1'700'000'000'000'000, "hello"}, {2, "there"}})};
+    const auto with_options = as_bytes("\x98\x01\xa5hello\xa1x\x07\x03\x02\xa0\x81\xa1y\x91\xc0");
+    return {encode(HelloRequest{"alice", {7}, {3}, {2}}),
+            Bytes{with_options.begin(), with_options.end()},
+            encode(ByeRequest{"alice", {7}}),
+            encode(StatusRequest{}),
+            encode(NodesRequest{}),
+            encode_push("alice", {7}, {1}, {{1'700'000'000'000'000, "hello"}, {2, "there"}})};
 }
 
 /// No payload may end its line of the output, or its string.

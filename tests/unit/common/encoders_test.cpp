@@ -110,6 +110,24 @@ const std::vector<Refused> refused{
 
 }  // namespace
 
+// The trap: options must not get a hello past the check of its cursor.
+BOOST_AUTO_TEST_CASE(the_options_of_a_hello_are_passed_over_and_its_cursor_still_counts) {
+    const auto with = [](std::string_view cursor, const std::string& options) {
+        return "\x98\x01" + str("hello") + str("tea") + "\x07\x01\x02" + str(cursor) + options;
+    };
+    const auto options = "\x82" + str("zip") + "\xc3" + str("more") + "\x92\xc0\x80";
+    const HelloRequest plain{"tea", {7}, {1}, {2}};
+    BOOST_TEST((read<HelloRequest>(with("", options)) == plain));
+    BOOST_TEST((read<HelloRequest>(with("", "\x80")) == plain));
+    BOOST_TEST(!decode_hello_with_cursor(as_bytes(with("", options))));
+    BOOST_TEST(decode_hello_with_cursor(as_bytes(with("00000000000000ab:5:", options))).value().cursor.sequence.value ==
+               5U);
+    const auto large = "\x81" + str("x") + "\xda\x10\x01" + std::string(4097, 'x');
+    for (const auto& wrong : {std::string{"\x90"}, std::string{"\x81\x01"}, options + "\x01", large}) {
+        BOOST_TEST(refusal(with("", wrong)) == "the options must be a map of at most 4096 bytes, and end the request");
+    }
+}
+
 // The trap: an encoder packs a whole number as a float, 64 random bits as a negative number, or text as bin.
 BOOST_AUTO_TEST_CASE(whole_numbers_may_come_as_floats) {
     const auto request = read<HelloRequest>(hello(float64(0x1p53), float32(16), float64(4'294'967'296)));

@@ -25,7 +25,12 @@ struct Registered {
         id = *taken;
     }
     void sign_on() {
-        own = {Incarnation{id.value + 7}, "127.0.0.1:6000", "[::1]:5000", "rq:rM>}U?@Lns47E1%kR.o@n%FcmmsL/@{H8]yf7"};
+        own = {Incarnation{id.value + 7},
+               "127.0.0.1:6000",
+               "[::1]:5000",
+               "rq:rM>}U?@Lns47E1%kR.o@n%FcmmsL/@{H8]yf7",
+               "1.0.0",
+               {7, 8}};
         BOOST_REQUIRE(nodes->sign_on(own).has_value());
     }
     std::optional<RegisterFiles> nodes;

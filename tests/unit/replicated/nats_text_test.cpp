@@ -9,6 +9,20 @@ using namespace anel;
 
 BOOST_AUTO_TEST_SUITE(nats_text)
 
+BOOST_AUTO_TEST_CASE(a_stream_of_a_later_layout_is_called_newer_and_nobody_is_told_to_leave_it) {
+    StreamFacts stream;
+    stream.description = "anel ledger with other words layout 99";
+    const auto error = description_of(stream, {}).error();
+    BOOST_TEST(error.cause.find("is newer than this program (it has format version 99") != std::string::npos);
+    BOOST_TEST(error.hint.text == "leave it as it is, and upgrade Anel");
+}
+
+BOOST_AUTO_TEST_CASE(an_announcement_has_the_release_and_its_protocols_and_may_have_more_words) {
+    const Announcement told{"lives", {2}, 5, {{9}, "a:6000", "a:5000", "key", "1.0.0", {7, 8}}, {3}};
+    BOOST_TEST((parse_announcement(to_text(told) + " later words").value().node == told.node));
+    BOOST_TEST(parse_announcement(to_text(Announcement{"lives", {2}, 5, {}})).has_value());
+}
+
 BOOST_AUTO_TEST_CASE(only_a_new_entry_is_an_ack) {
     BOOST_TEST(position_of(parse_answer(R"({"stream": "ANEL_a", "seq": 7})")).value_or(0) == 7);
     BOOST_TEST(position_of(parse_answer(R"({"seq": 7, "duplicate": false})")).value_or(0) == 7);
