@@ -1,4 +1,4 @@
-"""The Python package, installed by pip as its README says, pushes to a real ring."""
+"""The Python package, installed by pip, pushes to a real ring."""
 
 import importlib.util
 import os

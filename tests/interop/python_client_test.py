@@ -18,7 +18,7 @@ sys.path.insert(0, str(PACKAGE))
 import anel  # noqa: E402
 import anel.aio  # noqa: E402
 
-from harness import BINARIES  # noqa: E402
+from harness import BINARIES, REPOSITORY  # noqa: E402
 from ports import free_ports  # noqa: E402
 from ring import IMPATIENT, Dealer, Ring, wait_until  # noqa: E402
 
@@ -305,17 +305,21 @@ class OnOneRing(unittest.TestCase):
                 self.assertEqual((future.done(), client.last_error), (True, None))
         asyncio.run(body())
 
-    def test_the_examples_of_its_readme_run(self):
-        blocks = re.findall(r"^```python\n(.*?)^```", (PACKAGE / "README.md").read_text(encoding="utf-8"), re.M | re.S)
-        self.assertEqual(len(blocks), 6)
-        for block in blocks[:2]:  # python_logging_test.py and reader_test.py run the others
-            code = re.sub(r'"127\.0\.0\.1:5001\.\.5004"|\["127.*?\]', repr(self.ring.addresses()), block)
-            self.assertNotIn(":5001", code)
+    def test_the_examples_of_its_guide_run(self):
+        guide = (REPOSITORY / "docs" / "PYTHON.md").read_text(encoding="utf-8")
+        # python_logging_test.py and reader_test.py run the others.
+        examples = re.findall(r"^```python\n([^`]*)```\n\n```text\n([^`]*)```", guide, re.M)
+        self.assertEqual(len(examples), 3)
+        with anel.Client(self.ring.addresses()) as client:
+            before = client.send("before the examples").sequence
+        for block, shown in examples:
+            code = block.replace('"127.0.0.1:5000..5002"', repr(self.ring.addresses()))
+            self.assertNotIn(":5000.", code)
             done = subprocess.run([sys.executable, "-c", code], env=dict(os.environ, PYTHONPATH=str(PACKAGE)),
                                   timeout=60, capture_output=True, text=True, check=False)
             self.assertEqual((done.returncode, done.stderr), (0, ""))
-            self.assertIn("Durable(sequence=", done.stdout)
-        self.assertEqual(self.times_in_output("message 999"), 2)
+            self.assertIn(done.stdout, (f"{before + int(shown)}\n", "None\n"))  # None: it had to be sent again
+        self.assertEqual([self.times_in_output(f"{word} 999") for word in ("message", "posted", "task")], [1, 1, 1])
 
     def test_posts_pushes_and_sends_are_written_in_the_order_of_the_calls(self):
         async def body():

@@ -15,7 +15,7 @@ sys.path.insert(0, str(PACKAGE))
 
 import anel.logging  # noqa: E402
 
-from harness import BINARIES, TIMEOUT  # noqa: E402
+from harness import BINARIES, REPOSITORY, TIMEOUT  # noqa: E402
 from ports import free_ports  # noqa: E402
 from ring import Ring, wait_until  # noqa: E402
 
@@ -33,7 +33,7 @@ def numbered(name, count):
 
 
 def example_with(word):
-    blocks = re.findall(r"^```python\n(.*?)^```", (PACKAGE / "README.md").read_text(encoding="utf-8"), re.M | re.S)
+    blocks = re.findall(r"^```python\n(.*?)^```", (REPOSITORY / "docs/PYTHON.md").read_text(encoding="utf-8"), re.M | re.S)
     return next(block for block in blocks if word in block)
 
 
@@ -92,8 +92,8 @@ logging.info("parent again")
         self.assertEqual(self.ring.anel("read", self.ring.data, "--raw", "--client", "orders/*").stdout.splitlines(),
                          ["parent", "child", "parent again"])
 
-    def test_the_example_of_the_readme_runs(self):
-        self.run_quietly(example_with("dictConfig").replace("127.0.0.1:5001..5004", self.ring.addresses()))
+    def test_the_example_of_the_guide_runs(self):
+        self.run_quietly(example_with("dictConfig").replace("127.0.0.1:5000..5002", self.ring.addresses()))
         self.assertRegex("".join(self.written()), r"^[-\d]+ [:,\d]+ \d+ INFO the kettle is on$")
 
     def test_a_record_that_was_waited_for_survives_a_sudden_end(self):
@@ -115,7 +115,7 @@ for number in range(5000):
 """)
         self.assertEqual(self.written(), numbered("record", 5001))
 
-    def test_with_the_line_of_the_readme_sigterm_loses_nothing(self):
+    def test_with_the_line_of_the_guide_sigterm_loses_nothing(self):
         program = self.start(example_with("SIGTERM") + """
 configure(wait=False)
 for number in range(2000):

@@ -287,11 +287,12 @@ class Pages(WithARing):
     def test_the_short_readers_of_the_pages_print_a_message(self):
         self.start()
         self.push(b"tea")
-        pages = self.PAGE + (PACKAGE / "README.md").read_text(encoding="utf-8")
-        blocks = [one for one in re.findall(r"^```python\n(.*?)^```", pages, re.M | re.S) if ":7001" in one]
+        pages = self.PAGE + "".join((REPOSITORY / "docs" / name).read_text(encoding="utf-8")
+                                    for name in ("PYTHON.md", "reference/python.md"))
+        blocks = [one for one in re.findall(r"^```python\n(.*?)^```", pages, re.M | re.S) if ":700" in one]
         self.assertEqual(len(blocks), 3)
         for block in blocks:
-            code = re.sub(r'"127\.0\.0\.1:7001.*?"', repr(self.feeds), block)
+            code = re.sub(r'"127\.0\.0\.1:700.*?"', repr(self.feeds), block)
             with subprocess.Popen([sys.executable, "-uc", code], env=WITH_PACKAGE, stdout=subprocess.PIPE) as program:
                 line = program.stdout.readline()
                 program.kill()
