@@ -14,7 +14,7 @@
 # ANEL_RETENTION_BYTES and ANEL_RETENTION_DAYS (how much of the output is retained; by default all),
 # ANEL_COMPRESS (zstd: archives).
 #
-# README.md has the ways to share the file with others.
+# docs/CONTAINERS.md is the guide.
 #
 # With `--profile observe` Prometheus (ANEL_HOST_PROMETHEUS_PORT, 9090) and Grafana (ANEL_HOST_GRAFANA_PORT, 3000) run
 # beside the ring, with what compose/observe/ has for them.

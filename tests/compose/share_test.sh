@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The ways to share a ring's output (compose/README.md), each on a real engine: readers of a named volume and without it,
+# The ways to share a ring's output (docs/reference/containers.md), each on a real engine: readers of a named volume and without it,
 # two rings and a reader of both, rotated files made into rows, and what a node says of a folder that it may not write.
 #
 #   share_test.sh BIN_DIR    the programs of BIN_DIR put into the image
