@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # The first command of the README as people type it, with no setting and an empty image store: in a clone on this
-# machine's disk, and in one that is shared as a desktop shares it. Run it through today.sh.
+# machine's disk, and in one that is shared as a desktop shares it. Between the two it follows docs/ASSIGNMENT.md. The image
+# has the programs of the Debian package. Run it through today.sh.
 #
 #   first_test.sh BIN_DIR | --from-sources
 set -euo pipefail
@@ -14,7 +15,13 @@ project=anel
 files=()
 nodes=(cluster_sync_{1,2,3,4,5})
 log=$stage/first.log
-stage_clone "$1"
+programs=$1
+if [ "$1" != --from-sources ]; then
+    (cd "$1/.." && cpack -B "$stage/cpack") >"$log" 2>&1 || { cat "$log"; fail "cpack"; }
+    dpkg-deb -x "$stage"/cpack/anel_*.deb "$stage/package"
+    programs=$stage/package/usr/bin
+fi
+stage_clone "$programs"
 engine_start
 [ "$1" != --from-sources ] || healthy_within=1800
 
@@ -37,13 +44,14 @@ press_ctrl_c() {
         { tail -n 60 "$log"; fail "not all have ended well: $(state '{{.Name}} {{.State.Status}} {{.State.ExitCode}}' | xargs)"; }
 }
 
-# pushes_and_sees FOLDER TEXT: the README's client, and tail -F of the folder's output.txt.
+# pushes_and_sees FOLDER TEXT: the assignment's client, and tail -F of the folder's output.txt.
 pushes_and_sees() {
     local answer tail
     tail -n +1 -F "$1/output.txt" >"$stage/seen" 2>/dev/null &
     tail=$!
-    answer=$(sed -n '/^```python/,/^```$/ { /^```/d; s/hello, ring/'"$2"'/; p }' "$root/README.md" | timeout 60 /usr/bin/python3 -)
-    [[ $answer == "OK "* ]] || fail "the README's client was told: $answer"
+    answer=$(sed -n '/^```python/,/^```$/ { /^```/d; s/hello, ring/'"$2"'/; p }' "$root/docs/ASSIGNMENT.md" |
+        timeout 60 /usr/bin/python3 -)
+    [[ $answer == "OK "* ]] || fail "the assignment's client was told: $answer"
     wait_until 60 "tail -F does not show '$2'" grep -qx "Mensagem: $2" "$stage/seen"
     kill "$tail"
 }
@@ -61,14 +69,37 @@ stays_as_it_is() {
     docker compose exec -T cluster_sync_1 anel status >/dev/null || fail "anel status in a node"
 }
 
+page_of_node_1_goes_on_without_node_0() {
+    local link
+    link=$(inside cluster_sync_1 anel status --page | sed -n 1p)
+    docker kill "$(containers cluster_sync_1)" >/dev/null
+    /usr/bin/python3 -c 'import sys, urllib.request as web; web.build_opener(web.HTTPCookieProcessor).open(sys.argv[1])' \
+        "${link/:8080/:8081}" || fail "there is no status page at 8081"
+    docker start "$(containers cluster_sync_1)" >/dev/null
+    wait_until "$healthy_within" "node 0 does not come back" healthy cluster_sync_1
+}
+
+# The page's numbers are not compared, so the order is checked here. A busy machine may spread its messages over several rounds.
+follows_the_assignment() {
+    tail -n +1 -F shared_data/output.txt >"$stage/seen" 2>/dev/null &
+    local tail=$!
+    timeout 400 /usr/bin/python3 "$root/tests/docs/tutorial.py" ASSIGNMENT.md bash >"$log" 2>&1 ||
+        { tail -n 60 "$log"; fail "docs/ASSIGNMENT.md"; }
+    wait_until 60 "the last message of the assignment is missing" grep -q "while one sleeps" "$stage/seen"
+    kill "$tail"
+    awk '/^####/ { last = 0 } / stamped / { if ($3 < last) wrong = 1; last = $3 } END { exit wrong }' "$stage/seen" ||
+        fail "a round is not in the order of its timestamps"
+    [ ! -e shared_data/output.txt ] || fail "the assignment does not start afresh"
+}
+
 # ---- on this machine's disk ----------------------------------------------------------------------------------------
 
 cd "$stage"
 first_command
-pushes_and_sees shared_data "on a disk"
 [ -f shared_data/.anel/ledger ] || fail "the ledger is not in shared_data"
 ! grep "cannot hold a ledger" "$log" || fail "it speaks of a volume"
 stays_as_it_is
+page_of_node_1_goes_on_without_node_0
 press_ctrl_c
 say "on a disk: the first command works, and the ledger is in shared_data"
 
@@ -78,6 +109,8 @@ tail -n 20 "$log" | grep -q "there is no ledger beside it" || { cat "$log"; fail
 docker compose stop >/dev/null 2>&1
 docker compose run --rm --no-deps -T cluster_sync_1 anel reset --yes >"$log" 2>&1 || { cat "$log"; fail "anel reset"; }
 [ ! -e shared_data/output.txt ] || fail "anel reset has left the output"
+follows_the_assignment
+say "the assignment goes as its page shows"
 docker compose down -v >/dev/null 2>&1
 
 # ---- on a share whose owner nobody may change ----------------------------------------------------------------------

@@ -1,4 +1,4 @@
-"""A terminal beside a ring, as SVG: what the commands of the README really print."""
+"""A terminal beside a ring, as SVG: what the commands really print."""
 
 import html
 import os
