@@ -1,4 +1,4 @@
-"""Every link between the pages leads to a file, and to the heading or section that it names."""
+"""What mkdocs cannot check: links to a heading or a section, and the links of pages outside docs/. docs.site has the rest."""
 
 import re
 import unittest
@@ -24,7 +24,8 @@ def broken(page):
     for path, name, section in LINK.findall(text):
         target = page.parent / path if path else page
         if not target.exists():
-            yield path
+            if not page.is_relative_to(REPOSITORY / "docs"):
+                yield path
         elif name and name not in map(anchor, headings(target)):
             yield f"{path}#{name}"
         elif section and not any(re.match(rf"{re.escape(section)}\.? ", heading) for heading in headings(target)):
@@ -32,7 +33,7 @@ def broken(page):
 
 
 class Links(unittest.TestCase):
-    def test_each_link_leads_somewhere(self):
+    def test_each_link_leads_to_what_it_names(self):
         pages = [*REPOSITORY.glob("*.md"), *(page for folder in FOLDERS for page in (REPOSITORY / folder).rglob("*.md"))]
         self.assertGreater(len(pages), 10)
         for page in pages:
