@@ -29,7 +29,7 @@ def on_config(config):
     def entry(title, link):
         return {title: from_root("docs/index.md", link + "index.md" if link.endswith("/") else link)}
     _, *parts = (ROOT / "docs/index.md").read_text(encoding="utf-8").split("\n## ")
-    config["nav"] = [{"Anel": "README.md"}, {"All pages": "docs/index.md"}]
+    config["nav"] = [{"Home": "README.md"}, {"All pages": "docs/index.md"}]
     for part in parts:
         config["nav"].append({part.split("\n")[0]: [entry(*one) for one in re.findall(r"\[(.+?)\]\((.+?)\)", part)]})
     return config
@@ -71,3 +71,8 @@ def on_files(files, config):
         elif not pathlib.Path(path).suffix:  # mkdocs reports only the others
             log.warning("A page links to '%s', which does not exist.", path)
     return files
+
+
+def on_page_markdown(markdown, **_):
+    """The decisions begin lists directly below a bold word, but mkdocs needs an empty line there."""
+    return re.sub(r"(?m)^(\*\*.*\*\*)\n- ", r"\1\n\n- ", markdown)

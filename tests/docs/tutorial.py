@@ -66,7 +66,7 @@ def check(page, shell, commands, shown):
 
 def follow(page, shell_command, **options):
     with subprocess.Popen(shell_command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, **options) as shell:
-        typed(shell, REPORT_FAILURES + "trap 'jobs -p | xargs -r kill' EXIT\n")
+        typed(shell, REPORT_FAILURES + "trap 'jobs -p | xargs -r kill; wait' EXIT\n")
         for language, code, shown in steps(page):
             check(page, shell, f"/usr/bin/python3 <<'END'\n{code}END\n" if language == "python" else code, shown)
 
