@@ -287,7 +287,8 @@ class Pages(WithARing):
     def test_the_short_readers_of_the_pages_print_a_message(self):
         self.start()
         self.push(b"tea")
-        pages = self.PAGE + (PACKAGE / "README.md").read_text(encoding="utf-8")
+        pages = self.PAGE + "".join((REPOSITORY / "docs" / name).read_text(encoding="utf-8")
+                                    for name in ("PYTHON.md", "reference/python.md"))
         blocks = [one for one in re.findall(r"^```python\n(.*?)^```", pages, re.M | re.S) if ":700" in one]
         self.assertEqual(len(blocks), 3)
         for block in blocks:
