@@ -52,7 +52,7 @@ set(python /usr/bin/python3)  # Debian's own, which has the modules that apt-get
 set(CMAKE_UNITY_BUILD ON)
 
 # In a new build tests begin in this order, so folders with long tests come first.
-foreach(folder fail_points compose package kernels engine chaos unit process interop traces simulation docs page bench install layout
+foreach(folder fail_points compose package kernels engine chaos unit process interop compatibility traces simulation docs page bench install layout
                model mutants systems fuzz)
   add_subdirectory(${folder})
 endforeach()

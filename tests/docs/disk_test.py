@@ -9,6 +9,7 @@ import tempfile
 import unittest
 
 from common import BINARIES, REPOSITORY, free_ports, wait_until
+from harness import crc32c
 
 PAGE = (REPOSITORY / "docs" / "DISK.md").read_text(encoding="utf-8")
 PAGE_BYTES, RECORDS = 4096, 8192
@@ -25,18 +26,6 @@ def read(heading, data, at=0):
     """{field: its number, or its bytes}, as the table says."""
     return {name: int.from_bytes(data[at + byte:at + byte + size], "little") if size <= 8 and name != "magic"
             else data[at + byte:at + byte + size] for byte, size, name in fields(heading)}
-
-
-def crc32c(data, table=[]):  # pylint: disable=dangerous-default-value
-    if not table:
-        for value in range(256):
-            for _ in range(8):
-                value = value >> 1 ^ (0x82f63b78 if value & 1 else 0)
-            table.append(value)
-    crc = 0xffffffff
-    for byte in data:
-        crc = table[(crc ^ byte) & 255] ^ crc >> 8
-    return crc ^ 0xffffffff
 
 
 def printed(name):

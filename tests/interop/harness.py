@@ -1,5 +1,6 @@
 """What all tests in Python share: where the programs are, how a test waits, and how it says that it cannot run."""
 
+import functools
 import itertools
 import os
 import pathlib
@@ -43,6 +44,21 @@ def report_figure(what, value, limit):
     print(f"figure: {what}: {value:.3g}, at most {limit:.3g}", file=sys.stderr)
     if "ANEL_LIMITS" in os.environ and value > limit:
         raise AssertionError(f"{what}: {value:.3g} is more than {limit:.3g}")
+
+
+@functools.cache
+def crc32c_of_byte(value):
+    for _ in range(8):
+        value = value >> 1 ^ (0x82f63b78 if value & 1 else 0)
+    return value
+
+
+def crc32c(data):
+    """The checksum of the ledger's files."""
+    crc = 0xffffffff
+    for byte in data:
+        crc = crc32c_of_byte((crc ^ byte) & 255) ^ crc >> 8
+    return crc ^ 0xffffffff
 
 
 def skip_file(why):
