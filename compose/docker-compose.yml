@@ -112,6 +112,9 @@ services:
       - |
         give() { chown ${ANEL_UID:-1000}:${ANEL_GID:-1000} "$$1"; }
         can_hold_ledger() { anel doctor --file-system /shared_data && give /shared_data; } >/dev/null 2>&1
+        if [ "$$(stat -c %u /shared_data/.anel 2>/dev/null)" = 0 ]; then  # root has run ./dev up here
+          chown -R --from=0 ${ANEL_UID:-1000}:${ANEL_GID:-1000} /shared_data || true
+        fi
         if [ -n "$$(ls -A /shared_data/.anel 2>/dev/null)" ] || can_hold_ledger; then
           ln -sfn /shared_data /ring/shared_data
         else

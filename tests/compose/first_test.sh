@@ -103,6 +103,10 @@ page_of_node_1_goes_on_without_node_0
 press_ctrl_c
 say "on a disk: the first command works, and the ledger is in shared_data"
 
+chown -R 0:0 shared_data
+docker compose run --rm -T setup >"$log" 2>&1 || { cat "$log"; fail "setup"; }
+[ -z "$(find shared_data ! -uid 1000)" ] || fail "the nodes cannot continue a ledger that root has made with ./dev up"
+
 rm -r shared_data/.anel
 ! docker compose up >"$log" 2>&1 </dev/null || fail "up succeeds without the ledger"
 tail -n 20 "$log" | grep -q "there is no ledger beside it" || { cat "$log"; fail "the reason is not among the last lines"; }
