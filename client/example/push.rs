@@ -36,7 +36,7 @@ fn answer(socket: &zmq::Socket, wanted: &str) -> Result<Vec<Field>, Box<dyn Erro
         let answer: Vec<Field> = rmp_serde::from_slice(&socket.recv_bytes(0)?)?;
         match &answer[1..] {
             [Text(kind), ..] if kind == wanted => return Ok(answer),
-            [Text(kind), _, _, Text(code), text] if kind == "reject" && FINAL.contains(&code.as_str()) => {
+            [Text(kind), _, _, Text(code), text, ..] if kind == "reject" && FINAL.contains(&code.as_str()) => {
                 eprintln!("refused: {code} {text:?}");
                 exit(1)
             }

@@ -30,8 +30,7 @@ class Reading(unittest.TestCase):
 
     def begin(self, start=f"{LEDGER}:4:{HASH}", feeds="a:1"):
         self.tailer = Tailer(parse_nodes(feeds), start)
-        if start == "oldest":
-            self.answer(*extent(5))
+        self.answer(*extent(5))
         self.answer(*batch(4))
 
     def answer(self, *fields):
@@ -41,10 +40,11 @@ class Reading(unittest.TestCase):
         return asked
 
     def test_fields_that_a_later_node_appends_are_passed_over_but_not_a_later_format(self):
-        self.tailer = Tailer(parse_nodes("a:1"), "oldest")
-        self.answer("bounds", LEDGER, "parquet", *extent(5)[3:])
-        self.assertIn("newer than this reader", self.tailer.error_text)
-        self.answer(*extent(5), {"x": None})
+        for start in f"{LEDGER}:4:{HASH}", "oldest":
+            self.tailer = Tailer(parse_nodes("a:1"), start)
+            self.assertEqual(self.answer("bounds", LEDGER, "parquet", *extent(5)[3:])[0], "find")
+            self.assertIn("newer than this reader", self.tailer.error_text)
+        self.answer(*extent(5), {1: 2}, {(1, 2): None})
         self.answer(*batch(4), 0, {"x": None})
         self.answer(*batch(5, (5, 1, TEA)), 0, {"x": None})
         self.assertEqual(self.tailer.position.next().sequence, 5)
@@ -156,7 +156,7 @@ class Wire(unittest.TestCase):
         for known in (["ack", "tea", 2, 9, 1, [8, 2], HASH, ""], ["welcome", "tea", 0, 2, {"session_epoch": 1}],
                       ["busy", "tea", 1, 5], ["reject", "tea", 1, "gap", "why"], ["bye", "tea"], ["nodes", 1, ["a:1"]]):
             with self.subTest(known):
-                self.assertEqual(wire.decode(msgpack.packb([1, *known, 7, {"x": [None]}])),
+                self.assertEqual(wire.decode(msgpack.packb([1, *known, 7, {"x": [None]}, {1: 2}])),
                                  wire.decode(msgpack.packb([1, *known])))
 
     def test_answers_that_no_node_sends_are_told_from_those_of_kinds_to_come(self):

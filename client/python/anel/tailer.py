@@ -12,6 +12,7 @@ import msgpack
 from .messages import Message, RoundText
 from .options import Address
 from .outcome import Unreadable
+from .wire import unpack
 
 Start = Union[str, int, datetime]  # "oldest", "end" or a cursor; a sequence; a time
 
@@ -58,6 +59,7 @@ class Position:
         self._start = start
         self._since: datetime | None = None
         self._cursor: Cursor | None = None  # None: the start is not found yet
+        self._knows_format = False  # a node has said that the output is in a format that this reader can parse
         self.begun: Cursor | None = None  # the start, once a node has checked it
         self._last: Message | None = None  # the last one that next() has given
         self._empty_answers = 0  # in a row
@@ -94,7 +96,7 @@ class Position:
         return Cursor.parse(self._last.cursor) if self._last else self.begun
 
     def request(self) -> list[Any]:
-        if self._cursor is None or self._removed:
+        if not self._knows_format or self._removed:
             return [VERSION, "find", (self._since - _EPOCH) // _MICROSECOND if self._since else 0, 0, 0]
         return [VERSION, "read", str(self._cursor), BATCH_BYTES if self.begun else 0]
 
@@ -136,6 +138,7 @@ class Position:
             if oldest <= self._cursor.sequence + 1:
                 raise removed  # the next messages lie in a hole, after older ones that are still there
             self._cursor = Cursor(self._cursor.ledger, oldest - 1)
+        self._knows_format = True
 
     def _take_batch(self, after: Cursor, rounds: list[RoundText]) -> None:
         assert self._cursor is not None
@@ -208,7 +211,7 @@ class Asker:
             self._timeout = TIMEOUT_MIN
         self._asked_at = None
         try:
-            match msgpack.unpackb(frame, unicode_errors="replace"):
+            match unpack(frame, "replace"):
                 case [1, "reject", str(code), str(text), int(resume), *_]:
                     if code in FINAL and not self._refusal:
                         self._refusal = Unreadable(code, text, resume or None)

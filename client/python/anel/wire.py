@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import struct
 from itertools import chain, islice, repeat
 from typing import Any, Iterator, NamedTuple, Sequence, Union
@@ -133,10 +134,30 @@ def push(client_id: str, instance: int, first: int, messages: list[bytes]) -> by
     return b"".join([b"\x96", fields[1:], _COUNT.pack(0xDC, len(messages)), *messages])
 
 
+def unpack(frame: bytes, unicode_errors: str) -> Any:
+    """As msgpack.unpackb(), but a field of the array that Python cannot hold becomes None, such as a map whose keys are
+    numbers. It may be one that a later release has appended.   @raise ValueError, msgpack.UnpackException"""
+    try:
+        return msgpack.unpackb(frame, unicode_errors=unicode_errors)
+    except (ValueError, TypeError):
+        unpacker = msgpack.Unpacker()
+    unpacker.feed(frame)
+    fields: list[Any] = []
+    for _ in range(unpacker.read_array_header()):
+        begin = unpacker.tell()
+        unpacker.skip()
+        fields.append(None)
+        with contextlib.suppress(ValueError, TypeError):
+            fields[-1] = msgpack.unpackb(frame[begin : unpacker.tell()], unicode_errors=unicode_errors)
+    if unpacker.tell() != len(frame):
+        raise ValueError("bytes follow the array")
+    return fields
+
+
 def decode(frame: bytes) -> Reply:
     """Reads an answer. @raise Unreadable: the frame is not an answer from a node that speaks version 1."""
     try:
-        fields = msgpack.unpackb(frame, unicode_errors="surrogateescape")
+        fields = unpack(frame, "surrogateescape")
     except (ValueError, TypeError, msgpack.UnpackException) as error:
         raise Unreadable("a reply from the node cannot be read") from error
     if not isinstance(fields, list) or len(fields) < 2 or not _is_integer(fields[0]) or not isinstance(fields[1], str):

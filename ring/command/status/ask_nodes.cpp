@@ -22,9 +22,8 @@ struct Asked {
     bool wrong_way = false;  ///< as in Dealer::Gone
 };
 
-void read_answer(const zmq::message_t& frame, NodeAnswer& answer) {
+void read_answer(const Result<std::optional<ClientReply>>& reply, NodeAnswer& answer) {
     answer.cause = Cause::other;
-    const auto reply = decode_reply({frame.data<std::byte>(), frame.size()});
     const auto* status = reply && *reply ? std::get_if<StatusReply>(&**reply) : nullptr;
     if (status == nullptr) {
         answer.problem = reply ? "its answer is not a status" : reply.error().message();
@@ -51,7 +50,9 @@ Asked ask(zmq::context_t& context, const std::string& address, int timeout_ms, c
                 {{dealer.socket().handle(), 0, ZMQ_POLLIN, 0}, {dealer.monitor().handle(), 0, ZMQ_POLLIN, 0}}};
             zmq::poll(items, left);
             if (zmq::message_t frame; dealer.socket().recv(frame, zmq::recv_flags::dontwait)) {
-                read_answer(frame, asked.answer);
+                const auto reply = decode_reply({frame.data<std::byte>(), frame.size()});
+                if (reply && !*reply) continue;  // a kind that a later release has added
+                read_answer(reply, asked.answer);
                 break;
             }
             while (const auto event = dealer.next_event()) {
