@@ -42,8 +42,10 @@ tl::expected<ProducerState, ClientError> parse_producer_state(std::string_view t
         numbers.push_back(*number);
         if (numbers[0] <= state_version) continue;
         return tl::unexpected{ClientError{
-            Code::state_newer, fmt::format("the state has version {}, and this library reads up to {}: upgrade it",
-                                           numbers[0], state_version)}};
+            Code::state_newer,
+            fmt::format(
+                "the state is newer than this library (it has version {}, and this one reads up to {}): upgrade Anel",
+                numbers[0], state_version)}};
     }
     if (numbers.size() < fixed_numbers || numbers[9] > numbers.size() - fixed_numbers) return damaged;
     ProducerState state{.count = numbers[1],

@@ -1,12 +1,15 @@
 """Data of a later release is called newer, with both versions. It is left as it is, and no advice would destroy it."""
 
+import ctypes
 import json
+import shutil
 import struct
 import subprocess
 import tempfile
 import unittest
+import zlib
 
-from workplace import RELEASES, Workplace, commands
+from workplace import ANEL, RELEASES, Workplace, commands
 from common import ANELD, TIMEOUT, free_ports
 
 # Every command that takes a data folder, in each way in which it reads or changes one.
@@ -22,6 +25,12 @@ ON_FOLDER = [
 WITHOUT_FOLDER = {"send", "demo", "rotate", "completion"}
 
 
+def xxh3(data):
+    function = ctypes.CDLL("libxxhash.so.0").XXH3_64bits
+    function.restype = ctypes.c_uint64
+    return function(data, ctypes.c_size_t(len(data)))
+
+
 class Newer(unittest.TestCase):
     def setUp(self):
         self.workplace = Workplace(self.enterContext(tempfile.TemporaryDirectory()))
@@ -33,6 +42,7 @@ class Newer(unittest.TestCase):
         with open(file, "r+b") as opened:
             opened.seek(header + 8)
             opened.write(struct.pack("<I", 99))
+            opened.truncate(header + 32)  # a later header may be shorter
 
     def check(self, run, untouched, what):
         def files():
@@ -42,7 +52,7 @@ class Newer(unittest.TestCase):
         done = run()
         said = done.stdout + done.stderr
         self.assertNotEqual(done.returncode, 0, what)
-        self.assertRegex(said, r"is newer than this program \(it has format version 99, and this one reads up to \d+\)", what)
+        self.assertRegex(said, r"newer .*version 99, and this \w+ reads up to \d+", what)
         self.assertNotRegex(said, r"(?i)damaged|differs|remove |move |repair |reset |restore|put .* back|empty folder", what)
         self.assertEqual(files(), before, what)
 
@@ -60,6 +70,18 @@ class Newer(unittest.TestCase):
         for command in ON_FOLDER:
             self.check_command(command.format(port=free_ports(1)[0]), "data")
 
+    def test_a_reader_that_runs_stops_when_the_ledger_is_replaced_by_a_newer_one(self):
+        with subprocess.Popen([ANEL, "watch", "data", "-n", "1"], cwd=self.path, stdout=subprocess.PIPE,
+                              stderr=subprocess.PIPE, text=True) as watch:
+            try:
+                watch.stdout.readline()
+                ledger = self.path / "data/.anel/ledger"
+                self.raise_version(shutil.copy(ledger, self.path / "next"), 4096)
+                (self.path / "next").rename(ledger)
+                self.assertIn("is newer than this program", watch.communicate(timeout=TIMEOUT)[1])
+            finally:
+                watch.kill()
+
     def test_a_newer_segment_or_checkpoint(self):
         for pattern, header in (("journal/*", 4096), ("checkpoint/*", 0)):
             file = max((self.path / "data/.anel").glob(pattern), key=lambda path: int(path.name))
@@ -74,6 +96,15 @@ class Newer(unittest.TestCase):
         state = self.path / "heads/signer.state"
         state.write_text(state.read_text().replace("anel signer 1\n", "anel signer 99\nmore\n"))
         self.check_command("sign data --signing-key signing.key --heads heads --until-end", "heads")
+
+    def test_a_newer_state_of_a_sender_or_of_the_producer_in_it(self):
+        state = json.loads((self.path / "send.state").read_text().splitlines()[-1].rpartition(" ")[0])
+        producer = f"99 more {zlib.crc32(b'99 more')}"
+        for change in ({"version": 99}, {"producer": producer}):
+            line = json.dumps(state | change)
+            (self.path / "send.state").write_text(f"{line} {xxh3(line.encode()):016x}\n")
+            for more in ("", "--restart-at 1", "--restart-at acked"):
+                self.check_command(f"send --id alice/lines --resume --file lines.txt --state send.state {more}", "send.state")
 
     def test_a_newer_state_of_the_mirror(self):
         (self.path / "mirrored").mkdir()

@@ -46,7 +46,8 @@ def parse_state(text: str) -> ProducerState:
             raise ValueError("a wrong checksum")
         version, *words = body.split(" ")
         if int(version) > VERSION:
-            why = f"the state has version {version}, and this library reads up to {VERSION}: upgrade it"
+            why = f"the state is newer than this library (it has version {version}, and this one reads up to {VERSION})"
+            why += ": upgrade Anel"
             raise ResumeError("state_newer", why)
         durable, last, instance, session_epoch, is_reset, ledger, sequence, digest, tried, *rest = map(int, words)
     except ValueError:

@@ -9,6 +9,7 @@
 
 #include "client/checks.hpp"
 #include "client/producer.hpp"
+#include "client/producer_state.hpp"
 #include "common/limits.hpp"
 #include "common/lines.hpp"
 #include "ring/command/commands.hpp"
@@ -62,6 +63,10 @@ Result<SendState> state_to_go_on(const SendOptions& options, const std::string& 
 
 /// `--restart-at` changes the state and sends nothing. So it cannot be left in a command that is run again and again.
 Result<void> restart_at(const SendOptions& options, StateFile& file, const std::optional<SendState>& saved) {
+    const auto producer = client::parse_producer_state(saved ? saved->producer : "");
+    if (!producer && producer.error().code == client::Code::state_newer) {
+        return failure(ErrorCode::bad_configuration, fmt::format("{}: {}", file.name(), producer.error().text));
+    }
     auto state = fresh_state(options);
     if (options.restart_at != "acked") {
         const auto line = parse_number(options.restart_at);

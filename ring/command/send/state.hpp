@@ -154,7 +154,7 @@ struct SendState {
 
 /// As in output.txt, because JSON takes only UTF-8.
 [[nodiscard]] std::string escaped_for_state(std::string_view text);
-/// One line: an object of JSON with a `version`, a blank, and its checksum.
+/// One line: an object of JSON with a `version`, a blank, and its checksum. Every later version must keep this frame.
 /// @param keys  of the files that it has. One that the state lacks is written as erased
 [[nodiscard]] std::string line_of_state(const SendState& state, const std::set<std::uint64_t>& keys);
 /// Brings a state up to date with such a line, which has no line feed.

@@ -36,12 +36,14 @@ inline constexpr std::array<char, 8> ledger_magic{'A', 'N', 'E', 'L', 'L', 'E', 
         "use the build that wrote it, or another data folder");
 }
 
-/// Reads the header at `offset` and checks nothing. If the file is too short for it, `magic` is empty.
+/// Reads the header at `offset` and checks nothing. If the file is too short for it, `magic` is empty, unless it is
+/// of a later version, whose header may be shorter.
 template <class Header>
 [[nodiscard]] Result<Header> read_header(int fd, std::uint64_t offset, std::string_view what) {
     Header header;
     const auto got = ANEL_TRY(read_at(fd, std::as_writable_bytes(std::span{&header, 1}), offset, what));
-    if (got < sizeof header) {
+    const bool is_newer = got >= offsetof(Header, version) + sizeof header.version && header.version > folder_version;
+    if (got < sizeof header && !is_newer) {
         header.magic = {};
     }
     return header;
