@@ -23,3 +23,6 @@ file(GLOB programs */program.cpp)
 add_library(earlier_programs OBJECT ${programs})
 target_include_directories(earlier_programs PRIVATE ${CMAKE_BINARY_DIR}/client/include)
 set_target_properties(earlier_programs PROPERTIES UNITY_BUILD OFF)
+
+add_executable(ring_messages ring_messages.cpp ../unit/transport/random_messages.cpp)
+target_link_libraries(ring_messages PRIVATE ring_wire msgpack::cxx)

@@ -32,7 +32,7 @@ std::vector<std::string> todays_protocol_mismatches(const Registrations& living)
 namespace {
 
 constexpr std::uint64_t next_version = ring_protocol_version + 1;
-constexpr std::string_view later_field = "\x81\xa5later\x92\x01\xc0";  // {"later": [1, nil]}
+constexpr std::string_view later_field = "\x81\xa5later\x92\xc3\xc0";  // {"later": [true, nil]}
 
 bool speaks(const auto& node, std::uint64_t version) { return std::ranges::count(node.protocols, version) > 0; }
 

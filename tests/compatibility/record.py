@@ -6,12 +6,13 @@ Usage: /usr/bin/python3 tests/compatibility/record.py
 
 import json
 import re
+import subprocess
 import sys
 import tarfile
 import tempfile
 
 from exchanges import CLIENTS, asking, serving
-from workplace import FORMATS, HERE, Workplace, documents, interface
+from workplace import FORMATS, HERE, RING_MESSAGES, Workplace, documents, interface
 from common import REPOSITORY, wait_until
 
 # Their exit codes and their JSON are recorded, while no node runs.
@@ -40,6 +41,8 @@ def fill(workplace, output_format):
             run(f"send {nodes} --key alice.key --id alice/lines --resume --file lines.txt --state send.state")
             run(f"rotate {nodes} --key rotate.key")
             workplace.produce(ring, f"row {life + 1}\nhas two lines")
+            if life == 1:
+                workplace.follow(ring, "log 1")
             archive = workplace.path / "data" / f"output.00000{life + 1}.txt"
             wait_until(lambda: archive.with_suffix(".txt.zst").exists() and not archive.exists(), "it is compressed")
             if life == 0:
@@ -102,6 +105,7 @@ def main():
     release.mkdir(exist_ok=True)
     for output_format in FORMATS:
         record(release, output_format)
+    (release / "ring_messages.txt").write_bytes(subprocess.check_output([RING_MESSAGES]))
     (release / "interface.txt").write_text("\n".join(interface()) + "\n")
 
 

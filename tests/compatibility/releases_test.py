@@ -5,14 +5,15 @@ import itertools
 import json
 import pathlib
 import shutil
+import subprocess
 import tempfile
 import unittest
 
 from exchanges import CLIENTS, asking, decoded, serving
-from workplace import FORMATS, RELEASES, Workplace, documents, interface
+from workplace import FORMATS, RELEASES, RING_MESSAGES, Workplace, documents, interface
 
 THIS_BOOT = pathlib.Path("/proc/sys/kernel/random/boot_id").read_text(encoding="ascii").strip()
-WRITTEN = "line 1\nline 2: olá\nrow 1\nhas two lines\nline 3\nline 4: olá\nrow 2\nhas two lines\n"
+WRITTEN = "line 1\nline 2: olá\nrow 1\nhas two lines\nline 3\nline 4: olá\nrow 2\nhas two lines\nlog 1\n"
 # The places in an answer whose values depend on the time, the port or the process.
 VARYING = {"nodes": [3], "ack": [5, 7], "welcome": [5]}
 
@@ -50,7 +51,8 @@ class Releases(unittest.TestCase):
             workplace.append("lines.txt", "line 5")
             run(f"send --nodes {ring.addresses()} --key alice.key --id alice/lines --resume --file lines.txt --state send.state")
             self.assertEqual(workplace.produce(ring, "row 3"), 2)
-            written = WRITTEN + "line 5\nrow 3\n"
+            workplace.follow(ring, "log 2")
+            written = WRITTEN + "line 5\nrow 3\nlog 2\n"
             self.assertEqual(run(f"read {ring.feed(0)} --key bob.key --raw").stdout, written)
             self.assertEqual(ring.stop(), [0])
         self.assertEqual(run("read data --reader auditor --raw").stdout, written[written.index("line 4"):])
@@ -59,7 +61,7 @@ class Releases(unittest.TestCase):
         run("verify data --heads heads --public-key signing.key.pub")
         (workplace.path / "since").write_text(run("prove data --heads heads --from held").stdout)
         run("verify --proof since --from held --public-key signing.key.pub")
-        (workplace.path / "proof").write_text(run("prove 8 data --heads heads").stdout)
+        (workplace.path / "proof").write_text(run("prove 9 data --heads heads").stdout)
         self.assertIn("row 3", run("verify --proof proof --public-key signing.key.pub").stdout)
 
     def test_node_senders_readers_and_signer_continue_where_they_were(self):
@@ -109,7 +111,12 @@ class Releases(unittest.TestCase):
                 with serving(lambda request: answers.get(subject_of(request))) as address:
                     self.assertEqual(CLIENTS[client](workplace, address), exchange["learnt"], client)
 
-    def test_no_command_option_variable_or_name_of_the_python_package_is_gone(self):
+    def test_the_messages_between_nodes_are_those_of_the_last_release(self):
+        checked = subprocess.run([RING_MESSAGES, RELEASES[-1] / "ring_messages.txt"], capture_output=True, text=True, check=False)
+        self.assertEqual(checked.returncode, 0, checked.stdout)
+        self.assertIn("link token: same", checked.stdout)
+
+    def test_no_command_option_variable_field_or_name_of_the_python_package_is_gone(self):
         present = set(interface())
         for release in RELEASES:
             self.assertEqual(set((release / "interface.txt").read_text().splitlines()) - present, set(), release.name)

@@ -17,12 +17,13 @@ sys.path[:0] = [str(HERE.parent / "process"), str(HERE.parents[1] / "client" / "
 import anel  # noqa: E402
 import anel.aio  # noqa: E402
 import anel.logging  # noqa: E402
-from common import ANELD, TIMEOUT  # noqa: E402
+from common import ANELD, REPOSITORY, TIMEOUT, wait_until  # noqa: E402
 from harness import crc32c  # noqa: E402
 from parts.readers import ANEL, RingWithFeeds  # noqa: E402
 
 FORMATS = ("classic", "jsonl")
-RELEASES = sorted(path.parent for path in HERE.glob("*/interface.txt"))
+RING_MESSAGES = pathlib.Path(ANELD).with_name("ring_messages")
+RELEASES = sorted((path.parent for path in HERE.glob("*/interface.txt")), key=lambda one: list(map(int, one.name.split("."))))
 
 
 class Workplace:
@@ -61,6 +62,17 @@ class Workplace:
             producer.flush(TIMEOUT)
             file.write_text(producer.progress().state)
         return count
+
+    def follow(self, ring, line):
+        """Appends a line to a log, and lets `anel send --follow` run until that is in the output."""
+        self.append("app.txt", line)
+        with subprocess.Popen([ANEL, "send", "--nodes", ring.addresses(), "--key", "alice.key", "--id", "alice/app", "--quiet",
+                               "--follow", "app.txt", "--state", "follow.state"], cwd=self.path) as follower:
+            try:
+                wait_until(lambda: line in self.run("read data --raw").stdout, "the line of the log is durable")
+            finally:
+                follower.terminate()
+        assert follower.returncode == 0
 
     def inodes(self):
         return {name: (self.path / name).stat().st_ino for name in ("data/.anel/ledger", "data/output.txt")}
@@ -132,11 +144,18 @@ def python_names(name, thing):
 
 
 def interface():
-    """One line for each command, option and variable of the programs, and for each name of the Python package."""
+    """One line for each command, option and variable of the programs, each field of their JSON, and each name of the Python
+    package. The fields are those of docs/JSON.md, which another test compares with what is printed."""
     lines = [f"aneld {option}" for option in options_in(help_of(ANELD))]
     lines += [f"aneld ${variable}" for variable in re.findall(r"\b(?:ANEL_[A-Z_]*[A-Z]|CLUSTER_PORT|PORT|ID)\b", help_of(ANELD))]
     for command in commands():
-        lines += [f"anel {command} {option}" for option in options_in(help_of(ANEL, command))]
+        text = help_of(ANEL, command)
+        lines += [f"anel {command} {option}" for option in options_in(text)]
+        lines += [f"anel {command} ${variable}" for variable in re.findall(r"Env: ?(\w+)", text)]
+    page = (REPOSITORY / "docs" / "JSON.md").read_text(encoding="utf-8")
+    for title, section in re.findall(r"(?m)^### (.*)\n((?s:.*?))(?=^##|\Z)", page):
+        for names, kind in re.findall(r"(?m)^\| (`.*`) \| (.*) \| .* \|$", section):
+            lines += [f"JSON: {title}: {name}: {kind}" for name in re.findall("`(.*?)`", names) if kind != "internal"]
     for module, names in ((anel, anel.__all__), (anel.aio, ["Client", "Reader"]), (anel.logging, ["Handler"])):
         for name in names:
             lines += python_names(f"{module.__name__}.{name}", getattr(module, name))
