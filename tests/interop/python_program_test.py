@@ -2,6 +2,7 @@
 
 import asyncio
 import collections
+import contextlib
 import gc
 import importlib.util
 import itertools
@@ -41,13 +42,14 @@ class Interrupt(BaseException):
 def interrupt_at(place, call):
     """Raises in the middle of `call`, where a signal could be handled for the so-manieth time.
 
-    Python handles signals where functions begin and end. @return false: the call was over before.
+    Python handles signals where functions begin and end, but not between the `__enter__` of a lock and its block.
+    @return false: the call was over before.
     """
     left = place
 
-    def event(_frame, kind, _argument):
+    def event(_frame, kind, function):
         nonlocal left
-        if kind in ("call", "return", "c_return"):
+        if kind in ("call", "return") or kind == "c_return" and function.__name__ != "__enter__":
             left -= 1
             if left < 0:
                 sys.setprofile(None)
@@ -117,6 +119,25 @@ class OnOneRing(unittest.TestCase):
         counts = collections.Counter(self.ring.output().messages)
         self.assertEqual({counts[b"cut at %d" % one] for one in range(place)}, {0, 1})
         self.assertEqual({counts[b"after the cut at %d" % one] for one in range(place)}, {1})
+
+    def test_an_interrupted_send_releases_the_lock_of_the_loan_if_it_is_left_with_it(self):
+        def interrupt_with_the_lock(link, frame):
+            if threading.current_thread() is not caller:
+                return real_send(link, frame)
+            client._loan._lock.acquire()
+            raise Interrupt
+
+        def call():
+            with mock.patch.object(Link, "send", interrupt_with_the_lock), contextlib.suppress(Interrupt):
+                client.send("left with the lock")
+        real_send = Link.send
+        caller = threading.Thread(target=call, daemon=True)  # so that a hang fails the test
+        with anel.Client(self.ring.addresses(), options=anel.Options(answer_timeout=800)) as client:
+            wait_until(lambda: client.send("until it is lent", timeout=20) and client._loan, "the link is lent")
+            caller.start()
+            wait_until(lambda: not caller.is_alive(), "the send returns")
+            client.send("after the lock", timeout=20)
+        self.assertEqual(self.ring.output().messages[-2:], [b"left with the lock", b"after the lock"])
 
     def test_a_signal_handler_may_send_while_the_send_that_it_interrupted_has_the_link(self):
         def send_within(link, frame):

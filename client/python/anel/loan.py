@@ -36,7 +36,7 @@ class Loan:
         self._link = link
         self._terms = terms
         self._wake = wake
-        self._lock = threading.Lock()
+        self._lock = threading.RLock()  # because only its owner can release this kind
         self.sent: Sent | None = None
         self._caller = 0  # the thread of the last `sent`
         self._ack: wire.Ack | None = None  # the last one that a caller has read
@@ -58,6 +58,11 @@ class Loan:
             self._exchange(sent)
             return True
         except BaseException:
+            # Python 3.14 can raise after `with` has taken the lock and before the block begins (CPython issue 148874).
+            try:
+                self._lock.release()
+            except RuntimeError:
+                pass  # the usual case: this thread does not hold it
             self._hand_back(sent, _INTERRUPTED)
             raise
 
