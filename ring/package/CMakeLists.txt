@@ -1,5 +1,5 @@
-# The Debian package: the programs with their manual pages and completions, a systemd unit, and files of settings.
-# `./dev package` makes it.
+# The Debian package: the programs with their manual pages and completions, a systemd unit, files of settings, the Python
+# client and the pages. `./dev package` makes it. The folder dist has the scripts for everything else that users install.
 set(debian ${CMAKE_CURRENT_SOURCE_DIR}/debian)
 set(documents ${CMAKE_INSTALL_DATADIR}/doc/anel)
 
@@ -7,14 +7,24 @@ set(documents ${CMAKE_INSTALL_DATADIR}/doc/anel)
 function(install_for_debian)
   install(${ARGN} COMPONENT debian EXCLUDE_FROM_ALL)
 endfunction()
+# The same for a folder of the source tree. Patterns may follow.
+function(install_folder_for_debian folder destination)
+  install(DIRECTORY ${CMAKE_SOURCE_DIR}/${folder} DESTINATION ${destination} COMPONENT debian EXCLUDE_FROM_ALL ${ARGN}
+          PATTERN __pycache__ EXCLUDE)
+endfunction()
 install_for_debian(FILES ${debian}/aneld@.service DESTINATION lib/systemd/system)
 install_for_debian(FILES ${debian}/aneld.env ${debian}/aneld-0.env ${debian}/aneld-1.env ${debian}/aneld-2.env
                    DESTINATION /etc/anel)
 install_for_debian(FILES ${CMAKE_SOURCE_DIR}/compose/observe/alarms.yml ${debian}/prometheus.yml
                    DESTINATION ${CMAKE_INSTALL_DATADIR}/anel)
 install_for_debian(FILES ${debian}/copyright DESTINATION ${documents})
-install_for_debian(FILES ${CMAKE_SOURCE_DIR}/docs/OPERATIONS.md ${CMAKE_SOURCE_DIR}/docs/PROTOCOL.md
-                   ${CMAKE_SOURCE_DIR}/docs/RETENTION.md DESTINATION ${documents})
+install_folder_for_debian(client/python/anel lib/python3/dist-packages)
+# The pages, and the examples that they link to, lie as in the source tree, so that the links work.
+file(GLOB top_pages ${CMAKE_SOURCE_DIR}/*.md)
+install_for_debian(FILES ${top_pages} ${CMAKE_SOURCE_DIR}/LICENSE DESTINATION ${documents})
+install_folder_for_debian(docs ${documents} FILES_MATCHING REGEX "[.](md|svg|png)$" PATTERN manual EXCLUDE)
+install_folder_for_debian(compose ${documents})
+install_folder_for_debian(client/example ${documents}/client)
 add_custom_command(OUTPUT changelog.gz
                    COMMAND ${GZIP} -9nc ${CMAKE_SOURCE_DIR}/CHANGELOG.md > changelog.gz
                    DEPENDS ${CMAKE_SOURCE_DIR}/CHANGELOG.md VERBATIM)
@@ -47,6 +57,7 @@ set(CPACK_DEBIAN_PACKAGE_SECTION net)
 set(CPACK_DEBIAN_PACKAGE_PRIORITY optional)
 set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
 set(CPACK_DEBIAN_PACKAGE_DEPENDS adduser)
+set(CPACK_DEBIAN_PACKAGE_RECOMMENDS "python3-zmq, python3-msgpack")  # only the Python client needs them
 set(CPACK_DEBIAN_PACKAGE_CONTROL_EXTRA ${debian}/conffiles ${debian}/postinst ${debian}/prerm ${debian}/postrm)
 set(CPACK_DEBIAN_PACKAGE_CONTROL_STRICT_PERMISSION ON)
 include(CPack)

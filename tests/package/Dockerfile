@@ -1,4 +1,4 @@
-# A Debian that has what the package says it needs, and what its unit is checked with. The names come from the package.
+# A Debian that has what the package needs or recommends, and what its unit is checked with. The names come from the package.
 ARG ANEL_DEBIAN
 FROM debian:${ANEL_DEBIAN}-slim
 ARG NEEDS

@@ -46,13 +46,22 @@ check_content() {
     for wanted in ./usr/bin/aneld ./usr/bin/anel ./usr/share/man/man1/anel.1.gz ./usr/share/man/man8/aneld.8.gz \
         ./usr/share/bash-completion/completions/anel ./usr/share/zsh/vendor-completions/_anel \
         ./usr/lib/systemd/system/aneld@.service ./etc/anel/aneld.env ./usr/share/doc/anel/copyright \
-        ./usr/share/doc/anel/changelog.gz ./usr/share/anel/alarms.yml; do
+        ./usr/share/doc/anel/changelog.gz ./usr/share/anel/alarms.yml ./usr/share/doc/anel/README.md \
+        ./usr/lib/python3/dist-packages/anel/py.typed; do
         grep -q " $wanted\$" "$list" || fail "$wanted is not in the package"
     done
     strange=$(grep -vE '^(drwxr-xr-x|-rw-r--r--|-rwxr-xr-x) root/root ' "$list" || true)
     [ -z "$strange" ] || fail "owners or modes: $strange"
-    strange=$(sed -n '/^-/s,.* \./,/,p' "$list" | grep -vE '^/(usr/(bin|share|lib/systemd)/|etc/anel/)' || true)
+    strange=$(sed -n '/^-/s,.* \./,/,p' "$list" | grep -vE '^/(usr/(bin|share|lib/systemd|lib/python3/dist-packages/anel)/|etc/anel/)' || true)
     [ -z "$strange" ] || fail "outside of its folders: $strange"
+}
+
+# Every page and picture is in it, at the place where the links of the others expect it.
+check_pages() {
+    local page
+    for page in $(cd "$root" && find docs -name '*.md' -o -name '*.svg' -o -name '*.png'); do
+        grep -q " ./usr/share/doc/anel/$page\$" "$stage/list" || fail "$page is not in the package"
+    done
 }
 
 check_fields() {
@@ -73,6 +82,7 @@ check_exit_codes() {
 (cd "$build" && cpack -B "$stage/cpack") >"$stage/cpack.log" 2>&1 || { cat "$stage/cpack.log"; fail "cpack"; }
 package=$(ls "$stage"/cpack/anel_*.deb)
 check_content
+check_pages
 check_fields
 check_exit_codes
 say "$(basename "$package"), $(stat -c %s "$package" | numfmt --to=iec); it needs $(field Depends)"
@@ -81,7 +91,7 @@ say "$(basename "$package"), $(stat -c %s "$package" | numfmt --to=iec); it need
 
 engine_own
 engine_start
-needs=$(field Depends | tr , '\n' | sed 's/^ *\([^ ]*\).*/\1/' | xargs)
+needs=$({ field Depends; field Recommends; } | tr , '\n' | sed 's/^ *\([^ ]*\).*/\1/' | xargs)
 docker build -q -t "$name" --build-arg ANEL_DEBIAN --build-arg "NEEDS=$needs" - <"$here/Dockerfile" >"$stage/build.log" 2>&1 ||
     { cat "$stage/build.log"; fail "build of the image"; }
 # As process 1 a systemd of its own, which needs more rights than a container has by itself. An engine that may not give

@@ -133,13 +133,15 @@ upgraded() {
     grep -q '^# mine$' /etc/anel/aneld.env || fail "an upgrade overwrites settings"
     grep -q 'restart them one after another' /tmp/dpkg.log || fail "an upgrade does not say what to do"
     kill -0 "$before" || fail "an upgrade stops nodes"
-    send two
+    python3 -c 'import anel
+with anel.Client("127.0.0.1:5000..5002") as client: client.send("two", timeout=60)' || fail "the Python client"
     say "upgraded under a running ring"
 }
 
 removed_and_purged() {
     stop_ring
     quiet_dpkg -r anel
+    [ ! -e /usr/lib/python3/dist-packages/anel ] || fail "a part of the Python client is left"
     [ -f /etc/anel/aneld.env ] || fail "settings are gone before the purge"
     cp "$data/output.txt" /tmp/before
     echo PORT=5003 >/etc/anel/aneld-3.env
