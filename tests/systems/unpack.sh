@@ -4,6 +4,7 @@
 #
 #   unpack.sh FOLDER RELEASE[/ARCHITECTURE] PACKAGE...                 these packages alone
 #   unpack.sh FOLDER RELEASE[/ARCHITECTURE] --with-needs PACKAGE...    and all that they depend on
+#   unpack.sh FOLDER RELEASE --sources PACKAGE...                      the files of these source packages, as they are
 #
 # A PACKAGE may be a pattern of apt-patterns(7). Exit code 77: they cannot be had.
 set -euo pipefail
@@ -25,7 +26,8 @@ mkdir -p "$work/lists/partial" "$work/archives/partial" "$work/root"
 # shellcheck disable=SC2016  # apt fills it in
 mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Created-By: Packages' 'Label: Debian' 2>/dev/null | sed -n 1p)
 [ -n "$mirror" ] || skip "apt has no source of Debian's packages here"
-echo "deb $mirror $release main" >"$work/sources.list"
+if [ "$1" = --sources ]; then kind=deb-src; else kind=deb; fi
+echo "$kind $mirror $release main" >"$work/sources.list"
 apt() {
     apt-get -qq -o "Dir::Etc::sourcelist=$work/sources.list" -o Dir::Etc::sourceparts=/dev/null -o "Dir::Cache=$work" \
         -o "Dir::State::lists=$work/lists" -o Dir::State::status=/dev/null -o Debug::NoLocking=1 -o APT::Sandbox::User=root \
@@ -34,7 +36,11 @@ apt() {
 
 cd "$work/archives"
 apt update || skip "the packages of Debian $release cannot be had"
-if [ "$1" = --with-needs ]; then how=(install -y --download-only --no-install-recommends "${@:2}"); else how=(download "$@"); fi
+case $1 in
+--with-needs) how=(install -y --download-only --no-install-recommends "${@:2}") ;;
+--sources) how=(source --download-only "${@:2}") && cd "$work/root" ;;
+*) how=(download "$@") ;;
+esac
 apt "${how[@]}" || skip "Debian $release does not have: $*"
-for package in *.deb; do dpkg-deb -x "$package" "$work/root"; done
+[ "$kind" = deb-src ] || for package in *.deb; do dpkg-deb -x "$package" "$work/root"; done
 mv "$work/root" "$folder"
