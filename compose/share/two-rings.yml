@@ -58,7 +58,8 @@ services:
       - -c
       - |
         for ring in a b; do
-            anel watch "/rings/$$ring" --from start --json | sed -u "s/^{/{\"ring\":\"$$ring\",/" &
+            anel watch "/rings/$$ring" --from start --json |
+                while IFS= read -r line; do printf '{"ring":"%s",%s\n' "$$ring" "$${line#?}"; done &
         done
         wait
     stop_signal: SIGKILL

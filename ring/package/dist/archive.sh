@@ -1,0 +1,87 @@
+#!/usr/bin/env bash
+# archive.sh PROCESSOR: builds aneld and anel as static programs for amd64 or arm64, and packs them with their licences.
+# shellcheck source=common.sh
+. "$(dirname "$0")/common.sh"
+choose_processor "$1"
+prefix=$sysroot/usr/local
+
+# The libraries of which Debian has a static archive, or only headers. They come from this machine's release, so that
+# they fit its compiler.
+packaged=(libc6-dev libssl-dev libsodium-dev libzstd-dev zlib1g-dev libxxhash-dev
+    libboost-dev libmsgpack-cxx-dev libcli11-dev libexpected-dev nlohmann-json3-dev)
+# The others are built from the source packages of Debian 13, in this order. Debian's archive of libzmq would need
+# Kerberos, of which there is none.
+compiled=(zeromq3 cppzmq fmtlib spdlog prometheus-cpp tomlplusplus nats.c)
+
+options_of() {
+    case "$1" in
+    zeromq3)
+        echo -DBUILD_SHARED=OFF -DBUILD_TESTS=OFF -DWITH_DOCS=OFF -DWITH_LIBBSD=OFF -DENABLE_DRAFTS=OFF \
+            -DENABLE_CURVE=ON -DWITH_LIBSODIUM=ON
+        # In a cross build libzmq does not check for these, and then ignores the options for keepalive without a word.
+        echo -DZMQ_HAVE_{{SOCK,O,EVENTFD}_CLOEXEC,SO_KEEPALIVE,TCP_KEEP{CNT,IDLE,INTVL},GETRANDOM}=1 ;;
+    cppzmq) echo -DCPPZMQ_BUILD_TESTS=OFF ;;
+    fmtlib) echo -DFMT_DOC=OFF -DFMT_TEST=OFF ;;
+    spdlog) echo -DSPDLOG_BUILD_EXAMPLE=OFF -DSPDLOG_FMT_EXTERNAL=ON ;;
+    prometheus-cpp) echo -DENABLE_{PULL,PUSH,TESTING}=OFF -DUSE_THIRDPARTY_LIBRARIES=OFF ;;
+    nats.c) echo -DNATS_BUILD_{EXAMPLES,STREAMING,LIB_SHARED}=OFF -DBUILD_TESTING=OFF -DNATS_BUILD_USE_SODIUM=ON ;;
+    esac
+}
+
+cross=(-G Ninja -DCMAKE_SYSTEM_NAME=Linux -DCMAKE_SYSTEM_PROCESSOR="${triplet%%-*}" -DCMAKE_SYSROOT="$sysroot"
+    -DCMAKE_C_COMPILER="$triplet-gcc" -DCMAKE_CXX_COMPILER="$triplet-g++"
+    -DCMAKE_FIND_ROOT_PATH_MODE_{INCLUDE,LIBRARY,PACKAGE}=ONLY)
+export PKG_CONFIG_SYSROOT_DIR=$sysroot
+export PKG_CONFIG_LIBDIR=$prefix/lib/pkgconfig:$sysroot/usr/lib/$triplet/pkgconfig:$sysroot/usr/share/pkgconfig
+export CMAKE_BUILD_PARALLEL_LEVEL=${CMAKE_BUILD_PARALLEL_LEVEL:-$(nproc)}
+
+build_libraries() {
+    local name flags="-O2 -fstack-protector-strong -D_FORTIFY_SOURCE=2 -ffile-prefix-map=$build/="
+    unpack "$sysroot" "$release/$processor" --with-needs "${packaged[@]}"
+    unpack "$work/library-sources" trixie --sources "${compiled[@]}"
+    rm -f "$sysroot/usr/lib/$triplet"/lib*.so # so that CMake finds the archives
+    for name in "${compiled[@]}"; do
+        [ ! -e "$build/$name.installed" ] || continue
+        say "building $name for $processor"
+        rm -rf "${build:?}/$name"
+        quietly dpkg-source --no-copy --extract "$work/library-sources/$name"_*.dsc "$build/$name"
+        # shellcheck disable=SC2046  # options hold no spaces
+        quietly cmake -S "$build/$name" -B "$build/$name/objects" "${cross[@]}" -DCMAKE_BUILD_TYPE=Release \
+            -DCMAKE_{C,CXX}_FLAGS_RELEASE="$flags" -DCMAKE_EXE_LINKER_FLAGS="$link_flags" \
+            -DCMAKE_INSTALL_PREFIX=/usr/local -DCMAKE_INSTALL_LIBDIR=lib $(options_of "$name")
+        DESTDIR=$sysroot quietly cmake --build "$build/$name/objects" --target install
+        touch "$build/$name.installed"
+    done
+}
+
+build_programs() {
+    say "building the programs for $processor"
+    "$triplet-gcc" --sysroot="$sysroot" -O2 -c "$here/lookups.c" -o "$build/lookups.o"
+    # An archive does not name the libraries that it needs, so they come last on every link line.
+    quietly cmake -S "$root" --preset release -B "$build/anel" "${cross[@]}" -DANEL_TESTS=OFF -DANEL_PACKAGING=OFF \
+        -DCMAKE_EXE_LINKER_FLAGS="$link_flags $build/lookups.o" -DNATS_LIBRARY="$prefix/lib/libnats_static.a" \
+        -DCMAKE_CXX_STANDARD_LIBRARIES="-lsodium -lssl -lcrypto -lzstd -lz"
+    rm -f "$build"/anel/bin/* # Ninja does not know that they depend on lookups.o
+    quietly cmake --build "$build/anel" --target aneld anel
+}
+
+# Debian's copyright files name the authors and the licences. For the common ones they refer to a text of their own.
+copy_licences() {
+    local folder=$1 name
+    mkdir "$folder"
+    for name in "${packaged[@]}"; do cp "$sysroot/usr/share/doc/$name/copyright" "$folder/$name.copyright"; done
+    cp "$sysroot"/usr/share/doc/libboost1*-dev/copyright "$folder/libboost-dev.copyright" # that package only names this one
+    for name in "${compiled[@]}"; do cp "$build/$name/debian/copyright" "$folder/$name.copyright"; done
+    cp "/usr/share/doc/gcc-$("$triplet-gcc" -dumpversion)-base/copyright" "$folder/gcc-runtime.copyright"
+    cp -rL /usr/share/common-licenses "$folder/"
+    sed "s/VERSION/$version/g" "$here/licences.txt" >"$folder/README"
+}
+
+build_libraries
+build_programs
+folder=$work/$archive # image.sh takes it from here
+rm -rf "$folder"
+install -D -t "$folder/bin" --strip --strip-program="$triplet-strip" "$build"/anel/bin/{aneld,anel}
+cp "$root/LICENSE" "$folder/"
+copy_licences "$folder/licences"
+pack --gzip --file "$dist/$archive.tar.gz" -C "$work" "$archive"

@@ -1,0 +1,39 @@
+#!/usr/bin/env bash
+# Fills build/dist with everything that a user installs. `./dev dist` calls it after it has made the Debian package.
+# shellcheck source=common.sh
+. "$(dirname "$0")/common.sh"
+
+# A package fits only the release whose libraries it was linked with, so its name says which.
+copy_package() {
+    cp "$root"/build/release/package/anel_*.deb "$dist/anel_${version}_${release}_$(dpkg --print-architecture).deb"
+}
+
+# From a copy, because setuptools leaves files in the folder.
+build_python() {
+    say "making the wheel and the sdist"
+    rm -rf "$work/python"
+    cp -rL "$root/client/python" "$work/python"
+    quietly /usr/bin/python3 -m build --no-isolation --outdir "$dist" "$work/python"
+}
+
+# The licences of glibc, libzmq and BusyBox demand these (licences.txt).
+pack_sources() {
+    say "packing the sources"
+    git -C "$root" ls-files -z |
+        pack --gzip --file "$dist/anel-$version-source.tar.gz" -C "$root" --transform "s,^,anel-$version/,S" --null --files-from -
+    unpack "$work/system-sources" "$release" --sources glibc busybox
+    pack --file "$dist/anel-$version-third-party-source.tar" -C "$work" library-sources system-sources
+}
+
+[ -e "$root/.git" ] || { echo "dist: $root is no clone of git, so it is not known which files are Anel's source" >&2; exit 2; }
+rm -f "$dist"/*
+copy_package
+build_python
+for processor in amd64 arm64; do
+    "$here/archive.sh" "$processor"
+    "$here/image.sh" "$processor"
+done
+pack_sources
+cd "$dist"
+sha256sum anel* >SHA256SUMS
+ls -lh "$dist"
