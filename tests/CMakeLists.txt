@@ -53,6 +53,6 @@ set(CMAKE_UNITY_BUILD ON)
 
 # In a new build tests begin in this order, so folders with long tests come first.
 foreach(folder fail_points compose package kernels engine chaos unit process interop traces simulation docs page bench install layout
-               model mutants systems fuzz)
+               model mutants systems fuzz dist)
   add_subdirectory(${folder})
 endforeach()

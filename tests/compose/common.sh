@@ -23,7 +23,7 @@ export ANEL_HOST_PORT_1=0 ANEL_HOST_PORT_2=0 ANEL_HOST_PORT_3=0 ANEL_HOST_PORT_4
 export ANEL_HOST_HTTP_PORT=0 ANEL_HOST_HTTP_PORT_2=0 ANEL_HOST_FEED_PORT=0
 export COMPOSE_HTTP_TIMEOUT=180
 # Numbers that nobody has, to see that they are obeyed; who is not root can only clean up what is their own.
-if [ "$(id -u)" -eq 0 ]; then export ANEL_UID=12345 ANEL_GID=12346; else
+if [ "$(id -u)" -eq 0 ]; then export ANEL_UID=${ANEL_TEST_USER:-12345} ANEL_GID=${ANEL_TEST_USER:-12346}; else
     ANEL_UID=$(id -u) ANEL_GID=$(id -g)
     export ANEL_UID ANEL_GID
 fi
@@ -128,12 +128,28 @@ stage_clone() {
     fi
 }
 
-# build_image FOLDER_OF_PROGRAMS | --from-sources: the stage, an engine, and the image.
+# Loads $ANEL_IMAGE_FILE, and gives the image our name instead of its own. The engine may be somebody's, who keeps theirs.
+load_image() {
+    local own names
+    own=$(docker image inspect -f '{{.Id}}' localhost/anel:local 2>/dev/null) || own=
+    names=$(docker load -i "$ANEL_IMAGE_FILE" | sed -n 's/^Loaded image: //p')
+    docker tag localhost/anel:local "$ANEL_IMAGE" || return
+    # shellcheck disable=SC2086  # a list of names
+    docker rmi $names
+    [ -z "$own" ] || docker tag "$own" localhost/anel:local
+}
+
+# build_image FOLDER_OF_PROGRAMS | --from-sources: the stage, an engine, and the image; that of $ANEL_IMAGE_FILE if it is set.
 build_image() {
     local compose_limit=1800 # compilers take their time on a busy machine
     stage_clone "$1"
     engine_start
-    ring build >"$stage/build.log" 2>&1 || { tail -n 40 "$stage/build.log"; fail "build of the image"; }
+    if [ -n "${ANEL_IMAGE_FILE:-}" ]; then
+        rm -rf "$stage/build"
+        load_image
+    else
+        ring build
+    fi >"$stage/build.log" 2>&1 || { tail -n 40 "$stage/build.log"; fail "build of the image"; }
     docker run --rm "$ANEL_IMAGE" aneld --version || fail "aneld does not run in the image"
     say "image of $(docker image inspect -f '{{.Size}}' "$ANEL_IMAGE" | numfmt --to=iec) built"
 }

@@ -21,7 +21,7 @@ def certificate(folder, name, signer=None, hosts=()):
     path = os.path.join(folder, name)
     more = ["-CA", signer + ".pem", "-CAkey", signer + ".key", "-addext", "basicConstraints=CA:FALSE"] if signer else []
     if hosts:
-        more += ["-addext", "subjectAltName=" + ",".join(f"IP:{host}" for host in hosts)]
+        more += ["-addext", "subjectAltName=" + ",".join(f"IP:{host}" if host[0].isdigit() else f"DNS:{host}" for host in hosts)]
     openssl("req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days", "2",
             "-subj", f"/CN={name}", "-keyout", path + ".key", "-out", path + ".pem", *more)
     return path
