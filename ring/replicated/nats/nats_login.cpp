@@ -134,8 +134,9 @@ Result<NatsHandle> log_in(natsOptions* options, const std::string& server) {
         return refused("check ca=, cert= and key= in ANEL_LEDGER, and that the server's certificate has this name");
     }
     // With TLS 1.3 a client hears only after the handshake that its certificate is refused. libnats 3.4 drops the
-    // reason, and reports an empty answer.
-    if (words.starts_with("SSL_") || words.ends_with("got ''")) {
+    // reason, and reports an empty answer. With OpenSSL 3.0, libnats 3.10 reports a closed connection.
+    const bool is_closed_with_tls = status == NATS_CONNECTION_CLOSED && server.starts_with("tls://");
+    if (words.starts_with("SSL_") || words.ends_with("got ''") || is_closed_with_tls) {
         return refused(
             "the login was broken off; if the server wants a certificate, check cert= and key= in ANEL_LEDGER");
     }
