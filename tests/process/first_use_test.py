@@ -102,6 +102,14 @@ class Advice(WithRing):
             self.assertNotIn("CANNOT", said)
         self.fail(f"the advice leads in a circle: {said}")
 
+    def test_a_segment_that_the_node_may_not_open_is_named_with_its_path(self):
+        self.start_with_one_message()
+        if os.geteuid() == 0 and not self.node_can_be_nobody():
+            self.skipTest("root may open every file")
+        self.node.kill()
+        (self.data / ".anel/journal/1").chmod(0)
+        self.assertIn(".anel/journal/1", self.refusal())
+
     def remove(self):
         (self.data / "output.txt").unlink()
 

@@ -16,6 +16,7 @@
 #include <atomic>
 #include <cerrno>
 #include <cstring>
+#include <filesystem>
 
 #include "common/assert.hpp"
 #include "common/lines.hpp"
@@ -217,8 +218,15 @@ Result<FileStatus> status_of(int fd, std::string_view what) {
 
 Result<Descriptor> open_existing(FileSystem& files, int folder, const std::string& name, int flags) {
     const int fd = files.open(folder, name.c_str(), flags | O_CLOEXEC, 0);
-    if (fd < 0 && errno != ENOENT) return io_failure(fmt::format("open {}", name), errno);
-    return Descriptor{fd};
+    if (fd >= 0 || errno == ENOENT) return Descriptor{fd};
+    const int error = errno;
+    // To give the rights, one needs the whole path: the name of a segment is only a number.
+    std::error_code ignored;
+    const auto parent = error == EACCES
+                            ? std::filesystem::read_symlink(fmt::format("/proc/self/fd/{}", folder), ignored)
+                            : std::filesystem::path{};
+    errno = error;
+    return io_failure("open " + (parent / name).string(), error);
 }
 
 void write_in_place(int fd) {
