@@ -278,7 +278,11 @@ ReadResult<HeadsReport> audit_messages(FolderReader& reader, const std::vector<H
 
 }  // namespace
 
-std::string SequenceRange::text() const { return sequences_text(first, last) + (why.empty() ? "" : ": " + why); }
+std::string SequenceRange::text() const {
+    const auto range = sequences_text(first, last);
+    if (why.starts_with(range + " ")) return why;  // a reader's error names its sequences itself
+    return why.empty() ? range : range + ": " + why;
+}
 
 std::optional<std::string> HeadsReport::difference() const {
     if (!refused.empty()) return refused.front();
