@@ -149,8 +149,8 @@ class Arm64(Amd64):
 if __name__ == "__main__":
     # All that needs the internet comes first.
     subprocess.run([TESTS.parent / "dev", "install", "guest", "arm64"], check=True)
-    for case in Amd64, Arm64:
-        unpack_kernel(case.release, case.processor)
+    unpack_kernel(Amd64.release, Amd64.processor)
+    unpack_kernel(Arm64.release, Arm64.processor)
     find_server()
     enter_namespaces("--net")
     unittest.main()

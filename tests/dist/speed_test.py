@@ -24,9 +24,9 @@ def bench(programs, *arguments):
     return json.loads(subprocess.check_output(command))["result"]
 
 
-def seconds_of(*command, **options):
+def seconds_of(*command):
     begin = time.monotonic()
-    subprocess.run(command, check=True, stdout=subprocess.DEVNULL, **options)
+    subprocess.run(command, check=True, stdout=subprocess.DEVNULL)
     return time.monotonic() - begin
 
 
@@ -53,8 +53,8 @@ class Speed(unittest.TestCase):
 
     def test_verify(self):
         """It is mostly checksums, for which only the shared libxxhash picks the instructions of this processor."""
-        data = self.folder / "data"
-        bench(self.ordinary, "throughput", "--data", data)
+        bench(self.ordinary, "throughput", "--data", self.folder / "ring")
+        data = self.folder / "ring" / "data"
         self.compare("time to verify", lambda programs: seconds_of(programs / "anel", "verify", data))
 
 
