@@ -1,4 +1,7 @@
 # What CHANGELOG.md promises to keep: this build meets data of earlier releases, and data and nodes of a later one.
+if(ANEL_SANITIZE)
+  return()
+endif()
 anel_test(releases)
 anel_test(newer)
 set(rolling ${python} ${CMAKE_CURRENT_SOURCE_DIR}/rolling_test.py --verbose --failfast)

@@ -1,4 +1,7 @@
 # What `./dev dist` makes. CTest runs dist.make before any of the others.
+if(ANEL_SANITIZE)
+  return()
+endif()
 anel_test(make TIER release COMPILES COMMAND ${CMAKE_SOURCE_DIR}/dev dist)
 set_tests_properties(dist.make PROPERTIES FIXTURES_SETUP dist)
 function(dist_test name)
