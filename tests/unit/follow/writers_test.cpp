@@ -374,6 +374,39 @@ BOOST_AUTO_TEST_CASE(an_archive_that_has_just_begun_is_not_passed_by_a_later_one
     end();
 }
 
+// The trap: the sender finds the archives in the middle of a pass, and has not seen that the open file has grown.
+BOOST_AUTO_TEST_CASE(the_rest_of_an_open_file_that_was_compressed_comes_before_later_archives) {
+    append("app.log", lines(2));
+    start({"app.log", "app-*.log*"});
+    BOOST_REQUIRE(step());
+    for (const auto* name : {"app-1.log", "app-2.log", "app-3.log"}) {
+        append("app.log", lines(2));
+        rename("app.log", name);
+        compress(name);
+    }
+    pass_time(std::chrono::seconds{5});
+    run();
+    end();
+}
+
+// The trap: the archive of a file is made after the last write to the next file.
+BOOST_AUTO_TEST_CASE(a_removed_file_that_still_waits_does_not_pass_the_archive_of_an_earlier_one) {
+    append("app.log", "");
+    start({"app.log", "app-*.log*"});
+    remove("app.log");
+    const auto earlier = lines(2);
+    append("app.log", lines(2));
+    pass_time(std::chrono::seconds{5});
+    keep_up();
+    append("app-1.log.gz", gzip_of(earlier));
+    rename("app.log", "app-2.log");
+    compress("app-2.log");
+    pass_time(std::chrono::seconds{5});
+    keep_up();
+    run();
+    end();
+}
+
 BOOST_AUTO_TEST_CASE(a_file_that_cannot_be_read_is_named_once_and_stops_nothing_else) {
     begin({"app.log*"});
     const auto archive = gzip_of("some lines that nobody gets\n");

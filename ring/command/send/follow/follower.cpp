@@ -178,8 +178,10 @@ private:
             if (!attempt(file, files_.refresh(file)).value_or(true)) shortened.push_back(key);
             else if (file.is_unread || !file.reader->rest().empty()) pass_.push_front(key);
         }
-        std::ranges::stable_sort(pass_, is_read_earlier,
-                                 [&](std::uint64_t key) -> const OpenFile& { return files_.reading().at(key); });
+        const auto file_of = [&](std::uint64_t key) -> const OpenFile& { return files_.reading().at(key); };
+        std::ranges::stable_sort(pass_, is_read_earlier, file_of);
+        // A file that was compressed and removed while we read it is older than any archive that we have begun since.
+        std::ranges::stable_partition(pass_, &OpenFile::is_removed, file_of);
         is_in_pass_ = true;
         is_busy_ = is_blocked_ = false;
         for (const auto key : shortened) overwritten(key);
