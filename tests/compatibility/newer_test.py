@@ -9,8 +9,9 @@ import tempfile
 import unittest
 import zlib
 
-from workplace import ANEL, RELEASES, Workplace, commands
+from workplace import ANEL, RELEASES, Workplace
 from common import ANELD, TIMEOUT, free_ports
+from harness import anel_commands
 
 # Every command that takes a data folder, in each way in which it reads or changes one.
 ON_FOLDER = [
@@ -64,7 +65,7 @@ class Newer(unittest.TestCase):
                               capture_output=True, text=True, check=False)
 
     def test_a_newer_folder_by_the_node_and_by_every_command(self):
-        self.assertEqual({command.split()[0] for command in ON_FOLDER} | WITHOUT_FOLDER, set(commands()))
+        self.assertEqual({command.split()[0] for command in ON_FOLDER} | WITHOUT_FOLDER, set(anel_commands()))
         self.raise_version(self.path / "data/.anel/ledger", 4096)
         self.check(self.start_node, "data", "aneld")
         for command in ON_FOLDER:

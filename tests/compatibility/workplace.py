@@ -18,7 +18,7 @@ import anel  # noqa: E402
 import anel.aio  # noqa: E402
 import anel.logging  # noqa: E402
 from common import ANELD, REPOSITORY, TIMEOUT, wait_until  # noqa: E402
-from harness import crc32c  # noqa: E402
+from harness import anel_commands, crc32c  # noqa: E402
 from parts.readers import ANEL, RingWithFeeds  # noqa: E402
 
 FORMATS = ("classic", "jsonl")
@@ -123,10 +123,6 @@ def options_in(text):
     return re.findall(r"(?<![\w-])--?[a-z][\w-]*", "\n".join(re.findall(r"(?m)^ {2,6}(-\S+(?: --\S+)?)", text)))
 
 
-def commands():
-    return re.findall(r"(?m)^  ([a-z]+)  ", re.split(r"(?i)subcommands:\n", help_of(ANEL))[1].split("\n\n")[0])
-
-
 def python_names(name, thing):
     """What a caller relies on: the name, how many arguments it needs, and the name and the place of each."""
     yield name
@@ -148,7 +144,7 @@ def interface():
     package. The fields are those of docs/JSON.md, which another test compares with what is printed."""
     lines = [f"aneld {option}" for option in options_in(help_of(ANELD))]
     lines += [f"aneld ${variable}" for variable in re.findall(r"\b(?:ANEL_[A-Z_]*[A-Z]|CLUSTER_PORT|PORT|ID)\b", help_of(ANELD))]
-    for command in commands():
+    for command in anel_commands():
         text = help_of(ANEL, command)
         lines += [f"anel {command} {option}" for option in options_in(text)]
         lines += [f"anel {command} ${variable}" for variable in re.findall(r"Env: ?(\w+)", text)]

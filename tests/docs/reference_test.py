@@ -10,7 +10,8 @@ import unittest
 
 from common import BINARIES, TIMEOUT, REPOSITORY, wait_until
 
-from ring import HttpRing  # after common, which says where it is
+from harness import anel_commands  # after common, which says where they are
+from ring import HttpRing
 
 REFERENCE = REPOSITORY / "docs" / "reference"
 GENERATED = re.compile(r"(?<=reference_test.py -->\n).*(?=<!-- /generated -->)", re.DOTALL)
@@ -33,8 +34,7 @@ def table(head, rows):
 
 
 def helps():
-    names = re.findall(r"^  ([a-z]+) ", printed("anel", "--help").split("Subcommands:\n")[1].split("\n\n")[0], re.MULTILINE)
-    return {f"anel {name}": printed("anel", name, "--help") for name in names}
+    return {f"anel {name}": printed("anel", name, "--help") for name in anel_commands()}
 
 
 def option(row):

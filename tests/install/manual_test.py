@@ -31,7 +31,7 @@ def flags_in(text):
     return flags
 
 
-COMMANDS = re.findall(r"^  ([a-z]+) ", help_of("anel").split("Subcommands:\n")[1].split("\n\n")[0], re.MULTILINE)
+COMMANDS = harness.anel_commands()
 
 
 class Manuals(unittest.TestCase):

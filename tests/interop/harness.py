@@ -4,6 +4,7 @@ import functools
 import itertools
 import os
 import pathlib
+import re
 import subprocess
 import sys
 import time
@@ -59,6 +60,12 @@ def crc32c(data):
     for byte in data:
         crc = crc32c_of_byte((crc ^ byte) & 255) ^ crc >> 8
     return crc ^ 0xffffffff
+
+
+def anel_commands():
+    """The names that `anel --help` lists."""
+    text = subprocess.check_output([os.path.join(BINARIES, "anel"), "--help"], text=True, timeout=TIMEOUT)
+    return re.findall(r"^  ([a-z]+) ", text.split("Subcommands:\n")[1].split("\n\n")[0], re.MULTILINE)
 
 
 def skip_file(why):

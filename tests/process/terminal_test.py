@@ -18,6 +18,7 @@ import zmq
 
 from common import (BINARIES, TIMEOUT, TIMEOUT_MS, Output, Ring, free_ports, free_rows, main, output_bytes,
                     push_text, unittest, wait_until)
+from harness import anel_commands  # after common, which says where it is
 
 ANEL = os.path.join(BINARIES, "anel")
 PRINT_NO_DATA = {"migrate", "mirror", "reset", "rotate", "completion", "demo"}
@@ -25,10 +26,6 @@ PRINT_NO_DATA = {"migrate", "mirror", "reset", "rotate", "completion", "demo"}
 
 def help_of(*words):
     return subprocess.run([ANEL, *words, "--help"], capture_output=True, text=True, timeout=60, check=True).stdout
-
-
-def commands():
-    return re.findall(r"^  ([a-z]+) ", help_of().split("Subcommands:\n")[1].split("\n\n")[0], re.MULTILINE)
 
 
 class Watching(unittest.TestCase):
@@ -131,7 +128,7 @@ class Watching(unittest.TestCase):
 
 class Scripts(unittest.TestCase):
     def test_every_command_that_prints_data_prints_json_too(self):
-        without = {name for name in commands() if "--json" not in help_of(name)}
+        without = {name for name in anel_commands() if "--json" not in help_of(name)}
         self.assertEqual(without, PRINT_NO_DATA)
 
     def up_until(self, folder, nodes, condition):
