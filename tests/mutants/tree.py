@@ -58,11 +58,8 @@ class Tree:
 
     def prepare(self, targets):
         """Builds the unbroken copy, and keeps all its files. So nothing has to be built to take a mutant out again."""
-        header = os.path.join(self.source, "build", "precompiled.hpp")
-        _write_if_different(header, _read(os.path.join(self.source, "tests", "mutants", "precompiled.hpp")))
-        self._run("c++", "-std=c++20", "-Og", "-DFMT_SHARED", header)
         self._run("cmake", "--preset", PRESET, "-DANEL_WERROR=OFF", "-DANEL_PACKAGING=OFF",
-                  f'-DCMAKE_CXX_FLAGS_DEBUG=-Og -include "{header}"', "-DCMAKE_EXE_LINKER_FLAGS=-fuse-ld=mold")
+                  "-DCMAKE_CXX_FLAGS_DEBUG=-Og", "-DCMAKE_EXE_LINKER_FLAGS=-fuse-ld=mold")
         self.build(targets)
         shutil.rmtree(self._unbroken, ignore_errors=True)
         shutil.copytree(self.source, self._unbroken)
