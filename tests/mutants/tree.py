@@ -58,8 +58,9 @@ class Tree:
 
     def prepare(self, targets):
         """Builds the unbroken copy, and keeps all its files. So nothing has to be built to take a mutant out again."""
+        # Without --no-fork mold returns while its child has the program open, and starting it fails with ETXTBSY.
         self._run("cmake", "--preset", PRESET, "-DANEL_WERROR=OFF", "-DANEL_PACKAGING=OFF",
-                  "-DCMAKE_CXX_FLAGS_DEBUG=-Og", "-DCMAKE_EXE_LINKER_FLAGS=-fuse-ld=mold")
+                  "-DCMAKE_CXX_FLAGS_DEBUG=-Og", "-DCMAKE_EXE_LINKER_FLAGS=-fuse-ld=mold -Wl,--no-fork")
         self.build(targets)
         shutil.rmtree(self._unbroken, ignore_errors=True)
         shutil.copytree(self.source, self._unbroken)
