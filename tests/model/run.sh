@@ -58,8 +58,8 @@ breaks|overwritten_while_open|bids|-DPROCESSES=1 -DSPOILS=0 -DOPEN_OVERWRITE|sel
 breaks|mapped_bid|bids|-DSPOILS=0 -DMAPPED|first==bid
 breaks|record_refers_to_bid|bids|-DSPOILS=0 -DRECORD_REFERS|record[0]==decided
 breaks|instance_acked_as_repeat|sessions|-DREPEAT_ACKED|written&
-breaks|no_session_epoch|sessions|-DBYES=1 -DSEQS=1 -DNO_BIRTH|written&
-breaks|session_epoch_not_told|sessions|-DNODES=1 -DBYES=1 -DSEQS=1 -DROUNDS=6 -DNO_BIRTH_TOLD|written&
+breaks|no_session_epoch|sessions|-DBYES=1 -DSEQS=1 -DNO_SESSION_EPOCH|written&
+breaks|session_epoch_not_told|sessions|-DNODES=1 -DBYES=1 -DSEQS=1 -DROUNDS=6 -DEPOCH_NOT_TOLD|written&
 breaks|gap_taken|sessions|-DNO_GAP_CHECK|written&
 breaks|welcome_before_sync|sessions|-DCUTS=1 -DEARLY_WELCOME|acked&
 breaks|push_acked_before_sync|sessions|-DCUTS=1 -DEARLY_ACK|acked&
@@ -93,9 +93,13 @@ RUNS
 failed=0
 check() {   # name model switches pattern
     local name=$1 model=$2 switches=$3 pattern=$4 started=$SECONDS
-    local folder="$work/$name" as="-DSAFETY" how="-E" optimize=-O1
+    local folder="$work/$name" as="-DSAFETY" how="-E" optimize=-O1 switch
     [ "$model" = progress ] && as="-DNFAIR=3" how="-a -f"
     [ -n "$pattern" ] && optimize=-O0
+    for switch in $switches; do  # Spin would ignore it, and check something else than the line says
+        switch=${switch#-D}
+        grep -qE "^#.*\b${switch%=*}\b" "$here/$model.pml" || { echo "run.sh: $name: $model.pml has no switch $switch" >&2; exit 2; }
+    done
     mkdir -p "$folder" && cp "$here/$model.pml" "$folder" && cd "$folder" || exit 2
     # shellcheck disable=SC2086
     if ! spin $switches -a "$model.pml" >spin.txt 2>&1 || ! nice gcc $optimize -w $as -DCOLLAPSE -DMEMLIM="${MEMORY:-6000}" -o pan pan.c 2>gcc.txt; then

@@ -10,8 +10,8 @@
  *
  * Sizes:   NODES, SEQS, ROUNDS, CUTS, BYES, WAKES
  * Breaks:  REPEAT_ACKED   a push at or below `inherited` is acked as a repeat
- *          NO_SESSION_EPOCH       rounds and nodes do not compare session epochs
- *          NO_BIRTH_TOLD  instances do not know the session epoch under which they pushed
+ *          NO_SESSION_EPOCH  rounds and nodes do not compare session epochs
+ *          EPOCH_NOT_TOLD instances do not know the session epoch under which they pushed
  *          EARLY_WELCOME  a hello is welcomed before the session's round is durable
  *          EARLY_ACK      a push is acked before its round is durable
  *          NO_GAP_CHECK   a round takes what comes behind a missing client sequence
@@ -73,12 +73,12 @@ inline ack_up_to(who, low, high) {
 }
 
 #ifdef NO_SESSION_EPOCH
-#define SAME_BIRTH(a, b) true
+#define SAME_EPOCH(a, b) true
 #else
-#define SAME_BIRTH(a, b) ((a) == (b))
+#define SAME_EPOCH(a, b) ((a) == (b))
 #endif
-#define BIRTH_FITS(session, entry_session_epoch) SAME_BIRTH(session.session_epoch, entry_session_epoch)
-#ifdef NO_BIRTH_TOLD
+#define EPOCH_FITS(session, entry_session_epoch) SAME_EPOCH(session.session_epoch, entry_session_epoch)
+#ifdef EPOCH_NOT_TOLD
 #define GOES_ON(k, w) true
 #else
 #define GOES_ON(k, w) (pushed_under[w] == 0 || pushed_under[w] == welcomed[(k) * 2 + (w)])
@@ -124,7 +124,7 @@ inline settle(entry, entry_session_epoch, w) {
         fi
     :: else ->
         if
-        :: now.instance == w + 1 && BIRTH_FITS(now, entry_session_epoch) && NOT_INHERITED(now) && CONTINUES ->
+        :: now.instance == w + 1 && EPOCH_FITS(now, entry_session_epoch) && NOT_INHERITED(now) && CONTINUES ->
             round++; now.last = s; now.round = round;
             assert((written & MESSAGE(w, s)) == 0);           /* S3 */
             assert(now.instance == w + 1);                    /* only the present instance writes */
@@ -141,7 +141,7 @@ inline resolve(k, w) {
     s = bid[k * 2 + w];
     if
     :: s != HELLO && s != BYE && seen[k].instance != 0 && seen[k].last >= s &&
-       BIRTH_FITS(seen[k], bid_session_epoch[k * 2 + w]) && NOT_INHERITED(seen[k]) -> ack_up_to(w, (s - 1), s)
+       EPOCH_FITS(seen[k], bid_session_epoch[k * 2 + w]) && NOT_INHERITED(seen[k]) -> ack_up_to(w, (s - 1), s)
     :: else
     fi;
     bid[k * 2 + w] = 0; bid_session_epoch[k * 2 + w] = 0
@@ -174,14 +174,14 @@ proctype node(byte k) {
             if :: s != BYE -> pushed_under[w] = welcomed[k * 2 + w] :: else fi;
             if
             :: s == BYE -> bid[k * 2 + w] = s; bid_session_epoch[k * 2 + w] = welcomed[k * 2 + w]
-            :: s != BYE && !SAME_BIRTH(seen[k].session_epoch, welcomed[k * 2 + w]) -> skip      /* conflict, or retired */
-            :: s != BYE && SAME_BIRTH(seen[k].session_epoch, welcomed[k * 2 + w]) && !NOT_INHERITED(seen[k]) -> skip   /* conflict */
-            :: s != BYE && SAME_BIRTH(seen[k].session_epoch, welcomed[k * 2 + w]) && NOT_INHERITED(seen[k]) && s <= seen[k].last ->
+            :: s != BYE && !SAME_EPOCH(seen[k].session_epoch, welcomed[k * 2 + w]) -> skip      /* conflict, or retired */
+            :: s != BYE && SAME_EPOCH(seen[k].session_epoch, welcomed[k * 2 + w]) && !NOT_INHERITED(seen[k]) -> skip   /* conflict */
+            :: s != BYE && SAME_EPOCH(seen[k].session_epoch, welcomed[k * 2 + w]) && NOT_INHERITED(seen[k]) && s <= seen[k].last ->
                 if                                                                       /* a repeat: acked again */
                 :: DURABLE(k) -> ack_up_to(w, (s - 1), s)
                 :: else
                 fi
-            :: s != BYE && SAME_BIRTH(seen[k].session_epoch, welcomed[k * 2 + w]) && s > seen[k].last && round < ROUNDS ->
+            :: s != BYE && SAME_EPOCH(seen[k].session_epoch, welcomed[k * 2 + w]) && s > seen[k].last && round < ROUNDS ->
                 bid[k * 2 + w] = s; bid_session_epoch[k * 2 + w] = welcomed[k * 2 + w]
             :: else
             fi;
