@@ -33,6 +33,7 @@ public:
         config.linger = Duration{term.integer("linger_us")};
         if (term.has("segment_bytes")) config.segment_bytes = term.number("segment_bytes");
         if (term.has("checkpoint_rounds")) config.checkpoint_rounds = term.number("checkpoint_rounds");
+        config.remote_ledger = term.has("remote_ledger");
         const auto loaded = term.has("loaded") ? traces::history_of(term.at("loaded")) : History{};
         node_.emplace(config, Incarnation{term.number("incarnation")}, loaded, std::mt19937_64{term.number("seed")},
                       now_);
