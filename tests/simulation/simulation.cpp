@@ -202,9 +202,16 @@ void Simulation::idle_phase() {
             throw Violation{fmt::format("liveness: the ring is not whole again{}", describe_stuck())};
         }
     }
-    const auto tokens = world_.counts["tokens"];
-    const auto inputs = world_.counts["inputs"];
+    auto tokens = world_.counts["tokens"];
+    auto inputs = world_.counts["inputs"];
+    const auto files = world_.counts["files ended with their period"];
     run_until(world_.now() + 2s);
+    if (world_.counts["files ended with their period"] != files) {  // a day has ended just now, and that is work
+        run_until(world_.now() + 1s);
+        tokens = world_.counts["tokens"];
+        inputs = world_.counts["inputs"];
+        run_until(world_.now() + 2s);
+    }
     if (world_.counts["tokens"] != tokens) {
         throw Violation{
             fmt::format("liveness: an idle ring does not park: {} tokens in 2 s", world_.counts["tokens"] - tokens)};

@@ -84,6 +84,8 @@ void Operator::verify() {
         const auto report = audit(station.data());
         kernel_.check_alive();
         if (kernel_.self().met_error) return;
+        // It gives up if it is frozen again and again while the journal is trimmed, and says so.
+        if (!report && world_.plan.freeze_tool > 0 && report.error().cause.starts_with("the journal changes")) return;
         world_.strike(Fault::verified);
         if (report && !report->difference) return;
         throw Violation{"S6: verify finds fault with a sound ledger: " +

@@ -6,18 +6,17 @@
 namespace anel::simulation {
 
 void Judge::check_pruned(std::uint64_t file, StoredLimits limits, const std::map<std::uint64_t, FileSizes>& sizes) {
-    // Retention may have measured a file before it became an archive, and a copy may lack rounds. So each file counts
-    // with the most that it can ever have had.
+    // Retention may have measured a file before it became an archive, and a copy may lack rounds, or have some that
+    // the log has lost. So each file counts with the most that it can ever have had.
     auto largest = sizes;
     std::map<std::uint64_t, FileSizes> written;
-    std::uint64_t end = 0;
-    std::optional<WallTime> last_written_us;
-    for (const auto& round : rounds_) {
-        const auto blanks = round.offset - std::exchange(end, round.offset + round.record.text.size());
+    for (const auto& [hash, round] : ever_) {
+        const auto before = ever_.find(round.previous_hash);
+        const auto end = before == ever_.end() ? 0 : before->second.offset + before->second.record.text.size();
+        const auto blanks = round.offset - end;
         written[round.file - 1].text += blanks;
         written[round.file].text += blanks + round.record.text.size();
         written[round.file].index += 56;
-        if (round.file == file && round.record.count > 0) last_written_us = round.true_us;
     }
     for (const auto& [number, size] : written) {
         largest[number] = {std::max(largest[number].text, size.text), std::max(largest[number].index, size.index)};
@@ -27,6 +26,10 @@ void Judge::check_pruned(std::uint64_t file, StoredLimits limits, const std::map
     for (const auto& [number, size] : largest) bytes += number >= file ? blocks(size.text) + blocks(size.index) : 0;
     if (limits.bytes != 0 && bytes > limits.bytes) return;
 
+    std::optional<WallTime> last_written_us;
+    for (const auto& round : rounds_) {
+        if (round.file == file && round.record.count > 0) last_written_us = round.true_us;
+    }
     const auto days = static_cast<std::int64_t>(limits.days) - (world_.plan.wrong_clock_us != 0 ? 1 : 0);
     const auto age_us = world_.true_wall_us() - last_written_us.value_or(0);
     if (limits.days != 0 && age_us + clock_wrong_from_us >= days * day_us) return world_.count("files pruned by age");
