@@ -14,13 +14,13 @@ namespace anel {
 namespace {
 
 /// If the servers do not tell, the folder's rotation will do: no promise depends on where files begin.
-OutputRotation rotation_of_ring(SharedValue& value, const Folders& folders) {
+Result<OutputRotation> rotation_of_ring(SharedValue& value, const Folders& folders) {
     constexpr int attempts = 3;
     auto shared = share_rotation(value, folders);
     for (int attempt = 1; !shared && attempt < attempts; ++attempt) shared = share_rotation(value, folders);
     if (!shared) spdlog::warn("this node rotates as its own folder says: {}", shared.error().message());
     FileSystem files;
-    return read_settings(files, folders).value_or(OutputSettings{}).rotation_in_force();
+    return read_rotation(files, folders);
 }
 
 }  // namespace
@@ -60,7 +60,7 @@ Result<Shared> share_log(const Settings& settings, const LedgerOptions& options,
     copy_options.id = engine.start.id;
     copy_options.format = engine.format;
     if (!copy) copy = ANEL_TRY(LocalCopy::open(copy_options));
-    const auto rotation = rotation_of_ring(*engine.rotation, copy->folders());
+    const auto rotation = ANEL_TRY(rotation_of_ring(*engine.rotation, copy->folders()));
     const auto check_path = [files = copy.get()] { return files->check_path(); };  // the ledger will own the copy
     slow.waits_for("the servers of ANEL_LEDGER to take an entry, and to give out earlier ones");
     auto ledger = ANEL_TRY(LogLedger::open(std::move(engine.log), std::move(copy), engine.start,

@@ -95,9 +95,7 @@ Result<std::unique_ptr<FileLedger>> FileLedger::open(const LedgerOptions& option
     if (!output) return output_is_missing(folders);
     ANEL_TRY(check_start(folders, file, mark, *output));
     const auto boot = options.boot ? *options.boot : ANEL_TRY(this_boot());
-    // Settings that cannot be read stop no node. Its retention thread warns of them.
-    const auto settings = read_settings(files, folders).value_or(OutputSettings{});
-    const auto rotation = options.copy_of ? OutputRotation{} : settings.rotation_in_force();
+    const auto rotation = options.copy_of ? OutputRotation{} : ANEL_TRY(read_rotation(files, folders));
     std::unique_ptr<FileLedger> ledger{
         new FileLedger{files, std::move(folders), std::move(file), std::move(*output), boot, rotation}};
     ANEL_TRY(ledger->start(options));

@@ -57,6 +57,12 @@ Result<OutputSettings> read_settings(FileSystem& files, const Folders& folders) 
     return file.settings;
 }
 
+Result<OutputRotation> read_rotation(FileSystem& files, const Folders& folders) {
+    auto settings = read_settings(files, folders);
+    if (!settings && settings.error().code != ErrorCode::ledger_damaged) return forward_error(settings);
+    return settings.value_or(OutputSettings{}).rotation_in_force();
+}
+
 Result<void> seed_settings(FileSystem& files, const Folders& folders, const OutputSettings& settings) {
     const auto file = file_with(settings);
     ANEL_TRY(create_file(files, folders.anel.get(), settings_name, {.kind = settings_name, .what = settings_path},

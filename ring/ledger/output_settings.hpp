@@ -37,6 +37,10 @@ struct OutputSettings {
 /// The defaults, which remove nothing, if there is no such file. `ledger_damaged`, `unsupported`, `io_failed`.
 [[nodiscard]] Result<OutputSettings> read_settings(FileSystem& files, const Folders& folders);
 
+/// The rotation for a node that starts. Damaged settings stop no node: it does not rotate, and its retention thread warns
+/// of them. `unsupported`, `io_failed`.
+[[nodiscard]] Result<OutputRotation> read_rotation(FileSystem& files, const Folders& folders);
+
 /// Gives a new ledger its settings, durably, unless another node was first.
 [[nodiscard]] Result<void> seed_settings(FileSystem& files, const Folders& folders, const OutputSettings& settings);
 

@@ -227,6 +227,17 @@ BOOST_FIXTURE_TEST_CASE(damaged_settings_remove_nothing, KeptFolder) {
     BOOST_TEST(finished() == (Numbers{1, 2, 3, 4}));
 }
 
+/// It would not rotate for as long as it runs, and nothing would say so once the file can be read again.
+BOOST_FIXTURE_TEST_CASE(no_node_starts_while_the_settings_cannot_be_read, KeptFolder) {
+    std::filesystem::remove(folder.path() / ".anel/settings");
+    std::filesystem::create_directory(folder.path() / ".anel/settings");
+    LedgerOptions options;
+    options.folder = folder.path();
+    const auto opened = FileLedger::open(options);
+    BOOST_REQUIRE(!opened);
+    BOOST_TEST(why(opened).find(".anel/settings") != std::string::npos, why(opened));
+}
+
 BOOST_FIXTURE_TEST_CASE(files_that_wait_to_be_compressed_are_not_removed_for_their_size, KeptFolder) {
     BOOST_REQUIRE(
         replace_settings(files, ledger->folders(), {.retention = {.bytes = 7 * 4096}, .compress = Compress::zstd}));
