@@ -148,8 +148,8 @@ public:
     /// Everything that was decided after the round `applied`, which is 0 for a node that starts.
     [[nodiscard]] virtual Result<History> read(Round applied) = 0;
 
-    /// Checks that the ledger still has the last round that this node has applied (S7). `modified_externally`. A ledger
-    /// that applies every round itself needs no such call.
+    /// Checks that the ledger still has the last round that this node has applied (S7). The node may know it
+    /// from the token alone. An error ends the node.
     [[nodiscard]] virtual Result<void> check_contains(const Tip& /*known*/) { return {}; }
 
     /// Gives this node, a candidate, a new epoch. Seals the newest segment, so that the last epoch can decide nothing

@@ -332,13 +332,12 @@ void Daemon::perform(const SignOff&) { parts_.nodes.sign_off(); }
 
 void Daemon::ask_ledger(LedgerAction action) {
     // No node takes part in an epoch without one of these two.
-    const bool begins_epoch = std::holds_alternative<AskGrant>(action) || std::holds_alternative<CatchUp>(action);
-    if (begins_epoch) check_path();
-    if (begins_epoch && ending_) return;
-    if (parts_.ledger_thread != nullptr) return parts_.ledger_thread->ask(std::move(action));
-    if (begins_epoch) {
-        if (const auto same = parts_.ledger.check_contains(parts_.node.status().tip); !same) return end(same.error());
+    if (std::holds_alternative<AskGrant>(action) || std::holds_alternative<CatchUp>(action)) {
+        check_path();
+        if (!ending_) ask_ledger(CheckContains{parts_.node.status().tip});
+        if (ending_) return;
     }
+    if (parts_.ledger_thread != nullptr) return parts_.ledger_thread->ask(std::move(action));
     auto answer = ledger_.perform(std::move(action));
     if (!answer) return end(answer.error());
     if (*answer) pending_.push_back(std::move(**answer));

@@ -32,6 +32,10 @@ LedgerCalls::Outcome LedgerCalls::perform(LedgerAction action) {
                               ledger_.sync(sync.segment, sync.round, sync.is_idle);
                               return std::nullopt;
                           },
+                          [&](CheckContains& check) -> Outcome {
+                              ANEL_TRY(ledger_.check_contains(check.known));
+                              return std::nullopt;
+                          },
                           [&](FindLastRound& find) -> Outcome {
                               const auto state = ANEL_TRY(ledger_.segment_state({}));
                               find.found->set_value(state.decided);

@@ -23,13 +23,17 @@ struct SyncRounds {
     Round round;
     bool is_idle = false;
 };
+/// Ledger::check_contains.
+struct CheckContains {
+    Tip known;
+};
 /// Asks a remote ledger for its last round, for a thread that is not the loop.
 struct FindLastRound {
     std::shared_ptr<std::promise<Round>> found;
 };
-/// What the ledger is asked for: an action of the core, a sync of the rounds of a cycle, a checkpoint, or its end.
+/// What the ledger is asked for: an action of the core, one of the above, or a checkpoint.
 using LedgerAction = std::variant<AskGrant, CatchUp, DecideRound, RotateSegment, ReadSegmentState, CheckFreeSpace,
-                                  SyncRounds, Snapshot, FindLastRound>;
+                                  SyncRounds, CheckContains, FindLastRound, Snapshot>;
 
 class LedgerCalls {
 public:

@@ -65,6 +65,12 @@ Result<History> CopyThread::read(Round applied) {
     return copy_->read(applied);
 }
 
+Result<void> CopyThread::check_contains(const Tip& known) {
+    const auto lock = wait_idle();
+    if (error_) return tl::unexpected{*error_};
+    return copy_->check_contains(known);
+}
+
 bool CopyThread::has_free_space(std::size_t bytes) {
     const auto lock = wait_idle();
     return copy_->has_free_space(bytes);

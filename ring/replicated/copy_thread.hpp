@@ -32,6 +32,7 @@ public:
     // These wait until all that was added is written, and then ask the copy.
     [[nodiscard]] Result<void> make_durable();
     [[nodiscard]] Result<History> read(Round applied);
+    [[nodiscard]] Result<void> check_contains(const Tip& known);
     [[nodiscard]] bool has_free_space(std::size_t bytes);
 
 private:

@@ -58,6 +58,7 @@ public:
     [[nodiscard]] Result<void> check() const { return ledger_->check(); }
     [[nodiscard]] Result<void> check_path() const { return ledger_->check_path(); }
     [[nodiscard]] Result<History> read(Round applied) { return ledger_->read(applied); }
+    [[nodiscard]] Result<void> check_contains(const Tip& known) { return ledger_->check_contains(known); }
     [[nodiscard]] bool has_free_space(std::size_t bytes) { return ledger_->has_free_space(bytes); }
     [[nodiscard]] const FileLedger::End& end() const { return end_; }
     [[nodiscard]] Round round() const { return end_.position.round; }

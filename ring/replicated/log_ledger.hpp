@@ -38,6 +38,7 @@ public:
 
     [[nodiscard]] LedgerId id() const override { return start_.id; }
     [[nodiscard]] Result<History> read(Round applied) override;
+    [[nodiscard]] Result<void> check_contains(const Tip& known) override;
     [[nodiscard]] Result<Grant> grant(Epoch highest_named) override;
     /// There are no segments in the log. Each machine's copy has its own.
     [[nodiscard]] Result<SegmentNumber> rotate(SegmentNumber current, Round, std::optional<WallTime>) override {

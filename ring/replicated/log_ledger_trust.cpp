@@ -4,6 +4,8 @@
 // For example, node 0 has read up to position 40 and is paused. The log goes back to 30, and the others fill it up to
 // 40 again. Node 0 wakes and appends a round, which gets position 41. It names an entry 40 that the others have not
 // read, so it counts for none of them. Node 0 reads position 40 again, finds another entry, and ends without an ack.
+#include <fmt/format.h>
+
 #include <utility>
 
 #include "common/try.hpp"
@@ -55,6 +57,22 @@ void LogLedger::check_end(Lock& lock) {
     if (!is_shorter || !check()) return;
     if (is_foreign) return leave_other_log(lock);
     append_barrier(lock);  // a server that is cut off may be behind, so a barrier has to prove it
+}
+
+// The token may tell of a round that the log loses before this node has read it. Then the copy fits the log, and what
+// the core knows of sessions does not.
+Result<void> LogLedger::check_contains(const Tip& known) {
+    Lock lock{mutex_};
+    if (copy_.end().round < known.round) ANEL_TRY(catch_up(lock));
+    ANEL_TRY(check());
+    ANEL_TRY(copy_.check());
+    const auto same = copy_.check_contains(known);
+    if (same || same.error().code != ErrorCode::modified_externally) return same;
+    fail({ErrorCode::unreachable,
+          fmt::format("the replicated log has lost entries that this node has heard of, up to sequence {}; its folder "
+                      "does not have them: start it again",
+                      known.sequence.value)});
+    return check();
 }
 
 void LogLedger::leave_other_log(Lock& lock) {

@@ -98,6 +98,16 @@ void Host::check_path() {
 }
 
 void Host::ask_ledger(Action& action) {
+    const auto ask = [this](LedgerAction question) {
+        if (site_.has_log()) {
+            ledger_->questions.push_back(std::move(question));
+            return kernel_.wake(*program_, &ledger_->questions, 10us);
+        }
+        auto answer = ledger_->calls->perform(std::move(question));
+        kernel_.check_alive();
+        if (!answer) end(answer.error());
+        if (*answer) outcomes_.push_back(std::move(**answer));
+    };
     const bool begins_epoch = is_one_of<AskGrant, CatchUp>(action);
     if (begins_epoch) check_path();
     if (is_one_of<AskGrant>(action)) {
@@ -114,17 +124,8 @@ void Host::ask_ledger(Action& action) {
         world_.count("checkpoints asked");
         judge_.snapshot_taken(node_id_, *snapshot);
     }
-    if (site_.has_log()) {
-        ledger_->questions.push_back(std::move(question));
-        return kernel_.wake(*program_, &ledger_->questions, 10us);
-    }
-    if (begins_epoch) {
-        if (const auto same = ledger_->ledger->check_contains(node_->status().tip); !same) end(same.error());
-    }
-    auto answer = ledger_->calls->perform(std::move(question));
-    kernel_.check_alive();
-    if (!answer) end(answer.error());
-    if (*answer) outcomes_.push_back(std::move(**answer));
+    if (begins_epoch) ask(CheckContains{node_->status().tip});
+    ask(std::move(question));
 }
 
 void Host::sync(bool is_idle) {

@@ -159,6 +159,28 @@ BOOST_FIXTURE_TEST_CASE(a_lone_node_does_not_wait_for_ever_for_a_barrier_that_wa
     BOOST_TEST(!sleeper.log->deaf);
 }
 
+/// For example, it was paused, and the token that told of round 2 waited in its socket while the log went back.
+BOOST_AUTO_TEST_CASE(a_node_ends_if_the_log_has_lost_a_round_that_it_knows_from_the_token_alone) {
+    const auto lost = make_round(2);
+    for (const int rounds : {0, 1, 2, 3}) {
+        TwoMachines ring;
+        ring.one.lead();
+        for (int count = 0; count < rounds; ++count) ring.one.must_write();
+        const Tip known{.segment = {}, .epoch = {}, .round = {2}, .sequence = {2}, .wall_us = lost.wall_us + 1};
+        BOOST_TEST(says(why(ring.two.ledger->check_contains(known)), "has lost entries"));
+        BOOST_TEST(ring.two.has_failed);
+    }
+}
+
+BOOST_FIXTURE_TEST_CASE(a_round_of_the_token_that_the_node_has_not_read_yet_is_not_taken_for_lost, TwoMachines) {
+    one.lead();
+    two.log->deaf = true;
+    one.must_write();
+    two.log->before_answer = [&] { two.log->deaf = false; };
+    BOOST_TEST(two.ledger->check_contains(one.tip()).has_value());
+    BOOST_TEST(!two.log->deaf);
+}
+
 BOOST_FIXTURE_TEST_CASE(an_idle_node_ends_if_the_log_has_become_shorter, TwoMachines) {
     two.stop();
     one.lead();
