@@ -9,7 +9,7 @@
 namespace anel {
 namespace {
 
-constexpr std::size_t head_bytes = 2 + 7 * sizeof(std::uint64_t) + 1 + 3 * sizeof(std::uint32_t);
+constexpr std::size_t head_bytes = 2 + 8 * sizeof(std::uint64_t) + 1 + 3 * sizeof(std::uint32_t);
 
 }  // namespace
 
@@ -28,6 +28,7 @@ Blob encode(const LogEntry& entry) {
         static_cast<std::uint8_t>((entry.begins_file ? 1 : 0) + (entry.exact ? 2 : 0) + (entry.compressed ? 4 : 0)));
     writer.number(entry.part);
     writer.number(entry.parts);
+    writer.number(entry.nonce);
     // The record has checksums of its own, so this one is for the fields before it.
     writer.number(crc32c(bytes));
     bytes.insert(bytes.end(), entry.bytes.begin(), entry.bytes.end());
@@ -56,6 +57,7 @@ std::optional<LogEntry> decode_log_entry(BytesView bytes) {
     entry.compressed = (flags & 4U) != 0;
     entry.part = reader.number<std::uint32_t>();
     entry.parts = reader.number<std::uint32_t>();
+    entry.nonce = reader.number<std::uint64_t>();
     const auto sum = reader.number<std::uint32_t>();
     if (!reader.ok() || sum != crc32c(bytes.first(head_bytes - sizeof sum))) return std::nullopt;
     if (entry.kind < LogEntry::Kind::grant || entry.kind > LogEntry::Kind::barrier) return std::nullopt;

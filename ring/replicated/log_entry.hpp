@@ -10,7 +10,7 @@
 namespace anel {
 
 /// The version of the layout. A log has entries of one version only.
-inline constexpr std::uint8_t entry_format = 4;
+inline constexpr std::uint8_t entry_format = 5;
 
 /// Names an entry and, as each entry names the one before, all that counted before it. All 0: the log begins here.
 struct LogLink {
@@ -39,6 +39,9 @@ struct LogEntry {
     std::uint32_t parts = 0;
     BytesView bytes{};  ///< of a part: its piece of the record
     LogLink after{};    ///< the last entry that counted, as its writer knew it
+    /// Random, and new for each append. Otherwise an entry of a log that was lost could come to the same position of
+    /// the next one, where it does not count, and links to it would seem to fit.
+    std::uint64_t nonce = 0;
 
     /// A barrier that is not exact may land anywhere, and never counts.
     [[nodiscard]] bool may_count() const { return kind != Kind::barrier || exact; }

@@ -199,6 +199,7 @@ LogEntry LogLedger::entry(LogEntry::Kind kind) const {
     entry.round = copy_.end().round;
     entry.hash = copy_.end().hash;
     entry.after = link_;
+    entry.nonce = env().random();
     return entry;
 }
 

@@ -84,8 +84,6 @@ Result<bool> LogSearch::holds(const LogLink& link, std::uint64_t position) {
     if (link.position > 0) {
         const auto named = ANEL_TRY(decode_at(link.position, log_.read(link.position)));
         if (named && link_to(named->position, named->bytes) != link) return false;
-        // A node that was overtaken may have sent this very entry again, and it got into a log where it does not count.
-        if (named && !ANEL_TRY(counts(*named))) return false;
     }
     return !ANEL_TRY(is_continued(link, position + 1));
 }

@@ -5,6 +5,8 @@
 
 #include <algorithm>
 
+#include "ring/ledger/disk/env.hpp"
+
 namespace anel {
 namespace {
 
@@ -27,6 +29,12 @@ std::optional<Bytes> compress(BytesView piece) {
     if (ZSTD_isError(length) != 0) return std::nullopt;
     bytes.resize(length);
     return bytes;
+}
+
+Blob encode_after(LogEntry part, const LogLink& after) {
+    part.after = after;
+    part.nonce = env().random();
+    return encode(part);
 }
 
 std::size_t piece_bytes_for(std::size_t entry_bytes_max) {
@@ -61,17 +69,15 @@ bool RoundParts::fits(std::size_t entry_bytes_max) const {
 
 const Blob& RoundParts::entry(std::size_t number, const LogLink& after) {
     auto& entry = entries_.at(number);
-    if (const auto made = decode_log_entry(entry.bytes()); made && made->after == after) return entry;
+    if (auto made = decode_log_entry(entry.bytes())) return entry = encode_after(*made, after);
     const auto from = number * piece_bytes_;
     const auto piece = BytesView{record_}.subspan(from, std::min(piece_bytes_, record_.size() - from));
     const auto smaller = compress(piece);
     auto part = part_;
     part.part = static_cast<std::uint32_t>(number);
-    part.after = after;
     part.compressed = smaller.has_value();
     part.bytes = smaller ? BytesView{*smaller} : piece;
-    entry = encode(part);
-    return entry;
+    return entry = encode_after(part, after);
 }
 
 Result<void> add_piece(const LogEntry& part, Bytes& record) {

@@ -26,7 +26,7 @@ public:
     /// False if the round would be cut into smaller pieces for this limit.
     [[nodiscard]] bool fits(std::size_t entry_bytes_max) const;
     [[nodiscard]] std::size_t count() const { return entries_.size(); }
-    /// An entry is made when it is first asked for, and again if it is to follow another one. @param number  from 0
+    /// A new entry for each append. Its piece is compressed only once. @param number  from 0
     [[nodiscard]] const Blob& entry(std::size_t number, const LogLink& after);
 
 private:

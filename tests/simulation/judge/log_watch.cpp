@@ -5,7 +5,7 @@ namespace anel::simulation {
 void LogWatch::begins_after(std::uint64_t hash, std::uint64_t file) { at_ = first_ = {.hash = hash, .file = file}; }
 
 std::optional<StoredRound> LogWatch::take_next() {
-    constexpr std::size_t fields_size = 71;
+    constexpr std::size_t fields_size = 79;
     constexpr std::size_t piece_size_max = 1 << 20;
     enum : std::uint64_t { is_grant = 1, is_part = 2, is_barrier = 3 };
     enum : std::uint64_t { begins_file = 1, is_exact = 2, is_compressed = 4 };

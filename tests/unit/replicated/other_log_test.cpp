@@ -181,6 +181,27 @@ BOOST_FIXTURE_TEST_CASE(a_round_of_the_token_that_the_node_has_not_read_yet_is_n
     BOOST_TEST(!two.log->deaf);
 }
 
+/// The trap: two nodes are overtaken. One sends a barrier like the last one of the lost log, and it gets the same position.
+/// The other sends a grant that names it. A node that starts would begin at that grant, end, and start again for ever.
+BOOST_AUTO_TEST_CASE(nodes_that_know_the_same_do_not_append_the_same_bytes) {
+    LostLastEntry one;
+    LostLastEntry two;
+    const auto first = entries_of(one.engine);
+    const auto second = entries_of(two.engine);
+    const auto is_exact = [](const Blob& entry) { return decode_log_entry(entry.bytes())->exact; };
+    BOOST_REQUIRE(std::ranges::any_of(first, is_exact));
+    for (const auto& entry : first) BOOST_TEST((!is_exact(entry) || std::ranges::count(second, entry) == 0));
+}
+
+BOOST_AUTO_TEST_CASE(a_part_that_is_sent_again_is_another_entry_with_the_same_piece) {
+    LoggedRound round{{}, make_round(1, "a", 10'000), false};
+    RoundParts parts{round, {}, {.kind = LogEntry::Kind::part, .epoch = {1}, .round = {}}, 1 << 20};
+    const Blob first = parts.entry(0, {});
+    const Blob second = parts.entry(0, {});
+    BOOST_TEST((link_to(1, first) != link_to(1, second)));
+    BOOST_TEST(std::ranges::equal(decode_log_entry(first.bytes())->bytes, decode_log_entry(second.bytes())->bytes));
+}
+
 BOOST_FIXTURE_TEST_CASE(an_idle_node_ends_if_the_log_has_become_shorter, TwoMachines) {
     two.stop();
     one.lead();
