@@ -448,6 +448,7 @@ BOOST_FIXTURE_TEST_CASE(a_power_cut_never_takes_the_marker_of_the_manifest_and_l
     add_up_to(68);
     pruned();
     add_up_to(70);
+    ledger.reset();  // its threads must not run while the disk takes the place of the system
     RecordingDisk disk;
     disk.put(folder.path());
     disk.record();
