@@ -8,14 +8,23 @@ namespace anel::simulation {
 
 void Judge::pushed(const std::string& payload, const PushedMessage& message, NodeId to) {
     auto& known = pushed_.try_emplace(payload, message).first->second;
-    if (known.instance != message.instance) known = message;  // it was told that the one before wrote nothing
+    if (known.instance != message.instance) {  // it was told that the one before wrote nothing
+        pushed_earlier_[{payload, known.instance}] = known;
+        known = message;
+    }
     known.nodes.insert(to);
 }
 
 const PushedMessage& Judge::known(const std::string& payload) const {
     const auto at = pushed_.find(payload);
     if (at == pushed_.end()) throw Violation{fmt::format("S5: forged: nobody pushed '{}'", payload)};
-    return at->second;
+    // A restore may give the session back to an earlier instance, whose pushes still wait at a node.
+    const auto session = sessions_.find(at->second.client_id);
+    if (!was_restored() || session == sessions_.end() || session->second.instance == at->second.instance) {
+        return at->second;
+    }
+    const auto earlier = pushed_earlier_.find({payload, session->second.instance});
+    return earlier == pushed_earlier_.end() ? at->second : earlier->second;
 }
 
 void Judge::acked(const std::string& payload) {

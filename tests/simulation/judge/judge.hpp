@@ -131,6 +131,7 @@ private:
 
     World& world_;
     std::unordered_map<std::string, PushedMessage> pushed_;
+    std::map<std::pair<std::string, Instance>, PushedMessage> pushed_earlier_;  ///< by other instances
     std::unordered_map<std::string, WrittenMessage> written_;
     std::set<std::string> acked_;
     std::vector<DecidedRound> rounds_;                      ///< behind those forgotten
