@@ -64,8 +64,11 @@ Result<void> DurableRounds::begin_at_checkpoint() {
     segments_.push_back(std::move(segment));
     const auto mark = untrimmed.mark.value_or(CheckpointMark{});
     recent_.clear();
-    last_ = {
-        .first = mark.sequence.next(), .wall_us = mark.wall_us, .rising_from = mark.rising_from, .round = mark.round};
+    last_ = {.first = mark.sequence.next(),
+             .wall_us = mark.wall_us,
+             .output_offset = mark.output_end,
+             .rising_from = mark.rising_from,
+             .round = mark.round};
     return {};
 }
 

@@ -74,6 +74,13 @@ class Mirror(ReadingTest):
         self.assertEqual(self.copy_once(ring), "")
         self.assertEqual(list(ring.rows.glob("earlier*")), [])
 
+    def test_it_has_the_last_text_also_if_a_checkpoint_covers_the_last_round(self):
+        ring = self.enterContext(KnownRing(ANEL_OUTPUT_BYTES="20000", ANEL_OUTPUT_SECONDS_MIN="0"))
+        for _ in range(2):  # the second begins a file, and a checkpoint follows that round
+            ring.write([b"x" * 15000])
+        wait_until(lambda: list(pathlib.Path(ring.data, ".anel", "checkpoint").glob("[0-9]*")), "there is a checkpoint")
+        self.assertEqual(self.copy_once(ring), "")
+
     def test_it_goes_on_after_a_kill_between_a_rename_and_its_state(self):
         ring = self.filled(0)
         self.copy_once(ring)
