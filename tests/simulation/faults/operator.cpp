@@ -85,7 +85,7 @@ void Operator::verify() {
         kernel_.check_alive();
         if (kernel_.self().met_error) return;
         // It gives up if it is frozen again and again while the journal is trimmed, and says so.
-        if (!report && world_.plan.freeze_tool > 0 && report.error().cause.starts_with("the journal changes")) return;
+        if (!report && kernel_.self().freezes > 0 && report.error().cause.starts_with("the journal changes")) return;
         world_.strike(Fault::verified);
         if (report && !report->difference) return;
         throw Violation{"S6: verify finds fault with a sound ledger: " +

@@ -121,6 +121,8 @@ private:
     void check_runs(const DecidedRound& round) const;
     void check_runs(NodeId node, const Ack& ack) const;
     void check_file(const DecidedRound& round) const;
+    /// The most that each file of the output can have in the history that ends with the round of this hash.
+    [[nodiscard]] std::map<std::uint64_t, FileSizes> sizes_up_to(std::uint64_t hash) const;
     [[nodiscard]] std::int64_t period_of(WallTime time) const;
     /// Null: no round that is remembered has text.
     [[nodiscard]] const DecidedRound* last_with_text() const;

@@ -1,25 +1,37 @@
 // What retention may remove, by the settings that the folder stores and by the true time.
 #include <fmt/format.h>
 
+#include <set>
+
 #include "tests/simulation/judge/judge.hpp"
 
 namespace anel::simulation {
 
+std::map<std::uint64_t, Judge::FileSizes> Judge::sizes_up_to(std::uint64_t hash) const {
+    std::map<std::uint64_t, FileSizes> sizes;
+    for (auto at = ever_.find(hash); at != ever_.end();) {
+        const auto& round = at->second;
+        at = ever_.find(round.previous_hash);
+        const auto end_before = at == ever_.end() ? 0 : at->second.offset + at->second.record.text.size();
+        const auto blanks = round.offset - end_before;  // they may stand in either file
+        sizes[round.file - 1].text += blanks;
+        sizes[round.file].text += blanks + round.record.text.size();
+        sizes[round.file].index += 56;
+    }
+    return sizes;
+}
+
 void Judge::check_pruned(std::uint64_t file, StoredLimits limits, const std::map<std::uint64_t, FileSizes>& sizes) {
     // Retention may have measured a file before it became an archive, and a copy may lack rounds, or have some that
-    // the log has lost. So each file counts with the most that it can ever have had.
+    // the log has lost. So each file counts with the most that it has had in any one history.
     auto largest = sizes;
-    std::map<std::uint64_t, FileSizes> written;
+    std::set<std::uint64_t> continued;
+    for (const auto& [hash, round] : ever_) continued.insert(round.previous_hash);
     for (const auto& [hash, round] : ever_) {
-        const auto before = ever_.find(round.previous_hash);
-        const auto end = before == ever_.end() ? 0 : before->second.offset + before->second.record.text.size();
-        const auto blanks = round.offset - end;
-        written[round.file - 1].text += blanks;
-        written[round.file].text += blanks + round.record.text.size();
-        written[round.file].index += 56;
-    }
-    for (const auto& [number, size] : written) {
-        largest[number] = {std::max(largest[number].text, size.text), std::max(largest[number].index, size.index)};
+        if (continued.contains(hash)) continue;
+        for (const auto& [number, size] : sizes_up_to(hash)) {
+            largest[number] = {std::max(largest[number].text, size.text), std::max(largest[number].index, size.index)};
+        }
     }
     const auto blocks = [](std::uint64_t bytes) { return (bytes + 4095) / 4096 * 4096; };
     std::uint64_t bytes = 0;
