@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(anel VERSION 0.9.1 DESCRIPTION "A durable token ring on ZeroMQ" LANGUAGES C CXX)
+project(anel VERSION 1.0.0 DESCRIPTION "A durable token ring on ZeroMQ" LANGUAGES C CXX)
 
 option(ANEL_WERROR "Treat warnings as errors" $ENV{ANEL_WERROR})
 option(ANEL_TESTS "Build the tests" ON)

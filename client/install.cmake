@@ -42,8 +42,8 @@ install(FILES ${installed_headers} DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/anel 
 install(EXPORT anel NAMESPACE anel:: FILE anelTargets.cmake DESTINATION ${config_folder} COMPONENT development)
 configure_package_config_file(anelConfig.cmake.in ${CMAKE_CURRENT_BINARY_DIR}/anelConfig.cmake
                               INSTALL_DESTINATION ${config_folder})
-# Before 1.0.0 a new minor version may change everything (CHANGELOG.md).
-write_basic_package_version_file(${CMAKE_CURRENT_BINARY_DIR}/anelConfigVersion.cmake COMPATIBILITY SameMinorVersion)
+# A later release of the same major version compiles the same programs (CHANGELOG.md).
+write_basic_package_version_file(${CMAKE_CURRENT_BINARY_DIR}/anelConfigVersion.cmake COMPATIBILITY SameMajorVersion)
 install(FILES ${CMAKE_CURRENT_BINARY_DIR}/anelConfig.cmake ${CMAKE_CURRENT_BINARY_DIR}/anelConfigVersion.cmake
         DESTINATION ${config_folder} COMPONENT development)
 
