@@ -275,6 +275,43 @@ BOOST_AUTO_TEST_CASE(a_holder_that_sleeps_at_any_call_of_its_rotation_takes_no_n
     BOOST_TEST(calls > 15);
 }
 
+// The trap: both holders make file 2. The one that was fenced cleans up, and removes the file that a segment names.
+BOOST_AUTO_TEST_CASE(
+    a_holder_that_sleeps_at_any_call_of_its_rotation_leaves_the_waiting_file_of_the_next_holder_alone) {
+    int calls = 0;
+    for (bool slept = true; slept; ++calls) {
+        BOOST_TEST_CONTEXT("asleep in front of call " << calls) {
+            const Folder folder;
+            begin_in(folder);
+            const auto next_holder = prepare_process([&] {
+                static_cast<void>(fail_points::arm("output.before_rename=exit"));
+                auto ledger = must_open(options_for(folder));
+                const auto segment = must_grant(*ledger, ledger->read({0})->tip.epoch.value).segment;
+                static_cast<void>(ledger->rotate(segment, {1}, 1));
+                return 0;
+            });
+            Drowsy files;
+            auto options = options_for(folder);
+            options.files = &files;
+            auto slow = must_open(options);
+            const auto segment = must_grant(*slow, 1).segment;
+            std::optional<int> code;
+            files.sleep_before(calls, [&] { code = next_holder(); });
+            static_cast<void>(slow->rotate(segment, {1}, 1));
+            slow.reset();
+            slept = code.has_value();
+            if (!slept) code = next_holder();
+            BOOST_TEST((code == died));
+
+            auto last = must_open(options_for(folder));
+            must_append(*last, must_grant(*last, last->read({0})->tip.epoch.value).segment, make_round(2));
+            BOOST_TEST(content_of(folder.path() / "output.txt") == text_of(2));
+            BOOST_TEST(folder.output() == text_of(1) + text_of(2));
+        }
+    }
+    BOOST_TEST(calls > 15);
+}
+
 BOOST_AUTO_TEST_CASE(a_node_that_dies_at_any_call_of_its_rotation_leaves_it_to_the_next) {
     int code = died;
     for (int calls = 0; code != 0; ++calls) {
