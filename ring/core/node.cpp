@@ -140,7 +140,9 @@ private:
             Overloaded{
                 [&](const Call& call) { membership_.call_arrived(arrived.from, arrived.incarnation, call); },
                 [&](const Answer& answer) { membership_.answer_arrived(arrived.from, arrived.incarnation, answer); },
-                [&](const RingWorks& works) { membership_.ring_works_arrived(works); },
+                [&](const RingWorks& works) {
+                    membership_.ring_works_arrived(arrived.from, arrived.incarnation, works);
+                },
                 [&](const Join&) { membership_.join_arrived(arrived.from, arrived.incarnation); },
                 [&](const ViewTold& told) { membership_.view_arrived(arrived.from, told.view); },
                 [&](const Ready& ready) { membership_.ready_arrived(arrived.from, ready); },

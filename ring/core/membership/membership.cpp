@@ -93,7 +93,7 @@ void Membership::answer_arrived(NodeId from, Incarnation incarnation, const Answ
     calling_.answer_arrived(from, incarnation, answer);
 }
 
-void Membership::ring_works_arrived(const RingWorks& works) {
+void Membership::ring_works_arrived(NodeId from, Incarnation incarnation, const RingWorks& works) {
     const bool newer = !view_ || works.epoch > view_->epoch;
     context_.highest = std::max(context_.highest, works.epoch);
     if (in_epoch()) {
@@ -103,7 +103,9 @@ void Membership::ring_works_arrived(const RingWorks& works) {
     if (works.coordinator == context_.config.self || phase() == Phase::granting || phase() == Phase::stopped) return;
     calling_.ring_lives();
     calling_.again(context_.adapted(&Timing::call_again));
-    if (view_ && works.epoch == view_->epoch) {
+    // The number alone does not name an epoch: a ledger that was put back to a snapshot grants it again.
+    if (view_ && works.epoch == view_->epoch && works.coordinator == view_->coordinator &&
+        view_->has(from, incarnation)) {
         // This node has left that very epoch, and the members have not heard so. They still count it as a member, so
         // they would answer a `join` with the same message for ever. It tells them that the epoch has to end.
         tell_members(Suspect{view_->epoch, SuspectReason::join, context_.config.self});

@@ -38,7 +38,7 @@ public:
     void living_nodes(const LivingNodes& found);
     void call_arrived(NodeId from, Incarnation incarnation, const Call& call);
     void answer_arrived(NodeId from, Incarnation incarnation, const Answer& answer);
-    void ring_works_arrived(const RingWorks& works);
+    void ring_works_arrived(NodeId from, Incarnation incarnation, const RingWorks& works);
     void join_arrived(NodeId from, Incarnation incarnation);
     void view_arrived(NodeId from, const View& view);
     void ready_arrived(NodeId from, const Ready& ready);
