@@ -54,6 +54,11 @@ def judge_reader(read, next_read):
         yield f"the named reader goes on at {min(read)}, but was given only {next_read} messages"
 
 
+def without_holes(log):
+    """As `send --follow` reads it. After a power cut f2fs has zeros in place of text that was not synced."""
+    return re.sub(rb"(?m)^\0+|\0+\Z", b"", re.sub(rb"(?<=[^\n\0])\0{64,}", b"\n", log))
+
+
 def judge_ledger(reports, read, history):
     """Each line of each source is there once, in order."""
     found = messages_in(reports["found"]) if "found" in reports else {}
@@ -67,7 +72,7 @@ def judge_ledger(reports, read, history):
     def lines_of(client):
         return [payload for _, (sender, payload) in sorted(ledger.items()) if sender == client]
 
-    logs = [reports[name].output for name in ("logs/app.log.1", "logs/app.log") if name in reports]
+    logs = [without_holes(reports[name].output) for name in ("logs/app.log.1", "logs/app.log") if name in reports]
     for client, files in (("orders", [reports["orders"].output]), ("log", logs)):
         source = [line for file in files if file for line in file.removesuffix(b"\n").split(b"\n")]
         if lines_of(client) != source:
