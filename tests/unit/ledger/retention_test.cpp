@@ -352,6 +352,32 @@ BOOST_FIXTURE_TEST_CASE(no_reader_is_told_its_cursor_before_its_name_is_durable,
     BOOST_TEST(fault_of(FolderReader{folder.path()}.commit_cursor({"billing"})) == "none");
 }
 
+// The trap: a replica gives a round before it is on this disk. A power cut then leaves the name ahead of its folder.
+BOOST_FIXTURE_TEST_CASE(in_a_replica_a_cursor_is_committed_only_when_its_round_is_on_this_disk, KeptFolder) {
+    struct FailingSyncs : Env {
+        FailingSyncs() { set_env(this); }
+        ~FailingSyncs() override { set_env(nullptr); }
+        std::int64_t call(const FileCall& what, const std::function<std::int64_t()>& make) override {
+            if (what.kind != FileCall::sync) return make();
+            errno = EIO;
+            return -1;
+        }
+    };
+    BOOST_REQUIRE(commit_cursor("billing", 9));
+    must_append(*ledger, segment, make_round(11));
+    ledger.reset();
+    std::ofstream{folder.path() / ".anel/replica"}.close();
+    const auto commit = [&](std::uint64_t done) {
+        return FolderReader{folder.path()}.commit_cursor({"billing", Cursor{.sequence = {done}}});
+    };
+    {
+        const FailingSyncs disk;
+        BOOST_TEST(!commit(11));
+        BOOST_TEST(commit(9).value().cursor.value().sequence.value == 9U);
+    }
+    BOOST_TEST(commit(11).value().cursor.value().sequence.value == 11U);
+}
+
 BOOST_FIXTURE_TEST_CASE(a_name_can_be_written_by_all_who_can_write_the_folder, KeptFolder) {
     using std::filesystem::perms;
     const auto umask_before = ::umask(022);
