@@ -1,7 +1,9 @@
 // Rotated files become archives while processes die and freeze, the power fails, and others read, copy and remove them.
+#include <fcntl.h>
 #include <fmt/format.h>
 
 #include <boost/test/unit_test.hpp>
+#include <cstring>
 #include <fstream>
 #include <set>
 
@@ -146,6 +148,34 @@ BOOST_AUTO_TEST_CASE(an_archive_gives_any_part_of_its_text_with_or_without_its_s
     const auto report = audit(ledger.folder.path()).value();
     BOOST_TEST(report.archives == 2U);
     BOOST_TEST(report.slow_archives == 1U);
+}
+
+// The trap: a check reads from the start and finds the right text, but a reader that jumps to a frame gets another.
+BOOST_AUTO_TEST_CASE(a_seek_table_that_is_right_in_its_sum_and_wrong_at_a_frame_is_damage) {
+    const std::string text(2000, 'x');
+    for (const std::size_t first_frame_bytes : {999U, 1000U, 1001U}) {
+        BOOST_TEST_INFO_SCOPE("the table gives the first frame " << first_frame_bytes << " bytes");
+        ArchiveEncoder encoder;
+        std::string packed{as_text(encoder.frame(as_bytes(text).first(1000)).value())};
+        packed += as_text(encoder.frame(as_bytes(text).last(1000)).value());
+        Bytes table = encoder.table();
+        const auto set_text_bytes = [&](std::size_t frame, std::size_t bytes) {
+            const auto number = static_cast<std::uint32_t>(bytes);
+            std::memcpy(&table.at(12 + 8 * frame), &number, sizeof number);
+        };
+        set_text_bytes(0, first_frame_bytes);
+        set_text_bytes(1, text.size() - first_frame_bytes);
+        const Folder folder;
+        const auto path = folder.path() / archive_name(1);
+        std::ofstream{path, std::ios::binary} << packed << as_text(table);
+
+        const Descriptor file{::open(path.c_str(), O_RDONLY | O_CLOEXEC)};
+        auto reader = ArchiveReader::open(file.get(), archive_name(1), text.size()).value();
+        Bytes got(text.size());
+        const bool is_right = first_frame_bytes == 1000;
+        BOOST_TEST((reader.read(file.get(), got, 0).value() == text.size()) == is_right);
+        BOOST_TEST(reader.has_met_damage() == !is_right);
+    }
 }
 
 BOOST_AUTO_TEST_CASE(a_file_waits_until_a_checkpoint_has_passed_it) {
