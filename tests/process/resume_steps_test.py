@@ -2,6 +2,7 @@
 
 import itertools
 import os
+import re
 import shutil
 import signal
 import subprocess
@@ -55,6 +56,20 @@ class Steps(Sending):
             self.assertEqual(self.ring.output().messages, [])
         self.send(mode=resume)
         self.assert_all()
+
+    def test_a_rotation_is_on_the_disk_before_the_new_log_is_synced(self):
+        """Otherwise a power cut leaves f2fs with only one of the two files (Linux 6.1 and 6.12)."""
+        self.write(2)
+        sender = self.start_traced("-e", "trace=fsync,fdatasync")
+        self.wait_for_all()
+        self.log.rename(self.logs / "app.log.1")
+        self.write(2)
+        self.wait_for_all()
+        sender.terminate()
+        sender.wait()
+        wait_until(lambda: "+++" in self.trace.read_text(), "strace has written all")
+        synced = re.findall(r"/(logs|app\.log)>", self.trace.read_text())
+        self.assertEqual([name for name, _ in itertools.groupby(synced)], ["logs", "app.log", "logs", "app.log"])
 
 
 if __name__ == "__main__":

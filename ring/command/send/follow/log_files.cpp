@@ -20,6 +20,15 @@ constexpr std::chrono::seconds scan_interval{1};
 constexpr std::size_t gone_files_max = 10'000;
 constexpr std::size_t overwritten_max = 8;
 
+/// Makes a rotation durable before the new log is synced. Otherwise a power cut leaves f2fs with only one of the two
+/// files (seen with Linux 6.1 and 6.12). An error is no reason to stop sending: many shares cannot sync a folder.
+void sync_folder_of(const std::filesystem::path& log) {
+    std::error_code error;
+    const auto path = std::filesystem::canonical(log, error).parent_path();
+    const Descriptor folder{::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
+    if (folder.valid()) ::fsync(folder.get());
+}
+
 }  // namespace
 
 bool is_read_earlier(const OpenFile& one, const OpenFile& other) {
@@ -104,6 +113,7 @@ std::vector<OpenFile> LogFiles::open_changed_files() {
     for (const auto* file : changed) {
         has_opened_all_ = reading_.size() + waiting_.size() + found.size() < open_max_;
         if (!has_opened_all_) break;
+        if (file->role >= Role::matched) sync_folder_of(file->path);
         const auto key = key_of(*file);
         const auto done = open(*file).and_then([&](std::optional<OpenFile> opened) -> Result<void> {
             if (!opened) needs_scan_ = true;
