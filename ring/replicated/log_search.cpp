@@ -9,7 +9,11 @@ namespace anel {
 namespace {
 
 constexpr std::chrono::milliseconds search_again_after{20};
-constexpr int read_tries = 50;
+/// For an entry that the engine says it has: a minute. While NATS elects the leader of its metadata, which takes seconds,
+/// it may tell its range and yet give out no entry (seen with nats-server 2.15.1).
+constexpr int read_tries = 3000;
+/// For an entry after the end: a second. The log has probably been put back.
+constexpr int read_tries_after_end = 50;
 /// After this many entries in a row, the next ones are not asked for one by one.
 constexpr std::uint64_t long_row = 16;
 
@@ -39,8 +43,10 @@ MaybeFound LogSearch::decode_at(std::uint64_t position, std::optional<Replicated
         return failure(code, fmt::format("position {} of the replicated log cannot be read", position));
     };
     for (int tries = 0; !read || read->position != position; ++tries) {
-        if (position < ANEL_TRY(range()).first) return std::nullopt;
-        if (tries == read_tries || node_ == Node::runs) return unreadable(ErrorCode::unreachable);
+        const auto there = ANEL_TRY(range());
+        if (position < there.first) return std::nullopt;
+        const int tries_max = position <= there.last ? read_tries : read_tries_after_end;
+        if (tries >= tries_max || node_ == Node::runs) return unreadable(ErrorCode::unreachable);
         if (tries > 0) env().sleep(search_again_after);
         read = log_.read(position);
     }

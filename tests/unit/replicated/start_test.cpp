@@ -1,5 +1,7 @@
 // A node starts on its folder: where it goes on in the log, and which folders are refused.
 #include <fstream>
+#include <functional>
+#include <thread>
 
 #include "ring/inspect/backup.hpp"
 #include "tests/unit/replicated/machine.hpp"
@@ -164,6 +166,44 @@ BOOST_FIXTURE_TEST_CASE(a_copy_is_refused_if_the_log_has_only_half_of_its_last_r
     BOOST_TEST(why(one.start()).find("the replicated log has other ones") != std::string::npos);
 }
 
+/// Counts the time that this thread would sleep, and calls `after_each` in its place.
+struct SkippedSleep : Env {
+    SkippedSleep() { set_env(this); }
+    ~SkippedSleep() override { set_env(nullptr); }
+    void sleep(std::chrono::nanoseconds length) override {
+        if (std::this_thread::get_id() != thread) return Env::sleep(length);
+        slept += length;
+        after_each();
+    }
+    std::thread::id thread = std::this_thread::get_id();
+    std::chrono::nanoseconds slept{0};
+    std::function<void()> after_each = [] {};
+};
+
+BOOST_AUTO_TEST_CASE(a_node_that_starts_waits_for_an_entry_through_an_election_of_the_servers) {
+    SkippedSleep time;
+    TwoMachines ring;
+    ring.one.lead();
+    ring.one.must_write();
+    const auto position_of_round = [&] {
+        const std::lock_guard lock{ring.engine.mutex};
+        return ring.engine.entries.size();
+    }();
+    static_cast<void>(ring.two.tip());
+    ring.two.stop();
+    ring.one.stop();
+    ring.engine.unreadable = position_of_round;
+    time.slept = {};
+    time.after_each = [&] {
+        const std::lock_guard lock{ring.engine.mutex};
+        if (time.slept > std::chrono::seconds{20}) ring.engine.unreadable = 0;
+    };
+    const auto started = ring.two.start();
+    time.after_each = [] {};
+    BOOST_TEST(started.has_value(), why(started));
+    BOOST_TEST(ring.engine.unreadable == 0U);
+}
+
 BOOST_FIXTURE_TEST_CASE(an_empty_copy_does_not_take_a_log_for_new_whose_rounds_it_cannot_see, TwoMachines) {
     two.stop();
     one.lead();
@@ -171,6 +211,7 @@ BOOST_FIXTURE_TEST_CASE(an_empty_copy_does_not_take_a_log_for_new_whose_rounds_i
     static_cast<void>(one.tip());
     one.stop();
     engine.unreadable = engine.first = engine.entries.size();
+    const SkippedSleep time;
     BOOST_TEST(why(two.start()).find("of the replicated log cannot be read") != std::string::npos);
     two.stop();
     ++engine.first;
