@@ -2,6 +2,7 @@
 
 import json
 import os
+import signal
 import socket
 import subprocess
 import sys
@@ -63,6 +64,12 @@ class Engine:
                                             store=store, more=more))
             if len(self.hosts) > 1:
                 file.write(CLUSTER.format(host=host, routes=", ".join(f'"nats://{one}:6222"' for one in self.hosts)))
+
+    def reconfigure(self, **settings):
+        """configure() for all servers. Those that run take the settings at once."""
+        for server in self.servers:
+            self.configure(server.id, **settings)
+            server.signal(signal.SIGHUP)
 
     def start(self):
         """Until all take clients: a node that finds its own server away stays with another one."""

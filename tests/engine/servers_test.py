@@ -4,7 +4,6 @@ import json
 import os
 import random
 import re
-import signal
 import subprocess
 import sys
 import unittest
@@ -29,9 +28,7 @@ class OneNode(EngineRing):
 
     def serve(self, more="", **settings):
         """Starts the servers with these settings, or tells those that run to take them."""
-        for server in self.engine.servers:
-            self.engine.configure(server.id, more=more, **settings)
-            server.signal(signal.SIGHUP)
+        self.engine.reconfigure(more=more, **settings)
         if not self.engine.servers[0].running:
             self.engine.start()
 
@@ -68,6 +65,22 @@ class OneNode(EngineRing):
         chance = random.Random(1)
         path = self.write("lines", "".join(chance.randbytes(50_000).hex() + "\n" for _ in range(40)))
         return self.anel("send", "--quiet", "--file", path)
+
+
+class MutedRing(EngineRing):
+    """Its servers can drop all that the nodes tell each other about who is alive. The ledger works meanwhile."""
+
+    DEFAULTS = {"ANEL_SILENCE_MS": "600000"}  # only the test changes the view
+
+    def make_engine(self):
+        self.engine = super().make_engine()
+        self.mute(False)
+        return self.engine
+
+    def mute(self, is_on):
+        denied = "anel.nodes.orders" if is_on else "other"
+        user = f'{{user: anel, password: secret, permissions {{publish {{deny: "{denied}"}}}}}}'
+        self.engine.reconfigure(more=f"no_auth_user: anel\nauthorization {{ users: [{user}] }}")
 
 
 def user_of_the_page(without=None):
@@ -171,6 +184,18 @@ class ServersTest(unittest.TestCase):
             ring.serve(user_of_the_page())
             push_text(ring, 0, "after")
             wait_until(lambda: ring.doctor().startswith("warn: the stream"), "the doctor misses no permission")
+
+    def test_idle_nodes_that_took_each_other_for_dead_form_one_ring_when_they_hear_each_other_again(self):
+        """As after a short partition. No client pushes, so no refused round tells a node that its epoch is over."""
+        with MutedRing(BINARIES) as ring:
+            ring.wait_healthy()
+            ring.mute(True)
+            wait_until(lambda: all(len(ring.status(node)["living"]) == 1 for node in range(3)), "each hears no other")
+            ring.nodes[2].kill()
+            ring.wait_healthy([0])
+            ring.wait_healthy([1])
+            ring.mute(False)
+            ring.wait_healthy([0, 1])
 
     def test_servers_without_free_space_say_so(self):
         for settings in ({"store": "max_file_store: 1GB"},

@@ -83,8 +83,8 @@ void NatsRegister::take(std::string_view text) {
         heard_.erase(node);
         changes_.put({});
     } else {
-        const auto known = heard_.find(node);
-        const bool is_news = known == heard_.end() || !(known->second.node == registration);
+        // The return of a node that counted as dead is news, too: it may have formed a ring of its own meanwhile.
+        const bool is_news = !is_taken(node) || heard_.at(node).node != registration;
         heard_[node] = {registration, Clock::now(), ledger};
         if (is_news) changes_.put({});
     }

@@ -55,7 +55,7 @@ private:
 
     std::shared_ptr<NatsConnection> connection_;
     NatsSubscriber subscriber_;
-    Mailbox<std::monostate> changes_;  ///< another node has signed on, or left
+    Mailbox<std::monostate> changes_;  ///< another node has signed on, come back, or left
     mutable std::mutex mutex_;         ///< guards all but known_
     std::condition_variable heard_something_;
     std::map<NodeId, Heard> heard_;  ///< other nodes
