@@ -53,6 +53,12 @@ COPY common common
 COPY ring ring
 COPY client client
 RUN cmake --preset release -DANEL_TESTS=OFF -DANEL_PACKAGING=OFF \
+    && cmake --build --preset release --target aneld anel
+# The commit for --version comes last, so that a new one alone compiles only one file. HEAD is a hash, or names a branch
+# that has a file or a line in packed-refs. Sources without .git still match the pattern, with .gitattributes.
+COPY .git* /git/
+RUN head=$(sed 's/^ref: //' /git/HEAD) && hash=$(cat "/git/$head" || grep " $head$" /git/packed-refs || echo "$head"); \
+    cmake -DANEL_COMMIT="$(printf %.8s "$hash")" build/release \
     && cmake --build --preset release --target aneld anel \
     && cmake --install build/release --component programs --strip --prefix /tmp/install \
     && install -D -t /opt/anel /tmp/install/bin/aneld /tmp/install/bin/anel \

@@ -119,7 +119,9 @@ healthy() {
 stage_clone() {
     cp -r "$root"/{compose,.env,.dockerignore,LICENSE} "$stage/"
     if [ "$1" = --from-sources ]; then
-        cp -r "$root"/{CMakeLists.txt,CMakePresets.json,common,ring,client} "$stage/"
+        cp -r "$root"/{CMakeLists.txt,CMakePresets.json,.gitattributes,common,ring,client} "$stage/"
+        git -C "$stage" init -q
+        git -C "$stage" -c user.name=test -c user.email=test@example.org commit -q --no-gpg-sign --allow-empty -m sources
     else
         export ANEL_BUILD_TARGET=prebuilt
         engine_own
@@ -141,7 +143,7 @@ load_image() {
 
 # build_image FOLDER_OF_PROGRAMS | --from-sources: the stage, an engine, and the image; that of $ANEL_IMAGE_FILE if it is set.
 build_image() {
-    local compose_limit=1800 # compilers take their time on a busy machine
+    local version compose_limit=1800 # compilers take their time on a busy machine
     stage_clone "$1"
     engine_start
     if [ -n "${ANEL_IMAGE_FILE:-}" ]; then
@@ -150,6 +152,8 @@ build_image() {
     else
         ring build
     fi >"$stage/build.log" 2>&1 || { tail -n 40 "$stage/build.log"; fail "build of the image"; }
-    docker run --rm "$ANEL_IMAGE" aneld --version || fail "aneld does not run in the image"
+    version=$(docker run --rm "$ANEL_IMAGE" aneld --version) || fail "aneld does not run in the image"
+    [ "$1" != --from-sources ] || [[ $version == *"commit $(git -C "$stage" rev-parse --short=8 HEAD)"* ]] ||
+        fail "the image does not name the commit of its sources: $version"
     say "image of $(docker image inspect -f '{{.Size}}' "$ANEL_IMAGE" | numfmt --to=iec) built"
 }
