@@ -70,13 +70,8 @@ Result<FileLedger::End> FileLedger::end() {
 
 Result<void> FileLedger::commit(SegmentNumber segment, RoundRecord&& record) {
     const Round round = record.round;
-    // A round is refused for lack of space only when no spare is left.
-    Result<void> written;
-    do {
-        // NOLINTNEXTLINE(bugprone-use-after-move): a failed write leaves the record as it is
-        written = write_record(segment, std::move(record));
-    } while (!written && written.error().code == ErrorCode::disk_full && remove_oldest_spare(files_, folders_));
-    if (!written) return written;
+    // A failed write leaves the record as it is, so it can be moved again.
+    ANEL_TRY(with_space_of_spares(files_, folders_, [&] { return write_record(segment, std::move(record)); }));
     ANEL_TRY(decide(segment, round));
     ANEL_TRY(write_output(round));
     if (is_copy_) file_.wake_readers();  // the log has made the round durable

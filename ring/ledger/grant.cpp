@@ -61,7 +61,7 @@ Result<SegmentNumber> FileLedger::rotate(SegmentNumber current, Round last, std:
     auto prepared = ANEL_TRY(prepare_segment());
     if (new_output) {
         ANEL_TRY(fenced_if_slept(*newest(), output_.check_next()));
-        prepared.output = ANEL_TRY(output_.prepare_next());
+        prepared.output = ANEL_TRY(with_space_of_spares(files_, folders_, [&] { return output_.prepare_next(); }));
         prepared.output->begun_us = *new_output;
     }
     const auto sealed = newest()->try_seal(last.value - newest()->base_round().value);
@@ -81,7 +81,7 @@ Result<SegmentNumber> FileLedger::rotate(SegmentNumber current, Round last, std:
 
 Result<FileLedger::PreparedSegment> FileLedger::prepare_segment() {
     auto spare = take_spare(files_, folders_);
-    if (!spare) return prepare_new_segment();
+    if (!spare) return with_space_of_spares(files_, folders_, [&] { return prepare_new_segment(); });
     return PreparedSegment{.file = std::move(*spare), .output = std::nullopt};
 }
 

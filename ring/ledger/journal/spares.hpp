@@ -40,6 +40,17 @@ bool remove_spare(FileSystem& files, const Folders& folders, SegmentNumber name)
 /// Removes the oldest spare, if there are more than `keep`. That may take a tenth of a second. False: none was removed.
 bool remove_oldest_spare(FileSystem& files, const Folders& folders, std::size_t keep = 0);
 
+/// Returns the Result of `attempt`. That is `disk_full` only when no spare is left: until then, the oldest one is
+/// removed, and `attempt` is called again.
+template <typename Attempt>
+[[nodiscard]] auto with_space_of_spares(FileSystem& files, const Folders& folders, Attempt attempt) {
+    while (true) {
+        auto result = attempt();
+        if (result || result.error().code != ErrorCode::disk_full || !remove_oldest_spare(files, folders))
+            return result;
+    }
+}
+
 /// Removes all but the newest `keep`.
 void limit_spares(FileSystem& files, const Folders& folders, std::size_t keep);
 

@@ -115,6 +115,12 @@ struct Yard {
     }
 };
 
+struct Tight : QuickDisk {
+    std::function<bool()> is_full = [] { return false; };
+    int reserve(int, off_t, off_t) override { return is_full() ? (errno = ENOSPC, -1) : 0; }
+    int extend(int fd, off_t offset, off_t bytes) override { return reserve(fd, offset, bytes); }
+};
+
 /// Is paused once, in front of one of the calls that this thread makes to change the volume.
 struct Paused : HookedFiles {
     std::function<void()> meanwhile;
@@ -371,11 +377,7 @@ BOOST_FIXTURE_TEST_CASE(a_rotation_whose_spare_is_removed_meanwhile_makes_a_new_
 // --- space and time ------------------------------------------------------------------------------
 
 BOOST_FIXTURE_TEST_CASE(a_full_disk_takes_spares_away_until_there_is_space, Yard) {
-    struct Tight : QuickDisk {
-        std::function<bool()> is_full = [] { return false; };
-        int reserve(int, off_t, off_t) override { return is_full() ? (errno = ENOSPC, -1) : 0; }
-        int extend(int fd, off_t offset, off_t bytes) override { return reserve(fd, offset, bytes); }
-    } files;
+    Tight files;
     const auto node = granted(&files);
     for (int time = 0; time < 4; ++time) rotate(*node);
     work(*node, 1);
@@ -389,6 +391,24 @@ BOOST_FIXTURE_TEST_CASE(a_full_disk_takes_spares_away_until_there_is_space, Yard
     files.is_full = [] { return true; };
     BOOST_TEST((node->commit(segment, make_round(round + 1, "a", 100'000)).error().code == ErrorCode::disk_full));
     BOOST_TEST(folder.numbers("spare").empty());
+    check();
+}
+
+BOOST_FIXTURE_TEST_CASE(spares_that_cannot_be_used_again_give_their_space_to_a_new_segment, Yard) {
+    struct WithoutLeases : Tight {
+        bool has_alone(int) override { return false; }
+    } files;
+    const auto node = granted(&files);
+    work(*node, 4);
+    const auto has_space_with = [&](std::size_t spares) {
+        files.is_full = [this, spares] { return folder.numbers("spare").size() > spares; };
+    };
+    has_space_with(3);
+    rotate(*node);
+    BOOST_TEST(folder.numbers("spare").size() == 3U);
+    has_space_with(2);
+    grant(*node);
+    BOOST_TEST(folder.numbers("spare").size() == 2U);
     check();
 }
 
