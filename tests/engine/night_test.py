@@ -8,7 +8,7 @@ import unittest
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 
-from engine import EngineRing, find_server, ring_with_feeds  # noqa: E402
+from engine import EngineRing, Ring, find_server, ring_with_feeds  # noqa: E402
 from common import BINARIES, TIMEOUT, Dealer, enter_namespaces, main, push_text, wait_until  # noqa: E402
 from full_disk_test import SmallDisk  # noqa: E402
 
@@ -31,7 +31,7 @@ def wait_green(ring):
 class Night(unittest.TestCase):
     def test_a_machine_with_a_full_disk_pauses_and_says_so_and_catches_up_when_there_is_space(self):
         """The others bear any silence, so they go on only because the node has left them."""
-        ring, feeds = ring_with_feeds(BINARIES, dict(ANEL_SILENCE_MS="600000"))
+        ring, feeds = ring_with_feeds(BINARIES, Ring.DEFAULTS)
         full = ring.nodes[2]
         with SmallDisk(48) as disk:
             os.rmdir(ring.data_of(2))

@@ -10,7 +10,7 @@ import unittest
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 
-from engine import HERE, Engine, EngineRing, find_server  # noqa: E402
+from engine import HERE, Engine, EngineRing, Ring, find_server  # noqa: E402
 from common import BINARIES, TIMEOUT, main, open_bytes, push_text, wait_until  # noqa: E402
 from logins import Nkey, certificate, operator_and_creds  # noqa: E402
 
@@ -70,7 +70,7 @@ class OneNode(EngineRing):
 class MutedRing(EngineRing):
     """Its servers can drop all that the nodes tell each other about who is alive. The ledger works meanwhile."""
 
-    DEFAULTS = {"ANEL_SILENCE_MS": "600000"}  # only the test changes the view
+    DEFAULTS = Ring.DEFAULTS  # only the test changes the view
 
     def make_engine(self):
         self.engine = super().make_engine()
