@@ -33,17 +33,6 @@ Result<Descriptor> open_index_folder(FileSystem& files, const Folders& folders) 
     return open_existing(files, folders.anel.get(), index_folder, O_RDONLY | O_DIRECTORY);
 }
 
-/// None: the file has no messages, or its index does not tell.
-Result<std::optional<IndexEntry>> last_with_messages(IndexReader& index, const OutputFile& file,
-                                                     const OutputFile& next) {
-    if (file.base_sequence == next.base_sequence) return std::nullopt;
-    for (Round round{next.base_round}; round.value > file.base_round; --round.value) {
-        const auto entry = ANEL_TRY(index.first_intact(round, round));
-        if (!entry || entry->count > 0) return entry;
-    }
-    return std::nullopt;
-}
-
 }  // namespace
 
 IndexEntry index_entry(const RecordHeader& header, const IndexEntry& before) {
@@ -123,14 +112,25 @@ Result<std::vector<std::uint64_t>> list_indexed(FileSystem& files, const Folders
     return folder.valid() ? list_numbers(folder.get(), ".anel/index") : std::vector<std::uint64_t>{};
 }
 
+Result<std::optional<IndexEntry>> last_with_messages(FileSystem& files, const Folders& folders, const OutputFile& file,
+                                                     const OutputFile& next) {
+    if (file.base_sequence == next.base_sequence) return std::nullopt;
+    auto index = ANEL_TRY(IndexReader::open(files, folders, file));
+    for (Round round{next.base_round}; round.value > file.base_round; --round.value) {
+        const auto entry = ANEL_TRY(index.first_intact(round, round));
+        if (!entry || entry->count > 0) return entry;
+    }
+    return std::nullopt;
+}
+
 Result<void> drop_index(FileSystem& files, const Folders& folders, const OutputFile& file, const OutputFile& next) {
     const auto folder = ANEL_TRY(open_index_folder(files, folders));
     if (!folder.valid()) return {};
-    auto index = ANEL_TRY(IndexReader::open(files, folders, file));
+    const auto last = ANEL_TRY(last_with_messages(files, folders, file, next));
+    ANEL_TRY(create_file(files, folder.get(), last_name(file.number), {.kind = "index.last", .what = ".anel/index"},
+                         {last ? bytes_of(*last) : BytesView{}}));
     std::vector<std::string> unneeded{std::to_string(file.number)};
-    if (const auto last = ANEL_TRY(last_with_messages(index, file, next))) {
-        ANEL_TRY(create_file(files, folder.get(), last_name(file.number), {.kind = "index.last", .what = ".anel/index"},
-                             {bytes_of(*last)}));
+    if (last) {
         const auto names = ANEL_TRY(list_names(folder.get(), ".anel/index"));
         for (const auto& name : names) {
             const auto number = parse_number(std::string_view{name}.substr(0, name.find('.')));

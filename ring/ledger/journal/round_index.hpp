@@ -5,7 +5,8 @@
 // late writer does no harm. Entries after the newest checkpoint do not count.
 //
 // Retention removes an index with its file. Only the entry of the last removed message stays, in `<file>.last`, so that
-// the cursor of a reader that goes on with the oldest message can still be checked.
+// the cursor of a reader that goes on with the oldest message can still be checked. That name also records that
+// retention has removed the file, so a file without messages, such as one of adopted text, gets an empty one.
 #pragma once
 
 #include "ring/ledger/disk/folder.hpp"
@@ -74,7 +75,12 @@ private:
 /// The numbers of the files that have an index.
 [[nodiscard]] Result<std::vector<std::uint64_t>> list_indexed(FileSystem& files, const Folders& folders);
 
-/// Removes the index of a file whose text is gone for good, durably, and the `.last` of earlier files.
+/// The entry of the last round of a rotated file that has messages; none: there is none, or the index does not tell.
+/// @param next  the file after it
+[[nodiscard]] Result<std::optional<IndexEntry>> last_with_messages(FileSystem& files, const Folders& folders,
+                                                                   const OutputFile& file, const OutputFile& next);
+
+/// Removes the index of a file whose text is permanently gone, durably, and the `.last` files that its own replaces.
 /// @param next  the file after it   @return `disk_full`: the index stays
 [[nodiscard]] Result<void> drop_index(FileSystem& files, const Folders& folders, const OutputFile& file,
                                       const OutputFile& next);

@@ -273,6 +273,23 @@ BOOST_FIXTURE_TEST_CASE(a_file_that_is_put_back_after_its_removal_is_named_and_l
     BOOST_TEST(finished() == (Numbers{1, 2}));
 }
 
+BOOST_AUTO_TEST_CASE(a_file_of_adopted_text_that_is_put_back_is_left_alone_too) {
+    FileSystem files;
+    const Folder folder;
+    std::ofstream{folder.path() / output_name} << "adopted\n";
+    BOOST_REQUIRE(repair({.folder = folder.path(), .mode = RepairMode::adopt, .boot = {}}));
+    const auto ledger = must_open(options_for(folder));
+    const auto segment = ledger->rotate(must_grant(*ledger, 0).segment, {0}, one_day).value();
+    must_append(*ledger, segment, make_round(1));
+    must_sync(*ledger, segment, 1);
+    must_checkpoint(*ledger, 1);
+    BOOST_TEST(prune(files, folder.path(), {nearly_nothing})->removed.size() == 1U);
+    std::ofstream{folder.path() / rotated_name(1)} << "adopted\n";
+    BOOST_TEST(prune(files, folder.path(), {nearly_nothing})->removed.empty());
+    BOOST_TEST(audit(folder.path())->has(FindingKind::file_expired));
+    BOOST_TEST(read_from(folder.path()).sequences == Numbers{1});
+}
+
 BOOST_FIXTURE_TEST_CASE(no_file_goes_of_which_a_named_reader_lacks_a_message, KeptFolder) {
     BOOST_REQUIRE(commit_cursor("fast", 10) && commit_cursor("slow", 3));
     const auto report = pruned();
