@@ -22,6 +22,8 @@ struct PruneFlags {
     std::string days;
     bool dry_run = false;
     bool json = false;
+
+    [[nodiscard]] bool has_limits() const { return !bytes.empty() || !days.empty(); }
 };
 
 /// The ledger's limits count only if no flag is given: otherwise its other limit would remove more than the flag asks for.
@@ -57,10 +59,11 @@ Result<PruneReport> prune_by_hand(const PruneFlags& flags, RetentionLimits limit
 }
 
 /// Empty: the folder is within its limits.
-std::string obstacle_text(const PruneReport& report) {
+std::string obstacle_text(const PruneReport& report, RetentionLimits limits) {
     switch (report.obstacle) {
         case PruneReport::Obstacle::none: break;
         case PruneReport::Obstacle::reader: return report.held_text();
+        case PruneReport::Obstacle::oversized: return report.oversized_text(limits.bytes);
         case PruneReport::Obstacle::checkpoint:
             return fmt::format(
                 "{} stays until a checkpoint has passed it: run this again when the ring has rotated "
@@ -91,10 +94,10 @@ std::uint64_t oldest_age_days(const std::string& folder, const PruneReport& repo
 int run_prune(const PruneFlags& flags) {
     const auto limits = retention_limits_of(flags);
     if (!limits) return fail("prune", limits.error());
-    const auto report = prune_by_hand(flags, *limits);
+    const auto report = prune_by_hand(flags, flags.has_limits() ? *limits : RetentionLimits{});
     if (!flags.dry_run) give_to_owner("prune", flags.folder);
     if (!report) return fail("prune", report.error());
-    const auto obstacle = obstacle_text(*report);
+    const auto obstacle = obstacle_text(*report, *limits);
     const auto age = oldest_age_days(flags.folder, *report);
     auto removed = nlohmann::json::array();
     for (const auto& [number, bytes, first, last] : report->removed) {

@@ -60,6 +60,9 @@ Result<SettingsChange> change_settings(const SettingsFlags& flags) {
     }
     if (wanted == change.before || (change.due.any() && !flags.yes)) return change;
     change.after = wanted;
+    if (change.due.any() && wanted.retention.bytes != 0) {
+        ANEL_TRY(allow_removal(files, folders, change.due.last_file, wanted.retention.bytes));
+    }
     if (change.is_replica && change.changes_rotation()) ANEL_TRY(put_marker(files, folders, Marker::new_rotation));
     ANEL_TRY(replace_settings(files, folders, wanted));
     return change;

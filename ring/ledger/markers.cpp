@@ -24,6 +24,7 @@ const char* name_of(Marker marker) {
         case Marker::moved: return "moved";
         case Marker::backup: return "backup";
         case Marker::new_rotation: return "new-rotation";
+        case Marker::may_remove: return "may-remove";
         case Marker::unfinished: break;
     }
     return ".unfinished";

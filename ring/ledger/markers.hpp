@@ -18,6 +18,7 @@ enum class Marker {
     moved,         ///< the ledger continues elsewhere, and nothing is added here
     backup,        ///< `anel backup` has made this folder, and nobody has adopted it yet
     new_rotation,  ///< the other machines do not have this folder's rotation yet (shared_rotation.hpp)
+    may_remove,    ///< `anel settings --yes` has allowed retention to remove an oversized file (ring/retention)
     unfinished,    ///< `anel migrate` still fills this folder, or was interrupted. This one lies beside `.anel`
 };
 

@@ -8,6 +8,7 @@
 #include <map>
 
 #include "ring/ledger/journal/round_index.hpp"
+#include "ring/ledger/markers.hpp"
 #include "ring/reading/folder_reader.hpp"
 #include "ring/reading/opened_ledger.hpp"
 #include "ring/retention/disk_space.hpp"
@@ -27,6 +28,8 @@ std::uint64_t in_blocks(std::uint64_t bytes) {
     constexpr std::uint64_t disk_block_bytes = 4096;
     return (bytes + disk_block_bytes - 1) / disk_block_bytes * disk_block_bytes;
 }
+
+std::string permission_text(std::uint64_t file, std::uint64_t limit) { return fmt::format("{} {}\n", file, limit); }
 
 class Pruner {
 public:
@@ -51,18 +54,21 @@ public:
             const auto& next = manifest_.after(number);
             const bool is_checkpointed = checkpoint_.value > next.base_round;
             report_.slowest = slowest_before(readers, next.base_sequence);
-            if (is_due(number) && is_checkpointed && !report_.slowest && !options_.dry_run) {
+            const bool is_ready = is_due(number) && is_checkpointed && !report_.slowest;
+            const bool is_spared = is_ready && ANEL_TRY(must_spare(number, file));
+            if (is_ready && !is_spared && !options_.dry_run) {
                 // We list the readers again, with a sync: one may just have been made, and after a power cut a cursor
                 // that was not synced could fall back into this file.
                 report_.slowest = slowest_before(ANEL_TRY(list_durable_readers(files_, folders_)), next.base_sequence);
                 // Removing many files takes a while, and the operator may raise a limit meanwhile.
                 must_stop_ = must_stop_ || ANEL_TRY(read_settings(files_, folders_)) != stored_;
             }
-            if (!is_due(number) || !is_checkpointed || report_.slowest || must_stop_) {
+            if (!is_ready || is_spared || report_.slowest || must_stop_) {
                 report_.oldest = number;
                 if (!is_due(number) && exceeds(report_.retained_bytes)) report_.obstacle = Obstacle::compression;
                 if (is_due(number) && !is_checkpointed) report_.obstacle = Obstacle::checkpoint;
                 if (is_due(number) && report_.slowest) report_.obstacle = Obstacle::reader;
+                if (is_spared) report_.obstacle = Obstacle::oversized;
                 return report_;
             }
             if (options_.dry_run ? file.has_text : ANEL_TRY(remove(number))) {
@@ -79,6 +85,7 @@ public:
     Result<DueText> count_due(Sequence end, Round last_round) {
         DueText due;
         const auto add = [&](const OutputFile& file, Sequence last, std::uint64_t text_end) {
+            due.last_file = file.number;
             due.messages += last.value - std::min(last, file.base_sequence).value;
             due.unnumbered_bytes += std::min(unnumbered_bytes_, text_end) - std::min(unnumbered_bytes_, file.base);
         };
@@ -110,6 +117,23 @@ private:
     /// @param number  of the oldest file that is left
     [[nodiscard]] bool is_due(std::uint64_t number) const {
         return number <= old_files_ || exceeds(report_.retained_bytes - (disk_.has_room() ? compressible_ : 0));
+    }
+    /// Whether a file that is due stays because it is oversized. @param number  of the oldest file that is left
+    Result<bool> must_spare(std::uint64_t number, const Rotated& file) const {
+        if (options_.limits.any() || number <= old_files_ || !file.has_text) return false;
+        const auto compressible_after = disk_.has_room() ? compressible_ - file.compressible : 0;
+        if (file.bytes <= limits_.bytes / 2 || exceeds(report_.retained_bytes - file.bytes - compressible_after)) {
+            return false;
+        }
+        const auto& begin = manifest_.file(number);
+        const auto& next = manifest_.after(number);
+        // The operator may have chosen files of this size. But a replica's rotation may come from another machine's limit.
+        const bool is_as_chosen = next.base - begin.base <= stored_.rotation_in_force().bytes;
+        if (is_as_chosen && !ANEL_TRY(has_marker(folders_, Marker::replica))) return false;
+        // A round is never split. So one that is alone in its file may be of any size, whatever the rotation was.
+        const auto last = ANEL_TRY(last_with_messages(files_, folders_, begin, next));
+        if (last && last->output_offset == begin.base) return false;
+        return !ANEL_TRY(marker_says(files_, folders_, Marker::may_remove, permission_text(number, limits_.bytes)));
     }
     void count_as_removed(const Rotated& file) {
         report_.retained_bytes -= file.bytes;
@@ -151,7 +175,7 @@ private:
         }
         const auto text = bytes_of_file(output_name).value_or(0);
         report_.retained_bytes += text + bytes_of_file(index_name(newest)).value_or(0);
-        // With a new limit comes a smaller rotation. Then output.txt becomes an archive when the nodes have restarted.
+        // With a new limit comes a smaller rotation. Then output.txt becomes an archive when the nodes use that.
         const bool is_overdue = stored_.rotation.bytes != 0 && text > in_blocks(stored_.rotation.bytes);
         if (is_overdue && stored_.compress != Compress::off) compressible_ += text;
         return rotated;
@@ -233,6 +257,18 @@ std::string PruneReport::held_text() const {
         "the reader {0} has not read {1} yet, so that file and all later ones stay: let it catch up, or "
         "run anel reader remove {0}",
         slowest->name, rotated_name(oldest));
+}
+
+std::string PruneReport::oversized_text(std::uint64_t limit) const {
+    return fmt::format(
+        "{} grew before the limit's rotation was in force, and has recent messages, so it stays until newer files fill "
+        "the limit: to remove it now, run anel prune --retention-bytes {}",
+        rotated_name(oldest), limit);
+}
+
+Result<void> allow_removal(FileSystem& files, const Folders& folders, std::uint64_t file, std::uint64_t limit) {
+    ANEL_TRY(remove_marker(files, folders, Marker::may_remove));
+    return put_marker(files, folders, Marker::may_remove, permission_text(file, limit));
 }
 
 Result<PruneReport> prune(FileSystem& files, const std::filesystem::path& folder, const PruneOptions& options) {

@@ -39,6 +39,7 @@ struct PruneReport {
         reader,       ///< `slowest` needs the next file that is due
         checkpoint,   ///< none has passed that file yet
         compression,  ///< files wait to become archives, and may fit then
+        oversized,    ///< the next file that is due has messages that fit into the limit, see prune()
         not_rotated,  ///< output.txt alone is too large
     };
     std::vector<PrunedFile> removed;  ///< by this call, the oldest first
@@ -50,11 +51,18 @@ struct PruneReport {
 
     /// A line that names the slowest reader, and says what to do. Only if there is one.
     [[nodiscard]] std::string held_text() const;
+    /// The same for an oversized file. @param limit  the ledger's, in bytes
+    [[nodiscard]] std::string oversized_text(std::uint64_t limit) const;
 };
 
 /// Removes the oldest rotated file, with its index, for as long as a limit is exceeded, a checkpoint has passed the
 /// file, and every named reader has. After a power cut no reader is in a file that was removed.
 /// If the ledger compresses, a file that waits for that counts as empty while the disk has room.
+///
+/// A file is oversized if it takes more than half of the ledger's limit because the limit's rotation was not in force
+/// while it grew. It stays until the newer files alone exceed the limit, unless the operator has allowed its removal or
+/// gives limits in `options`. For example, with a limit of 1 GiB a file of 3 GiB stays until 1 GiB was written after it.
+///
 /// Fails as open_to_read() and read_settings() do, or with `io_failed` or `sync_failed`.
 [[nodiscard]] Result<PruneReport> prune(FileSystem& files, const std::filesystem::path& folder,
                                         const PruneOptions& options);
@@ -62,6 +70,7 @@ struct PruneReport {
 struct DueText {
     std::uint64_t messages = 0;
     std::uint64_t unnumbered_bytes = 0;  ///< of adopted text, which has no sequences
+    std::uint64_t last_file = 0;         ///< the number of the newest file that is due; 0: none
     [[nodiscard]] bool any() const { return messages + unnumbered_bytes > 0; }
 };
 
@@ -69,6 +78,11 @@ struct DueText {
 /// were rotated now. Fails as prune() does.
 [[nodiscard]] Result<DueText> count_due(FileSystem& files, const std::filesystem::path& folder, RetentionLimits limits,
                                         WallTime now_us);
+
+/// Lets this limit of bytes remove this file even if it is oversized, durably. Only the newest file that is due needs
+/// that, because the files after any older one exceed the limit. The caller holds lock_settings().
+[[nodiscard]] Result<void> allow_removal(FileSystem& files, const Folders& folders, std::uint64_t file,
+                                         std::uint64_t limit);
 
 /// How many of the first files were rotated `days` ago or earlier. A clock may be wrong by years, so the age of a file is
 /// added up in steps: from its end, over the starts of later files, to now. Each step goes forward in time, and counts a

@@ -108,7 +108,11 @@ Result<PruneReport> RetentionThread::scan(Seen& seen, const std::stop_token& sto
         spdlog::info("retention has removed {}, up to sequence {}", rotated_name(file.number), file.last.value);
     }
     if (report.slowest) seen.held = report.held_text();
-    if (report.obstacle == PruneReport::Obstacle::reader) seen.warnings.push_back(std::string{held_back} + seen.held);
+    const bool is_oversized = report.obstacle == PruneReport::Obstacle::oversized;
+    if (is_oversized) seen.held = report.oversized_text(settings_.retention.bytes);
+    if (is_oversized || report.obstacle == PruneReport::Obstacle::reader) {
+        seen.warnings.push_back(std::string{held_back} + seen.held);
+    }
     return report;
 }
 

@@ -30,7 +30,7 @@ public:
         OutputSettings settings;
         DiskSpace disk;
         std::vector<ReaderName> readers;
-        std::string held;                   ///< names the reader that needs the oldest rotated file; empty: none does
+        std::string held;                   ///< names the reader or oversized file that holds retention back, if any
         std::vector<std::string> warnings;  ///< each with a hint
     };
     /// The node's own warnings about the ledger's settings. It is called on this thread, too.

@@ -99,6 +99,27 @@ class Retention(ReadingTest):
             self.assertEqual([in_force(node) for node in range(3)], [["jsonl", 2**21, 86400, days] for days in (30, 60, 0)])
             self.assertEqual([ring.status(node)["warnings"] for node in range(3)], 3 * [[]])
 
+    def test_a_file_that_grew_by_an_old_rotation_or_by_that_of_another_machine_stays(self):
+        ring, _ = ring_with_feeds(BINARIES, {})
+
+        def restart_and_wait_for_warning(*nodes):
+            for node in nodes:
+                ring.nodes[node].stop()
+                ring.nodes[node].start()
+                ring.wait_healthy()
+            self.must("send", "--nodes", ring.addresses(), "after the restart")
+            wait_until(lambda: "output.000001.txt grew before" in str(ring.status(0)["warnings"]), "the file is named")
+        with ring:
+            ring.wait_healthy()
+            self.must("settings", ring.data_of(0), "--retention-bytes", "100k")
+            for _ in range(5):
+                self.must("send", "--nodes", ring.addresses(), "x" * 30_000)
+            restart_and_wait_for_warning(0, 1, 2)
+            self.must("settings", ring.data_of(1), "--output-bytes", "1G")
+            restart_and_wait_for_warning(1, 0)
+            self.assertEqual(ring.status(0)["settings"]["output_bytes"], 2**30)
+            self.must("read", ring.data_of(0), "--sequence", 1)
+
 
 if __name__ == "__main__":
     main()

@@ -218,6 +218,62 @@ BOOST_FIXTURE_TEST_CASE(a_limit_that_is_raised_meanwhile_saves_the_remaining_fil
     BOOST_TEST(finished().size() >= 3U);
 }
 
+/// File 5 grew to four times the limit, and one message came after it.
+struct OversizedFolder : KeptFolder {
+    static constexpr std::uint64_t limit = 64 * 1024;
+    OversizedFolder() {
+        for (int round = 0; round < 4; ++round) add_round(limit);
+        rotate_and_add(100);
+        BOOST_REQUIRE(replace_settings(files, ledger->folders(), {.retention = {.bytes = limit}}));
+    }
+    void add_round(std::size_t bytes) {
+        auto record = make_round(++rounds);
+        record.text.insert(0, bytes, 'x');
+        must_append(*ledger, segment, std::move(record));
+    }
+    void rotate_and_add(std::size_t bytes) {
+        segment = ledger->rotate(segment, {rounds}, one_day).value();
+        add_round(bytes);
+        add_up_to(rounds);
+    }
+};
+
+BOOST_FIXTURE_TEST_CASE(an_oversized_file_stays_until_newer_files_fill_the_limit, OversizedFolder) {
+    BOOST_TEST((pruned({}).obstacle == Obstacle::oversized));
+    BOOST_TEST(finished() == Numbers{5});
+    rotate_and_add(limit / 2);
+    pruned({});
+    BOOST_TEST(finished() == (Numbers{5, 6}));
+    rotate_and_add(limit / 4);
+    BOOST_TEST((pruned({}).obstacle == Obstacle::none));
+    BOOST_TEST(finished() == (Numbers{7}));
+}
+
+BOOST_FIXTURE_TEST_CASE(an_oversized_file_goes_if_the_operator_has_allowed_that_for_this_limit, OversizedFolder) {
+    BOOST_TEST(pruned({.limits = {limit}, .dry_run = true}).removed.size() == 5U);
+    BOOST_TEST(count_due(files, folder.path(), {limit}, 0)->last_file == 5U);
+    for (const auto& [file, bytes] : {std::pair{4U, limit}, {5U, 2 * limit}}) {
+        BOOST_REQUIRE(allow_removal(files, ledger->folders(), file, bytes));
+        BOOST_TEST((pruned({}).obstacle == Obstacle::oversized));
+    }
+    BOOST_REQUIRE(allow_removal(files, ledger->folders(), 5, limit));
+    pruned({});
+    BOOST_TEST(finished().empty());
+}
+
+BOOST_FIXTURE_TEST_CASE(an_oversized_file_goes_by_its_age, OversizedFolder) {
+    BOOST_REQUIRE(replace_settings(files, ledger->folders(), {.retention = {.bytes = limit, .days = 1}}));
+    pruned({.now_us = 2 * one_day});
+    BOOST_TEST(finished().empty());
+}
+
+BOOST_FIXTURE_TEST_CASE(a_file_that_no_rotation_could_have_made_smaller_is_not_oversized, OversizedFolder) {
+    rotate_and_add(2 * limit);
+    rotate_and_add(100);
+    BOOST_TEST((pruned({}).obstacle == Obstacle::none));
+    BOOST_TEST(finished().empty());
+}
+
 BOOST_FIXTURE_TEST_CASE(damaged_settings_remove_nothing, KeptFolder) {
     BOOST_REQUIRE(replace_settings(files, ledger->folders(), {.retention = {.bytes = 1 << 24}}));
     std::fstream{folder.path() / ".anel/settings"}.seekp(40).write("\1\0\0\0", 4);
