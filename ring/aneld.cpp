@@ -178,8 +178,11 @@ Result<Ending> run(Settings settings) {
     SharedHealth health;
     std::atomic<bool> is_paused = false;
     const auto warnings = [&] { return shared.warnings->all(); };
-    RetentionThread retention{settings.data,
-                              [settings](const auto& stored) { return warnings_about(settings, stored); }};
+    const auto check_settings = [own = settings](const OutputSettings& stored) mutable {
+        if (own.ledger.empty()) own.node.rotation = stored.rotation_in_force();  // the main loop reloads it
+        return warnings_about(own, stored);
+    };
+    RetentionThread retention{settings.data, check_settings};
     const ProcessInfo process{
         settings, Incarnation{random_number()}, moment_now(), sync_us, feed_metrics, warnings, health, retention, risk};
 
@@ -241,6 +244,7 @@ Result<Ending> run(Settings settings) {
                    .ledger = *ledger,
                    .ledger_thread = ledger_thread ? &*ledger_thread : nullptr,
                    .check_path = shared.check_path,
+                   .reload_rotation = shared.reload_rotation,
                    .cursor_checks = cursor_checks,
                    .nodes = *nodes,
                    .transport = *transport,

@@ -32,11 +32,19 @@ Result<Shared> share_folder(const Settings& settings, const LedgerOptions& optio
     const auto check_path = [files = ledger.get()] {
         return files->check_path().map([files] { files->leave_removed_output(); });
     };
+    const auto reload_rotation = [opened = ledger.get()] {
+        FileSystem files;
+        // The retention thread reports settings that cannot be read.
+        if (const auto stored = read_settings(files, opened->folders()))
+            opened->set_rotation(stored->rotation_in_force());
+        return opened->rotation();
+    };
     const auto format = ledger->format();
     const auto rotation = ledger->rotation();
     return Shared{.ledger = std::move(ledger),
                   .nodes = std::make_unique<RegisterFiles>(std::move(nodes)),
                   .check_path = check_path,
+                  .reload_rotation = reload_rotation,
                   .self = self,
                   .format = format,
                   .rotation = rotation};

@@ -20,6 +20,9 @@ struct Shared {
     std::unique_ptr<NodeRegister> nodes;
     /// FileLedger::check_path() of the data folder, for the main loop. It also closes an output file that was removed.
     std::function<Result<void>()> check_path;
+    /// Makes the ledger use the rotation that its settings have now, and returns it. For the main loop. Empty on several
+    /// machines, where a node takes the ring's rotation at its start.
+    std::function<OutputRotation()> reload_rotation{};
     std::shared_ptr<Warnings> warnings = std::make_shared<Warnings>();
     NodeId self{};  ///< the id that this node has taken
     /// The ledger's, whatever this node was given.

@@ -8,6 +8,7 @@
 #include "ring/ledger/check_start.hpp"
 #include "ring/ledger/disk/folder_lock.hpp"
 #include "ring/ledger/markers.hpp"
+#include "ring/ledger/register_files.hpp"
 #include "ring/reading/opened_ledger.hpp"
 #include "ring/retention/prune.hpp"
 #include "ring/status/settings_json.hpp"
@@ -29,18 +30,36 @@ struct SettingsChange {
     OutputSettings after{};  ///< the same, if nothing was stored
     DueText due{};           ///< what the new limits remove at most; nothing if they are no lower
     bool is_replica = false;
+    bool has_old_node = false;  ///< one of release 1.0 runs on the folder
+    std::string needs_yes{};    ///< why nothing was stored; empty: it was, or there was nothing to store
 
     [[nodiscard]] bool changes_rotation() const { return after.rotation_in_force() != before.rotation_in_force(); }
+    [[nodiscard]] bool needs_restart() const { return changes_rotation() && (is_replica || has_old_node); }
 };
+
+bool is_lower(std::uint64_t limit, std::uint64_t before) { return limit != 0 && (before == 0 || limit < before); }
 
 /// Whether the new settings may remove what the old ones retain.
 bool retains_less(const OutputSettings& wanted, const OutputSettings& old) {
-    const auto is_lower = [](std::uint64_t limit, std::uint64_t before) {
-        return limit != 0 && (before == 0 || limit < before);
-    };
     const bool stops_compressing = old.compress != Compress::off && wanted.compress == Compress::off;
     return is_lower(wanted.retention.bytes, old.retention.bytes) ||
            is_lower(wanted.retention.days, old.retention.days) || (stops_compressing && wanted.retention.bytes != 0);
+}
+
+std::string text_of(const DueText& due) {
+    const auto adopted = fmt::format(" and {} bytes of adopted text", due.unnumbered_bytes);
+    return fmt::format("up to {} messages{}", due.messages, due.unnumbered_bytes > 0 ? adopted : "");
+}
+
+/// Why a change needs --yes; empty: it does not.
+std::string risk_of(const SettingsChange& change, const OutputSettings& wanted) {
+    if (change.due.any()) {
+        return fmt::format("these limits would remove {} now: if that is what you want, add --yes",
+                           text_of(change.due));
+    }
+    if (!change.has_old_node || !is_lower(wanted.retention.bytes, change.before.retention.bytes)) return {};
+    return "a node of release 1.0 is running, which may let output.txt outgrow this limit and then remove all of it: "
+           "upgrade or stop that node first, or add --yes and restart it at once";
 }
 
 Result<SettingsChange> change_settings(const SettingsFlags& flags) {
@@ -53,12 +72,14 @@ Result<SettingsChange> change_settings(const SettingsFlags& flags) {
         lock = ANEL_TRY(lock_settings(files, folders));
     }
     SettingsChange change{.format = ledger.file.identity().format, .is_replica = ANEL_TRY(is_replica(folders))};
+    change.has_old_node = RegisterFiles::has_node_of_1_0(flags.folder);
     change.after = change.before = ANEL_TRY(read_settings(files, folders));
     const auto wanted = ANEL_TRY(with_values(change.before, {"flag", flags.values}));
     if (retains_less(wanted, change.before)) {
         change.due = ANEL_TRY(count_due(files, flags.folder, wanted.retention, moment_now().wall_us));
     }
-    if (wanted == change.before || (change.due.any() && !flags.yes)) return change;
+    if (!flags.yes) change.needs_yes = risk_of(change, wanted);
+    if (wanted == change.before || !change.needs_yes.empty()) return change;
     change.after = wanted;
     if (change.due.any() && wanted.retention.bytes != 0) {
         ANEL_TRY(allow_removal(files, folders, change.due.last_file, wanted.retention.bytes));
@@ -66,11 +87,6 @@ Result<SettingsChange> change_settings(const SettingsFlags& flags) {
     if (change.is_replica && change.changes_rotation()) ANEL_TRY(put_marker(files, folders, Marker::new_rotation));
     ANEL_TRY(replace_settings(files, folders, wanted));
     return change;
-}
-
-std::string text_of(const DueText& due) {
-    const auto adopted = fmt::format(" and {} bytes of adopted text", due.unnumbered_bytes);
-    return fmt::format("up to {} messages{}", due.messages, due.unnumbered_bytes > 0 ? adopted : "");
 }
 
 void print_change(const SettingsChange& change) {
@@ -83,7 +99,7 @@ void print_change(const SettingsChange& change) {
         fmt::print("only whole files go, so far less than the limit may stay: lower --output-bytes\n");
     }
     if (change.is_replica) fmt::print("retention and compression hold for this machine's folder only\n");
-    if (!change.changes_rotation()) return;
+    if (!change.needs_restart()) return;
     fmt::print("restart the nodes one by one, {}so that they use the new rotation\n",
                change.is_replica ? "the one of this folder first, " : "");
 }
@@ -97,17 +113,13 @@ int run(const SettingsFlags& flags) {
         json["changed"] = change->after != change->before;
         json["messages_due"] = change->due.messages;
         json["adopted_bytes_due"] = change->due.unnumbered_bytes;
-        json["needs_restart"] = change->changes_rotation();
+        json["needs_restart"] = change->needs_restart();
         print_json(json);
     } else {
         print_change(*change);
     }
-    if (!change->due.any() || flags.yes) return exit_success;
-    return fail("settings",
-                fmt::format("nothing was changed, because these limits would remove {} now: if that is "
-                            "what you want, add --yes",
-                            text_of(change->due)),
-                exit_incomplete);
+    if (change->needs_yes.empty()) return exit_success;
+    return fail("settings", "nothing was changed, because " + change->needs_yes, exit_incomplete);
 }
 
 }  // namespace
@@ -127,8 +139,8 @@ Command settings_command() {
     command.add("--yes", &flags->yes, "Change the limits even if messages are removed at once");
     command.add("--json", &flags->json, "Print the settings in force as JSON");
     command.footer =
-        "The ledger stores these settings, and all nodes go by them. Running nodes follow retention and compression\n"
-        "within seconds, and a new rotation after their restart. The format never changes.\n"
+        "The ledger stores these settings, and all nodes go by them. Running nodes follow them within seconds.\n"
+        "On several machines a new rotation needs their restart. The format never changes.\n"
         "Exit code: 0 shown or changed, 1 not changed: it needs --yes, or the file cannot be written, 2 usage, or "
         "there\n"
         "is no ledger.\n\n"

@@ -68,6 +68,13 @@ public:
         return std::exchange(context_.actions, {});
     }
 
+    void set_rotation(const OutputRotation& rotation) {
+        if (rotation.seconds != context_.config.rotation.seconds) {
+            context_.period_has_text = context_.tip.sequence.value != 0;
+        }
+        context_.config.rotation = rotation;
+    }
+
     [[nodiscard]] std::optional<Instant> next_wakeup() const {
         if (membership_.phase() == Phase::stopped) return std::nullopt;
         auto soonest = membership_.next_wakeup();
@@ -409,6 +416,7 @@ Node::~Node() = default;
 
 Actions Node::step(const Input& input, Moment now) { return body_->step(input, now); }
 std::optional<Instant> Node::next_wakeup() const { return body_->next_wakeup(); }
+void Node::set_rotation(const OutputRotation& rotation) { body_->set_rotation(rotation); }
 NodeStatus Node::status() const { return body_->status(); }
 std::optional<TokenSeen> Node::held_token() const { return body_->held_token(); }
 std::optional<NodeId> Node::holder_hint() const { return body_->holder_hint(); }

@@ -65,6 +65,9 @@ public:
     /// When step(Ticked) is due if no other input comes before; none: only an input can change anything.
     [[nodiscard]] std::optional<Instant> next_wakeup() const;
 
+    /// The operator has changed the ledger's rotation. That may change next_wakeup().
+    void set_rotation(const OutputRotation& rotation);
+
     [[nodiscard]] NodeStatus status() const;
     /// The token as it is now; none: it is not here.
     [[nodiscard]] std::optional<TokenSeen> held_token() const;

@@ -15,7 +15,7 @@ constexpr std::size_t client_bytes_per_cycle = 4 * 1024 * 1024;
 /// A `status` or `nodes` request is never longer, however it is packed. Longer frames are not decoded twice.
 constexpr std::size_t question_bytes_max = 32;
 constexpr std::chrono::milliseconds close_linger{200};
-constexpr std::chrono::seconds check_path_every{1};
+constexpr std::chrono::seconds check_folder_every{1};
 
 }  // namespace
 
@@ -34,7 +34,7 @@ Ending Daemon::run() {
 }
 
 void Daemon::run_cycle() {
-    auto until = std::min(parts_.node.next_wakeup().value_or(check_path_at_), check_path_at_);
+    auto until = std::min(parts_.node.next_wakeup().value_or(check_folder_at_), check_folder_at_);
     if (reload_keys_at_) until = std::min(until, *reload_keys_at_);
     if (pause_) until = std::min(until, pause_->poll_at);
     parts_.transport.wait(until - steady_now(), {{parts_.signals.descriptor(), &ready_.signals},
@@ -44,7 +44,7 @@ void Daemon::run_cycle() {
                                                  {parts_.nodes.descriptor(), &ready_.nodes},
                                                  {parts_.keys_descriptor, &ready_.keys},
                                                  {parts_.transport.refusals().descriptor(), &ready_.refusals}});
-    if (check_path_at_ <= steady_now()) check_path();  // first, because the node may have slept
+    if (check_folder_at_ <= steady_now()) check_folder();  // first, because the node may have slept
     if (ending_) return;
     if (ready_.keys || (reload_keys_at_ && *reload_keys_at_ <= steady_now())) reload_keys();
     if (const auto signal = ready_.signals ? parts_.signals.take() : ""; !signal.empty()) stop_asked(signal);
@@ -79,9 +79,10 @@ void Daemon::run_cycle() {
     }
 }
 
-void Daemon::check_path() {
-    check_path_at_ = steady_now() + check_path_every;
-    if (const auto same = parts_.check_path(); !same) end(same.error());
+void Daemon::check_folder() {
+    check_folder_at_ = steady_now() + check_folder_every;
+    if (const auto same = parts_.check_path(); !same) return end(same.error());
+    if (parts_.reload_rotation) parts_.node.set_rotation(parts_.reload_rotation());
 }
 
 void Daemon::reload_keys() {
@@ -333,7 +334,7 @@ void Daemon::perform(const SignOff&) { parts_.nodes.sign_off(); }
 void Daemon::ask_ledger(LedgerAction action) {
     // No node takes part in an epoch without one of these two.
     if (std::holds_alternative<AskGrant>(action) || std::holds_alternative<CatchUp>(action)) {
-        check_path();
+        check_folder();
         if (!ending_) ask_ledger(CheckContains{parts_.node.status().tip});
         if (ending_) return;
     }

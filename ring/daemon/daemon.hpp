@@ -48,8 +48,9 @@ public:
     struct Parts {
         Node& node;
         Ledger& ledger;
-        LedgerThread* ledger_thread;               ///< none: the ledger answers at once
-        std::function<Result<void>()> check_path;  ///< whether the data folder is still where the node found it
+        LedgerThread* ledger_thread;                      ///< none: the ledger answers at once
+        std::function<Result<void>()> check_path;         ///< whether the data folder is still where the node found it
+        std::function<OutputRotation()> reload_rotation;  ///< empty: the rotation never changes
         CursorChecks& cursor_checks;
         NodeRegister& nodes;
         Transport& transport;
@@ -63,7 +64,7 @@ public:
         std::optional<SpaceCheck> space_check;  ///< ends a pause; none: the ring shares the disk, and waits as a whole
         bool may_change_id;                     ///< the id was not configured
         std::function<void()> tell_paused;
-        std::function<std::string()> space_held;  ///< names the reader for which old files are retained; empty: none
+        std::function<std::string()> space_held;  ///< says why old files are retained; empty: they are not
     };
     /// How a report is written, for each audience.
     struct Texts {
@@ -88,7 +89,8 @@ private:
     /// One cycle of the loop: waits, takes inputs from the ledger, the ring and the clients, and then starts the sync.
     void run_cycle();
     /// Ends the node if somebody has moved its folder. Otherwise it would ack what no reader of that path sees.
-    void check_path();
+    /// Also takes up a new rotation.
+    void check_folder();
     /// Gives the core the ledger's answers, such as that rounds are durable.
     void take_answers();
     void take_clients();
@@ -151,7 +153,7 @@ private:
     bool serves_keys_ = true;                ///< that port is open, and some client may use it
     bool was_open_ = false;                  ///< when the keys were last read
     std::vector<std::string> mismatches_;    ///< a warning for each living node that speaks another protocol
-    Instant check_path_at_{};
+    Instant check_folder_at_{};
     std::vector<Connection> status_asked_;
     std::set<Connection> listeners_;  ///< clients that are told when the list of living nodes changes
     std::size_t listeners_max_ = 1024;

@@ -87,8 +87,9 @@ public:
     }
     [[nodiscard]] const Folders& folders() const { return folders_; }
     [[nodiscard]] OutputFormat format() const { return file_.identity().format; }
-    /// What was in force when the ledger was opened. A copy has none, because its log says where files begin.
+    /// At first what was in force when the ledger was opened. A copy has none, because its log says where files begin.
     [[nodiscard]] const OutputRotation& rotation() const { return rotation_; }
+    void set_rotation(const OutputRotation& rotation) { rotation_ = rotation; }
     /// Checks that the folder's path still leads to this ledger. `modified_externally`. Any thread may call this.
     [[nodiscard]] Result<void> check_path() const;
     /// Closes what was output.txt when this node last used the ledger, if that file has been removed or compressed

@@ -7,9 +7,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <chrono>
 #include <cstring>
+#include <fstream>
 #include <map>
 
 #include "common/lines.hpp"
@@ -79,6 +81,14 @@ bool RegisterFiles::has_node(const std::filesystem::path& folder) {
     return false;
 }
 
+bool RegisterFiles::has_node_of_1_0(const std::filesystem::path& folder) {
+    return std::ranges::any_of(living_in(folder), [&](const auto& node) {
+        std::string text;
+        std::getline(std::ifstream{folder / ".anel" / "nodes" / std::to_string(node.first.value)}, text, '\0');
+        return text.find("\nretention ") == std::string::npos;
+    });
+}
+
 Result<NodeId> RegisterFiles::take_id(std::optional<NodeId> wanted) {
     const auto until = env().now() + lock_wait_max;
     for (NodeId node = wanted.value_or(NodeId{0}); node.value < limits::nodes_max;) {
@@ -142,7 +152,7 @@ Result<void> RegisterFiles::sign_on(const Registration& own) {
     }
     const int fd = files_[self_->value].get();
     const auto entry =
-        fmt::format("incarnation {:016x}\nnodes {}\nclients {}\nkey {}\nversion {}\nprotocols {}\nend\n",
+        fmt::format("incarnation {:016x}\nnodes {}\nclients {}\nkey {}\nversion {}\nprotocols {}\nretention 2\nend\n",
                     own.incarnation.value, own.nodes, own.clients, own.key, own.version, fmt::join(own.protocols, ","));
     // The file may have older bytes again, if somebody has put the folder back while this node was paused.
     std::string there(entry.size(), ' ');

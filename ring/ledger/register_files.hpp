@@ -12,6 +12,7 @@
 //     key rq:rM>}U?@Lns47E1%kR.o@n%FcmmsL/@{H8]yf7
 //     version 1.0.0
 //     protocols 7
+//     retention 2
 //     end
 //
 // Blanks follow up to 512 bytes: the file never grows, so a node whose id was used before can start on a full
@@ -38,6 +39,10 @@ public:
     [[nodiscard]] static Registrations living_in(const std::filesystem::path& folder);
     /// Whether a process has an id there, even if it has not signed on.
     [[nodiscard]] static bool has_node(const std::filesystem::path& folder);
+
+    /// Whether a living node has no line `retention`. Such a node is of release 1.0: it takes a new rotation only at its
+    /// start, and removes oversized files.
+    [[nodiscard]] static bool has_node_of_1_0(const std::filesystem::path& folder);
 
     [[nodiscard]] Result<NodeId> take_id(std::optional<NodeId> wanted) override;
     [[nodiscard]] Result<void> sign_on(const Registration& own) override;

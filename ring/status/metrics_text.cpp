@@ -122,9 +122,9 @@ void put_warnings(Families& out, const Report& report, const ProcessInfo& proces
 void put_folder(Families& out, const RetentionThread::Seen& seen, const NodeConfig& config) {
     out.labelled("output_format", "The format of the output, as a label; the value is always 1.", "format",
                  name_of(config.format));
-    out.gauge("rotation_bytes", "Size at which this node begins a new file of the output; 0: none.",
-              config.rotation.bytes);
-    out.gauge("rotation_seconds", "Period after which this node begins a new file; 0: none.", config.rotation.seconds);
+    const auto rotation = config.remote_ledger ? config.rotation : seen.settings.rotation_in_force();
+    out.gauge("rotation_bytes", "Size at which this node begins a new file of the output; 0: none.", rotation.bytes);
+    out.gauge("rotation_seconds", "Period after which this node begins a new file; 0: none.", rotation.seconds);
     out.gauge("retention_bytes", "Most output that this node's folder retains; 0: no limit.",
               seen.settings.retention.bytes);
     out.gauge("retention_seconds", "How long this node's folder retains output; 0: no limit.",

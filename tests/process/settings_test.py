@@ -2,6 +2,7 @@
 
 import json
 import pathlib
+import shutil
 import tempfile
 
 from common import BINARIES, HttpRing, main, push_text, wait_until
@@ -48,13 +49,47 @@ class Settings(ReadingTest):
         self.assertEqual(code, 1)
         self.assertRegex(said, "nothing was changed.* up to 3 messages.* --yes")
         self.assertIn(b"retention 365d,", self.must("settings", ring.data))
-        self.assertIn(b"restart the nodes", self.must(*command.split()[1:], "--yes"))
+        self.assertNotIn(b"restart", self.must(*command.split()[1:], "--yes"))
         wait_until(lambda: self.must("read", ring.data, "--raw") == b"last\n", "the running nodes follow")
-        wait_until(lambda: "rotation was changed" in warnings(ring, 1), "a node asks for its restart")
-        ring.nodes[1].stop()
-        ring.nodes[1].start()
+        wait_until(lambda: ring.metrics(1)["anel_rotation_bytes"] == 8192, "the metrics show the new rotation")
+        self.assertEqual(warnings(ring, 1), "")
+
+    def test_running_nodes_take_a_new_size_and_a_new_period(self):
+        ring = self.filled(0)
+        self.must("settings", ring.data, "--output-bytes", "1", "--output-seconds-min", "0")
+        wait_until(lambda: push_text(ring, 0, "more") and ring.file(1).exists(), "a full file ends")
+        self.must("settings", ring.data, "--output-bytes", "0", "--output-seconds", "1")
+        output = pathlib.Path(ring.data, "output.txt")
+        wait_until(lambda: output.stat().st_size == 0, "the period ends the file, without another message")
+
+    def test_a_file_that_grew_before_the_limit_was_in_force_stays_until_somebody_asks_for_its_removal(self):
+        ring = self.filled(0)
+        ring.write([LARGE])
+        ring.stop()
+        # These are the settings that nodes find if they have not followed a limit that was set in time.
+        other = self.filled(0, ANEL_RETENTION_BYTES="100k")
+        shutil.copy(pathlib.Path(other.data, ".anel", "settings"), pathlib.Path(ring.data, ".anel"))
+        ring.start()
         ring.wait_healthy()
-        self.assertEqual((warnings(ring, 1), ring.metrics(1)["anel_rotation_bytes"]), ("", 8192))
+        push_text(ring, 0, "last")
+        wait_until(lambda: "output.000001.txt grew before" in warnings(ring), "the status names the file")
+        code, _, said = run("prune", ring.data)
+        self.assertEqual((code, "run anel prune --retention-bytes 102400" in said), (1, True), said)
+        self.assertTrue(ring.file(1).exists())
+        self.must("settings", ring.data, "--retention-bytes", "99k", "--yes")
+        wait_until(lambda: not ring.file(1).exists() and warnings(ring) == "", "the file is removed")
+
+    def test_a_limit_needs_yes_while_a_node_of_1_0_is_running(self):
+        ring = self.filled(0)
+        ring.nodes[0].pause()
+        entry = pathlib.Path(ring.data, ".anel", "nodes", "0")
+        entry.write_text(entry.read_text().replace("retention 2\n", ""))
+        code, _, said = run("settings", ring.data, "--retention-bytes", "1M")
+        self.assertEqual(code, 1)
+        self.assertRegex(said, "nothing was changed.*1.0.*--yes")
+        self.assertIn(b"restart the nodes", self.must("settings", ring.data, "--retention-bytes", "1M", "--yes"))
+        self.must("settings", ring.data, "--retention-bytes", "2M")
+        ring.nodes[0].resume()
 
     def test_a_limit_switches_new_files_on(self):
         ring = self.filled(0)
