@@ -78,6 +78,7 @@ private:
             return producer_error(Code::cannot_start,
                                   "a producer needs a client id, and a function that saves its state");
         state_ = ANEL_TRY(parse_producer_state(given_.state));
+        if (state_.is_stale()) return stale_error();
         if (state_.is_reset) return {};
         // A first run probes an instance that nobody has, only to learn whether there is a session.
         probes_.push_back(is_first_run() ? Instance{random_number()} : state_.instance);
@@ -86,6 +87,7 @@ private:
     }
 
     Done connect() {
+        ANEL_TRY(check_max_count());  // the stored count may already tell, even if no node answers
         Claim claim{.cursor = state_.cursor, .former_ledgers = state_.former_ledgers};
         if (probes_.empty()) {
             claim.purpose = Claim::Purpose::take_over;
@@ -139,16 +141,32 @@ private:
             if (is_first_run() && session.durable.value > 0)
                 return producer_error(Code::conflict, "another process has pushed under this client id");
             state_.count += session.durable.value - state_.last.value;
-            if (given_.max_count && state_.count > *given_.max_count) {
-                return producer_error(Code::state_stale,
-                                      fmt::format("the ring has {} messages of client id '{}', not {} at most",
-                                                  state_.count, options_.client_id, *given_.max_count));
-            }
+            ANEL_TRY(check_max_count());
         }
         state_.last = session.durable;
         state_.cursor = session.cursor;
         state_.former_ledgers = session.former_ledgers;
         return {};
+    }
+
+    /// The error is stored, because it would vanish once the program has added enough new messages to its old data. Those
+    /// would then count as sent.
+    Done check_max_count() {
+        if (state_.is_reset || !given_.max_count || state_.count <= *given_.max_count) return {};
+        state_ = {.count = state_.count};
+        auto error = stale_error();
+        if (const auto saved = save(); !saved) {
+            error.value().text += fmt::format(" (this error could not be stored: {})", saved.error().text);
+        }
+        return error;
+    }
+
+    [[nodiscard]] tl::unexpected<ClientError> stale_error() const {
+        return producer_error(
+            Code::state_stale,
+            fmt::format("the ring has acked {} messages of client id '{}', more than the program's data "
+                        "had: it was an old copy. To continue, store Producer::state_at(count)",
+                        state_.count, options_.client_id));
     }
 
     Done save() {

@@ -20,10 +20,11 @@ struct ProducerOptions {
     /// The last state that the program has stored; empty at its first run. A state is one short line of ASCII.
     std::string state{};
     /// Must store this state in place of the last one, and return only when it would survive a power cut. resume()
-    /// calls it twice, on the caller's thread. @return an error if it could not: the reason, for people
+    /// calls it up to twice, on the caller's thread. @return an error if it could not: the reason, for people
     std::function<tl::expected<void, std::string>(const std::string& state)> save_state{};
     /// The highest number that earlier runs can have posted, if the program knows it. If the ring has more, resume()
-    /// fails with `state_stale`, and the producer with the newer data is not disturbed.
+    /// fails with `state_stale`, and the producer with the newer data is not disturbed. It saves a state with which every
+    /// later run fails too, until a person stores state_at().
     std::optional<std::uint64_t> max_count{};
 };
 

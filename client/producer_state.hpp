@@ -20,6 +20,10 @@ struct ProducerState {
     Cursor cursor{};
     std::vector<Instance> tried{};  ///< those that may have taken the session over, and have pushed nothing
     std::set<LedgerId> former_ledgers{};
+
+    /// resume() has failed with `state_stale`, and has left only the ring's count. No other state has a count without an
+    /// instance or a reset. To release 1.0 it is the state of a first run, which fails with `conflict`.
+    [[nodiscard]] bool is_stale() const { return count > 0 && instance == Instance{} && !is_reset; }
 };
 
 /// The text, a blank, and its CRC-32. It is zlib's, because Python has that one without a further package.

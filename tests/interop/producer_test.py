@@ -149,11 +149,33 @@ class Rows(unittest.TestCase):
             self.store(state)
             self.fails_with(code)
         self.store(true)
+        self.send(1)
+
+    def test_restored_data_is_an_error_until_somebody_says_where_to_go_on(self):
+        self.insert(3)
+        self.sql("CREATE TABLE anel(name TEXT PRIMARY KEY, state TEXT)")
+        with anel.Producer(self.ring.addresses(), "tea", state=None, save_state=lambda _: None) as producer:
+            producer.resume(TIMEOUT)
+            self.sql("INSERT INTO anel VALUES ('tea', ?)", producer.progress().state)
+            for number, row in enumerate(self.rows, 1):
+                producer.post(number, row)
+            producer.flush(TIMEOUT)
+        self.sql("DELETE FROM events WHERE id > 1")
+        self.fails_with("state_stale")
+        self.insert(3)
+        for self.program in (self.program, IN_PYTHON):
+            self.fails_with("state_stale")
+        self.store(anel.Producer.state_at(1))
+        self.send()
+        self.send(1)
+
+    def test_data_that_is_older_than_the_state_is_noticed_while_the_ring_is_down(self):
+        self.send(2)
+        self.ring.stop()
         self.sql("DELETE FROM events WHERE id = 2")
         self.fails_with("state_stale")
-        self.assertEqual(self.state(), true)
-        self.sql("INSERT INTO events VALUES (2, 'row 2')")
-        self.send(1)
+        self.insert(2)
+        self.fails_with("state_stale")
 
     def test_a_number_that_is_not_the_next_one_is_refused(self):
         self.send(1)

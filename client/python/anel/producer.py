@@ -61,7 +61,7 @@ class Producer:
         client_id: the producer's name, the same in every run.
         state: the last one that the program has stored, a short line of ASCII; None or empty at its first run.
         save_state: must store a state in place of the last one, and return only when it would survive a power cut.
-            `resume` calls it twice, on the caller's thread.
+            `resume` calls it up to twice, on the caller's thread.
         max_count: the highest number that earlier runs can have posted, if the program knows it.
         @raise ValueError: an argument cannot be used.
         """
@@ -92,7 +92,8 @@ class Producer:
             `session_retired`: the ring has forgotten the session, so it cannot tell;
             `other_history`: a backup or a snapshot was restored, and messages that the state counts are gone;
             `conflict`: another process has used the name, or the state is missing or an old copy, or the ledger is;
-            `state_stale`: the ring has more than `max_count` messages, so the program's data is an old copy;
+            `state_stale`: the ring has more than `max_count` messages, so the program's data is an old copy.
+                It saves a state with which every later run fails too, until a person stores `state_at`;
             `state_damaged`, `state_newer`, or `wrong_name`: the key does not allow this name.
         """
         until = None if timeout is None else monotonic() + timeout
@@ -174,6 +175,9 @@ class Producer:
         """It says hello as one instance after the other: the probes first, and then the takeover."""
         if self._probes is None:
             state = self._state = parse_state(self._text)
+            if state.is_stale:
+                raise _stale_error(state)
+            self._check_max_count()  # the stored count may already tell, even if no node answers
             # In the order of their hellos, because the session may pass to a later one meanwhile. A first run probes an
             # instance that nobody has, only to learn whether there is a session.
             self._probes = [] if state.is_reset else [state.instance or new_instance(), *state.tried]
@@ -216,13 +220,28 @@ class Producer:
         if not self._state.instance and session.durable > 0:
             raise ResumeError("conflict", "another process has pushed under this client id")
         self._state = _advanced(self._state, session)
-        if self._max_count is not None and self._state.durable > self._max_count:
-            why = f"the ring has {self._state.durable} messages, not {self._max_count} at most"
-            raise ResumeError("state_stale", why)
+        self._check_max_count()
+
+    def _check_max_count(self) -> None:
+        """The error is stored, because it would vanish once the program has added enough new messages to its old data.
+        Those would then count as sent.
+        """
+        if self._state.is_reset or self._max_count is None or self._state.durable <= self._max_count:
+            return
+        try:
+            self._save(ProducerState(self._state.durable))
+        except Exception as error:
+            raise _stale_error(self._state, f" (this error could not be stored: {error!r})") from error
+        raise _stale_error(self._state)
 
     def _save(self, state: ProducerState) -> None:
         self._state, self._text = state, str(state)
         self._save_state(self._text)
+
+
+def _stale_error(state: ProducerState, note: str = "") -> ResumeError:
+    why = f"the ring has acked {state.durable} messages, more than the program's data had: it was an old copy"
+    return ResumeError("state_stale", f"{why}. To continue, store Producer.state_at(count){note}")
 
 
 def _advanced(state: ProducerState, session: SessionState) -> ProducerState:

@@ -29,6 +29,13 @@ class ProducerState(NamedTuple):
     tried: tuple[int, ...] = ()  # instances that may have taken the session over, and have pushed nothing
     former_ledgers: frozenset[int] = frozenset()
 
+    @property
+    def is_stale(self) -> bool:
+        """`resume` has failed with `state_stale`, and has left only the ring's count. No other state has a count without
+        an instance or a reset. To release 1.0 it is the state of a first run, which fails with `conflict`.
+        """
+        return self.durable > 0 and not self.instance and not self.is_reset
+
     def __str__(self) -> str:
         ledger, sequence, digest = self.cursor
         numbers = [VERSION, self.durable, self.last, self.instance, self.session_epoch, int(self.is_reset), ledger,

@@ -78,8 +78,10 @@ tl::unexpected<Error> explain(const client::ClientError& error, const SendState&
     }
     if (error.code == Code::state_stale) {
         return refuse_to_guess(
-            fmt::format("state file {}: {}. That is more than that file has recorded: it is an old copy", file.name(),
-                        error.text),
+            fmt::format(
+                "state file {}: of client id '{}' the ring has more than that file has recorded, so it is an old "
+                "copy",
+                file.name(), state.client_id),
             "use the newest state file", at_any_line);
     }
     if (error.code == Code::conflict && state.runs == 0) {
