@@ -40,7 +40,8 @@ public:
         const auto begun = std::chrono::steady_clock::now();
         while (!failure && !next_number) {
             const auto waited = std::chrono::floor<std::chrono::milliseconds>(std::chrono::steady_clock::now() - begun);
-            if (shell && !shell->wait_for_welcome(timeout - waited)) return timed_out(shell->last_error());
+            if (shell && !shell->wait_for_welcome(std::max(timeout, waited) - waited))
+                return timed_out(shell->last_error());
             const auto done = !shell ? connect() : probes_.empty() ? on_takeover() : on_probe();
             if (done) continue;
             failure = done.error();

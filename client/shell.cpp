@@ -21,9 +21,11 @@ namespace {
 
 /// `milliseconds::max()` is how people say "for ever", and would overflow the clock.
 std::chrono::steady_clock::time_point after(std::chrono::milliseconds time) {
-    return std::chrono::steady_clock::now() + std::min<std::chrono::milliseconds>(time, std::chrono::years{100});
+    return std::chrono::steady_clock::now() + std::clamp<std::chrono::milliseconds>(time, {}, std::chrono::years{100});
 }
 
+/// Longer ones would overflow the times that are derived from it, and the timers of ZeroMQ.
+constexpr std::chrono::days answer_timeout_max{1};
 constexpr std::size_t replies_at_once = 256;
 /// A user's thread waits at the socket for this long, with its signals blocked. If an ack takes longer, it hardly matters
 /// which thread reads it.
@@ -67,6 +69,8 @@ std::shared_ptr<zmq::context_t> shared_context() {
 
 Result<std::unique_ptr<Shell>> Shell::start(Options options, const std::optional<Claim>& claim) {
     ANEL_TRY(check(options));
+    auto& answer_timeout = options.timing.answer_timeout;
+    answer_timeout = std::min<std::chrono::microseconds>(answer_timeout, answer_timeout_max);
     std::optional<Key> key;
     if (options.key_file) key = ANEL_TRY(read_key(*options.key_file));
     if (options.client_id.empty())

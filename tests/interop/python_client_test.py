@@ -2,6 +2,7 @@
 
 import asyncio
 import concurrent.futures
+import math
 import os
 import pathlib
 import re
@@ -333,6 +334,36 @@ class OnOneRing(unittest.TestCase):
         asyncio.run(asyncio.wait_for(body(), 60))
         self.assertEqual([one for one in self.ring.output().messages if one.startswith(b"mixed ")],
                          [b"mixed %d" % number for number in range(330)])
+
+    def test_a_huge_timeout_means_no_limit(self):
+        for number, huge in enumerate((math.inf, 1e300, 10**400)):
+            options = anel.Options(answer_timeout=huge, window_messages=1)
+            client = anel.Client(self.ring.addresses(), options=options)
+            client.send("huge", timeout=huge)
+            client.post("huge", timeout=huge)
+            client.push("huge", timeout=huge)
+            client.flush(huge)
+            client.close(huge)
+            with anel.Producer(self.ring.addresses(), f"huge {number}", state=None, save_state=len) as producer:
+                producer.post(producer.resume(huge) + 1, "huge", timeout=huge)
+                producer.flush(huge)
+
+            async def body(huge=huge, options=options):
+                client = anel.aio.Client(self.ring.addresses(), options=options)
+                await client.push("huge")
+                await client.close(huge)
+            asyncio.run(body())
+        self.assertEqual(self.ring.output().messages.count(b"huge"), 15)
+
+    def test_a_timeout_that_is_no_number_is_refused_before_the_message_is_accepted(self):
+        with anel.Client(self.ring.addresses()) as client:
+            for bad, error in ((math.nan, ValueError), ("3", TypeError)):
+                for call in client.send, client.post, client.push:
+                    self.assertRaises(error, call, "never", timeout=bad)
+                for call in client.flush, client.close, anel.Reader("127.0.0.1:1").read:
+                    self.assertRaises(error, call, bad)
+            client.send("still open")
+        self.assertNotIn(b"never", self.ring.output().messages)
 
     def test_a_lone_send_needs_no_other_thread(self):
         with mock.patch("anel.loan.TIMEOUT", 60), anel.Client(self.ring.addresses()) as client:

@@ -12,7 +12,7 @@ from . import wire
 from .events import Leave
 from .key import KeyFile
 from .messages import Message
-from .options import Options, check_process
+from .options import Options, check_process, checked_timeout
 from .outcome import Durable, Error, Outcome
 from .reader import ReaderShell
 from .shell import CLOSE_TIMEOUT, INTERRUPTED_CLOSE_TIMEOUT, Shell, Text, packed
@@ -108,7 +108,7 @@ class Client(Shell):
         @raise Error: the first outcome since the last flush that was not Durable, or Lost.
         """
         check_process(self._process)
-        errors = self._errors
+        errors, timeout = self._errors, checked_timeout(timeout)
         self._closing = True
         try:
             async with asyncio.timeout(timeout):

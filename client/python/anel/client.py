@@ -11,7 +11,7 @@ from types import TracebackType
 from typing import Iterable
 
 from .key import KeyFile
-from .options import Options, check_process
+from .options import Options, check_process, checked_timeout
 from .outcome import Durable, Error
 from .shell import CLOSE_TIMEOUT, INTERRUPTED_CLOSE_TIMEOUT, Text, packed
 from .threaded import Threaded
@@ -110,7 +110,7 @@ class Client(Threaded):
         check_process(self._process)
         self._refuse_own_thread()
         errors = self._errors
-        if not self._wait_for(lambda: self.unsettled == 0, timeout):
+        if not self._wait_for(lambda: self.unsettled == 0, checked_timeout(timeout)):
             raise TimeoutError(f"{self.unsettled} messages without an ack; {self._why_no_ack()}")
         self._raise_first_error(errors)
 
@@ -123,7 +123,7 @@ class Client(Threaded):
         """
         check_process(self._process)
         self._refuse_own_thread()
-        begin = monotonic()
+        begin, timeout = monotonic(), checked_timeout(timeout)
         errors = self._errors
         if self._wait_for(lambda: self.unsettled == 0, timeout) and bye:
             self._leaving = True

@@ -10,6 +10,9 @@ from .wire import BATCH_MESSAGES_MAX, CLIENT_ID_BYTES_MAX, Limits
 
 NODES_MAX = 64
 PROBES_PER_ANSWER_TIMEOUT = 16
+# Longer times would overflow the timers of Python and ZeroMQ.
+ANSWER_TIMEOUT_MAX = 86_400
+TIMEOUT_MAX = 10 * 365 * 86_400
 
 
 @dataclass(frozen=True)
@@ -77,7 +80,7 @@ class Options:
 
     @property
     def timing(self) -> Timing:
-        return Timing(self.answer_timeout)
+        return Timing(min(self.answer_timeout, ANSWER_TIMEOUT_MAX))
 
 
 class Address(NamedTuple):
@@ -121,6 +124,16 @@ def parse_nodes(nodes: str | Iterable[str]) -> list[Address]:
     if not addresses:
         raise ValueError("no node is named; give at least one host:port, separated by commas")
     return addresses
+
+
+def checked_timeout(timeout: float | None) -> float | None:
+    """A caller's timeout as seconds that every wait accepts; None: no limit, which is also what `math.inf` means.
+
+    Call it before anything is changed.   @raise ValueError: it is NaN.   @raise TypeError: it is no number.
+    """
+    if timeout != timeout:
+        raise ValueError("timeout is NaN; it must be a number of seconds, or None")
+    return None if timeout is None or timeout > TIMEOUT_MAX else float(max(timeout, 0))
 
 
 def check_process(process: int) -> None:

@@ -9,7 +9,7 @@ from typing import Callable, Iterable, NamedTuple
 from .client import Client, _this_process
 from .events import Claim, SessionState
 from .key import Key, KeyFile, read_key
-from .options import Options, check_client_id, parse_nodes
+from .options import Options, check_client_id, checked_timeout, parse_nodes
 from .outcome import Closed, Error, Refused, ResumeError
 from .producer_state import ProducerState, parse_state
 from .shell import Text, new_instance
@@ -96,6 +96,7 @@ class Producer:
                 It saves a state with which every later run fails too, until a person stores `state_at`;
             `state_damaged`, `state_newer`, or `wrong_name`: the key does not allow this name.
         """
+        timeout = checked_timeout(timeout)
         until = None if timeout is None else monotonic() + timeout
         while self._failure is None and not self._is_resumed:
             if self._client is not None:

@@ -15,7 +15,7 @@ from .key import Key, KeyFile, read_key
 from .link import GONE, why_gone
 from .messages import Message
 from .name import Name
-from .options import check_process, parse_nodes
+from .options import check_process, checked_timeout, parse_nodes
 from .outage import OutageWarning
 from .outcome import Error
 from .resolver import Resolver
@@ -149,6 +149,7 @@ class ReaderShell:
     def _steps(self, timeout: float | None) -> Iterator[Message | float]:
         """One read: the seconds to wait for `_descriptors`, again and again, and then the message if one came."""
         check_process(self._process)
+        timeout = checked_timeout(timeout)
         until = math.inf if timeout is None else monotonic() + timeout
         while True:
             if self._name and not self._name.told:
@@ -169,6 +170,7 @@ class ReaderShell:
     def _steps_of_done(self, timeout: float | None) -> Iterator[float | None]:
         """The same for done(). None: the cursor is committed."""
         check_process(self._process)
+        timeout = checked_timeout(timeout)
         until = math.inf if timeout is None else monotonic() + timeout
         if (name := self._name) and name.told:
             name.done = self._tailer.position.given

@@ -16,7 +16,7 @@ from . import loan, wire
 from .backlog import Settled
 from .events import Claim, Leave
 from .key import Key, KeyFile
-from .options import Options, check_process
+from .options import Options, check_process, checked_timeout
 from .outcome import Closed, Durable, Error, Outcome, Refused
 from .shell import Shell
 
@@ -59,6 +59,8 @@ class Threaded(Shell):
     def _accept(self, message: bytes, token: Token, timeout: float | None) -> None:
         if sys.is_finalizing():
             raise Closed("closed", TOO_LATE)
+        if timeout is not None:
+            timeout = checked_timeout(timeout)
         session, size = self._session, len(message)
         if not self._has_capacity(size):
             if self._is_own_thread() or not self._wait_for(lambda: self._has_capacity(size) or self._ended, timeout):
@@ -75,7 +77,7 @@ class Threaded(Shell):
     def _outcome_of(self, message: bytes, timeout: float | None) -> Outcome:
         """@raise Refused: the message was not accepted.   @raise TimeoutError: it was, and has no outcome yet."""
         check_process(self._process)
-        begin = monotonic()
+        begin, timeout = monotonic(), checked_timeout(timeout)
         told: queue.SimpleQueue[Outcome] = queue.SimpleQueue()
         # In this order, so that no earlier message is overtaken.
         lent = None if self._fresh or sys.is_finalizing() else self._loan

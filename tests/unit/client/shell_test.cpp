@@ -70,6 +70,17 @@ BOOST_AUTO_TEST_CASE(each_future_of_a_run_gets_the_sequence_of_its_own_message) 
     BOOST_TEST((testing::awaited(second) == Outcome{Durable{Sequence{51}, {9}}}));
 }
 
+BOOST_AUTO_TEST_CASE(no_timeout_is_too_long_or_too_short) {
+    wanted.timing.answer_timeout = std::chrono::microseconds::max();
+    Client client{wanted};
+    BOOST_REQUIRE(client.post("a", 1));
+    node.welcome();
+    BOOST_TEST(!client.flush(std::chrono::milliseconds::min()));
+    BOOST_TEST(!client.flush(-std::chrono::years{300}));
+    node.ack(1);
+    BOOST_TEST(client.flush(std::chrono::milliseconds::max()));
+}
+
 BOOST_AUTO_TEST_CASE(flush_waits_for_the_callbacks_of_a_client_that_gives_up) {
     bool flushed = true;
     Client client{wanted};
