@@ -35,6 +35,9 @@ nlohmann::json report_as_json(const RepairReport& report) {
 int run(const RepairFlags& flags) {
     RepairOptions options;
     options.folder = flags.folder.empty() ? default_data_folder() : flags.folder;
+    if (flags.folder.empty() && flags.adopt && !flags.dry_run) {
+        if (const auto safe = default_folder_to_change(); !safe) return fail("repair", safe.error());
+    }
     options.mode = flags.adopt ? RepairMode::adopt : RepairMode::rewrite;
     options.dry_run = flags.dry_run;
     auto environment = values_of(own_variables());

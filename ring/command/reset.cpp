@@ -13,7 +13,7 @@ namespace anel::command {
 namespace {
 
 struct ResetFlags {
-    std::string folder;
+    std::string folder;  ///< empty: none was named
     bool yes = false;
 };
 
@@ -25,7 +25,8 @@ Result<std::vector<std::string>> names_of_ring(const Folders& folders) {
     return names;
 }
 
-Result<int> reset(const ResetFlags& flags) {
+Result<int> reset(ResetFlags flags) {
+    if (flags.folder.empty()) flags.folder = ANEL_TRY(default_folder_to_change());
     auto folders = ANEL_TRY(open_data_folder(flags.folder, std::nullopt));
     ANEL_TRY(take_folder_lock_alone(folders.data.get(), folders));
     if (open_inner_folders(folders).value_or(false) && ANEL_TRY(is_bound_to_log(folders))) {
@@ -54,7 +55,7 @@ Result<int> reset(const ResetFlags& flags) {
 }  // namespace
 
 Command reset_command() {
-    auto flags = std::make_shared<ResetFlags>(ResetFlags{default_data_folder()});
+    auto flags = std::make_shared<ResetFlags>();
     Command command{"reset", "Remove all messages and the ledger, to start afresh", [flags] {
                         const auto code = reset(*flags);
                         return code ? *code : fail("reset", code.error());
@@ -64,6 +65,7 @@ Command reset_command() {
     command.footer =
         "Removes output.txt, the rotated files and the hidden folder .anel. Other files stay. All nodes must be "
         "stopped.\n"
+        "A folder without a ledger must be named, because its output.txt may be another program's.\n"
         "Exit code: 0 removed, 1 it needs --yes, or a file cannot be removed, 2 usage, or a node is running.\n\n"
         "Examples:\n  anel reset --yes\n"
         "  docker compose run --rm --no-deps cluster_sync_1 anel reset --yes";

@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <fstream>
 #include <functional>
 
@@ -90,6 +91,19 @@ std::string default_data_folder() {
     if (is_there("shared_data/")) return "shared_data";
     if (is_there(".anel") || is_there("output.txt") || !is_there(package_settings)) return ".";
     return package_variables()["ANEL_DATA"];
+}
+
+Result<std::string> default_folder_to_change() {
+    auto folder = default_data_folder();
+    if (!variable("ANEL_DATA").empty() || fs::path{folder}.is_absolute()) return folder;  // the operator has set it
+    const auto opened = ANEL_TRY(open_folder_to_read(folder));
+    auto names = ANEL_TRY(list_names(opened.data.get(), folder));
+    std::erase_if(names, std::not_fn(is_name_of_ring));
+    const bool had_ring = std::ranges::any_of(names, [](const auto& name) { return name.starts_with(ledger_folder); });
+    if (had_ring || (names.empty() && folder != ".")) return folder;
+    return failure(ErrorCode::bad_configuration,
+                   fmt::format("{} has no ledger, so nothing was changed", folder == "." ? "this folder" : folder),
+                   "name the ring's data folder after the command, or in ANEL_DATA");
 }
 
 std::string package_file_of(std::string_view id) { return fmt::format("/etc/anel/aneld-{}.env", id); }

@@ -17,6 +17,9 @@ inline constexpr auto default_folder_help = "default: ANEL_DATA, shared_data, th
 /// The folder of output.txt if none is named: ANEL_DATA, else ./shared_data, else the current folder if it has an output,
 /// else that of the package.
 [[nodiscard]] std::string default_data_folder();
+/// The same for a command that removes or takes over output.txt. `bad_configuration`: the folder is only a guess, and no
+/// ring has been there, so that file may be another program's.
+[[nodiscard]] Result<std::string> default_folder_to_change();
 
 /// The variables that systemd gives the package's nodes, one set for each node. Empty: the package is not installed.
 [[nodiscard]] std::vector<Variables> package_nodes();

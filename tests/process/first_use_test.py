@@ -8,6 +8,7 @@ import select
 import shutil
 import subprocess
 import sys
+import tempfile
 import unittest
 
 import zmq
@@ -172,6 +173,19 @@ class Advice(WithRing):
         self.assertEqual(os.listdir(self.data), [".anel_notes"])
         self.ring.start()
         self.assertEqual(push_text(self.ring, 0, "afresh"), 1)
+
+    def test_the_output_of_another_program_is_removed_or_adopted_only_if_its_folder_is_named(self):
+        self.data = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        for folder in ".", "shared_data":
+            output = self.data / folder / "output.txt"
+            output.parent.mkdir(exist_ok=True)
+            output.write_text("results")
+            for command in ("reset", "--yes"), ("repair", "--adopt"):
+                self.assertIn("has no ledger, so nothing was changed", self.anel(*command, code=2))
+            self.assertEqual((os.listdir(output.parent), output.read_text()), (["output.txt"], "results"))
+            self.anel("reset", "--yes", folder)
+            self.assertFalse(output.exists())
+        self.anel("reset", "--yes")  # nothing is left in shared_data
 
 
 class NoSilence(WithRing):
