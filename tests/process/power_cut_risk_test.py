@@ -1,6 +1,7 @@
 """On a file system that a power cut would harm a node runs, and it, the doctor and the status say so. Only root can make one."""
 
 import pathlib
+import re
 import subprocess
 import tempfile
 import unittest
@@ -9,15 +10,26 @@ from common import BINARIES, Ring, enter_namespaces, main, push_text
 
 
 class PowerCutRisk(unittest.TestCase):
-    def told_on(self, *features):
-        """What the log, the doctor and the status say of a ring on ext4."""
+    def told_on(self, *features, options="loop", defaults=None, overlay=None):
+        """What the log, the doctor and the status say of a ring on ext4, or on overlayfs with these options above it."""
         top = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         (top / "disk").mkdir()
         subprocess.run(["mkfs.ext4", "-q", *features, top / "image", "300M"], check=True, stdout=subprocess.DEVNULL)
-        if subprocess.run(["mount", "-o", "loop", top / "image", top / "disk"], check=False).returncode != 0:
+        if defaults:
+            subprocess.run(["tune2fs", "-o", defaults, top / "image"], check=True, stdout=subprocess.DEVNULL)
+        if subprocess.run(["mount", "-o", options, top / "image", top / "disk"], check=False).returncode != 0:
             self.skipTest("this machine has no loop devices")
         self.addCleanup(subprocess.run, ["umount", top / "disk"], check=True)
-        with Ring(BINARIES, nodes=1, folder=top / "disk") as ring:
+        folder = top / "disk"
+        if overlay:
+            for name in "lower", "upper", "work", "merged":
+                (folder / name).mkdir()
+            layers = f"lowerdir={folder}/lower,upperdir={folder}/upper,workdir={folder}/work,{overlay}"
+            folder /= "merged"
+            if subprocess.run(["mount", "-t", "overlay", "-o", layers, "none", folder], check=False).returncode != 0:
+                self.skipTest(f"this machine has no overlayfs with {overlay}")
+            self.addCleanup(subprocess.run, ["umount", folder], check=True)
+        with Ring(BINARIES, nodes=1, folder=folder) as ring:
             ring.wait_healthy()
             push_text(ring, 0, "served")
             status = ring.anel("status", "--timeout", "60")
@@ -32,6 +44,15 @@ class PowerCutRisk(unittest.TestCase):
     def test_each_warns_once_of_fast_commit(self):
         for told in self.told_on("-O", "fast_commit"):
             self.assertEqual(told.count("with fast_commit, so a power cut can lose acked messages"), 1, told)
+
+    def test_each_warns_once_of_a_mount_without_barriers(self):
+        for how in {"options": "loop,barrier=0"}, {"defaults": "nobarrier"}:
+            for told in self.told_on(**how):
+                self.assertEqual(len(re.findall("nobarrier[^,]*, so a power cut can lose acked messages", told)), 1, told)
+
+    def test_each_warns_once_of_volatile_overlayfs(self):
+        for told in self.told_on(overlay="volatile"):
+            self.assertEqual(told.count("volatile, so a power cut can lose acked messages"), 1, told)
 
     def test_none_warns_of_ext4_with_one(self):
         for told in self.told_on():
