@@ -39,6 +39,7 @@ constexpr std::array reject_names{
     RejectName{RejectCode::disk_full, "disk_full", false},
     RejectName{RejectCode::ledger_away, "ledger_away", false},
     RejectName{RejectCode::busy, "busy", false},
+    RejectName{RejectCode::unknown, "unknown", false},
 };
 
 const RejectName& entry_of(RejectCode code) {

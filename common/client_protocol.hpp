@@ -147,6 +147,7 @@ enum class RejectCode {
     disk_full,
     ledger_away,  ///< the servers that store the ledger of a ring on several machines do not answer
     busy,         ///< for plain text only. A push is answered by a Busy, which says when to try again
+    unknown,      ///< for plain text only, and not a refusal: the text may be written, now or later
 };
 [[nodiscard]] std::string_view name_of(RejectCode code);
 [[nodiscard]] std::optional<RejectCode> reject_code_named(std::string_view name);

@@ -31,6 +31,7 @@ Code code_of(RejectCode code) {
         case RejectCode::disk_full: return Code::disk_full;
         case RejectCode::ledger_away: return Code::ledger_away;
         case RejectCode::busy: return Code::busy;
+        case RejectCode::unknown: break;
     }
     return Code::unsupported;
 }
@@ -307,7 +308,8 @@ void Session::on_reply(const Reject& reject, Instant now, Actions& actions) {
             else greet(now, actions);
             return;
         case RejectCode::other_ledger: pass_over(error_of(reject), now, actions); return;
-        case RejectCode::busy:  // only for plain text; a push gets a Busy
+        case RejectCode::busy:  // these two are only for plain text
+        case RejectCode::unknown:
         case RejectCode::no_ring:
         case RejectCode::too_many_sessions:
         case RejectCode::shutting_down:

@@ -10,6 +10,11 @@ namespace anel {
 namespace {
 
 constexpr auto leaving_text = "this node leaves the ring; try another one";
+constexpr auto no_ring_text = "this node cannot reach the ring now; try another one";
+constexpr auto no_space_text = "no space is left for the ledger, so no ring can form";
+constexpr auto ledger_away_text =
+    "the servers that store the ledger do not answer now, perhaps because they elect a leader; try another node, or "
+    "again in a few seconds";
 
 }  // namespace
 
@@ -82,7 +87,7 @@ public:
             sooner(soonest, token_handler_.next_wakeup());
             if (!is_polling_) sooner(soonest, clients_.next_wakeup());
             sooner(soonest, context_.check_free_space_at);
-        } else if (!clients_.refusing()) {
+        } else if (!is_outside_ && !leave_until_) {
             sooner(soonest, refuses_at());
         }
         sooner(soonest, leave_until_);
@@ -354,32 +359,25 @@ private:
         const auto at = ledger_is_away_at();
         return at && context_.now.steady >= *at;
     }
-    /// When a node without a ring refuses its clients. Time spent waiting for a remote ledger does not count.
+    /// When a node without a ring refuses its clients.
     [[nodiscard]] Instant refuses_at() const {
-        return std::max(membership_.without_ring_since(), context_.ledger_wait.answered_at()) +
-               context_.config.timing.no_ring_after;
+        return membership_.without_ring_since() + context_.config.timing.no_ring_after;
     }
 
     void serve_or_refuse() {
         if (leave_until_) return;
-        if (ledger_is_away()) {
-            // Accepted requests stay queued, and are decided when the ledger is back.
-            if (clients_.refusing_with() != RejectCode::ledger_away) {
-                clients_.refuse_new(RejectCode::ledger_away,
-                                    "the servers that store the ledger do not answer now, perhaps because they elect a "
-                                    "leader; try another node, or again in a few seconds");
-            }
-            return;
-        }
-        if (operational()) {
-            if (clients_.refusing()) clients_.accept_all();
-            return;
-        }
-        if (context_.now.steady < refuses_at()) return;
-        const auto code = membership_.disk_full() ? RejectCode::disk_full : RejectCode::no_ring;
-        if (clients_.refusing_with() == code) return;
-        clients_.refuse_all(code, membership_.disk_full() ? "no space is left for the ledger, so no ring can form"
-                                                          : "this node cannot reach the ring now; try another one");
+        const bool was_outside = std::exchange(is_outside_, !operational() && context_.now.steady >= refuses_at());
+        if (!is_outside_ && !ledger_is_away()) return clients_.accept_all();
+        const auto code = ledger_is_away()          ? RejectCode::ledger_away
+                          : membership_.disk_full() ? RejectCode::disk_full
+                                                    : RejectCode::no_ring;
+        if (clients_.refusing_with() == code && is_outside_ == was_outside) return;
+        const auto* why = code == RejectCode::ledger_away ? ledger_away_text
+                          : code == RejectCode::disk_full ? no_space_text
+                                                          : no_ring_text;
+        // In a ring, accepted requests stay queued, and are decided when the ledger is back.
+        if (is_outside_) clients_.refuse_all(code, why);
+        else clients_.refuse_new(code, why);
     }
 
     void leave_if_done() {
@@ -404,6 +402,7 @@ private:
     /// one round.
     bool work_waits_ = false;
     bool is_polling_ = false;  ///< it has asked for the state of the segment, and has no answer yet
+    bool is_outside_ = false;  ///< it has been without a ring for so long that it has refused all that waited
     std::optional<Instant> leave_until_;
     std::optional<Instant> due_;  ///< what next_wakeup() returned after the last step
 };

@@ -24,7 +24,8 @@ void Answers::reply(const Connection& connection, ClientReply answer) {
 /// session is in doubt, it has to say hello first.
 void Answers::reject(NodeClient& client, ClientSequence sequence, RejectCode code, std::string text) {
     client.dropping = true;
-    if (code == RejectCode::conflict || code == RejectCode::session_retired || code == RejectCode::hello_first) {
+    if (code == RejectCode::conflict || code == RejectCode::session_retired || code == RejectCode::hello_first ||
+        code == RejectCode::unknown) {
         client.greeting = NodeClient::Greeting::none;
     }
     reply(client.connection, Reject{client.client_id, sequence, code, std::move(text)});

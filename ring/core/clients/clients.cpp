@@ -1,5 +1,6 @@
 #include "ring/core/clients/clients.hpp"
 
+#include <algorithm>
 #include <set>
 
 #include "common/assert.hpp"
@@ -125,15 +126,18 @@ void Clients::refuse_all(RejectCode code, std::string why) {
     hellos_.refuse_all(*refusal_);
     std::vector<Pending> waiting;
     queue_.take_all(waiting);
+    const auto unbid = std::ranges::find_if(waiting, [](const Pending& pending) {
+        return pending.client->connection == own_connection() && pending.kind == Pending::Kind::push &&
+               !pending.was_bid;
+    });
+    own_client_.give_up(unbid == waiting.end() ? std::nullopt : std::optional{unbid->first}, code, why);
     std::set<const NodeClient*> told;
     for (const auto& pending : waiting) {
         auto& client = *pending.client;
         if (pending.kind == Pending::Kind::hello) client.greeting = NodeClient::Greeting::none;
         if (!told.insert(&client).second) continue;
         pushes_.start_over(client);
-        // A bid that is given up here may still be decided. So the node's own client must not use its numbers again. A
-        // refusal without a number makes it say hello first.
-        answers_.reject(client, client.connection == own_connection() ? ClientSequence{} : pending.first, code, why);
+        answers_.reject(client, pending.first, code, why);
     }
     serve_own_client();
 }

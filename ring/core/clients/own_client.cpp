@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <utility>
+
 #include "common/escape.hpp"
 
 namespace anel {
@@ -74,7 +76,7 @@ std::vector<Blob> OwnClient::replied(const ClientReply& reply) {
                                context_.act(ReplyClient{done.connection, TextOk{done.written}});
                            } else {
                                context_.act(ReplyClient{
-                                   done.connection, TextError{RejectCode::session_retired,
+                                   done.connection, TextError{RejectCode::unknown,
                                                               "written, but its ledger sequence is not known here"}});
                            }
                            release(done);
@@ -113,6 +115,19 @@ void OwnClient::record_sequences(const RoundResult& result) {
             waiting.written = sequences.from(waiting.sequence).first;
         }
     }
+}
+
+void OwnClient::give_up(std::optional<ClientSequence> first_unbid, RejectCode code, const std::string& why) {
+    const TextError refused{code, why};
+    const TextError unknown{RejectCode::unknown, fmt::format("the text may have been written, or may still be ({}: {})",
+                                                             name_of(code), why)};
+    for (const auto& waiting : std::exchange(waiting_, {})) {
+        const bool is_unbid = waiting.sequence.value == 0 || (first_unbid && waiting.sequence >= *first_unbid);
+        context_.act(ReplyClient{waiting.connection, is_unbid ? refused : unknown});
+        release(waiting);
+    }
+    // A bid may still be decided, so its numbers must not be used again. The next welcome says where numbers begin.
+    greeting_ = Greeting::none;
 }
 
 Blob OwnClient::hello() const {

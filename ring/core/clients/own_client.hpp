@@ -4,6 +4,7 @@
 
 #include <deque>
 #include <map>
+#include <optional>
 #include <string>
 
 #include "ring/core/clients/rates.hpp"
@@ -34,6 +35,13 @@ public:
     [[nodiscard]] std::vector<Blob> replied(const ClientReply& reply);
     /// A round was applied. Records which ledger sequences it gave to the messages of this client.
     void record_sequences(const RoundResult& result);
+    /// This node is in no ring, or leaves it: answers every text that waits. A refusal promises that the text is never
+    /// written, so a text that has been in a bid gets `unknown` instead.
+    ///
+    /// For example, node 1 bids "hi" and is paused. Node 0 decides the round. When node 1 wakes up it has no ring, and
+    /// cannot tell whether "hi" is in the ledger.
+    /// @param first_unbid  the first message of this client that was never in a bid; none: there is no such message
+    void give_up(std::optional<ClientSequence> first_unbid, RejectCode code, const std::string& why);
 
 private:
     enum class Greeting {

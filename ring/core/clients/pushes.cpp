@@ -80,7 +80,7 @@ bool Pushes::refuse_by_session(NodeClient& client, ClientSequence first) {
         // wrote last. A program learns more from its next hello. Plain text has no numbers, and its sender must not
         // take this for "not written".
         const bool own = client.connection == own_connection();
-        answers_.reject(client, first, own ? RejectCode::session_retired : RejectCode::hello_first,
+        answers_.reject(client, first, own ? RejectCode::unknown : RejectCode::hello_first,
                         "the session of this client id ended, and this node does not know what it wrote last");
         return true;
     }

@@ -80,7 +80,7 @@ std::optional<Bid> RequestQueue::make_bid(std::size_t capacity, bool token_is_em
     std::size_t bytes = 0;
     std::size_t messages = 0;
     while (has_work()) {
-        const auto& pending = queue_[in_bid_];
+        auto& pending = queue_[in_bid_];
         turn_ = std::max(turn_, pending.turn);  // also if it does not fit, so that smaller ones cannot pass it for ever
         const std::size_t after = bytes + pending.frame.size();
         if (in_bid_ > 0 && after > limit) break;
@@ -91,6 +91,7 @@ std::optional<Bid> RequestQueue::make_bid(std::size_t capacity, bool token_is_em
         // written.
         if (pending.kind == Pending::Kind::bye && has_request_in_bid(*pending.client)) break;
         packer.add(pending.frame, pending.session_epoch);
+        pending.was_bid = true;
         bytes = after;
         ++in_bid_;
     }

@@ -23,6 +23,7 @@ struct Pending {
     ClientSequence last;
     Blob frame;
     std::uint64_t turn = 0;  ///< a lower one is bid first: see order_by_turns()
+    bool was_bid = false;    ///< in any epoch, so another node may decide it
     [[nodiscard]] std::size_t messages() const { return kind == Kind::push ? last.value - first.value + 1 : 0; }
     [[nodiscard]] std::size_t cost() const { return frame.size() + sizeof(Pending); }
 };

@@ -309,6 +309,7 @@ void Client::on(const Reject& reject) {
         case RejectCode::wrong_name:
         case RejectCode::other_ledger:
         case RejectCode::other_history:
+        case RejectCode::unknown:
             throw Violation{
                 fmt::format("{}: a good request was refused: {} {}", id_, name_of(reject.code), reject.text)};
         case RejectCode::conflict:

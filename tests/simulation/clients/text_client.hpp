@@ -80,8 +80,9 @@ private:
     /// A good text is refused for good where the node's own session ends: where there are few, or when a second process
     /// of its id is admitted. And a node that found the text written, but in a snapshot, says so.
     void check_refusal(const TextError& error) const {
+        if (error.text.starts_with("written")) judge_.acked(payload_);
+        if (error.code != RejectCode::unknown) judge_.text_refused(payload_, error.code);
         if (!is_final(error.code)) return;
-        if (error.text.starts_with("written")) return judge_.acked(payload_);
         const bool may_end = world_.plan.config.sessions < 100 || world_.plan.second_process_mean.count() > 0;
         const bool ended = error.code == RejectCode::session_retired || error.code == RejectCode::conflict;
         if (!ended || !may_end) throw Violation{"plain text was refused: " + error.text};

@@ -53,6 +53,18 @@ void Judge::text_acked(const std::string& payload, Sequence sequence) {
                                 written_.at(payload).sequence.value)};
 }
 
+void Judge::text_refused(const std::string& payload, RejectCode code) {
+    refused_.emplace(payload, code);
+    check_refusal(payload);
+}
+
+void Judge::check_refusal(const std::string& payload) const {
+    const auto refusal = refused_.find(payload);
+    if (refusal == refused_.end() || !written_.contains(payload)) return;
+    throw Violation{
+        fmt::format("S6: '{}' was refused with {}, and is in the ledger", payload, name_of(refusal->second))};
+}
+
 void Judge::byed(const std::string& client_id, Instance instance) const {
     // An old hello of the same instance may have made the session once more since; so not: there is none.
     const auto at = retired_.find({client_id, instance});

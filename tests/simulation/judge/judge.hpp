@@ -35,6 +35,8 @@ public:
     void acked(const std::string& payload);
     void acked_as(const std::string& payload, const Ack& ack) const;
     void text_acked(const std::string& payload, Sequence sequence);
+    /// The sender of this plain text was told that it is not written, and never will be.
+    void text_refused(const std::string& payload, RejectCode code);
     /// The client says that its session may end.
     void said_bye(const std::string& client_id, Instance instance) { leaving_.insert({client_id, instance}); }
     void byed(const std::string& client_id, Instance instance) const;
@@ -127,6 +129,7 @@ private:
     /// Null: no round that is remembered has text.
     [[nodiscard]] const DecidedRound* last_with_text() const;
     static void apply(const RoundRecord& record, Sessions& sessions);
+    void check_refusal(const std::string& payload) const;
     [[nodiscard]] const PushedMessage& known(const std::string& payload) const;
     [[nodiscard]] std::uint64_t newest_round() const { return forgotten_ + rounds_.size(); }
     [[nodiscard]] const PrintedMessage* at(Sequence sequence, Round& round) const;
@@ -136,6 +139,7 @@ private:
     std::map<std::pair<std::string, Instance>, PushedMessage> pushed_earlier_;  ///< by other instances
     std::unordered_map<std::string, WrittenMessage> written_;
     std::set<std::string> acked_;
+    std::unordered_map<std::string, RejectCode> refused_;
     std::vector<DecidedRound> rounds_;                      ///< behind those forgotten
     std::unordered_map<std::uint64_t, DecidedRound> ever_;  ///< by their hashes, also those that were taken back
     std::string text_;                                      ///< the whole output, with zeros between the rounds

@@ -31,6 +31,7 @@ void Judge::add(const DecidedRound& round) {
     apply(record, sessions_);
     for (std::size_t index = 0; index < round.messages.size(); ++index) {
         written_[round.messages[index].payload] = {record.round, Sequence{record.first.value + index}};
+        check_refusal(round.messages[index].payload);
     }
     text_.resize(round.offset);
     text_ += record.text;

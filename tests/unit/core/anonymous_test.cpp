@@ -140,7 +140,7 @@ BOOST_DATA_TEST_CASE(a_text_after_a_refusal_of_all_is_not_confused_with_one_that
     auto bid = desk.clients.make_bid(1'000'000, true);
     BOOST_REQUIRE(bid);
     desk.clients.refuse_all(code, "no epoch");
-    BOOST_TEST((desk.only<TextError>().code == code));
+    BOOST_TEST((desk.only<TextError>().code == RejectCode::unknown));
     desk.clients.accept_all();
     say(desk, "new", "new");
     desk.decide({*bid});  // the others decided it; this node learns of it from the ledger
@@ -150,6 +150,63 @@ BOOST_DATA_TEST_CASE(a_text_after_a_refusal_of_all_is_not_confused_with_one_that
     check_oks(replies, desk.output);
     BOOST_TEST(replies.size() == 1U);
     BOOST_TEST(count(desk.output, "Mensagem: new\n") == 1U);
+}
+
+BOOST_DATA_TEST_CASE(only_a_text_that_was_never_bid_is_refused_and_the_others_are_told_unknown,
+                     data::make(std::array{RejectCode::no_ring, RejectCode::disk_full, RejectCode::shutting_down,
+                                           RejectCode::ledger_away}),
+                     code) {
+    Desk desk;
+    say(desk, "warm", "warm");
+    desk.run();
+    static_cast<void>(desk.said());
+    say(desk, "decided", "decided");
+    desk.round();  // but not durable
+    say(desk, "bid", "bid");
+    BOOST_REQUIRE(desk.clients.make_bid(1'000'000, true));
+    desk.clients.epoch_left();
+    say(desk, "queued", "queued");
+    desk.clients.refuse_all(code, "no epoch");
+    say(desk, "late", "late");
+    std::map<std::string, RejectCode> told;
+    for (const auto& reply : desk.said()) told[reply.connection.routing_id] = std::get<TextError>(reply.reply).code;
+    const decltype(told) wanted{
+        {"decided", RejectCode::unknown}, {"bid", RejectCode::unknown}, {"queued", code}, {"late", code}};
+    BOOST_TEST((told == wanted));
+    desk.clients.accept_all();
+    desk.view_change();
+    desk.run();
+    BOOST_TEST(desk.silent());
+    BOOST_TEST(count(desk.output, "Mensagem: ") == 2U);
+}
+
+BOOST_AUTO_TEST_CASE(a_text_whose_fate_a_snapshot_hides_is_not_refused) {
+    const auto own = anonymous_client_id({0}, {0xabcd});
+    for (const bool session_is_left : {true, false}) {
+        Desk desk;
+        say(desk, "warm", "warm");
+        desk.run();
+        static_cast<void>(desk.said());
+        say(desk, "a", "a");
+        say(desk, "b", "b");
+        BOOST_REQUIRE(desk.clients.make_bid(1'000'000, true));
+        auto session = *desk.context.sessions.find(own);
+        session.last = {3};
+        session.sequence = {3};
+        session.round = {3};
+        Snapshot snapshot{{3}, {3}, 0, {}};
+        if (session_is_left) snapshot.sessions.push_back({own, session});
+        desk.clients.epoch_left();
+        desk.clients.apply_snapshot(snapshot);
+        desk.clients.bid_again();
+        desk.run();
+        const auto errors = desk.said_of<TextError>();
+        BOOST_TEST(errors.size() == (session_is_left ? 1U : 2U));  // the session has the sequence of "b"
+        for (const auto& error : errors) BOOST_TEST((error.code == RejectCode::unknown));
+        say(desk, "c", "c");
+        desk.run();
+        BOOST_TEST(desk.said_of<TextOk>().size() == 1U);
+    }
 }
 
 BOOST_DATA_TEST_CASE(the_first_text_after_a_rejoin_does_not_stop_the_node, data::make(refusals_of_all), code) {

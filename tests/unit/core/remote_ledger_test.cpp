@@ -96,6 +96,35 @@ BOOST_FIXTURE_TEST_CASE(clients_are_told_while_the_ledger_is_away, LoneCandidate
     BOOST_TEST((node.status().readiness == Readiness::ready));
 }
 
+/// It reads the log before each attempt to join, and the log answers.
+BOOST_AUTO_TEST_CASE(a_node_that_cannot_join_the_ring_refuses_its_clients_in_time) {
+    SmallRing ring{3, RemoteRing::config()};
+    ring.boot_all_but(2);
+    ring.run(std::chrono::seconds{2});
+    ring.lose = [](const Control& message) { return std::holds_alternative<Join>(message); };
+    ring.boot(2);
+    ring.say(2, "text", Blob::copy("hi"));
+    ring.say(2, "program", hello("tea", 7));
+    ring.run(ring.hosts[{2}].config.timing.no_ring_after);
+    BOOST_REQUIRE_EQUAL(ring.running(), 2U);
+    BOOST_TEST((ring.told<TextError>(2, "text").at(0).code == RejectCode::no_ring));
+    BOOST_TEST((ring.told<Reject>(2, "program").at(0).code == RejectCode::no_ring));
+}
+
+/// Its machine is cut off from all others, but not from its clients.
+BOOST_FIXTURE_TEST_CASE(so_does_a_node_that_reaches_neither_a_ring_nor_the_ledger, RemoteRing) {
+    ring.unanswered.insert({2});
+    ring.cut = {{2}};
+    ring.say(2, "text", Blob::copy("hi"));
+    ring.run(std::chrono::seconds{3});
+    // The heartbeats have found that out.
+    for (const auto& [link, peer] : std::map{ring.peers}) {
+        if (peer.first == NodeId{2}) ring.disconnect(link);
+    }
+    ring.run(ring.hosts[{2}].config.timing.no_ring_after);
+    BOOST_TEST((ring.told<TextError>(2, "text").at(0).code == RejectCode::ledger_away));
+}
+
 BOOST_FIXTURE_TEST_CASE(a_hello_gets_its_poll_while_the_rounds_of_an_earlier_one_have_not_come, LoneCandidate) {
     grant();
     static_cast<void>(step(SegmentStateRead{{1}, {.sealed = false, .decided = {5}, .durable = {5}}}));
