@@ -9,6 +9,7 @@
 #include <zmq.hpp>
 
 #include "client/key.hpp"
+#include "common/instant.hpp"
 
 namespace anel::client {
 
@@ -47,12 +48,19 @@ public:
     /// The next event, if one is waiting.
     [[nodiscard]] std::optional<Event> next_event();
 
+    /// When a request times out: after a silence of `timeout`. Every byte from the node ends a silence, so a slow link gets
+    /// more time than a frozen node, but at most 20 times as much. Read the events before asking.
+    [[nodiscard]] Instant deadline(Instant asked_at, Duration timeout) const;
+
 private:
     [[nodiscard]] Gone why_gone(int event, int value) const;
 
     zmq::context_t& context_;
     std::optional<Key> key_;
     std::string endpoint_;
+    Instant opened_at_{};
+    /// The descriptor of the first TCP connection, which libzmq owns. None: it is not made yet. -1: it is gone.
+    std::optional<int> connection_;
     zmq::socket_t socket_;
     zmq::socket_t monitor_;
 };

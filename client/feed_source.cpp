@@ -23,7 +23,7 @@ void set_reader_heartbeats(zmq::socket_t& socket) {
     constexpr int every_ms = 5000;
     constexpr int silence_ms_max = 20'000;
     socket.set(zmq::sockopt::heartbeat_ivl, every_ms);
-    socket.set(zmq::sockopt::heartbeat_timeout, silence_ms_max);
+    socket.set(zmq::sockopt::heartbeat_timeout, 0);  // a PONG may wait behind a large answer; see receive()
     socket.set(zmq::sockopt::heartbeat_ttl, silence_ms_max);
 }
 
@@ -108,6 +108,7 @@ ReadResult<std::optional<FeedAnswer>> FeedSource::ask(const FeedRequest& request
         auto answer = ask_node(request, until);
         if (answer && *answer) {
             failures_ = 0;
+            has_timed_out_ = false;
             refusal_.reset();
         }
         if (answer) return answer;
@@ -116,6 +117,7 @@ ReadResult<std::optional<FeedAnswer>> FeedSource::ask(const FeedRequest& request
         leave_node();
         if (++failures_ < addresses_.size()) continue;
         failures_ = 0;
+        if (std::exchange(has_timed_out_, false)) timeout_ = std::min(2 * timeout_, feed_timeout_max);
         if (refusal_) return tl::unexpected{*std::exchange(refusal_, std::nullopt)};
         pause_until_ = now() + pause_after_lap;
         return read_failure(ReadFault::unreachable, "no node answers; the last one: " + error_text);
@@ -157,8 +159,8 @@ ReadResult<bool> FeedSource::connect() {
 }
 
 ReadResult<bool> FeedSource::receive(Instant until) {
-    while (true) {
-        const auto left = std::chrono::ceil<std::chrono::milliseconds>(std::min(until, asked_at_ + timeout_) - now());
+    for (auto deadline = asked_at_ + timeout_;;) {
+        const auto left = std::chrono::ceil<std::chrono::milliseconds>(std::min(until, deadline) - now());
         std::array<zmq::pollitem_t, 2> items{
             {{dealer_.socket().handle(), 0, ZMQ_POLLIN, 0}, {dealer_.monitor().handle(), 0, ZMQ_POLLIN, 0}}};
         zmq::poll(items, std::max(left, std::chrono::milliseconds{0}));
@@ -168,8 +170,9 @@ ReadResult<bool> FeedSource::receive(Instant until) {
             if (const auto* gone = std::get_if<Dealer::Gone>(&*event))
                 return read_failure(ReadFault::unreachable, gone->why);
         }
-        if (now() >= asked_at_ + timeout_) {
-            if (failures_ + 1 == addresses_.size()) timeout_ = std::min(2 * timeout_, feed_timeout_max);
+        deadline = dealer_.deadline(asked_at_, timeout_);
+        if (now() >= deadline) {
+            has_timed_out_ = true;
             return read_failure(ReadFault::unreachable, "it does not answer");
         }
         if (now() >= until) return false;

@@ -46,11 +46,12 @@ private:
     std::size_t at_ = 0;                ///< the present node
     unsigned empty_answers_ = 0;        ///< of the present node, in a row
     std::size_t failures_ = 0;          ///< in this lap
+    bool has_timed_out_ = false;        ///< in this lap
     std::optional<ReadError> refusal_;  ///< the first final error of this lap
     Instant pause_until_{};             ///< after a lap in which every node failed
     std::optional<FeedRequest> asked_;  ///< sent to the present node, and not answered yet
     Instant asked_at_{};
-    std::chrono::milliseconds timeout_;  ///< for an answer. It grows while no node answers, because links may be slow
+    std::chrono::milliseconds timeout_;  ///< for a silence. It grows while no node answers, because links may be slow
     zmq::message_t received_;
 };
 

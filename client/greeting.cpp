@@ -13,7 +13,6 @@
 namespace anel::client {
 namespace {
 
-constexpr std::chrono::milliseconds greeting_timeout{300};
 /// The signature and the major version. The other end answers them with all of its greeting.
 constexpr std::string_view greeting_head{"\xff\0\0\0\0\0\0\0\x01\x7f\x03", 11};
 constexpr std::size_t mechanism_at = 12;
@@ -36,9 +35,9 @@ Descriptor begin_to_connect(const std::string& endpoint) {
 
 }  // namespace
 
-std::optional<bool> greets_with_curve(const std::string& endpoint) {
+std::optional<bool> greets_with_curve(const std::string& endpoint, Duration timeout) {
     const auto socket = begin_to_connect(endpoint);
-    const auto until = std::chrono::steady_clock::now() + greeting_timeout;
+    const auto until = std::chrono::steady_clock::now() + timeout;
     const auto wait_for = [&](short event) {
         const auto left = std::chrono::ceil<std::chrono::milliseconds>(until - std::chrono::steady_clock::now());
         pollfd waited{socket.get(), event, 0};

@@ -7,12 +7,13 @@
 #include <optional>
 #include <string>
 
+#include "common/instant.hpp"
+
 namespace anel::client {
 
-/// Connects once more, and reads the beginning of ZeroMQ's greeting (RFC 23). It takes two round trips, and gives up
-/// after 0.3 s.
+/// Connects once more, and reads the beginning of ZeroMQ's greeting (RFC 23). It takes two round trips.
 /// @param endpoint  as tcp_address() makes it
 /// @return whether the port speaks CURVE; none: it does not greet as ZeroMQ does.
-[[nodiscard]] std::optional<bool> greets_with_curve(const std::string& endpoint);
+[[nodiscard]] std::optional<bool> greets_with_curve(const std::string& endpoint, Duration timeout);
 
 }  // namespace anel::client

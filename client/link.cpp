@@ -37,7 +37,7 @@ std::optional<std::string> Link::open(const std::string& endpoint) {
         socket.set(zmq::sockopt::sndhwm, 0);  // the session's window is the limit
         socket.set(zmq::sockopt::rcvhwm, 0);
         socket.set(zmq::sockopt::immediate, true);
-        socket.set(zmq::sockopt::handshake_ivl, milliseconds(timing_.connect_timeout()));
+        socket.set(zmq::sockopt::handshake_ivl, 0);  // the session has the timeout
     };
     try {
         dealer_.open(endpoint, prepare);

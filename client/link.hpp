@@ -16,8 +16,7 @@ namespace anel::client {
 
 class Link {
 public:
-    Link(zmq::context_t& context, Timing timing, std::optional<Key> key)
-        : timing_{timing}, dealer_{context, std::move(key)} {}
+    Link(zmq::context_t& context, std::optional<Key> key) : dealer_{context, std::move(key)} {}
 
     /// @return why the address cannot be used, or none if the connection is being made.
     [[nodiscard]] std::optional<std::string> open(const std::string& endpoint);
@@ -47,7 +46,6 @@ private:
     std::optional<Input> next_event();
     std::optional<Input> next_reply();
 
-    Timing timing_;
     Dealer dealer_;
     Descriptor epoll_;  ///< watches the descriptors of the dealer's socket and monitor
 };

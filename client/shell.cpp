@@ -85,7 +85,7 @@ Result<std::unique_ptr<Shell>> Shell::start(Options options, const std::optional
 Shell::Shell(Options options, std::optional<Key> key, const std::optional<Claim>& claim)
     : options_{std::move(options)},
       context_{shared_context()},
-      link_{*context_, options_.timing, std::move(key)},
+      link_{*context_, std::move(key)},
       wake_fd_{::eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC)},
       resolver_{[this] { wake(); }},
       session_{options_, [] { return Instance{random_number()}; }, claim} {

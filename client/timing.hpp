@@ -11,7 +11,7 @@ struct Timing {
     static constexpr int probes_per_answer_timeout = 16;
     std::chrono::microseconds answer_timeout = std::chrono::seconds{2};
 
-    /// A connection that is not made within this time has failed.
+    /// A connection that is not made within this time has failed. After each lap of such failures the client waits longer.
     [[nodiscard]] std::chrono::microseconds connect_timeout() const { return answer_timeout / 4; }
     /// The pause before each attempt, once every node has failed. It grows to four times this.
     [[nodiscard]] std::chrono::microseconds retry_pause() const { return answer_timeout / 20; }

@@ -22,6 +22,8 @@ public:
         deviation_ += (std::chrono::abs(took - mean_) - deviation_) / 4;
         mean_ += (took - mean_) / 8;
     }
+    /// A connection has taken this long. That is a few round trips, so answers will be slow if this was.
+    void connected(Duration took) { mean_ = std::max(mean_, took / 2); }
     /// A node was silent for too long. The times double, until one answers.
     void timed_out() { doublings_ = std::min(doublings_ + 1, doublings_max); }
     void answered() { doublings_ = 0; }

@@ -16,6 +16,7 @@
 #include "client/session/ack_times.hpp"
 #include "client/session/batch.hpp"
 #include "client/session/claim.hpp"
+#include "client/session/connect_timeout.hpp"
 #include "client/session/holder_redirect.hpp"
 #include "common/client_protocol.hpp"
 #include "common/instant.hpp"
@@ -182,6 +183,7 @@ private:
     void send_pending(Instant now, Actions& actions);
     void send_next(Actions& actions);
     void leave_if_asked(Instant now, Actions& actions);
+    void expect_connection(Instant now);
     void expect_answer(Instant now);
     void expect_sign_of_life(Instant now);
     void expect_progress(Instant now) { progress_deadline_ = now + ack_times_.timing().progress_timeout(); }
@@ -226,6 +228,8 @@ private:
     std::size_t hellos_in_row_ = 0;   ///< hellos on this link since the last ack
     std::size_t final_refusals_ = 0;  ///< of messages that another node may have, since the last ack
     AckTimes ack_times_{options_.timing};
+    ConnectTimeout connect_timeout_{options_.timing.connect_timeout()};
+    Instant connecting_since_{};
     ClientSequence timed_{0};  ///< its ack is the next that `ack_times_` gets; 0: none
     Instant timed_since_{};
     Instant probe_deadline_{};  ///< for sending a probe, or for the answer to it

@@ -70,7 +70,7 @@ void Session::open_link(Instant now, Actions& actions) {
     hellos_in_row_ = 0;
     resolving_.clear();
     redirect_.start_over();
-    answer_deadline_ = now + options_.timing.connect_timeout();
+    expect_connection(now);
     timed_ = {};
     actions.emplace_back(OpenLink{nodes_[node_]});
 }
@@ -99,6 +99,7 @@ void Session::record_error(const ClientError& error) {
 /// lap there are 100 ms before each attempt, in the third 200 ms, and 400 ms from the fourth on.
 void Session::fail_over(const ClientError& error, Instant now, Actions& actions) {
     record_error(error);
+    if (state_ == LinkState::connecting) connect_timeout_.failed();
     close_link(actions);
     if (const auto back = redirect_.abort_move(node()); !back || !go_to(*back)) node_ = (node_ + 1) % nodes_.size();
     ++failures_in_row_;
@@ -132,6 +133,11 @@ bool Session::redirect_to_holder(Instant now, Actions& actions) {
 
 bool Session::awaits_answer() const {
     return state_ == LinkState::greeting || state_ == LinkState::leaving || (state_ == LinkState::pushing && next_ > 0);
+}
+
+void Session::expect_connection(Instant now) {
+    connecting_since_ = now;
+    answer_deadline_ = now + connect_timeout_.get(nodes_.size(), failures_in_row_ / nodes_.size());
 }
 
 void Session::expect_answer(Instant now) {
@@ -221,11 +227,14 @@ void Session::on(const LookingUp& input, Instant, Actions&) { resolving_ = input
 void Session::on(const LookedUp&, Instant now, Actions&) {
     if (state_ != LinkState::connecting) return;
     resolving_.clear();
-    answer_deadline_ = now + options_.timing.connect_timeout();
+    expect_connection(now);
 }
 
 void Session::on(const Connected&, Instant now, Actions& actions) {
     if (state_ != LinkState::connecting) return;
+    const auto took = std::min(now, answer_deadline_) - connecting_since_;  // if it was more, this process was paused
+    connect_timeout_.connected(took);
+    ack_times_.connected(took);
     actions.emplace_back(SendFrame{Blob::of(encode(NodesRequest{}))});  // it is answered before the hello
     greet(now, actions);
 }

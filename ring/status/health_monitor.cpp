@@ -13,7 +13,7 @@ namespace anel {
 namespace {
 
 constexpr std::chrono::seconds poll_period{1};
-constexpr std::chrono::milliseconds outsider_timeout{800};
+constexpr std::chrono::milliseconds outsider_timeout_min{800};
 constexpr std::chrono::milliseconds stop_noticed_within{20};
 
 /// Whether another node's metrics say that it cannot reach this one.
@@ -70,7 +70,8 @@ void HealthMonitor::ask_outsiders(const Report& report) {
         return one.first == parts_.self || (report.node.phase == Phase::operational && view && view->find(one.first));
     });
     std::map<NodeId, ClusterHealth::NodeOutsideView> outsiders;
-    for (const auto& [node, metrics] : ask_metrics(parts_.context, parts_.key, others, outsider_timeout)) {
+    const auto timeout = metrics_timeout(outsider_timeout_min, report.node.overdue_after);
+    for (const auto& [node, metrics] : ask_metrics(parts_.context, parts_.key, others, timeout)) {
         outsiders[node] = {others.at(node).nodes, !metrics.empty(), !names_unreached(metrics, parts_.self)};
     }
     health_.saw(outsiders, own->second.nodes, report.node.readiness == Readiness::no_ring);

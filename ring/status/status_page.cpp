@@ -14,7 +14,7 @@ namespace {
 /// A little less than the page waits between two requests.
 constexpr std::chrono::milliseconds picture_lasts{400};
 /// A node that does not answer in this time is shown as silent. A health check may have to wait this long, too.
-constexpr std::chrono::milliseconds answer_timeout{400};
+constexpr std::chrono::milliseconds answer_timeout_min{400};
 constexpr std::chrono::seconds report_timeout{2};
 constexpr std::size_t lines_shown = 15;
 
@@ -73,7 +73,8 @@ const std::string& StatusPage::picture(const Report& own) {
     const auto asked_at = moment_now();
     auto others = own.living;
     others.erase(settings.node.self);
-    auto documents = ask_metrics(context_, key_, others, answer_timeout);
+    auto documents =
+        ask_metrics(context_, key_, others, metrics_timeout(answer_timeout_min, settings.node.timing.token_timeout));
     documents[settings.node.self] = metrics_json(own, process_);
     picture_ = ring_.draw(documents, read_output_tail(settings.data + "/output.txt", lines_shown), asked_at);
     picture_until_ = steady_now() + picture_lasts;

@@ -1,5 +1,6 @@
 #include "ring/transport/metrics_asker.hpp"
 
+#include <algorithm>
 #include <list>
 
 #include "ring/transport/frames.hpp"
@@ -19,6 +20,11 @@ std::string read_metrics(Socket& socket) {
 
 }  // namespace
 
+std::chrono::milliseconds metrics_timeout(std::chrono::milliseconds least, Duration token_timeout) {
+    constexpr std::chrono::milliseconds most{5000};
+    return std::clamp(std::chrono::ceil<std::chrono::milliseconds>(token_timeout / 2), least, most);
+}
+
 std::map<NodeId, std::string> ask_metrics(zmq::context_t& context, const KeyPair& key, const Registrations& nodes,
                                           std::chrono::milliseconds timeout) {
     struct Asked {
@@ -31,7 +37,7 @@ std::map<NodeId, std::string> ask_metrics(zmq::context_t& context, const KeyPair
     const auto question = Blob::of(encode_control(AskMetrics{}));  // one question for each connection needs no nonce
     for (const auto& [id, at] : nodes) {
         documents[id];
-        auto socket = connect_to_node(context, at, key);
+        auto socket = connect_to_node(context, at, key, timeout);
         if (socket && send_frames(*socket, {question})) awaited.push_back({id, std::move(*socket)});
     }
     for (const auto until = std::chrono::steady_clock::now() + timeout; !awaited.empty();) {

@@ -22,13 +22,9 @@ namespace {
 
 using std::chrono::milliseconds;
 
-constexpr milliseconds handshake_timeout{1000};
-/// Before 4.3.5, libzmq disconnects clients of ZMTP 2 after this time, although it serves them. JeroMQ 0.3.6 is such a
-/// client. So the time is long: they lose their connection every 30 s and not every second.
-constexpr milliseconds client_handshake_timeout{30'000};
-/// Those clients are too old to have keys.
-constexpr milliseconds encrypted_handshake_timeout{3000};
-constexpr milliseconds connect_timeout{1000};
+/// A node connects anew after this time, or after one heartbeat interval if that is longer. Otherwise TCP's backoff would
+/// keep it apart from the others for long after a partition.
+constexpr milliseconds connect_timeout_min{1000};
 constexpr milliseconds reconnect_every{100};
 
 // These are numbers of messages. They keep a silent peer from filling the memory. The core sends lost messages again.
@@ -103,9 +99,7 @@ void make_port(zmq::socket_t& socket) {
 void make_public_port(zmq::socket_t& socket, const KeyPair& own, const char* whom) {
     make_port(socket);
     socket.set(zmq::sockopt::backlog, client_backlog);
-    const bool has_key = !own.secret.empty();
-    socket.set(zmq::sockopt::handshake_ivl, as_int(has_key ? encrypted_handshake_timeout : client_handshake_timeout));
-    if (has_key) admit(socket, own, whom);
+    if (!own.secret.empty()) admit(socket, own, whom);
 }
 
 bool belongs_to(int descriptor, std::uint16_t port) {
@@ -125,8 +119,7 @@ Socket open_socket(zmq::context_t& context, SocketKind kind, std::size_t message
     socket.set(zmq::sockopt::linger, 0);  // libzmq's default waits for ever on close
     const auto added = keys.own.secret.empty() ? 0 : curve_bytes;
     socket.set(zmq::sockopt::maxmsgsize, static_cast<std::int64_t>(message_bytes_max + added));
-    socket.set(zmq::sockopt::handshake_ivl, as_int(handshake_timeout));
-    socket.set(zmq::sockopt::connect_timeout, as_int(connect_timeout));
+    socket.set(zmq::sockopt::handshake_ivl, as_int(handshake_timeout_max));
     socket.set(zmq::sockopt::ipv6, true);  // IPv4 works, too, and libzmq does without IPv6 if the machine has none
     // Links have the last thread of libzmq, so the token does not wait behind what clients send. Control messages share
     // the clients' thread: a lone message passes both, and one thread fewer has to wake up for it.
@@ -149,6 +142,7 @@ Socket open_socket(zmq::context_t& context, SocketKind kind, std::size_t message
             break;
         case SocketKind::control_peer:
             socket.set(zmq::sockopt::reconnect_ivl, as_int(reconnect_every));
+            socket.set(zmq::sockopt::connect_timeout, as_int(std::max(connect_timeout_min, heartbeat.every)));
             set_queues(socket, control_waiting_max, control_waiting_max);
             set_heartbeat(socket, heartbeat);
             show_key(socket, keys);
@@ -159,7 +153,7 @@ Socket open_socket(zmq::context_t& context, SocketKind kind, std::size_t message
             break;
         case SocketKind::link_out:
             // A link lives as long as its one connection. Messages that are sent while the connection is being made
-            // wait for it.
+            // wait for it. The core decides how long that may take.
             socket.set(zmq::sockopt::reconnect_ivl, -1);
             set_queues(socket, link_waiting_max, link_waiting_max);
             set_heartbeat(socket, heartbeat);

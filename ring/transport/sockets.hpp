@@ -20,6 +20,11 @@ namespace anel {
 /// How many threads of libzmq a node has: one for the token, one for all else.
 inline constexpr int socket_threads = 2;
 
+/// The limit of a handshake. It only clears away connections that are dead, so it is long enough for a slow link or an
+/// overloaded machine: the side that connects decides when to give up, and the guard limits what strangers can hold.
+/// Before 4.3.5, libzmq also disconnects clients of ZMTP 2, such as JeroMQ 0.3.6, after this time, although it serves them.
+inline constexpr std::chrono::milliseconds handshake_timeout_max{30'000};
+
 enum class SocketKind {
     client_port,   ///< ROUTER for clients
     feed_port,     ///< ROUTER for readers of the output

@@ -72,6 +72,7 @@ void Transport::wait(std::optional<std::chrono::microseconds> at_most,
     admission_.watch(set_);
     control_.watch(set_);
     clients_.watch(set_);
+    peers_.watch(set_);
     links_.watch(set_);
     own_host_.watch(set_);
     set_.wait(at_most);
@@ -79,6 +80,7 @@ void Transport::wait(std::optional<std::chrono::microseconds> at_most,
 
 void Transport::receive_from_ring(std::vector<Input>& inputs) {
     admission_.receive();
+    peers_.receive();
     links_.receive(inputs);
     own_host_.receive();
     control_.receive(inputs);

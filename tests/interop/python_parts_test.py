@@ -128,6 +128,24 @@ class Reading(unittest.TestCase):
         self.tailer.ask(100)
         self.assertEqual(self.tailer.silent(100), 2 * TIMEOUT_MIN)
 
+    def test_a_reader_raises_its_timeout_whichever_node_was_the_silent_one(self):
+        self.begin(feeds="a:1,b:1")
+        self.tailer.ask(0)
+        self.tailer.silent(TIMEOUT_MIN)
+        self.tailer.failed("the connection was refused", TIMEOUT_MIN)
+        self.tailer.ask(10)
+        self.assertEqual(self.tailer.silent(10), 2 * TIMEOUT_MIN)
+
+    def test_a_reader_gives_a_new_connection_twice_the_time_that_the_last_one_needed(self):
+        self.tailer = Tailer(parse_nodes("a:1"), 5)
+        self.tailer.ask(0)
+        self.tailer.answered(msgpack.packb([1, *extent(5)]), 5)
+        self.tailer.ask(5)
+        self.assertEqual((self.tailer.silent(5), self.tailer.error_text), (TIMEOUT_MIN, ""))
+        self.tailer.disconnected()
+        self.tailer.ask(6)
+        self.assertEqual(self.tailer.silent(6), 10)
+
     def test_what_is_no_start_is_refused(self):
         for start, error in (0, ValueError), (2**63, ValueError), (1.5, TypeError), (None, TypeError):
             with self.subTest(start), self.assertRaises(error):

@@ -26,6 +26,10 @@ class AckTimes:
         self._deviation += (abs(took - self._mean) - self._deviation) / 4
         self._mean += (took - self._mean) / 8
 
+    def connected(self, took: float) -> None:
+        """A connection has taken this long. That is a few round trips, so answers will be slow if this was."""
+        self._mean = max(self._mean, took / 2)
+
     def timed_out(self) -> None:
         """A node was silent for too long. The times double, until one answers."""
         self._doublings = min(self._doublings + 1, DOUBLINGS_MAX)

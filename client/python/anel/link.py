@@ -14,7 +14,6 @@ from zmq.backend import zmq_poll
 from . import wire
 from .events import Connected, Disconnected
 from .key import Key
-from .options import Timing
 
 LinkEvent = Union[Connected, Disconnected, wire.Reply]
 
@@ -30,18 +29,18 @@ _READABLE = int(zmq.POLLIN)
 _EVENT_HEAD = struct.Struct("=Hi")
 _MECHANISM_MISMATCH = 0x11000002  # the value of an event, in zmq.h
 _GREETING_HEAD = bytes.fromhex("ff00000000000000017f03")  # signature and major version
-_GREETING_TIMEOUT = 0.3  # s
+_GREETING_TIMEOUT_MIN, _GREETING_TIMEOUT_MAX = 0.3, 10.0  # s
 
 
 class Link:
     """Each link has a new socket, so nothing that an earlier node has sent can be read from it."""
 
-    def __init__(self, context: zmq.Context[Any], timing: Timing, key: Key | None) -> None:
+    def __init__(self, context: zmq.Context[Any], key: Key | None) -> None:
         self._context = context
-        self._timing = timing
         self._key = key
         self._socket: zmq.Socket[Any] | None = None
         self._monitor: zmq.Socket[Any] | None = None
+        self._opened_at = 0.0
 
     def open(self, endpoint: str) -> None:
         """@raise zmq.ZMQError: the endpoint cannot be used."""
@@ -53,12 +52,13 @@ class Link:
             (zmq.RCVHWM, 0),
             (zmq.IPV6, int("[" in endpoint)),
             (zmq.IMMEDIATE, 1),
-            (zmq.HANDSHAKE_IVL, _milliseconds(self._timing.connect_timeout)),
+            (zmq.HANDSHAKE_IVL, 0),  # the session has the timeout
         ):
             socket.setsockopt(option, value)
         if self._key is not None:
             self._key.encrypt(socket)
         self._monitor = socket.get_monitor_socket(GONE | zmq.EVENT_HANDSHAKE_SUCCEEDED)
+        self._opened_at = monotonic()
         socket.connect(endpoint)
 
     def close(self) -> None:
@@ -107,14 +107,14 @@ class Link:
             except zmq.Again:
                 break
             is_up = _EVENT_HEAD.unpack(event[0])[0] == zmq.EVENT_HANDSHAKE_SUCCEEDED
-            yield Connected() if is_up else why_gone(event, self._key)
+            yield Connected() if is_up else why_gone(event, self._key, self._opened_at)
 
     def is_ready(self) -> bool:
         """Whether there may be more to receive. The descriptors show a change only once, and sending may hide it."""
         return any(int(one.getsockopt(zmq.EVENTS)) & zmq.POLLIN for one in self._sockets())
 
 
-def why_gone(event: list[bytes], key: Key | None) -> Disconnected:
+def why_gone(event: list[bytes], key: Key | None, opened_at: float) -> Disconnected:
     """Why a connection is gone, according to the frames of an event of its monitor."""
     number, value = _EVENT_HEAD.unpack(event[0])
     if number == zmq.EVENT_DISCONNECTED:
@@ -126,7 +126,8 @@ def why_gone(event: list[bytes], key: Key | None) -> Disconnected:
     no_detail = number == zmq.EVENT_HANDSHAKE_FAILED_NO_DETAIL
     node_ended_it = no_detail and value in (errno.EPIPE, errno.ECONNRESET)
     mismatch = not no_detail and value == _MECHANISM_MISMATCH
-    if mismatch or (node_ended_it and _greets_with_curve(event[1].decode()) == (key is None)):
+    timeout = min(_GREETING_TIMEOUT_MIN + 2 * (monotonic() - opened_at), _GREETING_TIMEOUT_MAX)  # the link may be slow
+    if mismatch or (node_ended_it and _greets_with_curve(event[1].decode(), timeout) == (key is None)):
         if key is None:
             return Disconnected("this ring needs a key: pass the file that anel key new makes, as key=...", True)
         return Disconnected("this ring has no keys: connect without one", True)
@@ -135,17 +136,17 @@ def why_gone(event: list[bytes], key: Key | None) -> Disconnected:
     return Disconnected("the handshake failed: the node has too many connections, or this is not its port for clients")
 
 
-def _greets_with_curve(endpoint: str) -> bool | None:
+def _greets_with_curve(endpoint: str, timeout: float) -> bool | None:
     """Connects once more, and reads ZeroMQ's greeting (RFC 23). None: there is none.
 
     libzmq does not report a node's mechanism. The side that first sees the other's closes at once. Usually that is
     the node, before it has sent its own. But a node does send its mechanism to a peer that waits for it.
     """
     host, _, port = endpoint.removeprefix("tcp://").rpartition(":")
-    until = monotonic() + _GREETING_TIMEOUT
+    until = monotonic() + timeout
     greeting = b""
     try:
-        with create_connection((host.strip("[]"), int(port)), _GREETING_TIMEOUT) as node:
+        with create_connection((host.strip("[]"), int(port)), timeout) as node:
             node.sendall(_GREETING_HEAD)
             while len(greeting) < 64:
                 node.settimeout(max(0.0, until - monotonic()))
@@ -155,7 +156,3 @@ def _greets_with_curve(endpoint: str) -> bool | None:
     except OSError:
         return None
     return greeting[12:17] == b"CURVE" if greeting[0] == _GREETING_HEAD[0] else None
-
-
-def _milliseconds(seconds: float) -> int:
-    return max(1, round(seconds * 1000))

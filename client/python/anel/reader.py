@@ -38,6 +38,7 @@ class _Line:
         self._context: zmq.Context[Any] | None = None  # while it is used
         self._sockets: list[zmq.Socket[Any]] = []  # none, or a DEALER and its monitor
         self._visit = 0  # the asker's, when they were opened
+        self._opened_at = 0.0
 
     def close(self) -> None:
         self._disconnect()
@@ -65,7 +66,7 @@ class _Line:
             if frames := _receive(dealer):  # an answer that came before the connection dropped still counts
                 asker.answered(frames[-1], monotonic())
             elif frames := _receive(monitor):
-                asker.failed(why_gone(frames, self._key).why, monotonic())
+                asker.failed(why_gone(frames, self._key, self._opened_at).why, monotonic())
             else:
                 return asker.silent(monotonic())
         except (LookupError, zmq.ZMQError) as error:
@@ -82,11 +83,12 @@ class _Line:
         dealer.setsockopt(zmq.LINGER, 0)
         dealer.setsockopt(zmq.IPV6, int("[" in endpoint))
         dealer.setsockopt(zmq.HEARTBEAT_IVL, 5000)
-        dealer.setsockopt(zmq.HEARTBEAT_TIMEOUT, 20_000)
+        dealer.setsockopt(zmq.HEARTBEAT_TIMEOUT, 0)  # a PONG may wait behind a large answer; the Asker has the timeout
         dealer.setsockopt(zmq.HEARTBEAT_TTL, 20_000)  # a node may forget this reader after this much silence
         if self._key is not None:
             self._key.encrypt(dealer)
         self._sockets, self._visit = [dealer, dealer.get_monitor_socket(GONE)], self._asker.visit
+        self._opened_at = monotonic()
         dealer.connect(endpoint)
         return True
 

@@ -8,7 +8,7 @@ from __future__ import annotations
 from typing import Any, Sequence
 
 from . import wire
-from .events import Abandon, Action, Connected, Disconnected, Event, Leave, Opening, Relink, Returned, Send, State
+from .events import Abandon, Action, Connected, Disconnected, Event, Leave, Opening, Relink, Returned, State
 from .events import SessionState, Terms, Tick, Welcomed
 from .outcome import Closed, Lost, Refused, Unknown, durables
 from .session_link import SessionLink
@@ -85,11 +85,10 @@ class Session(SessionLink):
             case Opening(late):
                 if self.state is State.CONNECTING:
                     self._late = late
-                    self._answer_deadline = now + self.timing.connect_timeout
+                    self._expect_connection(now)
             case Connected():
                 if self.state is State.CONNECTING:
-                    self._actions.append(Send(wire.ask_nodes()))  # it is answered before the hello
-                    self._greet(now)
+                    self._on_connected(now)
             case Disconnected() if self.state is State.WAITING:
                 pass
             case Disconnected(why, wrong_way):

@@ -10,6 +10,7 @@ from typing import Callable, Sequence
 from . import wire
 from .ack_times import AckTimes
 from .backlog import Backlog, Batch
+from .connect_timeout import ConnectTimeout
 from .events import Action, Claim, CloseLink, Ended, OpenLink, Send, State
 from .history import History
 from .options import Address, Options
@@ -39,6 +40,8 @@ class SessionLink:
         self.options = options
         self.timing = options.timing
         self._ack_times = AckTimes(self.timing)
+        self._connect_timeout = ConnectTimeout(self.timing.connect_timeout)
+        self._connecting_since = 0.0
         self._timed = 0  # the client sequence whose ack is the next that `_ack_times` gets; 0: none
         self._timed_since = 0.0
         self._probe_deadline = 0.0  # for sending a probe, or for the answer to it
@@ -154,6 +157,8 @@ class SessionLink:
     def _fail_over(self, why: str, now: float, code: str = "closed") -> None:
         """Moves to the next node: at once until every node has been tried, and after a growing pause from then on."""
         self._record_error(why, code)
+        if self.state is State.CONNECTING:
+            self._connect_timeout.failed()
         self._actions.append(CloseLink(why))
         self.backlog.leave_link()
         laps = self._route.fail_over()
@@ -181,6 +186,18 @@ class SessionLink:
             return False
         self._relink("the client redirects to the holder", now)
         return True
+
+    def _expect_connection(self, now: float) -> None:
+        nodes = len(self._route.nodes)
+        self._connecting_since = now
+        self._answer_deadline = now + self._connect_timeout.get(nodes, self._route.failures_in_row // nodes)
+
+    def _on_connected(self, now: float) -> None:
+        took = min(now, self._answer_deadline) - self._connecting_since  # if it was more, this process was paused
+        self._connect_timeout.connected(took)
+        self._ack_times.connected(took)
+        self._actions.append(Send(wire.ask_nodes()))  # it is answered before the hello
+        self._greet(now)
 
     def _expect_answer(self, now: float) -> None:
         self._answer_deadline = now + self._ack_times.timing.answer_timeout

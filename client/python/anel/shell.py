@@ -240,7 +240,7 @@ class Shell:
             self._errors.append(outcome.again())
 
     def _new_link(self) -> Link:
-        return Link(zmq.Context.instance(), self._session.timing, self._key)
+        return Link(zmq.Context.instance(), self._key)
 
     def _watch_only(self, descriptors: list[int]) -> None:
         for descriptor in self._watched:

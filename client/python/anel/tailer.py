@@ -190,6 +190,9 @@ class Asker:
         self._asked_at: float | None = None  # None: no answer is owed
         self._timeout = TIMEOUT_MIN  # it grows while no node answers, because links may be slow
         self._failures = 0  # in this lap
+        self._has_timed_out = False  # in this lap
+        self._is_connected = False  # the present connection has brought an answer
+        self._first_took = 0.0  # the first answer on the last connection that brought one, including the handshake
         self._refusal: Unreadable | None = None  # the first final error of this lap
 
     @property
@@ -209,6 +212,8 @@ class Asker:
         assert self._asked_at is not None
         if now - self._asked_at < TIMEOUT_MIN / 2:
             self._timeout = TIMEOUT_MIN
+        if not self._is_connected:
+            self._is_connected, self._first_took = True, now - self._asked_at
         self._asked_at = None
         try:
             match unpack(frame, "replace"):
@@ -218,8 +223,8 @@ class Asker:
                     why = text
                 case answer:
                     if not self._questions.take(answer) and len(self._feeds) > 1:
-                        self.visit += 1  # this node may be cut off from the others
-                    self._failures, self._refusal, self.error_text = 0, None, ""
+                        self._leave_node()  # it may be cut off from the others
+                    self._failures, self._has_timed_out, self._refusal, self.error_text = 0, False, None, ""
                     return
         except NewerFormat:
             why = "its output has a format that is newer than this reader"
@@ -230,21 +235,22 @@ class Asker:
     def silent(self, now: float) -> float:
         """Nothing has come. @return how many seconds more to wait for it.   @raise Unreadable"""
         assert self._asked_at is not None
-        if (left := self._asked_at + self._timeout - now) > 0:
+        timeout = self._timeout if self._is_connected else min(max(self._timeout, 2 * self._first_took), TIMEOUT_MAX)
+        if (left := self._asked_at + timeout - now) > 0:
             return left
-        if self._failures + 1 == len(self._feeds):
-            self._timeout = min(2 * self._timeout, TIMEOUT_MAX)
+        self._has_timed_out = True
         self.failed("it does not answer", now)
         return 0
 
     def failed(self, why: str, now: float) -> None:
         """Leaves the present node. @raise Unreadable"""
         error_text = f"no node answers; the last one: {self.address}: {why}"
-        self.visit += 1
-        self._asked_at = None
+        self._leave_node()
         self._failures = (self._failures + 1) % len(self._feeds)
         if self._failures:
             return
+        if self._has_timed_out:
+            self._timeout, self._has_timed_out = min(2 * self._timeout, TIMEOUT_MAX), False
         refusal, self._refusal = self._refusal, None
         if refusal:
             self._questions.refused(refusal)
@@ -253,7 +259,11 @@ class Asker:
 
     def disconnected(self) -> None:
         """The reader has closed its connection, so the question has to be asked again."""
-        self._asked_at = None
+        self._asked_at, self._is_connected = None, False
+
+    def _leave_node(self) -> None:
+        self.visit += 1
+        self.disconnected()
 
 
 class Tailer(Asker):

@@ -160,7 +160,7 @@ Command doctor_command() {
              "Client ports that must answer, as a comma-separated list of host:port (default: none)", "LIST")
         .variable = "ANEL_NODES";
     add_key_option(command, options->key_file);
-    add_timeout_option(command, options->timeout_s, "How long to wait for answers");
+    add_timeout_option(command, options->timeout_s, "How long to wait for a silent node");
     command.add("--file-system", &options->file_system, "Check only whether the folder can hold a ledger");
     command.add("--json", &options->json, "Print the findings as JSON");
     command.footer =

@@ -43,9 +43,10 @@ Asked ask(zmq::context_t& context, const std::string& address, int timeout_ms, c
         client::Dealer dealer{context, key};
         dealer.open(*endpoint, [](zmq::socket_t&) {});
         const auto request = encode(StatusRequest{});
-        const auto until = std::chrono::steady_clock::now() + std::chrono::milliseconds{timeout_ms};
-        for (std::chrono::milliseconds left{timeout_ms}; left.count() > 0;
-             left = std::chrono::ceil<std::chrono::milliseconds>(until - std::chrono::steady_clock::now())) {
+        const auto asked_at = steady_now();
+        const std::chrono::milliseconds timeout{timeout_ms};
+        for (auto left = timeout; left.count() > 0;
+             left = std::chrono::ceil<std::chrono::milliseconds>(dealer.deadline(asked_at, timeout) - steady_now())) {
             std::array<zmq::pollitem_t, 2> items{
                 {{dealer.socket().handle(), 0, ZMQ_POLLIN, 0}, {dealer.monitor().handle(), 0, ZMQ_POLLIN, 0}}};
             zmq::poll(items, left);

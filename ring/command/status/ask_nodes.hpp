@@ -19,7 +19,7 @@ struct StatusAccess {
 /// @param key_file  empty: none   @return `bad_configuration`: that file cannot be used
 [[nodiscard]] Result<StatusAccess> status_access(const std::filesystem::path& data, const std::string& key_file);
 
-/// One answer for each address (host:port), in the same order. If a node does not answer within `timeout_ms`, its
+/// One answer for each address (host:port), in the same order. If a node is silent for `timeout_ms`, its
 /// answer says so.
 [[nodiscard]] std::vector<NodeAnswer> ask_all(const std::vector<std::string>& addresses, int timeout_ms,
                                               const StatusAccess& access = {});

@@ -30,7 +30,7 @@ struct StatusOptions {
     bool page = false;
     std::string data = default_data_folder();
     std::string key_file;
-    double timeout_s = 1;
+    double timeout_s = 2;
     int interval_ms = 1000;
 };
 
@@ -247,7 +247,7 @@ Command status_command() {
     auto& interval = command.add("--interval-ms", &options->interval_ms, "With --watch: time between refreshes", "MS");
     interval.show_default = true;
     interval.needs = "--watch";
-    add_timeout_option(command, options->timeout_s, "How long to wait for an answer");
+    add_timeout_option(command, options->timeout_s, "How long to wait for a silent node");
     command.footer =
         "Without --nodes it shows all nodes of the ring that runs on the data folder.\n"
         "A ring with keys answers whoever can read its data folder, or has a key that may push.\n"

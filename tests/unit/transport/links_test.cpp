@@ -16,7 +16,6 @@
 #include "ring/transport/wire/codec.hpp"
 #include "ring/transport/zap_handler.hpp"
 #include "tests/unit/transport/connects.hpp"
-#include "tests/unit/transport/no_handshake_limit.hpp"
 #include "tests/unit/transport/random_messages.hpp"
 #include "tests/unit/wait_until.hpp"
 
@@ -39,7 +38,6 @@ LinkOptions options(const KeyPair& key, PortRange ports = {}) {
 
 /// Two nodes' links, and what came in at each.
 struct LinkWorld {
-    std::optional<testing::NoHandshakeLimit> no_limit{std::in_place};
     zmq::context_t context;
     Guard guard{{}};
     ZapHandler admission{context, guard.refusals()};
@@ -205,7 +203,6 @@ BOOST_AUTO_TEST_CASE(connecting_to_nobody_or_to_no_number_is_a_drop) {
     there.close(LinkId{1});
     BOOST_REQUIRE(
         until([&] { return !testing::connects(Descriptor{socket(AF_INET, SOCK_STREAM, 0)}.get(), port_of(address)); }));
-    no_limit.reset();  // another process may listen at that port by now
     here.connect(LinkId{2}, address);
     BOOST_REQUIRE(until([&] { return !at_here.empty(); }));
     BOOST_TEST(of<LinkDropped>(at_here)[0].link.value == 2);
@@ -282,19 +279,9 @@ BOOST_AUTO_TEST_CASE(a_stranger_that_comes_first_does_not_become_the_peer) {
     plain.set(zmq::sockopt::linger, 0);
     plain.connect(address.substr(0, address.find(' ')));
     plain.send(to_message(encode_link(hello)), zmq::send_flags::dontwait);
-    no_limit.reset();
     stranger.connect(LinkId{5}, address);
-    no_limit.emplace();
     stranger.send(LinkId{5}, hello);
-    std::vector<Input> at_stranger;
-    BOOST_REQUIRE(until([&] {
-        PollSet set;
-        stranger.watch(set);
-        set.wait(0ms);
-        stranger.receive(at_stranger);
-        return !at_stranger.empty();
-    }));
-    BOOST_TEST(std::holds_alternative<LinkDropped>(at_stranger[0]));
+    BOOST_REQUIRE(until([&] { return guard.refusals().counters().no_node > 0; }));
     BOOST_TEST(at_there.empty());
     here.connect(LinkId{2}, address);
     here.send(LinkId{2}, hello);

@@ -5,7 +5,7 @@
 
 namespace anel::testing {
 
-/// Our sockets have one second to connect and one for their handshake, and a link is not tried again. Sockets that are
+/// A connection to a control port has one second to be made, and one for its first handshake. Sockets that are
 /// opened while this object lives have no such limits: see zmq_setsockopt() in main.cpp.
 ///
 /// A node whose key is refused learns that only by the limit, so its socket must be opened without this.

@@ -157,6 +157,28 @@ BOOST_AUTO_TEST_CASE(a_node_started_again_is_reached_again) {
     BOOST_REQUIRE(until({&zero, &*one}, [&] { return !one->inputs.empty(); }));
 }
 
+BOOST_AUTO_TEST_CASE(the_second_handshake_with_a_slow_node_gets_twice_the_time) {
+    const Descriptor listener{socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK, 0)};
+    sockaddr_in at{};
+    at.sin_family = AF_INET;
+    at.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+    socklen_t size = sizeof at;
+    BOOST_REQUIRE(bind(listener.get(), reinterpret_cast<sockaddr*>(&at), size) == 0 && listen(listener.get(), 8) == 0);
+    BOOST_REQUIRE(getsockname(listener.get(), reinterpret_cast<sockaddr*>(&at), &size) == 0);
+    auto zero = make(0, 10);
+    auto slow = zero.transport->registration();
+    slow.nodes = to_text(Endpoint{"127.0.0.1", ntohs(at.sin_port)});
+    zero.transport->nodes_are({{NodeId{1}, slow}});
+    const auto began = steady_now();
+    std::vector<Descriptor> accepted;
+    BOOST_REQUIRE(until({&zero}, [&] {
+        zero.transport->perform(SendControl{NodeId{1}, Join{Epoch{1}}});
+        if (Descriptor one{accept(listener.get(), nullptr, nullptr)}; one.valid()) accepted.push_back(std::move(one));
+        return accepted.size() == 3;
+    }));
+    BOOST_TEST((steady_now() - began > 2900ms));
+}
+
 // The trap: a node of another folder has the address of a known node.
 BOOST_AUTO_TEST_CASE(a_node_at_the_address_of_another_one_is_not_taken_for_it) {
     auto zero = make(0, 10);

@@ -5,7 +5,6 @@
 
 #include "ring/transport/frames.hpp"
 #include "ring/transport/sockets.hpp"
-#include "tests/unit/transport/no_handshake_limit.hpp"
 #include "tests/unit/wait_until.hpp"
 
 using namespace anel;
@@ -106,7 +105,6 @@ BOOST_AUTO_TEST_CASE(sockets_between_nodes_speak_curve_and_none_opens_without_ke
 /// libzmq lets everybody in then, unless it is told not to.
 BOOST_AUTO_TEST_CASE(a_node_without_a_zap_handler_lets_nobody_in) {
     zmq::context_t context;
-    const testing::NoHandshakeLimit no_limit;
     const auto key = *new_key_pair();
     for (const auto& [bound_kind, kind] : {std::pair{SocketKind::link_in, SocketKind::link_out},
                                            std::pair{SocketKind::control_port, SocketKind::control_peer}}) {
@@ -124,6 +122,17 @@ BOOST_AUTO_TEST_CASE(a_node_without_a_zap_handler_lets_nobody_in) {
             BOOST_REQUIRE((!event || event->event != ConnectionEvent::greeted));
         } while (!event || event->event != ConnectionEvent::closed);
         BOOST_TEST(!bound.receive(frame));
+    }
+}
+
+BOOST_AUTO_TEST_CASE(neither_a_port_nor_a_link_ends_a_handshake_that_is_only_slow) {
+    zmq::context_t context;
+    const auto key = *new_key_pair();
+    for (const auto kind : {SocketKind::client_port, SocketKind::feed_port, SocketKind::control_port,
+                            SocketKind::link_in, SocketKind::link_out}) {
+        auto socket = open_socket(context, kind, 1000, {}, {key, key.shown});
+        BOOST_TEST(socket.raw().get(zmq::sockopt::handshake_ivl) >= 30'000);
+        BOOST_TEST(socket.raw().get(zmq::sockopt::connect_timeout) == 0);
     }
 }
 

@@ -1,0 +1,52 @@
+"""A slow link to a port of this machine."""
+
+import asyncio
+import contextlib
+import threading
+
+
+@contextlib.contextmanager
+def slow_link(port, round_trip, host="127.0.0.1"):
+    """Gives the address of a proxy for that port, which delays every byte. round_trip: in seconds"""
+    loop = asyncio.new_event_loop()
+
+    async def forward(reader, writer):
+        under_way = asyncio.Queue()
+
+        async def deliver():
+            with contextlib.closing(writer):
+                while (part := await under_way.get())[1]:
+                    await asyncio.sleep(part[0] - loop.time())
+                    writer.write(part[1])
+                await asyncio.sleep(part[0] - loop.time())
+
+        async def collect():
+            with contextlib.suppress(OSError):
+                while data := await reader.read(65536):
+                    under_way.put_nowait((loop.time() + round_trip / 2, data))
+            under_way.put_nowait((loop.time() + round_trip / 2, b""))
+        await asyncio.gather(deliver(), collect())
+
+    async def serve(near_reader, near_writer):
+        with contextlib.closing(near_writer), contextlib.suppress(asyncio.CancelledError):
+            far_reader, far_writer = await asyncio.open_connection(host, port)
+            with contextlib.closing(far_writer):
+                await asyncio.gather(forward(near_reader, far_writer), forward(far_reader, near_writer))
+
+    async def finish():
+        server.close()
+        tasks = asyncio.all_tasks() - {asyncio.current_task()}
+        for task in tasks:
+            task.cancel()
+        await asyncio.gather(*tasks, return_exceptions=True)
+
+    server = loop.run_until_complete(asyncio.start_server(serve, "127.0.0.1", 0))
+    thread = threading.Thread(target=loop.run_forever)
+    thread.start()
+    try:
+        yield f"127.0.0.1:{server.sockets[0].getsockname()[1]}"
+    finally:
+        asyncio.run_coroutine_threadsafe(finish(), loop).result()
+        loop.call_soon_threadsafe(loop.stop)
+        thread.join()
+        loop.close()

@@ -1,0 +1,69 @@
+"""Clients, readers and commands with a key reach a node over a link whose round trip takes a second."""
+
+import os
+import sys
+import unittest
+from concurrent.futures import ThreadPoolExecutor
+
+from common import REPOSITORY, TIMEOUT, free_ports, main, wait_until
+from parts.distance import slow_link
+from parts.keys import RingWithKeys
+
+sys.path.insert(0, os.path.join(REPOSITORY, "client", "python"))
+
+import anel  # noqa: E402
+
+ROUND_TRIP = 1.0
+
+
+class SlowLink(unittest.TestCase):
+    def test_all_are_served(self):
+        """They run at the same time, because each of them mostly waits."""
+        ring = self.enterContext(RingWithKeys(nodes=1))
+        ring.wait_healthy()
+        for name in "far", "rotate":
+            ring.anel_key("new", name)
+        key = ring.key("far")
+        ring.wait_served("far")
+        node = self.enterContext(slow_link(ring.nodes[0].port, ROUND_TRIP))
+        feed = self.enterContext(slow_link(int(ring.nodes[0].environment["ANEL_FEED_PORT"]), ROUND_TRIP))
+        dead = f"127.0.0.1:{free_ports(1)[0]}"
+
+        def command(*words):
+            done = ring.anel(*words)
+            self.assertEqual(done.returncode, 0, done)
+            return done.stdout
+
+        def send():
+            command("send", "--key", key, "--nodes", f"{node},{dead}", "--timeout", str(TIMEOUT), "from a command")
+
+        def rotate():
+            command("rotate", "--key", ring.key("rotate"), "--nodes", node, "--timeout", str(TIMEOUT))
+
+        def send_in_python():
+            with anel.Client([node, dead], key=key) as client:
+                client.send("from Python", timeout=TIMEOUT)
+
+        def read_in_python():
+            with anel.Reader([feed, dead], key=key) as reader:
+                self.assertEqual(reader.read(timeout=TIMEOUT).sequence, 1)
+
+        # These give up after a silence, which a busy machine may cause, too.
+        def status():
+            wait_until(lambda: "operational" in ring.anel("status", "--key", key, "--nodes", node).stdout, "a status")
+
+        def read():
+            wait_until(lambda: ring.anel("read", "--key", key, feed, "--raw").stdout.startswith("in\n"), "a read")
+
+        def hear_that_a_key_is_needed():
+            wait_until(lambda: "needs a key" in ring.anel("status", "--nodes", node).stdout, "the reason is named")
+
+        users = send, rotate, send_in_python, read_in_python, status, read, hear_that_a_key_is_needed
+        with ThreadPoolExecutor(len(users)) as pool:
+            for user, done in [(user, pool.submit(user)) for user in users]:
+                with self.subTest(user.__name__):
+                    done.result()
+
+
+if __name__ == "__main__":
+    main()
