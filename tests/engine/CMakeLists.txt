@@ -13,6 +13,7 @@ anel_test(power TIER full)
 anel_test(machines TIER full)
 anel_test(night TIER full)
 anel_test(campaign TIER release COMMAND env ANEL_TURNS=100 ${python} ${CMAKE_CURRENT_SOURCE_DIR}/campaign_test.py -v)
+anel_test(distance TIER release)
 anel_test(upgrade TIER release)
 anel_test(operator TIER release)
 

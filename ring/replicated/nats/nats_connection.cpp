@@ -14,6 +14,10 @@
 namespace anel {
 namespace {
 
+using Clock = std::chrono::steady_clock;
+
+/// A login needs no leader, so this timeout may grow at once.
+constexpr std::chrono::milliseconds usual_login_timeout{1000};
 constexpr std::chrono::milliseconds try_again_after{200};
 /// Each refusal is a line in the server's log, too.
 constexpr std::chrono::milliseconds after_a_refusal{1000};
@@ -81,10 +85,13 @@ std::string new_inbox() { return fmt::format("_INBOX.{:016x}{:016x}", random_num
 
 // --- keeping it open -----------------------------------------------------------------------------
 
-NatsConnection::NatsConnection(EngineAddress address, std::shared_ptr<Warnings> warnings)
-    : address_{std::move(address)}, warnings_{std::move(warnings)}, thread_{[this](const std::stop_token& stop) {
-          keep_open(stop);
-      }} {}
+NatsConnection::NatsConnection(EngineAddress address, std::shared_ptr<Warnings> warnings,
+                               std::chrono::milliseconds least)
+    : address_{std::move(address)},
+      warnings_{std::move(warnings)},
+      login_timeout_{std::max(usual_login_timeout, least), 1},
+      request_timeout_{std::max(usual_timeout, least)},
+      thread_{[this](const std::stop_token& stop) { keep_open(stop); }} {}
 
 void NatsConnection::keep_open(const std::stop_token& stop) {
     for (Socket last; !stop.stop_requested();) {
@@ -120,7 +127,7 @@ Result<NatsConnection::Socket> NatsConnection::open(const std::string& silent, c
     std::optional<Error> refused;
     for (const auto& server : servers) {
         if (stop.stop_requested()) break;
-        auto handle = log_in(options_.get(), server);
+        auto handle = try_server(server);
         if (handle && *handle) return std::make_shared<NatsSocket>(std::move(*handle), server);
         if (handle) continue;
         warnings_->report(handle.error());
@@ -133,6 +140,24 @@ Result<NatsConnection::Socket> NatsConnection::open(const std::string& silent, c
     const auto all = hide_passwords(fmt::format("{}", fmt::join(address_.servers, ",")));
     return fails({ErrorCode::unreachable, fmt::format("no server answers at {}", all)});
 }
+
+Result<NatsHandle> NatsConnection::try_server(const std::string& server) {
+    while (true) {
+        const auto timeout = login_timeout_.get();
+        const auto began = Clock::now();
+        auto handle = log_in(options_.get(), server, timeout);
+        if (!handle || !*handle) {
+            login_timeout_.unanswered(Clock::now() - began);
+            return handle;
+        }
+        login_timeout_.answered(Clock::now() - began);
+        request_timeout_.answered(Clock::now() - began);
+        // A timeout that has grown during an outage would make this connection slow to notice the next one.
+        if (timeout <= 2 * login_timeout_.get()) return handle;
+    }
+}
+
+std::chrono::milliseconds NatsConnection::extra_time() const { return request_timeout_.get() - usual_timeout; }
 
 void NatsConnection::watch(const Socket& current, const std::stop_token& stop) {
     while (!stop.stop_requested()) {
@@ -185,7 +210,11 @@ std::optional<JetStreamAnswer> NatsConnection::request(const NatsOutgoing& messa
     const auto used = socket();
     if (!used) return std::nullopt;
     natsMsg* came = nullptr;
-    const auto status = natsConnection_RequestMsg(&came, used->get(), message_of(message).get(), timeout.count());
+    const auto began = Clock::now();
+    const auto status =
+        natsConnection_RequestMsg(&came, used->get(), message_of(message).get(), (timeout + extra_time()).count());
+    if (status == NATS_OK) request_timeout_.answered(Clock::now() - began);
+    else request_timeout_.unanswered(Clock::now() - began);
     if (!worked(status, used)) return std::nullopt;
     auto answer = parse_answer(text_of(NatsMessage{came}.get()));
     report_refusal(answer);
@@ -212,7 +241,7 @@ Result<void> NatsConnection::try_subjects(const std::vector<std::string>& to_pub
         if (natsConnection_SubscribeSync(&made, used->get(), subject.c_str()) != NATS_OK) return lost();
         used->retire(NatsSubscription{made});
     }
-    const bool answered = worked(natsConnection_FlushTimeout(used->get(), 2000), used);
+    const bool answered = worked(natsConnection_FlushTimeout(used->get(), 2 * login_timeout_.get().count()), used);
     if (const auto refusal = used->refusal(); !refusal.empty()) return failure(ErrorCode::unreachable, refusal);
     if (!answered) return lost();
     return {};

@@ -18,6 +18,7 @@
 
 #include "common/result.hpp"
 #include "ring/replicated/engine_address.hpp"
+#include "ring/replicated/growing_timeout.hpp"
 #include "ring/replicated/nats/nats_handles.hpp"
 #include "ring/replicated/nats/nats_text.hpp"
 #include "ring/replicated/warnings.hpp"
@@ -39,11 +40,12 @@ class NatsSocket;
 class NatsConnection {
 public:
     /// During an election the servers answer nothing, and they never answer it later. So it is better to ask again
-    /// soon.
+    /// soon. Every timeout of a request is prolonged by extra_time().
     static constexpr std::chrono::milliseconds usual_timeout{500};
 
     /// Begins to connect, to the first server of the address that takes this node.
-    NatsConnection(EngineAddress address, std::shared_ptr<Warnings> warnings);
+    /// @param least  no timeout is shorter, for a caller that asks only once
+    NatsConnection(EngineAddress address, std::shared_ptr<Warnings> warnings, std::chrono::milliseconds least = {});
 
     /// Waits until there is a connection, or each server has been tried once.
     /// `unreachable`: none answers, or they refuse, in their words. `bad_configuration`: a file cannot be used.
@@ -67,6 +69,8 @@ public:
     [[nodiscard]] std::size_t payload_bytes_max() const { return payload_bytes_max_; }
     /// How many connections there have been. If this has changed, messages may have been missed.
     [[nodiscard]] std::uint64_t openings() const { return openings_; }
+    /// How much longer than usual an answer may take, because the servers have proved slow or far away.
+    [[nodiscard]] std::chrono::milliseconds extra_time() const;
     [[nodiscard]] Warnings& warnings() const { return *warnings_; }
     /// Reports the answer as a warning if it is a refusal. For answers that come to a NatsSubscriber.
     void report_refusal(const JetStreamAnswer& answer) const;
@@ -81,11 +85,15 @@ private:
     void keep_open(const std::stop_token& stop);
     /// Tries each server once. @param silent  the server to be tried last
     [[nodiscard]] Result<Socket> open(const std::string& silent, const std::stop_token& stop);
+    /// log_in() with a timeout that adapts.
+    [[nodiscard]] Result<NatsHandle> try_server(const std::string& server);
     /// Returns when this socket has to be replaced.
     void watch(const Socket& current, const std::stop_token& stop);
 
     const EngineAddress address_;
     const std::shared_ptr<Warnings> warnings_;
+    GrowingTimeout login_timeout_;
+    GrowingTimeout request_timeout_;
     NatsOptions options_;  ///< of the thread
     std::atomic<std::size_t> payload_bytes_max_ = 0;
     std::atomic<std::uint64_t> openings_ = 0;

@@ -25,9 +25,10 @@ std::string header_of(natsMsg* message, const char* name) {
 NatsConsumer::NatsConsumer(NatsConnection& connection, std::string stream)
     : connection_{connection}, stream_{std::move(stream)} {}
 
+/// `there_` stays. If a request takes so long that the caller subscribes again after each, no consumer lives to send
+/// anything, and only single reads make progress.
 void NatsConsumer::subscribe_from(std::uint64_t position) {
     next_ = position;
-    there_ = 0;
     renew();
 }
 
@@ -65,7 +66,7 @@ std::optional<ReplicatedLog::Entry> NatsConsumer::next(std::chrono::milliseconds
         if (auto entry = take(std::move(message))) return entry;
     }
     if (reads_itself) {
-        if (Clock::now() - heard_ > consumer_silent_max) renew();
+        if (is_silent()) renew();
         auto entry = log.read(next_);
         if (entry) ++next_;
         else there_ = 0;
@@ -105,8 +106,12 @@ std::optional<ReplicatedLog::Entry> NatsConsumer::take(NatsMessage message) {
         delivery->position, {std::shared_ptr<natsMsg>{message.release(), natsMsg_Destroy}, bytes}, misplaced};
 }
 
+bool NatsConsumer::is_silent() const {
+    return Clock::now() - heard_ > consumer_silent_max + 2 * connection_.extra_time();
+}
+
 void NatsConsumer::check_consumer(ReplicatedLog& log) {
-    if (Clock::now() - heard_ > consumer_silent_max) renew();
+    if (is_silent()) renew();
     if (works_ && Clock::now() - compared_ < compare_every) return;
     const auto range = log.range();
     compared_ = Clock::now();

@@ -28,6 +28,7 @@ private:
     void renew();
     /// Takes an entry, or a control message of the consumer.
     [[nodiscard]] std::optional<ReplicatedLog::Entry> take(NatsMessage message);
+    [[nodiscard]] bool is_silent() const;
     /// Called when nothing has come for a moment.
     void check_consumer(ReplicatedLog& log);
 

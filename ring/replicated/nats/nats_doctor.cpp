@@ -13,12 +13,16 @@
 namespace anel {
 namespace {
 
+/// A node tries again with longer timeouts. This program asks once.
+constexpr std::chrono::seconds doctor_timeout{5};
+
 /// A node may have to change to any server of the address. @return a line for each one that would refuse it
 Result<std::vector<std::string>> refused_logins(const EngineAddress& address) {
     const auto options = ANEL_TRY(nats_options_for(address));
     std::vector<std::string> lines;
     for (const auto& server : address.servers) {
-        if (const auto handle = log_in(options.get(), server); !handle) lines.push_back(handle.error().message());
+        if (const auto handle = log_in(options.get(), server, doctor_timeout); !handle)
+            lines.push_back(handle.error().message());
     }
     return lines;
 }
@@ -57,11 +61,11 @@ Result<void> try_new_stream(NatsConnection& connection, const EngineAddress& add
 
 Result<ServersFound> check_nats_servers(const EngineAddress& address) {
     ANEL_TRY(check_hosts(address));
-    NatsConnection connection{address, std::make_shared<Warnings>()};
+    NatsConnection connection{address, std::make_shared<Warnings>(), doctor_timeout};
     ANEL_TRY(check_connection(connection, address));
     auto warnings = ANEL_TRY(refused_logins(address));
     const auto stream = ANEL_TRY(wait_for_stream(connection, address));
-    NatsPages pages{address.ca};
+    NatsPages pages{address.ca, connection};
     const auto verdict = judge_servers(pages, address, stream);
     if (!address.unchecked && verdict.unsafe) return wrong_ledger(verdict.unsafe->cause, verdict.unsafe->hint);
     if (!address.unchecked && verdict.none_says) return failure(ErrorCode::unreachable, verdict.unknown);

@@ -80,7 +80,7 @@ public:
           address_{address},
           new_log_{new_log},
           may_make_{std::move(may_make)},
-          pages_{address.ca} {}
+          pages_{address.ca, connection} {}
 
     Result<StreamDescription> refresh() {
         const auto denials = std::exchange(denials_, 0);

@@ -11,7 +11,7 @@ using namespace std::chrono_literals;
 using Clock = std::chrono::steady_clock;
 
 /// An append that has no answer after this long counts as unknown. An engine that elects a leader takes longer.
-constexpr std::chrono::milliseconds append_timeout{1000};
+constexpr std::chrono::milliseconds usual_append_timeout{1000};
 /// An entry may have a megabyte.
 constexpr std::chrono::milliseconds read_timeout{5000};
 /// The headers of an append need less, with the longest name.
@@ -25,7 +25,8 @@ NatsLog::NatsLog(std::unique_ptr<NatsConnection> connection, std::string name, s
       subject_{std::move(subject)},
       inbox_{new_inbox()},
       answers_{*connection_, inbox_ + ".*"},
-      consumer_{*connection_, name_} {}
+      consumer_{*connection_, name_},
+      append_timeout_{usual_append_timeout} {}
 
 std::size_t NatsLog::entry_bytes_max() const {
     return std::max(connection_->payload_bytes_max(), header_bytes_max) - header_bytes_max;
@@ -41,14 +42,23 @@ NatsLog::ReplyTo NatsLog::send(const Blob& entry, std::optional<std::uint64_t> p
 
 std::optional<std::uint64_t> NatsLog::wait_for_ack(const ReplyTo& reply_to) {
     if (!reply_to) return std::nullopt;
-    for (const auto until = Clock::now() + append_timeout;;) {
+    const auto began = Clock::now();
+    for (const auto until = began + std::max(append_timeout_.get(), usual_append_timeout + connection_->extra_time());
+         ;) {
         const auto left = std::chrono::ceil<std::chrono::milliseconds>(until - Clock::now());
         const auto came = left > 0ms ? answers_.next(left) : nullptr;
-        if (!came) return std::nullopt;
+        if (!came) {
+            append_timeout_.unanswered(Clock::now() - began);
+            return std::nullopt;
+        }
         const auto answer = parse_answer(text_of(came.get()));
         connection_->report_refusal(answer);
         const std::string_view subject = natsMsg_GetSubject(came.get());
-        if (subject == *reply_to) return position_of(answer);
+        if (subject == *reply_to) {
+            const auto position = position_of(answer);
+            if (position) append_timeout_.answered(Clock::now() - began);  // a refusal needs no sync, so it is quick
+            return position;
+        }
         // A refusal comes at once, before the acks of earlier appends. Answers to those that were given up are dropped.
         for (auto& later : begun_) {
             if (later.reply_to == subject) later.reply_to.reset();

@@ -48,6 +48,7 @@ private:
     std::uint64_t calls_ = 0;
     std::vector<Begun> begun_;
     NatsConsumer consumer_;
+    GrowingTimeout append_timeout_;
 };
 
 }  // namespace anel

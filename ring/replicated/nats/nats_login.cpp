@@ -98,11 +98,6 @@ Result<NatsOptions> nats_options_for(const EngineAddress& address) {
     NatsOptions options{made};
     natsOptions_SetName(made, "anel");
     natsOptions_SetAllowReconnect(made, false);
-    natsOptions_SetTimeout(made, 1000);
-    // A server that is frozen or cut off is left after two seconds, also if a write to it hangs.
-    natsOptions_SetPingInterval(made, 1000);
-    natsOptions_SetMaxPingsOut(made, 1);
-    natsOptions_SetWriteDeadline(made, 2000);
     natsOptions_SetSendAsap(made, true);
     // The library does not look at the scheme. Without this, it uses TLS only if the server demands it.
     if (address.scheme == "tls" || !address.ca.empty() || !address.cert.empty()) {
@@ -117,13 +112,22 @@ Result<NatsOptions> nats_options_for(const EngineAddress& address) {
     return options;
 }
 
-Result<NatsHandle> log_in(natsOptions* options, const std::string& server) {
+Result<NatsHandle> log_in(natsOptions* options, const std::string& server, std::chrono::milliseconds timeout) {
+    natsOptions_SetTimeout(options, timeout.count());
+    // A server that is frozen or cut off is left after two timeouts, also if a write to it hangs.
+    natsOptions_SetPingInterval(options, timeout.count());
+    natsOptions_SetMaxPingsOut(options, 1);
+    natsOptions_SetWriteDeadline(options, 2 * timeout.count());
     natsConnection* made = nullptr;
+    const auto deadline = std::chrono::steady_clock::now() + timeout * 9 / 10;
     auto status = natsOptions_SetURL(options, server.c_str());
     if (status == NATS_OK) status = natsConnection_Connect(&made, options);
     NatsHandle handle{made};
     if (status == NATS_OK) return handle;
+    // The library reports a timeout in the middle of a login as it does a broken login.
+    const bool is_late = std::chrono::steady_clock::now() >= deadline;
     const auto words = last_words(status);
+    if (is_late && words.ends_with("got ''")) return NatsHandle{};
     const auto refused = [&](std::string_view hint) {
         return failure(ErrorCode::unreachable,
                        fmt::format("no connection to {}: \"{}\"; {}", without_login(server), words, hint));

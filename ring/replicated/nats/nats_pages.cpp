@@ -13,12 +13,13 @@
 #include <set>
 
 #include "common/try.hpp"
+#include "ring/replicated/nats/nats_connection.hpp"
 
 namespace anel {
 
 class NatsPages::Http {
 public:
-    explicit Http(std::string ca) : ca_{std::move(ca)} {}
+    Http(std::string ca, const NatsConnection& connection) : ca_{std::move(ca)}, connection_{connection} {}
 
     /// Any thread may call.
     Result<ServerFacts> facts_of(const Endpoint& server) {
@@ -77,7 +78,7 @@ private:
             finish();
         };
         boost::beast::tcp_stream plain{io};
-        plain.expires_after(std::chrono::seconds{2});
+        plain.expires_after(std::chrono::seconds{2} + connection_.extra_time());
         if (!error) plain.async_connect(addresses, record_error);
         finish();
         if (with_tls && !error) {
@@ -109,12 +110,14 @@ private:
     }
 
     const std::string ca_;
+    const NatsConnection& connection_;
     std::mutex mutex_;  ///< guards all that follows
     std::set<std::string> with_tls_;
     std::optional<boost::asio::ssl::context> tls_;
 };
 
-NatsPages::NatsPages(std::string ca) : http_{std::make_unique<Http>(std::move(ca))} {}
+NatsPages::NatsPages(std::string ca, const NatsConnection& connection)
+    : http_{std::make_unique<Http>(std::move(ca), connection)} {}
 NatsPages::~NatsPages() = default;
 
 std::vector<Result<ServerFacts>> NatsPages::ask(const std::vector<Endpoint>& servers) {

@@ -11,12 +11,15 @@
 
 namespace anel {
 
+class NatsConnection;
+
 /// The pages are assumed to be 4000 ports above the one for clients, as in the usual 4222 and 8222, with or without
 /// TLS. For one thread at a time.
 class NatsPages {
 public:
     /// @param ca  the file of an authority that is trusted beside those of the system; may be empty
-    explicit NatsPages(std::string ca);
+    /// @param connection  to the same servers, which knows how slow they are. It must outlive this object
+    NatsPages(std::string ca, const NatsConnection& connection);
     ~NatsPages();
 
     /// Asks all at once, which takes some seconds at most. @param servers  where they take clients

@@ -96,7 +96,8 @@ bool NatsRegister::is_taken(NodeId node) const {
 }
 
 void NatsRegister::listen(std::unique_lock<std::mutex>& lock, Clock::duration time) {
-    for (const auto until = Clock::now() + time; Clock::now() < until;) heard_something_.wait_until(lock, until);
+    for (const auto until = Clock::now() + time + connection_->extra_time(); Clock::now() < until;)
+        heard_something_.wait_until(lock, until);
 }
 
 void NatsRegister::hear_all(std::unique_lock<std::mutex>& lock) {

@@ -14,7 +14,7 @@ namespace anel {
 NatsWatch::NatsWatch(std::shared_ptr<NatsConnection> connection, EngineAddress address)
     : connection_{std::move(connection)},
       address_{std::move(address)},
-      pages_{address_.ca},
+      pages_{address_.ca, *connection_},
       thread_{[this](const std::stop_token& stop) { run(stop); }} {}
 
 void NatsWatch::run(const std::stop_token& stop) {

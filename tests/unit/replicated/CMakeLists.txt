@@ -3,4 +3,4 @@ add_executable(unit_replicated log_ledger_test.cpp key_sync_test.cpp nats_text_t
 target_link_libraries(unit_replicated PRIVATE ring_replicated ring_inspect fail_points Boost::unit_test_framework)
 target_compile_definitions(unit_replicated PRIVATE BOOST_TEST_DYN_LINK)
 anel_test(replicated SANITIZED COMMAND unit_replicated)
-target_sources(unit_replicated PRIVATE migrate_test.cpp other_log_test.cpp)
+target_sources(unit_replicated PRIVATE growing_timeout_test.cpp migrate_test.cpp other_log_test.cpp)

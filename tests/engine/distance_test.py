@@ -1,0 +1,31 @@
+"""A node whose server is far away: the round trip is longer than the usual timeouts of a login, a request and an append."""
+
+import os
+import sys
+import unittest
+
+sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
+
+from engine import Engine, EngineRing  # noqa: E402
+from common import BINARIES, TIMEOUT, main  # noqa: E402
+from parts.distance import slow_link  # noqa: E402
+
+ROUND_TRIP = 1.2
+
+
+class Distance(unittest.TestCase):
+    def test_a_node_starts_and_writes(self):
+        ring = EngineRing(BINARIES, nodes=1)
+        self.addCleanup(ring.__exit__, None, None, None)
+        ring.engine = Engine(ring.folder, count=1)
+        ring.engine.start()
+        far = self.enterContext(slow_link(4222, ROUND_TRIP, ring.engine.hosts[0]))
+        ring.nodes[0].environment["ANEL_LEDGER"] = f"nats://{far}/orders?unchecked"
+        ring.nodes[0].start()
+        ring.wait_healthy()
+        sent = ring.anel("send", "--timeout", str(TIMEOUT - 10), "from far away")
+        self.assertEqual(sent.returncode, 0, sent)
+
+
+if __name__ == "__main__":
+    main()
