@@ -19,9 +19,9 @@ services:
       setup: {condition: service_completed_successfully}
     profiles: [keys]
     network_mode: none
-    # Root, because the engine may have made the folders. What it writes belongs to the ring's user.
+    # Root, because the engine may have made the folders. In the data folder, anel key takes the ids of its owner.
     user: "0:0"
-    cap_add: [CHOWN, DAC_OVERRIDE, FOWNER]
+    cap_add: [CHOWN, DAC_OVERRIDE, FOWNER, SETUID, SETGID]
     read_only: true
     cap_drop: [ALL]
     security_opt: ["no-new-privileges:true"]

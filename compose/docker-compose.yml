@@ -101,7 +101,7 @@ services:
         GID: ${ANEL_GID:-1000}
         ANEL_DEBIAN:
     user: "0:0"
-    cap_add: [CHOWN, DAC_OVERRIDE]
+    cap_add: [CHOWN, DAC_OVERRIDE, SETUID, SETGID]
     network_mode: none
     healthcheck:
       disable: true

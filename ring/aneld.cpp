@@ -25,6 +25,7 @@
 #include "ring/keys/key_files.hpp"
 #include "ring/ledger/bid_files.hpp"
 #include "ring/ledger/disk/power_cut_risk.hpp"
+#include "ring/ledger/disk/privilege.hpp"
 #include "ring/shared.hpp"
 #include "ring/status/health_monitor.hpp"
 #include "ring/status/status_page.hpp"
@@ -306,7 +307,9 @@ int main(int argc, char** argv) {
         fmt::print("{}", asked->print);
         return 0;
     }
-    const auto ending = anel::run_lives(asked->settings);
+    const anel::PrivilegeGuard guard;
+    const auto entered = anel::enter_data_folder(asked->settings.data);  // before any thread
+    const auto ending = entered ? anel::run_lives(asked->settings) : anel::ending_of(entered.error());
     if (!ending.text.empty()) fmt::print(stderr, "aneld: {}\n", ending.text);
     return ending.exit_code;
 }

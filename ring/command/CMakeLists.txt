@@ -20,7 +20,7 @@ target_link_libraries(anel_doctor PUBLIC anel_command ring_inspect ring_settings
 
 # A ring of processes on this machine: `anel up` runs one, and the bench measures one.
 add_library(anel_local_ring STATIC
-  commands.cpp this_machine.cpp up/children.cpp up/local_ring.cpp)
+  commands.cpp files_of_root.cpp this_machine.cpp up/children.cpp up/local_ring.cpp)
 target_link_libraries(anel_local_ring PUBLIC anel_command ring_settings PRIVATE anel_client anel_ask)
 
 # Where the lines of `anel send --resume` and `--follow` come from. Writers of logs compress with gzip or zstd.

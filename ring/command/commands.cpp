@@ -11,6 +11,9 @@
 #include <thread>
 
 #include "client/options.hpp"
+#include "common/escape.hpp"
+#include "common/try.hpp"
+#include "ring/ledger/disk/privilege.hpp"
 
 namespace anel::command {
 namespace {
@@ -42,8 +45,15 @@ void add_nodes_option(Command& command, std::string& nodes) {
 }
 
 Result<std::vector<std::string>> nodes_of(const std::string& option, const std::string& folder) {
-    auto nodes =
-        client::parse_nodes(option.empty() ? fmt::format("{}", fmt::join(default_nodes(folder), ",")) : option);
+    auto list = option;
+    if (list.empty()) {
+        // A client uses the data folder only to find the nodes.
+        const bool is_client = !is_in_data_folder();
+        if (!is_in_nodes_container()) ANEL_TRY(enter_data_folder(folder));
+        list = fmt::format("{}", fmt::join(default_nodes(folder), ","));
+        if (is_client) leave_data_folder();
+    }
+    auto nodes = client::parse_nodes(list);
     if (!nodes) return failure(ErrorCode::bad_configuration, "--nodes: " + nodes.error().text);
     return std::move(*nodes);
 }
@@ -65,8 +75,23 @@ Result<int> timeout_ms_of(double seconds) {
     return failure(ErrorCode::bad_configuration, fmt::format("--timeout {}: allowed: 0.001 to 86400 seconds", seconds));
 }
 
+std::string printable(std::string_view text) {
+    std::string line;
+    // Backslashes stay, because parts of the text may be escaped already.
+    for (auto at = text.find('\\'); at != text.npos; at = text.find('\\')) {
+        append_escaped(line, text.substr(0, at));
+        line += '\\';
+        text.remove_prefix(at + 1);
+    }
+    append_escaped(line, text);
+    return line;
+}
+
 int fail(const char* command, const std::string& text, int exit_code) {
-    fmt::print(stderr, "anel {}: {}\n", command, text);
+    // Some errors of anel send have their advice in a second line.
+    const auto advice = text.rfind("\nwhat to do: ");
+    fmt::print(stderr, "anel {}: {}\n", command, printable(text.substr(0, advice)));
+    if (advice != text.npos) fmt::print(stderr, "{}\n", printable(text.substr(advice + 1)));
     return exit_code;
 }
 

@@ -57,6 +57,8 @@ void add_timeout_option(Command& command, double& seconds, const std::string& he
 /// The value of an environment variable; empty if it is not set.
 [[nodiscard]] std::string variable(const char* name);
 
+/// Escapes what a terminal or a log would not show as it is. A message may contain file names that others have chosen.
+[[nodiscard]] std::string printable(std::string_view text);
 /// Prints "anel COMMAND: text" to standard error, and returns `exit_code`.
 int fail(const char* command, const std::string& text, int exit_code);
 /// The same, with the exit code that fits the error: usage for a bad argument or folder, else incomplete.

@@ -17,6 +17,7 @@
 #include "ring/command/print_json.hpp"
 #include "ring/ledger/check_start.hpp"
 #include "ring/ledger/disk/durable_file.hpp"
+#include "ring/ledger/disk/privilege.hpp"
 
 namespace anel::command {
 namespace {
@@ -37,12 +38,16 @@ auto refusal(std::string cause, Hint hint = {}) {
     return failure(ErrorCode::bad_configuration, std::move(cause), std::move(hint));
 }
 
+/// A name becomes the name of a file.
+Result<void> check_client_name(const std::string& name) {
+    if (is_client_name(name)) return {};
+    return refusal(fmt::format("'{}' is not a valid client name", name),
+                   "use 1 to 40 letters, digits, '.', '_' and '-'");
+}
+
 /// The certificate of a new client, with both halves.
 Result<Certificate> make_certificate(const KeyOptions& options) {
-    if (!is_client_name(options.name)) {
-        return refusal(fmt::format("'{}' is not a valid client name", options.name),
-                       "use 1 to 40 letters, digits, '.', '_' and '-'");
-    }
+    ANEL_TRY(check_client_name(options.name));
     if ((options.ids + options.rights).find_first_of("\"\r\n") != std::string::npos)
         return refusal("--ids and --rights must not contain quotes or line ends");
     auto pair = ANEL_TRY(new_key_pair());
@@ -57,6 +62,8 @@ Result<Certificate> make_certificate(const KeyOptions& options) {
 
 /// Makes the file that the client needs, durably: once the ring is closed, it is the only way in.
 Result<void> write_for_client(FileSystem& files, const std::string& path, const Certificate& certificate) {
+    const AsCaller caller;
+    if (const std::filesystem::path file{path}; file.has_parent_path()) ANEL_TRY(add_target_folder(file.parent_path()));
     const auto made = create_file(files, path, text_of(certificate), 0600);
     if (made.value_or(false)) return {};
     const auto why = made ? io_failure("make " + path, EEXIST).value().message() : made.error().message();
@@ -118,7 +125,7 @@ Result<int> make_key(FileSystem& files, const KeyOptions& options) {
     auto certificate = ANEL_TRY(make_certificate(options));
     const Certificate shown{certificate.public_key, {}, certificate.metadata};
     auto folders = ANEL_TRY(open_data_folder(options.data, std::nullopt));
-    folders.anel = ANEL_TRY(make_key_folder(files, folders, folders.data.get(), ledger_folder));
+    folders.anel = ANEL_TRY(make_folder(files, folders, folders.data.get(), ledger_folder));
     auto ring = ANEL_TRY(ring_keys_of(folders));
     if (ring) ring = ANEL_TRY(with_waiting_changes(folders, *ring));
     certificate.metadata["server"] = ANEL_TRY(server_key_of(files, folders, ring));
@@ -134,7 +141,8 @@ Result<int> make_key(FileSystem& files, const KeyOptions& options) {
     const auto added = ring ? let_into_ring(files, folders, *ring, options.name, certificate)
                             : let_in(files, folders, options.name, shown).and_then(into_folder);
     if (!added && added.error().code != ErrorCode::unreachable) {
-        if (!prints) ::unlink(path.c_str());
+        const AsCaller caller;
+        if (!prints) ::unlink(reachable(path).c_str());
         return tl::unexpected{added.error()};
     }
     if (prints) fmt::print("{}", text_of(certificate));
@@ -208,6 +216,8 @@ Result<int> remove_from_ring(FileSystem& files, const Folders& folders, const Ke
 
 Result<int> remove_key(FileSystem& files, const Folders& folders, const KeyOptions& options) {
     const auto all = ANEL_TRY(client_files(folders));
+    // A file that was put there by hand may have any name, and its key has to be revocable, too.
+    if (std::ranges::count(all, options.name, &ClientFile::name) == 0) ANEL_TRY(check_client_name(options.name));
     for (const auto& file : all) {
         if (!file.is_secret || file.name != options.name || !file.rights) continue;
         return refusal(fmt::format("{} is a secret: empty the file that it is made from", file.path.string()));

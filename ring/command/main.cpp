@@ -5,6 +5,7 @@
 #include <system_error>
 
 #include "ring/command/commands.hpp"
+#include "ring/ledger/disk/privilege.hpp"
 
 std::vector<anel::command::Command> anel::command::all_commands() {
     return {send_command(),   read_command(),      watch_command(), export_command(), mirror_command(),
@@ -18,6 +19,7 @@ int main(int argc, char** argv) {
     using namespace anel::command;
     // If the reader of our output goes away (`anel watch | head`), the program ends quietly, as every filter does.
     std::signal(SIGPIPE, SIG_DFL);
+    const anel::PrivilegeGuard guard;
     int exit_code = exit_incomplete;
     try {
         exit_code = run_command_line(all_commands(), argc, argv);

@@ -6,13 +6,14 @@
 #include <filesystem>
 #include <string>
 
+#include "ring/ledger/disk/privilege.hpp"
 #include "ring/ledger/markers.hpp"
 
 namespace anel::command {
 
 [[nodiscard]] inline bool was_moved(const std::filesystem::path& folder) {
     std::error_code ignored;
-    return std::filesystem::exists(folder / ledger_folder / name_of(Marker::moved), ignored);
+    return std::filesystem::exists(reachable(folder / ledger_folder / name_of(Marker::moved)), ignored);
 }
 
 [[nodiscard]] inline std::string moved_text(const std::filesystem::path& folder) {

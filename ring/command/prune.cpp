@@ -95,7 +95,6 @@ int run_prune(const PruneFlags& flags) {
     const auto limits = retention_limits_of(flags);
     if (!limits) return fail("prune", limits.error());
     const auto report = prune_by_hand(flags, flags.has_limits() ? *limits : RetentionLimits{});
-    if (!flags.dry_run) give_to_owner("prune", flags.folder);
     if (!report) return fail("prune", report.error());
     const auto obstacle = obstacle_text(*report, *limits);
     const auto age = oldest_age_days(flags.folder, *report);

@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 
 #include "ring/command/commands.hpp"
+#include "ring/command/files_of_root.hpp"
 #include "ring/command/key.hpp"
 #include "ring/command/progress_line.hpp"
 #include "ring/command/report_json.hpp"
@@ -48,11 +49,13 @@ int run(const RepairFlags& flags) {
     if (!settings) return fail("repair", settings.error());
     if (environment.contains("format")) options.format = settings->format;
     options.settings = settings->output;
+    if (const auto given = flags.dry_run ? 0 : give_files_of_root(options.folder); given > 0)
+        fmt::print(stderr, "anel repair: {} files of root now belong to the user of {}\n", given,
+                   options.folder.string());
     ProgressLine progress{"repair"};
     options.progress = progress.callback();
     const auto report = repair(options);
     progress.clear();
-    if (!flags.dry_run) give_to_owner("repair", options.folder);
     if (!report) {
         return fail("repair", report.error().message(),
                     report.error().code == ErrorCode::folder_unusable ? exit_usage : exit_cannot);

@@ -7,6 +7,7 @@
 #include "ring/command/commands.hpp"
 #include "ring/ledger/disk/errors.hpp"
 #include "ring/ledger/disk/folder_lock.hpp"
+#include "ring/ledger/disk/privilege.hpp"
 #include "ring/ledger/markers.hpp"
 
 namespace anel::command {
@@ -45,7 +46,7 @@ Result<int> reset(ResetFlags flags) {
     }
     for (const auto& name : names) {
         std::error_code error;
-        std::filesystem::remove_all(folders.path / name, error);
+        std::filesystem::remove_all(reachable(folders.path / name), error);
         if (error) return io_failure("remove " + (folders.path / name).string(), error.value());
     }
     fmt::print("{} has no ledger now; the next node begins a new one\n", flags.folder);

@@ -106,7 +106,6 @@ void print_change(const SettingsChange& change) {
 
 int run(const SettingsFlags& flags) {
     const auto change = change_settings(flags);
-    if (!flags.values.empty()) give_to_owner("settings", flags.folder);
     if (!change) return fail("settings", change.error());
     if (flags.json) {
         auto json = settings_json<nlohmann::json>(change->format, change->after);

@@ -1,20 +1,16 @@
 #include "ring/command/this_machine.hpp"
 
-#include <fcntl.h>
 #include <fmt/format.h>
-#include <pwd.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <fstream>
-#include <functional>
 
 #include "common/endpoint.hpp"
 #include "common/lines.hpp"
 #include "ring/command/commands.hpp"
-#include "ring/ledger/disk/files.hpp"
 #include "ring/ledger/disk/folder.hpp"
+#include "ring/ledger/disk/privilege.hpp"
 #include "ring/ledger/output/output_file.hpp"
 #include "ring/ledger/register_files.hpp"
 #include "ring/transport/address.hpp"
@@ -25,7 +21,6 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr auto package_settings = "/etc/anel/aneld.env";
-constexpr auto package_user = "anel";
 
 bool is_there(const fs::path& path) { return ::access(path.c_str(), F_OK) == 0; }
 
@@ -47,42 +42,6 @@ Variables with_file(Variables variables, const fs::path& path) {
 
 /// As in aneld@.service.
 Variables package_variables() { return with_file({{"ANEL_DATA", "/var/lib/anel"}}, package_settings); }
-
-using Visit = std::function<void(int file)>;
-
-/// No link is followed, and a file with several names is left out: the owner of the folder could lead root anywhere.
-void visit_files_of_root(int folder, const std::string& name, const Visit& visit) {
-    const Descriptor file{::openat(folder, name.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC)};
-    struct stat status {};
-    if (!file.valid() || ::fstat(file.get(), &status) != 0) return;
-    const bool is_folder = S_ISDIR(status.st_mode);
-    if (status.st_uid == 0 && (is_folder || (S_ISREG(status.st_mode) && status.st_nlink == 1))) visit(file.get());
-    if (!is_folder) return;
-    for (const auto& inner : list_names(file.get(), name).value_or(std::vector<std::string>{}))
-        visit_files_of_root(file.get(), inner, visit);
-}
-
-/// Finds the files of the ring that are root's and should not be, and gives them away if `gives`. @return how many
-std::size_t settle_owners(const fs::path& folder, bool gives) {
-    const Descriptor top{::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
-    struct stat owner {};
-    if (!top.valid() || ::fstat(top.get(), &owner) != 0) return 0;
-    std::size_t count = 0;
-    const auto settle = [&](int file) {
-        if (!gives || ::fchown(file, owner.st_uid, owner.st_gid) == 0) ++count;
-    };
-    if (owner.st_uid == 0) {  // as a backup is that root has moved into the package's place
-        const auto* user = package_nodes_of(folder).empty() ? nullptr : ::getpwnam(package_user);
-        if (user == nullptr) return 0;
-        owner.st_uid = user->pw_uid;
-        owner.st_gid = user->pw_gid;
-        settle(top.get());
-    }
-    for (const auto& name : list_names(top.get(), folder.native()).value_or(std::vector<std::string>{})) {
-        if (is_name_of_ring(name)) visit_files_of_root(top.get(), name, settle);
-    }
-    return count;
-}
 
 }  // namespace
 
@@ -109,6 +68,7 @@ Result<std::string> default_folder_to_change() {
 std::string package_file_of(std::string_view id) { return fmt::format("/etc/anel/aneld-{}.env", id); }
 
 std::vector<Variables> package_nodes() {
+    const AsCaller caller;  // as for systemd, /etc/anel may be closed to the nodes' user
     std::vector<Variables> nodes;
     if (!is_there(package_settings)) return nodes;
     const auto shared = package_variables();
@@ -120,6 +80,7 @@ std::vector<Variables> package_nodes() {
 }
 
 std::vector<Variables> package_nodes_of(const fs::path& folder) {
+    const AsCaller caller;
     auto nodes = package_nodes();
     std::erase_if(nodes, [&](Variables& node) {
         std::error_code ignored;
@@ -151,12 +112,5 @@ bool is_name_of_ring(std::string_view name) {
     return name == output_name || rotated_number(name) || name == ledger_folder || name == unfinished_ledger ||
            name == mirror_state_name || name.starts_with(".anel.old-");
 }
-
-void give_to_owner(const char* command, const fs::path& folder) {
-    if (const auto count = ::geteuid() == 0 ? settle_owners(folder, true) : 0; count > 0)
-        fmt::print(stderr, "anel {}: {} files of root now belong to the user of {}\n", command, count, folder.string());
-}
-
-std::size_t count_files_of_root(const fs::path& folder) { return settle_owners(folder, false); }
 
 }  // namespace anel::command

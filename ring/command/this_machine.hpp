@@ -43,10 +43,4 @@ inline constexpr auto default_folder_help = "default: ANEL_DATA, shared_data, th
 /// Whether an entry of a data folder with this name is the ring's: the output, a rotated file, or a ledger.
 [[nodiscard]] bool is_name_of_ring(std::string_view name);
 
-/// For a command that root has run on the folder of another user: gives that user root's files of the ring, and says so.
-/// The nodes could not use them otherwise. A folder of the package belongs to the package's user.
-void give_to_owner(const char* command, const std::filesystem::path& folder);
-/// How many files give_to_owner() would give.
-[[nodiscard]] std::size_t count_files_of_root(const std::filesystem::path& folder);
-
 }  // namespace anel::command

@@ -9,6 +9,7 @@
 #include "ring/command/report_json.hpp"
 #include "ring/command/signing/verify_signed.hpp"
 #include "ring/inspect/audit.hpp"
+#include "ring/ledger/disk/privilege.hpp"
 
 namespace anel::command {
 namespace {
@@ -57,11 +58,12 @@ nlohmann::json report_as_json(const AuditReport& report) {
 /// @param key  none: only the ledger's own checksums are checked
 int verify_folder(const VerifyFlags& flags, const std::optional<signing::PublicKey>& key) {
     const auto folder = flags.folder.empty() ? default_data_folder() : flags.folder;
+    if (const auto entered = enter_data_folder(folder); !entered) return fail("verify", entered.error());
     const auto scope = flags.journal ? AuditScope::journal : key ? AuditScope::all_of_any_copy : AuditScope::all;
     auto report = audit(folder, scope, ProgressLine{"verify"}.callback());
     // The heads say that there was a ledger, so a folder without one has lost all that they cover.
     if (std::error_code ignored; key && !report && report.error().code == ErrorCode::folder_unusable &&
-                                 std::filesystem::is_directory(folder, ignored)) {
+                                 std::filesystem::is_directory(reachable(folder), ignored)) {
         AuditReport lost;
         lost.add({.text = report.error().message()});
         lost.difference = report.error().message();

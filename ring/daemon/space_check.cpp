@@ -6,6 +6,7 @@
 #include <cerrno>
 
 #include "ring/ledger/disk/durable_file.hpp"
+#include "ring/ledger/disk/privilege.hpp"
 #include "ring/ledger/journal/spares.hpp"
 
 namespace anel {
@@ -21,7 +22,7 @@ bool SpaceCheck::is_there() const {
 bool SpaceCheck::is_free() const {
     // A failed trial allocation holds the last free blocks for a moment, and a server on the same disk may need them.
     struct statvfs mount {};
-    if (::statvfs(folder_.c_str(), &mount) == 0 && mount.f_bavail * mount.f_frsize < bytes_) return false;
+    if (::statvfs(reachable(folder_).c_str(), &mount) == 0 && mount.f_bavail * mount.f_frsize < bytes_) return false;
     FileSystem files;
     const auto folders = open_folder_to_read(folder_);
     const int refusal = folders ? try_free_space(files, folders->data.get(), bytes_) : 0;

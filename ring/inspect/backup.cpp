@@ -12,6 +12,7 @@
 #include "ring/ledger/check_start.hpp"
 #include "ring/ledger/disk/durable_file.hpp"
 #include "ring/ledger/disk/errors.hpp"
+#include "ring/ledger/disk/privilege.hpp"
 #include "ring/ledger/markers.hpp"
 #include "ring/reading/opened_ledger.hpp"
 
@@ -78,6 +79,7 @@ Bytes page_of(std::initializer_list<std::pair<std::size_t, std::uint64_t>> words
 }
 
 Result<void> copy_journal(FileSystem& files, const Moment& moment, const Folders& to) {
+    const RightsFor writing{to.path};
     if (moment.untrimmed.mark) {
         const auto name = std::to_string(moment.untrimmed.mark->round.value);
         ANEL_TRY(copy_whole(files, moment.checkpoint.get(), to.checkpoint.get(), name));
@@ -106,6 +108,7 @@ Result<void> copy_output(FileSystem& files, const Moment& moment, const LedgerVi
     ANEL_TRY(copy_text_metadata(from, to, manifest, moment.index));
     if (manifest.back().number < newest.number) {
         manifest.push_back(newest);
+        const RightsFor writing{to.path};
         ANEL_TRY(write_manifest_entry(files, to.anel.get(), newest));
     }
     // The newest first: if the oldest files are removed meanwhile, the copy begins later, and has no gap.
@@ -114,16 +117,19 @@ Result<void> copy_output(FileSystem& files, const Moment& moment, const LedgerVi
         const bool last = one.number == newest.number;
         const auto read = [&](std::span<std::byte> into, std::uint64_t at) {
             progress("copying", done += into.size(), total);
+            const RightsFor reading{from.folders.path};
             return output.read(into, one.base + at);
         };
         const std::uint64_t bytes = (last ? moment.end.output_end : output.end_of(one.number)) - one.base;
         const bool is_there = last || (!ANEL_TRY(output.is_removed(one)) && ANEL_TRY(output.size_of(one)));
         if (const auto archive = is_there && !last ? output.archive_of(one) : std::nullopt) {
+            const RightsFor writing{to.path};
             ANEL_TRY(copy_whole(files, *archive, to.data.get(), archive_name(one.number)));
             progress("copying", done += bytes, total);
         } else if (is_there) {
             const auto name = last ? output_name : rotated_name(one.number);
             const auto rights = rights_of(from.folders.data.get(), last ? output_name : output.name_of(one));
+            const RightsFor writing{to.path};
             ANEL_TRY(copy_bytes(files, read, bytes, {}, to.data.get(), name, rights));
         }
     }
@@ -133,6 +139,7 @@ Result<void> copy_output(FileSystem& files, const Moment& moment, const LedgerVi
 /// Gives the copy the text that a reader of the original would take from the journal: that of the last round, whose
 /// holder may not have written it yet, and after a power cut that of all rounds since the checkpoint.
 Result<void> complete_output(FileSystem& files, const Moment& moment, const Folders& to) {
+    const RightsFor writing{to.path};
     Bytes buffer;
     for (std::size_t at = 0; const auto& segment : moment.segments) {
         const auto& end = moment.ends[at++];
@@ -160,6 +167,7 @@ Result<void> copy_rest(FileSystem& files, const Moment& moment, const LedgerView
     ANEL_TRY(copy_side_files(view, to, CopyPurpose::backup, moment.end.sequence));
     const Bytes words = page_of({{LedgerFile::named_segment_word, moment.untrimmed.newest.value}});
     const auto read = reader_of(view.file.fd(), "ledger");
+    const RightsFor writing{to.path};
     return copy_bytes(files, read, 2 * MappedPage::bytes, words, to.anel.get(), "ledger",
                       rights_of(view.file.fd(), ""));
 }
@@ -168,11 +176,12 @@ Result<void> copy_rest(FileSystem& files, const Moment& moment, const LedgerView
 
 Result<void> make_empty_folder(FileSystem& files, const std::filesystem::path& target,
                                const std::filesystem::path& original) {
+    const AsCaller caller;
     std::error_code problem;
     const bool made = ::mkdir(target.c_str(), rights_of(AT_FDCWD, original) | S_IRWXU) == 0;
     const int error = errno;
     // A new ext4 file system has this folder.
-    const bool empty = std::all_of(std::filesystem::directory_iterator{target, problem}, {},
+    const bool empty = std::all_of(std::filesystem::directory_iterator{reachable(target), problem}, {},
                                    [](const auto& there) { return there.path().filename() == "lost+found"; });
     if (!made && error != EEXIST) problem.assign(error, std::generic_category());
     if (problem || !empty) {
@@ -191,8 +200,10 @@ Result<BackupReport> backup(const std::filesystem::path& folder, const std::file
                             const Progress& progress) {
     FileSystem files;
     ANEL_TRY(open_to_read(files, folder));  // no target is made for a folder without a ledger
+    ANEL_TRY(add_target_folder(target));
     ANEL_TRY(make_empty_folder(files, target, folder));
     auto report = ANEL_TRY(copy_ledger(folder, target, progress));
+    const RightsFor writing{target};
     auto copy = ANEL_TRY(open_folder_to_read(target));
     ANEL_TRY(open_inner_folders(copy));
     ANEL_TRY(put_marker(files, copy, Marker::backup));
@@ -203,14 +214,16 @@ Result<BackupReport> copy_ledger(const std::filesystem::path& folder, const std:
                                  const Progress& progress) {
     allow_all_descriptors();  // a moment needs one for each segment
     FileSystem files;
+    const RightsFor reading{folder};
     auto from = ANEL_TRY(open_to_read(files, folder));
     const LedgerView view = from.view(files);
     auto moment = ANEL_TRY(hold_moment(view, from.output));
-    auto to = ANEL_TRY(open_folder_to_read(target));
-    ANEL_TRY(make_inner_folders(files, to));
+    auto to = ANEL_TRY(with_rights_for(target, [&] { return open_folder_to_read(target); }));
+    ANEL_TRY(with_rights_for(target, [&] { return make_inner_folders(files, to); }));
     ANEL_TRY(copy_journal(files, moment, to));
     ANEL_TRY(copy_rest(files, moment, view, from.output, to, progress));
-    auto check = ANEL_TRY(audit(target, AuditScope::all_of_any_copy, progress));
+    auto check =
+        ANEL_TRY(with_rights_for(target, [&] { return audit(target, AuditScope::all_of_any_copy, progress); }));
     if (check.failure) return tl::unexpected{*check.failure};
     const bool is_of_replica = ANEL_TRY(is_replica(from.folders));
     return BackupReport{

@@ -2,6 +2,7 @@
 
 #include "ring/keys/shared_key_files.hpp"
 #include "ring/ledger/check_start.hpp"
+#include "ring/ledger/disk/privilege.hpp"
 #include "ring/ledger/markers.hpp"
 #include "ring/ledger/output_settings.hpp"
 #include "ring/reading/reader_names.hpp"
@@ -10,7 +11,7 @@ namespace anel {
 
 Result<void> copy_text_metadata(const LedgerView& from, const Folders& to, const Manifest& manifest,
                                 const Descriptor& newest_index) {
-    ANEL_TRY(write_manifest(from.files, to.anel.get(), manifest));
+    ANEL_TRY(with_rights_for(to.path, [&] { return write_manifest(from.files, to.anel.get(), manifest); }));
     return copy_index(from.files, from.folders, to, manifest, newest_index);
 }
 

@@ -7,6 +7,7 @@
 #include "ring/inspect/ledger_files.hpp"
 #include "ring/ledger/disk/durable_file.hpp"
 #include "ring/ledger/disk/errors.hpp"
+#include "ring/ledger/disk/privilege.hpp"
 
 namespace anel {
 namespace {
@@ -132,7 +133,7 @@ Result<std::string> replace_ledger(const LedgerView& old, const OutputReader& ou
     auto aside = ANEL_TRY(free_name(old.folders));
     ANEL_TRY(void_unfinished_ledger(old.files, old.folders));
     std::error_code ignored;  // what an interrupted repair left; if it cannot be removed, the next step fails
-    std::filesystem::remove_all(old.folders.path / unfinished_ledger, ignored);
+    std::filesystem::remove_all(reachable(old.folders.path / unfinished_ledger), ignored);
     ANEL_TRY(make_inner_folders(old.files, fresh, unfinished_ledger));
     LedgerIdentity identity = old.file.identity();
     const auto purpose = id == identity.id ? CopyPurpose::take_over : CopyPurpose::adoption;

@@ -7,6 +7,7 @@
 
 #include "common/try.hpp"
 #include "ring/keys/key_files.hpp"
+#include "ring/ledger/disk/privilege.hpp"
 
 namespace anel {
 namespace {
@@ -46,7 +47,7 @@ ClientKeys ClientFolder::read() {
 }
 
 ClientKeys ClientFolder::scan(std::vector<std::string>& problems) {
-    const auto anel = data_ / ledger_folder;
+    const auto anel = reachable(data_ / ledger_folder);
     watch_.clear();
     ClientKeys keys;
     // The clients' folder may be made later, or replaced. Watch first and read second, so that no change is missed.
@@ -88,7 +89,7 @@ ClientKeys ClientFolder::scan(std::vector<std::string>& problems) {
     // With the clients' folder, nodes that were not given the secrets need keys, too.
     const bool has_secrets = std::ranges::any_of(*key_files, &ClientFile::is_secret);
     if (has_secrets && !is_named(folders->anel.get(), clients_folder).value_or(true)) {
-        const auto made = make_key_folder(files, *folders, folders->anel.get(), clients_folder);
+        const auto made = make_folder(files, *folders, folders->anel.get(), clients_folder);
         if (!made) missed("other nodes may serve clients without a key", made.error());
     }
     for (const auto& file : *key_files) {

@@ -9,6 +9,7 @@
 #include <span>
 
 #include "common/random_number.hpp"
+#include "ring/ledger/disk/privilege.hpp"
 
 namespace anel {
 namespace {
@@ -17,9 +18,10 @@ constexpr std::string_view ending = ".key";
 constexpr const char* page_secret = "page.token";
 constexpr std::size_t token_letters = 32;
 
-Result<void> copy_key(FileSystem& files, int from, int to, const std::string& name) {
+Result<void> copy_key(FileSystem& files, int from, const Folders& to, int folder, const std::string& name) {
     const auto text = ANEL_TRY(read_key_file(files, from, name));
-    if (!text.empty()) ANEL_TRY(write_key_file(files, to, name, text));
+    const RightsFor writing{to.path};
+    if (!text.empty()) ANEL_TRY(write_key_file(files, folder, name, text));
     return {};
 }
 
@@ -53,18 +55,19 @@ Result<void> check_metadata(const Certificate& certificate) {
 }
 
 Result<Certificate> read_client(const std::filesystem::path& file, bool is_secret) {
+    const auto reached = reachable(file);
     std::error_code ignored;
     // Compose mounts each secret by itself, so the container still sees a file that was deleted on the host.
-    if (hard_link_count(file, ignored) == 0) {
+    if (hard_link_count(reached, ignored) == 0) {
         return failure(ErrorCode::malformed, fmt::format("{} was deleted or replaced on the host", file.string()));
     }
     // A pipe would stop the node that reads it, and no node would notice that the target of a link was deleted. The
     // secrets of Kubernetes are links, but it changes their folder with each update.
-    const auto kind = is_secret ? status(file, ignored) : symlink_status(file, ignored);
+    const auto kind = is_secret ? status(reached, ignored) : symlink_status(reached, ignored);
     if (exists(kind) && !is_regular_file(kind)) {
         return failure(ErrorCode::malformed, fmt::format("{} is not a plain file", file.string()));
     }
-    return read_certificate(file);
+    return read_stored_certificate(file);
 }
 
 /// Reads the files of these clients in `own_folder`, and then those among the secrets.
@@ -93,15 +96,9 @@ Result<std::vector<ClientFile>> with_secret_clients(const std::filesystem::path&
 
 }  // namespace
 
-void give_to_owner(int fd, int folder) {
-    struct stat owner {};
-    if (::fstat(folder, &owner) == 0) static_cast<void>(!::fchown(fd, owner.st_uid, owner.st_gid));
-}
-
 Result<NewFile> new_key_file(FileSystem& files, int folder, const std::string& name, std::string_view text) {
     const mode_t mode = name.ends_with(ending) ? 0666 : 0600;
     auto file = ANEL_TRY(NewFile::create(files, folder, {.kind = "key", .what = name, .mode = mode}));
-    give_to_owner(file.fd(), folder);
     ANEL_TRY(file.append({as_bytes(text)}));
     return file;
 }
@@ -134,10 +131,16 @@ Result<std::vector<std::string>> key_names_in(int parent, const char* path, cons
     return names;
 }
 
-Result<Descriptor> make_key_folder(FileSystem& files, const Folders& folders, int parent, const char* name) {
-    auto made = make_folder(files, folders, parent, name);
-    if (made) give_to_owner(made->get(), parent);
-    return made;
+Result<Certificate> read_stored_certificate(const std::filesystem::path& file) {
+    constexpr std::size_t bytes_max = 64 * 1024;
+    const Descriptor fd{open_at(AT_FDCWD, file.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC)};
+    if (!fd.valid()) return io_failure("read " + file.string(), errno);
+    std::string text(bytes_max, '\0');
+    text.resize(ANEL_TRY(read_at(fd.get(), std::as_writable_bytes(std::span{text}), 0, file.string())));
+    return parse_certificate(text).map_error([&](Error error) {
+        error.cause = fmt::format("{} is not a key file: {}", file.string(), error.cause);
+        return error;
+    });
 }
 
 Result<Folders> open_key_folders(const std::filesystem::path& data) {
@@ -158,7 +161,7 @@ Result<Certificate> server_certificate(FileSystem& files, const Folders& folders
     // If only the secret half is gone, a new pair would lock out every client.
     if (path != secret_ring_key && !ANEL_TRY(is_named(folders.anel.get(), server_public)))
         ANEL_TRY(write_missing_key(files, folders.anel.get(), server_secret, text_of(fresh)));
-    auto pair = ANEL_TRY(read_certificate(path));
+    auto pair = ANEL_TRY(read_stored_certificate(path));
     if (pair.secret_key.empty()) {
         return failure(ErrorCode::malformed, fmt::format("{} has no secret-key", path.string()));
     }
@@ -173,7 +176,7 @@ Result<Certificate> status_certificate(FileSystem& files, const Folders& folders
 
 std::optional<Certificate> read_status_certificate(const std::filesystem::path& data) {
     const auto anel = data / ledger_folder;
-    if (std::error_code ignored; !exists(anel / clients_folder, ignored)) return std::nullopt;
+    if (std::error_code ignored; !exists(reachable(anel / clients_folder), ignored)) return std::nullopt;
     auto own = read_client(anel / status_key_file, false);
     const auto server = read_client(anel / server_public, false);
     if (!own || own->secret_key.empty() || !server) return std::nullopt;
@@ -220,7 +223,7 @@ Result<bool> let_in(FileSystem& files, const Folders& folders, const std::string
                     const Certificate& certificate) {
     const int anel = folders.anel.get();
     const auto write_into = [&](const std::string& folder_name) -> Result<bool> {
-        const auto folder = ANEL_TRY(make_key_folder(files, folders, anel, folder_name.c_str()));
+        const auto folder = ANEL_TRY(make_folder(files, folders, anel, folder_name.c_str()));
         return write_key_file(files, folder.get(), file_of(name), text_of(certificate));
     };
     if (ANEL_TRY(is_named(anel, clients_folder))) return write_into(clients_folder);
@@ -232,7 +235,7 @@ Result<bool> let_in(FileSystem& files, const Folders& folders, const std::string
         return true;
     }
     std::error_code ignored;
-    std::filesystem::remove_all(folders.path / ledger_folder / hidden, ignored);
+    std::filesystem::remove_all(reachable(folders.path / ledger_folder / hidden), ignored);
     return written ? write_into(clients_folder) : written;  // another first key may have been quicker
 }
 
@@ -249,13 +252,14 @@ Result<bool> shut_out(FileSystem& files, const Folders& folders, const std::stri
 
 Result<void> copy_keys(FileSystem& files, const Folders& from, const Folders& to) {
     for (const auto* name : {server_secret, server_public, page_secret}) {
-        ANEL_TRY(copy_key(files, from.anel.get(), to.anel.get(), name));
+        ANEL_TRY(copy_key(files, from.anel.get(), to, to.anel.get(), name));
     }
     const auto names = ANEL_TRY(clients_let_in(from));
     const auto old = ANEL_TRY(open_clients(from));
     if (!old.valid()) return {};
-    const auto fresh = ANEL_TRY(make_key_folder(files, to, to.anel.get(), clients_folder));
-    for (const auto& name : names) ANEL_TRY(copy_key(files, old.get(), fresh.get(), file_of(name)));
+    const auto fresh =
+        ANEL_TRY(with_rights_for(to.path, [&] { return make_folder(files, to, to.anel.get(), clients_folder); }));
+    for (const auto& name : names) ANEL_TRY(copy_key(files, old.get(), to, fresh.get(), file_of(name)));
     return {};
 }
 

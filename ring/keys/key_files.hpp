@@ -29,16 +29,10 @@ inline constexpr const char* nobody_has_a_key =
 /// Opens a data folder and its `.anel`. `folder_unusable`: it has none.
 [[nodiscard]] Result<Folders> open_key_folders(const std::filesystem::path& data);
 
-/// Makes `.anel` or a folder in it, if it is not there. If root makes it, it gets the owner of the folder above,
-/// because the nodes may run as another user.
-[[nodiscard]] Result<Descriptor> make_key_folder(FileSystem& files, const Folders& folders, int parent,
-                                                 const char* name);
+/// As read_certificate(), for a file in the data folder or among the secrets. It waits for no pipe.
+[[nodiscard]] Result<Certificate> read_stored_certificate(const std::filesystem::path& file);
 
-/// If root makes a file, the nodes may run as another user and still have to use it. So the file gets the owner of its
-/// folder. Only root can change an owner; for anybody else this does nothing.
-void give_to_owner(int fd, int folder);
-
-/// Makes a durable file that belongs to the owner of its folder. Others may read it only if its name ends in ".key".
+/// Makes a durable file. Others may read it only if its name ends in ".key".
 /// False: the name is taken.
 [[nodiscard]] Result<bool> write_key_file(FileSystem& files, int folder, const std::string& name,
                                           std::string_view text);

@@ -7,6 +7,7 @@
 #include <chrono>
 
 #include "common/random_number.hpp"
+#include "ring/ledger/disk/privilege.hpp"
 
 namespace anel {
 namespace {
@@ -46,7 +47,7 @@ Result<std::vector<std::string>> show_keys(FileSystem& files, const Folders& fol
     // With this order, if the folder is closed before and after, a copy made at any moment in between is closed, too.
     if (set.is_closed()) {
         ANEL_TRY(replace_key_file(files, anel, server_public, text_of({.public_key = set.server()})));
-        if (!ANEL_TRY(is_named(anel, clients_folder))) ANEL_TRY(make_key_folder(files, folders, anel, clients_folder));
+        if (!ANEL_TRY(is_named(anel, clients_folder))) ANEL_TRY(make_folder(files, folders, anel, clients_folder));
     }
     const auto there = ANEL_TRY(clients_let_in(folders));
     for (const auto& name : there) {
@@ -64,12 +65,13 @@ Result<std::vector<std::string>> show_keys(FileSystem& files, const Folders& fol
 
 Result<void> copy_shared_keys(FileSystem& files, const Folders& from, const Folders& to) {
     const auto text = ANEL_TRY(read_key_file(files, from.anel.get(), shared_keys_file));
+    const RightsFor writing{to.path};
     if (!text.empty()) ANEL_TRY(replace_key_file(files, to.anel.get(), shared_keys_file, text));
     return {};
 }
 
 Result<std::string> add_key_change(FileSystem& files, const Folders& folders, const KeySet& change) {
-    const auto folder = ANEL_TRY(make_key_folder(files, folders, folders.anel.get(), key_changes_folder));
+    const auto folder = ANEL_TRY(make_folder(files, folders, folders.anel.get(), key_changes_folder));
     const auto now = std::chrono::system_clock::now().time_since_epoch().count();
     auto name = fmt::format("{:016x}-{:016x}", now, random_number());
     ANEL_TRY(write_key_file(files, folder.get(), name + ".key", to_text(SharedKeys{.set = change})));
@@ -97,7 +99,7 @@ Result<void> remove_key_change(FileSystem& files, const Folders& folders, const 
 Result<KeyPair> read_ring_pair(const Folders& folders, const std::string& server) {
     const auto path = server_secret_path(folders);
     constexpr auto hint = "copy it there from a machine that serves, for the node's user alone; no restart is needed";
-    const auto pair = read_certificate(path);
+    const auto pair = read_stored_certificate(path);
     if (!pair) {
         return failure(pair.error().code, fmt::format("it lacks the ring's secret key ({})", pair.error().message()),
                        hint);

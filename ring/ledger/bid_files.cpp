@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <array>
+#include "ring/ledger/disk/privilege.hpp"
 
 namespace anel {
 
@@ -13,7 +14,7 @@ BidFiles::BidFiles(FileSystem& files, const std::filesystem::path& data, NodeId 
 }
 
 void BidFiles::find_folder() {
-    files_.make_folder(AT_FDCWD, path_.c_str(), 0777);  // if this fails, the open below decides
+    files_.make_folder(AT_FDCWD, reachable(path_).c_str(), 0777);  // if this fails, the open below decides
     folder_ = Descriptor{files_.open(AT_FDCWD, path_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC, 0)};
 }
 

@@ -1,14 +1,14 @@
 #include "ring/ledger/output_settings.hpp"
 
 #include <fcntl.h>
-#include <sys/file.h>
 
 #include <array>
-#include <cerrno>
 
 #include "ring/ledger/disk/durable_file.hpp"
 #include "ring/ledger/disk/errors.hpp"
 #include "ring/ledger/disk/file_header.hpp"
+#include "ring/ledger/disk/file_lock.hpp"
+#include "ring/ledger/disk/privilege.hpp"
 
 namespace anel {
 namespace {
@@ -71,9 +71,7 @@ Result<void> seed_settings(FileSystem& files, const Folders& folders, const Outp
 }
 
 Result<Descriptor> lock_settings(FileSystem& files, const Folders& folders) {
-    auto locked = ANEL_TRY(open_existing(files, folders.anel.get(), ".", O_RDONLY | O_DIRECTORY));
-    if (::flock(locked.get(), LOCK_EX) != 0) return io_failure(fmt::format("lock {}", settings_path), errno);
-    return locked;
+    return lock_out_other_writers(files, folders.anel.get());
 }
 
 Result<void> replace_settings(FileSystem& files, const Folders& folders, const OutputSettings& settings) {
@@ -87,6 +85,7 @@ Result<void> replace_settings(FileSystem& files, const Folders& folders, const O
 
 Result<void> copy_settings(FileSystem& files, const Folders& from, const Folders& to) {
     const auto fd = ANEL_TRY(open_existing(files, from.anel.get(), settings_name, O_RDONLY | O_NONBLOCK));
+    const RightsFor writing{to.path};
     return fd.valid() ? copy_whole(files, fd.get(), to.anel.get(), settings_name) : Result<void>{};
 }
 

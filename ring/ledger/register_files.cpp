@@ -16,8 +16,11 @@
 
 #include "common/lines.hpp"
 #include "common/reading/cursor.hpp"
+#include "ring/ledger/disk/durable_file.hpp"
 #include "ring/ledger/disk/errors.hpp"
+#include "ring/ledger/disk/file_lock.hpp"
 #include "ring/ledger/disk/files.hpp"
+#include "ring/ledger/disk/privilege.hpp"
 
 namespace anel {
 namespace {
@@ -29,23 +32,45 @@ constexpr std::size_t file_bytes = 512;
 constexpr auto beats_name = "beat";
 constexpr off_t beat_bytes_max = 4096;
 
-/// A lock on the whole file that belongs to the open descriptor, and not to the process as older POSIX locks do.
-struct flock whole_file() {
-    struct flock lock {};
-    lock.l_type = F_WRLCK;
-    lock.l_whence = SEEK_SET;
-    return lock;
+/// Whether a node holds the lock. A reader cannot pretend that.
+bool is_locked(int fd) { return is_write_locked(fd, whole_file); }
+
+/// Opens the file of a node that may be alive. Invalid: there is none.
+Descriptor open_entry(int folder, NodeId node) {
+    return Descriptor{
+        ::openat(folder, std::to_string(node.value).c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC)};
 }
 
-bool take_lock(int fd) {
-    auto lock = whole_file();
-    return ::fcntl(fd, F_OFD_SETLK, &lock) == 0;
+Descriptor open_register(const std::filesystem::path& folder) {
+    if (!enter_data_folder(folder)) return {};
+    return Descriptor{
+        open_guarded(AT_FDCWD, (folder / ".anel" / "nodes").c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC, 0)};
 }
 
-/// Whether somebody else holds the lock.
-bool is_locked(int fd) {
-    auto lock = whole_file();
-    return ::fcntl(fd, F_OFD_GETLK, &lock) == 0 && lock.l_type != F_UNLCK;
+bool has_name(int file, int folder, const std::string& name) {
+    const auto status = status_at(file, "");
+    return status && status_if_same(folder, name.c_str(), status->inode);
+}
+
+/// Takes the lock of an id. A reader may have locked the file of a dead node; then a new file takes its place.
+/// @return invalid: another process has the id, or is taking it
+Result<Descriptor> lock_entry(Descriptor file, int folder, const std::string& name) {
+    const auto lock = lock_range(file.get(), LockKind::exclusive, whole_file);
+    if (lock == Lock::taken && has_name(file.get(), folder, name)) return file;
+    if (lock != Lock::busy || is_locked(file.get())) return Descriptor{};
+    FileSystem files;
+    const auto anel = ANEL_TRY(open_existing(files, folder, "..", O_RDONLY | O_DIRECTORY));
+    const auto alone = ANEL_TRY(lock_out_other_writers(files, anel.get()));
+    // With our own read lock no node gets the old file, even if the reader lets go now.
+    if (lock_range(file.get(), LockKind::shared, whole_file) != Lock::taken || !has_name(file.get(), folder, name))
+        return Descriptor{};
+    // No reader may open the new file before it is locked.
+    auto fresh =
+        ANEL_TRY(NewFile::create(files, folder, {.kind = "node", .what = ".anel/nodes/" + name, .mode = 0600}));
+    if (lock_range(fresh.fd(), LockKind::exclusive, whole_file) != Lock::taken) return Descriptor{};
+    ::fchmod(fresh.fd(), ANEL_TRY(status_of(file.get(), name)).rights);
+    ANEL_TRY(fresh.replace(name));
+    return fresh.release();
 }
 
 tl::unexpected<Error> cannot_use(const std::string& path, int error) {
@@ -58,7 +83,7 @@ tl::unexpected<Error> cannot_use(const std::string& path, int error) {
 Result<RegisterFiles> RegisterFiles::open(const std::filesystem::path& folder) {
     RegisterFiles all;
     all.path_ = (folder / ".anel" / "nodes").string();
-    if (::mkdir(all.path_.c_str(), 0777) != 0 && errno != EEXIST) return cannot_use(all.path_, errno);
+    if (::mkdir(reachable(all.path_).c_str(), 0777) != 0 && errno != EEXIST) return cannot_use(all.path_, errno);
     all.folder_ = Descriptor{open_at(AT_FDCWD, all.path_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
     if (!all.folder_.valid()) return cannot_use(all.path_, errno);
     all.beats_ = Descriptor{open_at(all.folder_.get(), beats_name, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0666)};
@@ -68,14 +93,14 @@ Result<RegisterFiles> RegisterFiles::open(const std::filesystem::path& folder) {
 
 Registrations RegisterFiles::living_in(const std::filesystem::path& folder) {
     RegisterFiles all;
-    all.folder_ = Descriptor{::open((folder / ".anel" / "nodes").c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
+    all.folder_ = open_register(folder);
     return all.folder_.valid() ? all.refresh() : Registrations{};
 }
 
 bool RegisterFiles::has_node(const std::filesystem::path& folder) {
+    const auto nodes = open_register(folder);
     for (NodeId node{0}; node.value < limits::nodes_max; node = node.next()) {
-        const auto path = folder / ".anel" / "nodes" / std::to_string(node.value);
-        const Descriptor file{::open(path.c_str(), O_RDONLY | O_NOFOLLOW | O_CLOEXEC)};
+        const auto file = open_entry(nodes.get(), node);
         if (file.valid() && is_locked(file.get())) return true;
     }
     return false;
@@ -95,7 +120,8 @@ Result<NodeId> RegisterFiles::take_id(std::optional<NodeId> wanted) {
         const auto name = std::to_string(node.value);
         Descriptor file{open_at(folder_.get(), name.c_str(), O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0666)};
         if (!file.valid()) return cannot_use(fmt::format("{}/{}", path_, name), errno);
-        if (take_lock(file.get())) {
+        file = ANEL_TRY(lock_entry(std::move(file), folder_.get(), name));
+        if (file.valid()) {
             // Erase what the last node with this id wrote.
             ANEL_TRY(write(file.get(), node, {}));
             files_[node.value] = std::move(file);
@@ -121,7 +147,7 @@ Result<NodeId> RegisterFiles::take_id(std::optional<NodeId> wanted) {
 void RegisterFiles::watch_folder() {
     watch_ = Descriptor{file_call({.kind = FileCall::watch}, [] { return ::inotify_init1(IN_NONBLOCK | IN_CLOEXEC); })};
     constexpr auto changes = IN_MODIFY | IN_CREATE | IN_DELETE | IN_DELETE_SELF | IN_MOVE | IN_MOVE_SELF;
-    if (::inotify_add_watch(watch_.get(), path_.c_str(), changes) < 0) watch_ = Descriptor{};
+    if (::inotify_add_watch(watch_.get(), reachable(path_).c_str(), changes) < 0) watch_ = Descriptor{};
 }
 
 Result<void> RegisterFiles::write(int fd, NodeId node, std::string text) const {
@@ -134,15 +160,15 @@ bool RegisterFiles::is_in_place() const {
     struct stat own {};
     struct stat there {};
     const auto name = std::to_string(self_->value);
-    return ::fstat(files_[self_->value].get(), &own) == 0 && ::stat((path_ + "/" + name).c_str(), &there) == 0 &&
-           own.st_ino == there.st_ino;
+    return ::fstat(files_[self_->value].get(), &own) == 0 &&
+           ::stat(reachable(path_ + "/" + name).c_str(), &there) == 0 && own.st_ino == there.st_ino;
 }
 
 Result<void> RegisterFiles::sign_on(const Registration& own) {
     if (!self_) return {};  // it has signed off
     if (!is_in_place()) {
         const auto ledger = std::filesystem::path{path_}.parent_path();
-        if (::access(ledger.c_str(), F_OK) != 0) {
+        if (::access(reachable(ledger).c_str(), F_OK) != 0) {
             return modified_externally(fmt::format("{} was removed while the ring ran", ledger.string()),
                                        hints::put_back(ledger.parent_path()));
         }
@@ -175,8 +201,7 @@ std::optional<Registration> RegisterFiles::read(NodeId node) {
     if (!file.valid() || !is_locked(file.get())) {
         // Somebody may have removed the file that was open here, and the node that started since has made another one.
         // This does not wait for a free descriptor: a newcomer that is missed now calls again.
-        file =
-            Descriptor{::openat(folder_.get(), std::to_string(node.value).c_str(), O_RDONLY | O_NOFOLLOW | O_CLOEXEC)};
+        file = open_entry(folder_.get(), node);
         if (!file.valid() || !is_locked(file.get())) return std::nullopt;
     }
     std::string text(file_bytes, ' ');

@@ -11,9 +11,9 @@
 #include <cstring>
 
 #include "common/certificate.hpp"
-#include "ring/keys/key_files.hpp"
 #include "ring/ledger/disk/durable_file.hpp"
 #include "ring/ledger/disk/mapped_page.hpp"
+#include "ring/ledger/disk/privilege.hpp"
 
 namespace anel {
 namespace {
@@ -62,7 +62,6 @@ Result<void> sync_cursor(FileSystem& files, int fd, const std::string& name) {
 
 /// A reader may run as another user than retention, which writes to its file. So the folder's writers may write it.
 void share_with_writers(int fd, int folder) {
-    give_to_owner(fd, folder);
     struct stat own {};
     struct stat above {};
     if (::fstat(fd, &own) != 0 || ::fstat(folder, &above) != 0) return;
@@ -151,6 +150,7 @@ Result<bool> remove_reader(FileSystem& files, const Folders& folders, const std:
 
 Result<void> copy_readers(FileSystem& files, const Folders& from, const Folders& to, Sequence end) {
     auto readers = ANEL_TRY(list_readers(files, from));
+    const RightsFor writing{to.path};
     for (auto& reader : readers) {
         reader.committed_to = std::min(reader.committed_to, end);
         ANEL_TRY(make_reader(files, to, reader));

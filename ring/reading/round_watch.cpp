@@ -6,6 +6,7 @@
 #include <thread>
 
 #include "ring/ledger/disk/folder.hpp"
+#include "ring/ledger/disk/privilege.hpp"
 
 namespace anel {
 
@@ -13,7 +14,7 @@ RoundWatch::RoundWatch(const std::filesystem::path& folder) : file_{folder / led
 
 void RoundWatch::rearm() {
     watch_.clear();
-    is_armed_ = watch_.add(file_, IN_ACCESS);  // each time, because a restore or a repair replaces the file
+    is_armed_ = watch_.add(reachable(file_), IN_ACCESS);  // each time, because a restore or a repair replaces the file
     armed_at_ = std::chrono::steady_clock::now();
 }
 

@@ -6,6 +6,7 @@
 #include "ring/inspect/repair.hpp"
 #include "ring/ledger/check_start.hpp"
 #include "ring/ledger/disk/errors.hpp"
+#include "ring/ledger/disk/privilege.hpp"
 #include "ring/reading/opened_ledger.hpp"
 
 namespace anel {
@@ -64,7 +65,7 @@ Result<bool> LocalCopy::take_over() const {
     const auto taken = ANEL_TRY(repair(taking_over(options_.folder, options_.boot)));
     if (!taken.old_ledger) return false;
     std::error_code ignored;  // it says the same as the new one
-    std::filesystem::remove_all(options_.folder / *taken.old_ledger, ignored);
+    std::filesystem::remove_all(reachable(options_.folder / *taken.old_ledger), ignored);
     return true;
 }
 

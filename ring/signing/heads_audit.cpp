@@ -8,6 +8,7 @@
 
 #include "common/utc_time.hpp"
 #include "ring/ledger/disk/env.hpp"
+#include "ring/ledger/disk/privilege.hpp"
 #include "ring/reading/folder_reader.hpp"
 #include "ring/signing/heads_folder.hpp"
 #include "ring/signing/stray_text.hpp"
@@ -296,7 +297,7 @@ Result<HeadsReport> audit_heads(const std::filesystem::path& folder, const std::
                                 const PublicKey& key, const Progress& progress) {
     HeadsReport of_heads;
     // The heads are read first, so the ledger has all that they cover.
-    const auto files = ANEL_TRY(read_heads(heads, key, of_heads));
+    const auto files = ANEL_TRY(as_caller([&] { return read_heads(heads, key, of_heads); }));
     if (files.empty()) return of_heads;
     FolderReader reader{folder};
     auto report = audit_messages(reader, files, of_heads, progress);

@@ -2,7 +2,6 @@
 
 #include <fcntl.h>
 #include <fmt/format.h>
-#include <sys/file.h>
 
 #include <cerrno>
 #include <cstring>
@@ -13,6 +12,8 @@
 #include "common/lines.hpp"
 #include "common/random_number.hpp"
 #include "common/utc_time.hpp"
+#include "ring/ledger/disk/file_lock.hpp"
+#include "ring/ledger/disk/privilege.hpp"
 
 namespace anel::signing {
 namespace {
@@ -58,12 +59,12 @@ Result<SignerState> parse_state(std::string_view text, const PublicKey& key) {
 }  // namespace
 
 Result<Signer> Signer::open(FileSystem& files, const std::filesystem::path& folder, SigningKey key) {
-    Descriptor locked{::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
+    Descriptor locked{open_at(AT_FDCWD, folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
     if (!locked.valid() || ::faccessat(locked.get(), ".", W_OK, AT_EACCESS) != 0) {
         return refuse_heads(folder, std::strerror(errno));
     }
-    if (::flock(locked.get(), LOCK_EX | LOCK_NB) != 0) {
-        return refuse_heads(folder, errno == EWOULDBLOCK ? "another anel sign is using it" : std::strerror(errno));
+    if (const auto lock = lock_file(locked.get(), LockKind::exclusive); lock != Lock::taken) {
+        return refuse_heads(folder, lock == Lock::busy ? "another anel sign is using it" : std::strerror(errno));
     }
     Signer signer{files, folder, std::move(locked), std::move(key)};
     ANEL_TRY(signer.load());
@@ -133,6 +134,7 @@ ReadResult<void> Signer::take(const ReadBatch& batch) {
 
 Result<void> Signer::sign() {
     if (state_.cursor.sequence == signed_cursor_.sequence) return {};
+    const AsCaller caller;
     auto head = sign_head(state_.origin, state_.tree, key_);
     ANEL_TRY(replace_file(*files_, folder_ / signer_state_name, state_text(state_, head)));
     ANEL_TRY(replace_file(*files_, folder_ / newest_head_name, head.note));
@@ -143,6 +145,7 @@ Result<void> Signer::sign() {
 
 // The stored state still has the old range. So after a crash in here, the next round ends it once more.
 Result<void> Signer::end_range() {
+    const AsCaller caller;
     ANEL_TRY(sign());
     const auto month = utc_text(state_.wall_us).substr(0, std::strlen("2026-12"));
     const bool is_there = files_->make_folder(locked_.get(), month.c_str(), 0777) == 0 || errno == EEXIST;

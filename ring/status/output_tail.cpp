@@ -1,7 +1,12 @@
 #include "ring/status/output_tail.hpp"
 
+#include <fcntl.h>
+
 #include <algorithm>
-#include <fstream>
+#include <span>
+
+#include "ring/ledger/disk/files.hpp"
+#include "ring/ledger/disk/privilege.hpp"
 
 namespace anel {
 namespace {
@@ -21,15 +26,13 @@ std::string cut(std::string line) {
 }  // namespace
 
 OutputTail read_output_tail(const std::string& path, std::size_t lines_max) {
-    std::ifstream file{path, std::ios::binary | std::ios::ate};
-    if (!file) return {};
-    const auto bytes = static_cast<std::uint64_t>(std::max<std::streamoff>(file.tellg(), 0));
-    const auto from = bytes - std::min(bytes, tail_bytes);
-    file.seekg(static_cast<std::streamoff>(from));
-    OutputTail tail{bytes, {}};
-    std::string text(bytes - from, '\0');
-    file.read(text.data(), static_cast<std::streamsize>(text.size()));
-    text.resize(static_cast<std::size_t>(file.gcount()));
+    const Descriptor file{open_guarded(AT_FDCWD, path.c_str(), O_RDONLY | O_CLOEXEC, 0)};
+    const auto status = file.valid() ? status_at(file.get(), "") : std::nullopt;
+    if (!status) return {};
+    const auto from = status->bytes - std::min(status->bytes, tail_bytes);
+    OutputTail tail{status->bytes, {}};
+    std::string text(status->bytes - from, '\0');
+    text.resize(read_at(file.get(), std::as_writable_bytes(std::span{text}), from, path).value_or(0));
     // Skip what may be the rest of a longer line at the beginning, and an unfinished line at the end.
     std::size_t at = from == 0 ? 0 : text.find('\n') + 1;
     for (auto end = text.find('\n', at); end != std::string::npos; end = text.find('\n', at)) {

@@ -156,7 +156,7 @@ class Advice(WithRing):
         (self.data / ".anel" / "file").symlink_to(others[0])
         (self.data / ".anel" / "second name").hardlink_to(others[1])
         os.chown(self.data / "output.txt", 0, 0)
-        self.anel("settings", "--retention-days", "30")
+        self.anel("repair", code=2)  # it refuses the links
         self.assertEqual((self.data / "output.txt").stat().st_uid, NOBODY)
         self.assertEqual({one.stat().st_uid for one in [outside.parent, outside, *others]}, {0})
 

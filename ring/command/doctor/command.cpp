@@ -10,10 +10,12 @@
 #include "common/try.hpp"
 #include "ring/command/commands.hpp"
 #include "ring/command/doctor/checks.hpp"
+#include "ring/command/files_of_root.hpp"
 #include "ring/command/print_json.hpp"
 #include "ring/daemon/clock.hpp"
 #include "ring/daemon/command_line.hpp"
 #include "ring/ledger/disk/folder.hpp"
+#include "ring/ledger/disk/privilege.hpp"
 
 namespace anel::command {
 namespace {
@@ -62,11 +64,11 @@ doctor::Findings check_package(const Settings& settings) {
     doctor::Findings findings;
     const auto here = package_nodes_of(settings.data);
     if (here.empty()) return findings;
-    if (const auto count = count_files_of_root(settings.data); count > 0) {
+    if (const auto [count, kept] = count_files_of_root(settings.data); count > 0) {
         findings.push_back(
             {fail, "owner", settings.data,
-             fmt::format("{} files are root's, and the nodes cannot use them: stop all nodes and run anel repair {}",
-                         count, settings.data)});
+             fmt::format("{} files are root's, and the nodes cannot use them: stop all nodes and run {} {}", count,
+                         kept == 0 ? "anel repair" : "chown -R anel:anel", settings.data)});
     }
     std::map<std::string, std::string> file_of_port;
     for (auto& node : package_nodes()) {
@@ -114,6 +116,7 @@ int run(const DoctorOptions& options) {
     if (!package_nodes_of(settings->data).empty() && ::access(settings->data.c_str(), W_OK) != 0 && errno == EACCES)
         return fail("doctor", fmt::format("{} belongs to the package's user: run sudo anel doctor", settings->data),
                     exit_usage);
+    if (const auto entered = enter_data_folder(settings->data); !entered) return fail("doctor", entered.error());
     if (options.file_system) return report({doctor::check_file_system(settings->data)}, options);
     const auto clients = options.nodes.empty() ? std::vector<std::string>{} : client::parse_nodes(options.nodes);
     if (!clients) return fail("doctor", "--nodes: " + clients.error().text, exit_usage);

@@ -3,6 +3,7 @@
 
 #include "ring/command/doctor/checks.hpp"
 #include "ring/keys/shared_key_files.hpp"
+#include "ring/ledger/disk/privilege.hpp"
 
 namespace anel::command::doctor {
 namespace {
@@ -11,7 +12,7 @@ namespace {
 void check_who_reads(const std::filesystem::path& path, Findings& findings) {
     struct stat status {};
     const bool is_mounted = path == secret_ring_key;
-    if (::stat(path.c_str(), &status) != 0 || (status.st_mode & (is_mounted ? 0007U : 0077U)) == 0) return;
+    if (::stat(reachable(path).c_str(), &status) != 0 || (status.st_mode & (is_mounted ? 0007U : 0077U)) == 0) return;
     const auto hint = is_mounted ? "mount it with mode 0440 (defaultMode), and the node's group (fsGroup)"
                                  : fmt::format("chmod 600 {}", path.string());
     findings.push_back({Level::warn, "secret key", path.string(),
@@ -51,8 +52,9 @@ Findings check_secret_key(const std::string& data) {
         findings.push_back({Level::fail, "client keys", data, shared.error().message()});
     } else if (*shared) {
         check_shared_keys(*folders, **shared, findings);
-    } else if (keys_are_needed(*folders).value_or(false) && exists(own.parent_path() / server_public, ignored) &&
-               !exists(server_secret_path(*folders), ignored)) {
+    } else if (keys_are_needed(*folders).value_or(false) &&
+               exists(reachable(own.parent_path() / server_public), ignored) &&
+               !exists(reachable(server_secret_path(*folders)), ignored)) {
         findings.push_back(
             {Level::fail, "secret key", data,
              fmt::format(".anel/{} is missing, so a node that starts serves nobody: put it back", server_secret)});

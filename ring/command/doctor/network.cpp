@@ -1,3 +1,4 @@
+#include <fcntl.h>
 #include <fmt/format.h>
 #include <netdb.h>
 #include <sys/socket.h>
@@ -17,6 +18,7 @@
 #include "ring/core/version.hpp"
 #include "ring/daemon/own_address.hpp"
 #include "ring/keys/key_files.hpp"
+#include "ring/ledger/disk/privilege.hpp"
 #include "ring/ledger/journal/ledger_file.hpp"
 #include "ring/ledger/markers.hpp"
 #include "ring/replicated/own_log.hpp"
@@ -72,7 +74,8 @@ Finding judge_living(const std::string& what, const Registration& at, const Node
 /// Checks that as many nodes run on this data folder as should.
 /// @param expected  the highest number that this program or a running node was given
 Finding judge_number(const Settings& settings, std::size_t running, std::size_t expected) {
-    if (::access((settings.data + "/.anel/nodes").c_str(), R_OK) != 0 && errno != ENOENT) {
+    if (::faccessat(AT_FDCWD, reachable(settings.data + "/.anel/nodes").c_str(), R_OK, AT_EACCESS) != 0 &&
+        errno != ENOENT) {
         return {Level::warn, "nodes", settings.data, "only a user who may read there can see them; try anel status"};
     }
     if (expected == 0) {
@@ -232,7 +235,7 @@ Findings check_network(const std::vector<Settings>& nodes, const std::vector<std
 Finding check_ledger(const std::string& address, const std::string& data) {
     const auto engine = *parse_engine_address(address);
     const auto where = hide_passwords(address);
-    const auto found = check_servers(engine);
+    const auto found = as_caller([&] { return check_servers(engine); });  // it reads the files of the login
     if (!found) return {Level::fail, "ledger", where, found.error().message()};
     if (const auto mismatch = mismatch_in(data, engine.name, found->ledger)) {
         return {mismatch->passes ? Level::warn : Level::fail, "ledger", where,

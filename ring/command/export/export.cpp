@@ -15,6 +15,7 @@
 #include "ring/command/moved_folder.hpp"
 #include "ring/command/print_json.hpp"
 #include "ring/command/progress_line.hpp"
+#include "ring/ledger/disk/privilege.hpp"
 #include "ring/reading/folder_reader.hpp"
 
 namespace anel::command {
@@ -194,7 +195,7 @@ int run(const ExportFlags& flags) {
     if (const auto folder = open_folder_to_read(flags.folder); !folder) return fail("export", folder.error());
     warn_if_moved("export", flags.folder);
     FileWatch arrivals;
-    arrivals.add(flags.folder, IN_CREATE | IN_MOVED_TO);
+    arrivals.add(reachable(flags.folder), IN_CREATE | IN_MOVED_TO);
     const auto target = ExportFolder::open(flags.target, flags.row_format());
     if (!target) return fail("export", target.error());
     for (Exporter exporter{flags, *target};; arrivals.wait(check_interval)) {

@@ -2,7 +2,6 @@
 
 #include <fcntl.h>
 #include <fmt/format.h>
-#include <sys/file.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -10,9 +9,12 @@
 #include <cerrno>
 #include <cstring>
 
+#include <cstdio>
 #include "common/format_version.hpp"
 #include "common/lines.hpp"
 #include "ring/ledger/disk/durable_file.hpp"
+#include "ring/ledger/disk/file_lock.hpp"
+#include "ring/ledger/disk/privilege.hpp"
 
 namespace anel::command {
 namespace {
@@ -34,8 +36,10 @@ Mirror::Mirror(const std::filesystem::path& folder, std::filesystem::path target
 
 Result<std::unique_ptr<Mirror>> Mirror::open(const std::filesystem::path& folder, const std::filesystem::path& target,
                                              Warn warn) {
+    ANEL_TRY(add_target_folder(target));
+    const AsCaller caller;
     if (const auto error = make_durable_folder(target)) return refuse_target(target, error.message());
-    Descriptor locked{::open(target.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
+    Descriptor locked{open_at(AT_FDCWD, target.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
     if (!locked.valid() || ::faccessat(locked.get(), ".", W_OK, AT_EACCESS) != 0) {
         return refuse_target(target, fmt::format("uid {} cannot write there: {}", ::geteuid(), std::strerror(errno)));
     }
@@ -44,7 +48,7 @@ Result<std::unique_ptr<Mirror>> Mirror::open(const std::filesystem::path& folder
     }
     std::unique_ptr<Mirror> mirror{new Mirror{folder, target, std::move(locked), std::move(warn)}};
     ANEL_TRY(mirror->check_target());
-    if (::flock(mirror->target_.get(), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK) {
+    if (lock_file(mirror->target_.get(), LockKind::exclusive) == Lock::busy) {
         return refuse_target(target, "another anel mirror is using this folder");
     }
     mirror->state_ = ANEL_TRY(mirror->load());
@@ -52,6 +56,7 @@ Result<std::unique_ptr<Mirror>> Mirror::open(const std::filesystem::path& folder
 }
 
 Result<void> Mirror::check_target() const {
+    const AsCaller caller;
     const auto own = ANEL_TRY(status_of(target_.get(), path_.native()));
     if (!status_if_same(AT_FDCWD, path_.c_str(), own.inode)) return refuse_target(path_, "it was removed or replaced");
     if (!ANEL_TRY(is_named(target_.get(), fmt::format("{}/ledger", ledger_folder)))) return {};
@@ -72,6 +77,7 @@ Result<std::optional<Mirror::State>> Mirror::load() {
 }
 
 Result<void> Mirror::save() {
+    const AsCaller caller;
     if (state_ && state_->bytes > 0) ANEL_TRY(sync(output_name));
     const auto text = state_ ? fmt::format("{} {} {}\n", to_text(state_->cursor), state_->file, state_->bytes) : "";
     ANEL_TRY(replace_file(files_, path_ / mirror_state_name, state_format.first_line() + text));
@@ -80,6 +86,7 @@ Result<void> Mirror::save() {
 }
 
 Result<void> Mirror::sync(const std::string& name) {
+    const AsCaller caller;
     const Descriptor file{open_at(target_.get(), name.c_str(), O_RDONLY | O_CLOEXEC)};
     if (file.valid() && files_.fsync(file.get()) == 0) return {};
     return io_failure("sync " + (path_ / name).string(), errno);
@@ -114,6 +121,7 @@ ReadResult<bool> Mirror::has_same_history() {
 }
 
 Result<void> Mirror::set_aside(std::string_view why) {
+    const AsCaller caller;
     state_.reset();
     oldest_ = complete_ = 0;
     ANEL_TRY(save());  // first, or a start after a kill would trust the files that are left
@@ -128,9 +136,12 @@ Result<void> Mirror::set_aside(std::string_view why) {
     for (int number = 1; aside.empty() || ANEL_TRY(is_named(target_.get(), aside)); ++number) {
         aside = fmt::format("earlier.{}", number);
     }
-    if (const auto error = make_durable_folder(path_ / aside)) return io_failure("make " + aside, error.value());
+    if (const auto error = make_durable_folder(reachable(path_ / aside)))
+        return io_failure("make " + aside, error.value());
+    const Descriptor into{open_at(target_.get(), aside.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
+    if (!into.valid()) return io_failure("open " + (path_ / aside).string(), errno);
     for (const auto& name : names) {
-        if (files_.rename(target_.get(), name.c_str(), fmt::format("{}/{}", aside, name).c_str()) != 0) {
+        if (::renameat(target_.get(), name.c_str(), into.get(), name.c_str()) != 0) {
             return io_failure(fmt::format("move {} to {}", name, (path_ / aside).string()), errno);
         }
     }
@@ -149,7 +160,7 @@ Result<Mirror::Copied> Mirror::copy_files(std::uint64_t end) {
     while (true) {
         const bool is_rotated = reader_.output().end_of(state_->file) <= end;
         // The last mirror may have been killed after the rename and before saving its state.
-        if (!is_rotated || !ANEL_TRY(is_named(target_.get(), rotated_name(state_->file)))) {
+        if (!is_rotated || !ANEL_TRY(as_caller([&] { return is_named(target_.get(), rotated_name(state_->file)); }))) {
             const auto copied = ANEL_TRY(copy_file(state_->file, output_name, end, state_->bytes));
             if (copied != Copied::all || !is_rotated) return copied;
             ANEL_TRY(rotate());
@@ -169,6 +180,7 @@ Result<Mirror::Copied> Mirror::copy_file(std::uint64_t number, const std::string
     const std::uint64_t wanted = std::clamp(end, file.base, output.end_of(number)) - file.base;
     const auto path = (path_ / name).string();
     // It is opened anew each time, because some shares show a write to the host only when the file is closed.
+    const AsCaller caller;
     const Descriptor copy{open_at(target_.get(), name.c_str(), O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0666)};
     if (!copy.valid()) return io_failure("write " + path, errno);
     const std::uint64_t size = ANEL_TRY(status_of(copy.get(), path)).bytes;
@@ -182,7 +194,7 @@ Result<Mirror::Copied> Mirror::copy_file(std::uint64_t number, const std::string
     for (right = std::min(right, size); right < wanted; right += text.size()) {
         if (budget_ == 0) return Copied::some;
         text.resize(std::min({chunk_bytes, budget_, (right < size ? size : wanted) - right}));
-        text.resize(ANEL_TRY(output.read(text, file.base + right)));
+        text.resize(ANEL_TRY(as_owner([&] { return output.read(text, file.base + right); })));
         // The newest round may be durable a moment before its text is written.
         if (text.empty() && output.end_of(number) > end) return Copied::some;
         if (text.empty()) break;
@@ -195,6 +207,7 @@ Result<Mirror::Copied> Mirror::copy_file(std::uint64_t number, const std::string
         there.resize(ANEL_TRY(read_at(copy.get(), there, right, path)));
         if (there != text) return Copied::differs;
     }
+    const AsOwner reading;
     if (right < wanted && !ANEL_TRY(output.is_removed(file))) {
         warn_(
             fmt::format("{} is cut or damaged in the data folder, so its copy has only {} of {} bytes: run anel verify",
@@ -204,7 +217,9 @@ Result<Mirror::Copied> Mirror::copy_file(std::uint64_t number, const std::string
 }
 
 Result<void> Mirror::rotate() {
-    if (ANEL_TRY(reader_.output().is_removed(reader_.manifest().file(state_->file)))) {
+    const bool is_removed = ANEL_TRY(reader_.output().is_removed(reader_.manifest().file(state_->file)));
+    const AsCaller caller;
+    if (is_removed) {
         if (files_.unlink(target_.get(), output_name) != 0 && errno != ENOENT) {
             return io_failure("remove " + (path_ / output_name).string(), errno);
         }
@@ -220,6 +235,7 @@ Result<void> Mirror::rotate() {
 
 Result<void> Mirror::remove_before(std::uint64_t oldest) {
     if (oldest == oldest_) return {};
+    const AsCaller caller;
     for (const auto& name : ANEL_TRY(list_names(target_.get(), path_.native()))) {
         const auto number = rotated_number(name);
         if (!number || *number >= oldest || name != rotated_name(*number)) continue;

@@ -6,6 +6,7 @@
 #include "client/feed_source.hpp"
 #include "client/options.hpp"
 #include "ring/command/commands.hpp"
+#include "ring/ledger/disk/privilege.hpp"
 #include "ring/reading/folder_source.hpp"
 
 namespace anel::command {
@@ -21,6 +22,7 @@ Result<ChosenSource> open_source(const std::vector<std::string>& words, const st
     const std::filesystem::path path{where};
     const auto folder = path.filename() == output_name ? (path.has_parent_path() ? path.parent_path() : ".") : path;
     if (std::error_code ignored; std::filesystem::is_directory(folder, ignored)) {
+        ANEL_TRY(enter_data_folder(folder));
         return ChosenSource{std::make_unique<FolderSource>(folder), folder};
     }
     const auto feeds = client::parse_nodes(where);

@@ -2,15 +2,15 @@
 
 #include <fcntl.h>
 #include <fmt/format.h>
-#include <sys/file.h>
 #include <unistd.h>
 
 #include <array>
 #include <cerrno>
 
-#include "client/target_of_links.hpp"
 #include "common/lines.hpp"
 #include "ring/ledger/disk/durable_file.hpp"
+#include "ring/ledger/disk/file_lock.hpp"
+#include "ring/ledger/disk/privilege.hpp"
 
 namespace anel::command {
 namespace {
@@ -28,15 +28,16 @@ Result<CursorFile> CursorFile::open(std::filesystem::path path) {
     const auto refuse = [&](std::string_view why) { return refuse_cursor_file(path, why); };
     if (!path.has_filename()) return refuse("allowed: the name of a file");
     CursorFile file;
-    file.path_ = client::target_of_links(path);
+    file.path_ = ANEL_TRY(add_target_file(path));
+    const AsCaller caller;
     FileSystem files;
-    auto fd = open_existing(files, AT_FDCWD, path, O_RDONLY | O_NONBLOCK);
+    auto fd = open_existing(files, AT_FDCWD, file.path_, O_RDONLY | O_NONBLOCK | O_NOFOLLOW);
     if (!fd) return refuse(fd.error().message());
     if (!fd->valid()) return file;
     file.locked_ = std::move(*fd);
     const auto own = ANEL_TRY(status_of(file.locked_.get(), path.string()));
     if (!own.is_regular) return refuse(no_cursor);
-    if (::flock(file.locked_.get(), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK) return refuse(in_use);
+    if (lock_file(file.locked_.get(), LockKind::exclusive) == Lock::busy) return refuse(in_use);
     // That reader may have replaced the file just now.
     if (status_at(AT_FDCWD, path.c_str()).value_or(FileStatus{}).inode != own.inode) return refuse(in_use);
     std::array<std::byte, 128> bytes{};
@@ -50,13 +51,14 @@ Result<CursorFile> CursorFile::open(std::filesystem::path path) {
 }
 
 Result<void> CursorFile::save(const Cursor& cursor) {
+    const AsCaller caller;
     FileSystem files;
     const auto folder = ANEL_TRY(open_folder_of(files, path_));
     const auto own_name = path_.filename().string();
     auto file = ANEL_TRY(NewFile::create(files, folder.get(), {.kind = own_name, .what = name()}));
     ANEL_TRY(file.append({as_bytes(to_text(cursor) + "\n")}));
     // The new file is locked before it gets the name. Of two first runs, only one makes it.
-    ::flock(file.fd(), LOCK_EX | LOCK_NB);
+    static_cast<void>(lock_file(file.fd(), LockKind::exclusive));
     if (locked_.valid()) ANEL_TRY(file.replace(own_name));
     else if (!ANEL_TRY(file.publish(own_name))) return refuse_cursor_file(path_, in_use);
     locked_ = file.release();

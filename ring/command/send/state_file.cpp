@@ -2,7 +2,6 @@
 
 #include <fcntl.h>
 #include <fmt/format.h>
-#include <sys/file.h>
 #include <unistd.h>
 
 #include <cctype>
@@ -11,9 +10,10 @@
 #include <cstring>
 #include <utility>
 
-#include "client/target_of_links.hpp"
 #include "common/lines.hpp"
 #include "ring/ledger/disk/durable_file.hpp"
+#include "ring/ledger/disk/file_lock.hpp"
+#include "ring/ledger/disk/privilege.hpp"
 
 namespace anel::command {
 namespace {
@@ -39,13 +39,14 @@ Result<StateFile> StateFile::open(const std::filesystem::path& path) {
     };
     if (!path.has_filename()) return refuse_state(path, "allowed: the name of a file");
     StateFile file;
-    file.path_ = client::target_of_links(path);
+    file.path_ = ANEL_TRY(add_target_file(path));
     if (const auto error = make_durable_folders(file.path_.parent_path())) return unwritable(error.message());
     // NFS gives an exclusive lock only to a descriptor that may write.
-    file.lock_ = Descriptor{::open((file.name() + ".lock").c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0666)};
+    file.lock_ =
+        Descriptor{open_at(AT_FDCWD, (file.name() + ".lock").c_str(), O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0666)};
     if (!file.lock_.valid()) return unwritable(std::strerror(errno));
-    if (::flock(file.lock_.get(), LOCK_EX | LOCK_NB) != 0) {
-        if (errno != EWOULDBLOCK) return unwritable(std::strerror(errno));
+    if (const auto lock = lock_file(file.lock_.get(), LockKind::exclusive); lock != Lock::taken) {
+        if (lock == Lock::failed) return unwritable(std::strerror(errno));
         return refuse_state(path, "another anel send is using it; run one at a time, or give each its own --id");
     }
     return file;

@@ -8,6 +8,7 @@
 #include "ring/command/print_json.hpp"
 #include "ring/command/read/chosen_source.hpp"
 #include "ring/command/signing/read_exit_code.hpp"
+#include "ring/ledger/disk/privilege.hpp"
 #include "ring/signing/consistency.hpp"
 #include "ring/signing/heads_folder.hpp"
 
@@ -27,6 +28,7 @@ struct ProveFlags {
 
 /// Waits for a head that covers the message, because a signer is always a little behind the ack.
 Result<signing::Prover> await_head(const ProveFlags& flags, std::uint64_t sequence) {
+    const AsCaller caller;
     constexpr double polls_a_second = 10;
     for (int polls = 0;; ++polls) {
         auto prover = ANEL_TRY(signing::Prover::open(flags.heads, {sequence}));
@@ -87,7 +89,8 @@ int prove_consistency(ProveFlags flags) {
     if (proof.old_size > 0 && proof.old_size < head->size) {
         const auto chosen = open_source(flags.where, flags.key_file);
         if (!chosen) return fail("prove", chosen.error());
-        auto prover = signing::Prover::open(flags.heads, {head->origin.first.value + proof.old_size}, *head);
+        auto prover = as_caller(
+            [&] { return signing::Prover::open(flags.heads, {head->origin.first.value + proof.old_size}, *head); });
         if (!prover) return fail("prove", prover.error());
         const auto first_new = make_proof(*chosen->source, *prover);
         if (!first_new) return fail("prove", first_new.error().text, read_exit_code(first_new.error()));

@@ -12,6 +12,7 @@
 #include "ring/command/signing/read_exit_code.hpp"
 #include "ring/daemon/clock.hpp"
 #include "ring/ledger/disk/durable_file.hpp"
+#include "ring/ledger/disk/privilege.hpp"
 #include "ring/signing/signer.hpp"
 
 namespace anel::command {
@@ -57,6 +58,7 @@ Result<signing::Signer> open_signer(FileSystem& files, const SignFlags& flags) {
         return refuse(fmt::format("--interval-ms: allowed: 0 to {}", interval_ms_max));
     if (flags.first.value_or(1) < 1) return refuse("--first: allowed: a sequence, 1 or more");
     ANEL_TRY(check_reader_name(flags.reader));
+    const AsCaller caller;
     const auto key_text = signing::read_whole(flags.signing_key);
     const auto key = signing::SigningKey::parse(key_text.value_or(""));
     if (!key) {
@@ -64,6 +66,7 @@ Result<signing::Signer> open_signer(FileSystem& files, const SignFlags& flags) {
             fmt::format("--signing-key {}; allowed: the secret file that anel sign --new-key makes",
                         key_text ? flags.signing_key + ": it is no signing key" : key_text.error().message()));
     }
+    ANEL_TRY(add_target_folder(flags.heads));
     if (const auto error = make_durable_folder(flags.heads)) {
         return refuse(fmt::format("--heads {}: {}", flags.heads, error.message()));
     }

@@ -11,6 +11,7 @@
 #include "common/lines.hpp"
 #include "ring/daemon/clock.hpp"
 #include "ring/keys/key_files.hpp"
+#include "ring/ledger/disk/privilege.hpp"
 
 namespace anel::command {
 namespace {
@@ -81,6 +82,7 @@ std::optional<client::Key> key_in(const std::filesystem::path& data) {
 
 Result<StatusAccess> status_access(const std::filesystem::path& data, const std::string& key_file) {
     if (key_file.empty()) return StatusAccess{data};
+    const AsCaller caller;
     return client::read_key(key_file).map([&](client::Key key) { return StatusAccess{data, std::move(key)}; });
 }
 

@@ -16,6 +16,7 @@
 #include "ring/command/print_json.hpp"
 #include "ring/command/status/ask_nodes.hpp"
 #include "ring/keys/shared_key_files.hpp"
+#include "ring/ledger/disk/privilege.hpp"
 
 namespace anel::command {
 namespace {
@@ -213,6 +214,7 @@ bool all_serve(const StatusOptions& options, const std::vector<NodeAnswer>& answ
 }
 
 int run(const StatusOptions& options) {
+    if (const auto entered = enter_data_folder(options.data); !entered) return fail("status", entered.error());
     if (const auto nodes = nodes_of(options.nodes, options.data); !nodes) return fail("status", nodes.error());
     const auto timeout_ms = timeout_ms_of(options.timeout_s);
     if (!timeout_ms) return fail("status", timeout_ms.error());

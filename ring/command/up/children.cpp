@@ -11,6 +11,8 @@
 #include <cstring>
 #include <thread>
 
+#include "ring/ledger/disk/privilege.hpp"
+
 namespace anel::command {
 namespace {
 
@@ -50,6 +52,7 @@ std::vector<char*> pointers(std::vector<std::string>& texts) {
 }  // namespace
 
 std::string Children::start(const Spec& spec) {
+    const AsCaller caller;  // each node takes the rights of its folder by itself
     if (::access(spec.arguments.front().c_str(), X_OK) != 0) {
         return fmt::format("{} cannot be started: {}", spec.arguments.front(), std::strerror(errno));
     }

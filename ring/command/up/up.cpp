@@ -16,6 +16,7 @@
 #include "ring/command/up/demo_step.hpp"
 #include "ring/command/up/local_ring.hpp"
 #include "ring/ledger/disk/durable_file.hpp"
+#include "ring/ledger/disk/privilege.hpp"
 #include "ring/reading/folder_source.hpp"
 #include "ring/reading/opened_ledger.hpp"
 
@@ -45,7 +46,7 @@ bool in_step(const UpOptions& options) { return options.clients > 0 && options.i
 
 std::string format_problem(const UpOptions& options) {
     FileSystem files;
-    const auto ledger = open_to_read(files, options.data);
+    const auto ledger = open_to_read(files, options.ring.data);
     const auto wanted = options.ring.format.empty() ? variable("ANEL_FORMAT") : options.ring.format;
     if (!ledger || wanted.empty() || wanted == name_of(ledger->file.identity().format)) return {};
     return fmt::format(
@@ -67,12 +68,14 @@ std::string prepare(UpOptions& options) {
     if (auto problem = LocalRing::problem_of(ring); !problem.empty()) return problem;
     if (program_folder().empty()) return "its own program cannot be found";
     std::error_code error;
-    for (const auto& part : std::filesystem::absolute(options.data, error)) {
-        ring.data /= part;
-        if (!error) error = make_durable_folder(ring.data);
+    ring.data = std::filesystem::absolute(options.data, error);
+    if (const auto entered = enter_data_folder(ring.data); !entered) return entered.error().message();
+    if (auto problem = format_problem(options); !problem.empty()) return problem;
+    const AsCaller caller;
+    for (std::filesystem::path made; const auto& part : ring.data) {
+        if (!error) error = make_durable_folder(made /= part);
     }
     if (error) return fmt::format("data folder {}: {}", options.data, error.message());
-    if (auto problem = format_problem(options); !problem.empty()) return problem;
     auto pattern = (std::filesystem::temp_directory_path(error) / "anel-up-XXXXXX").string();
     if (::mkdtemp(pattern.data()) == nullptr) return fmt::format("{}: {}", pattern, std::strerror(errno));
     ring.logs = pattern;

@@ -7,9 +7,9 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <limits>
 
 #include "ring/ledger/disk/fail_points.hpp"
+#include "ring/ledger/disk/file_lock.hpp"
 
 namespace anel {
 namespace {
@@ -22,15 +22,8 @@ std::string hidden_beginning(std::string_view kind) {
     return fmt::format(".{}.", kind.substr(0, kind_bytes_max));
 }
 
-/// Locks a byte beyond the end of any file, so that no other lock conflicts. @return false: it is already locked
-bool lock_new_file(int fd, short type) {
-    struct flock lock {};
-    lock.l_type = type;
-    lock.l_start = std::numeric_limits<off_t>::max() - 1;
-    lock.l_len = 1;
-    const int result = file_call({.kind = FileCall::lock, .fd = fd}, [&] { return ::fcntl(fd, F_OFD_SETLK, &lock); });
-    return result == 0 || (errno != EAGAIN && errno != EACCES);
-}
+/// @return false: it is already locked
+bool lock_new_file(int fd, LockKind kind) { return lock_range(fd, kind, new_file_byte) != Lock::busy; }
 
 NewFile::Options options_for(const std::filesystem::path& path, mode_t mode) {
     return {.kind = path.filename().string(), .what = path.string(), .mode = mode};
@@ -46,7 +39,7 @@ void remove_abandoned(FileSystem& files, int folder, std::string_view kind) {
         if (name.size() != beginning.size() + random_digits + hidden_ending.size()) continue;
         if (!name.starts_with(beginning) || !is_hidden_name(name)) continue;
         const Descriptor fd{files.open(folder, name.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC, 0)};
-        if (fd.valid() && lock_new_file(fd.get(), F_RDLCK)) files.unlink(folder, name.c_str());
+        if (fd.valid() && lock_new_file(fd.get(), LockKind::shared)) files.unlink(folder, name.c_str());
     }
 }
 
@@ -60,7 +53,7 @@ Result<NewFile> NewFile::create(FileSystem& files, int folder, Options options) 
             Descriptor{files.open(folder, file.hidden_.c_str(), O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, options.mode)};
         if (!file.fd_.valid()) return creation_failure(folder, options.what, errno);
         // Until it is locked, another process may take it for an abandoned one.
-        if (lock_new_file(file.fd(), F_WRLCK) && ANEL_TRY(is_named(folder, file.hidden_))) return file;
+        if (lock_new_file(file.fd(), LockKind::exclusive) && ANEL_TRY(is_named(folder, file.hidden_))) return file;
     }
     return io_failure("make " + options.what, ENOENT);
 }

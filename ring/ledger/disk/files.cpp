@@ -21,10 +21,13 @@
 #include "common/assert.hpp"
 #include "common/lines.hpp"
 #include "ring/ledger/disk/fail_points.hpp"
+#include "ring/ledger/disk/privilege.hpp"
 
 namespace anel {
 
 std::optional<FileStatus> status_at(int fd, const char* name) {
+    const auto path = fd == AT_FDCWD ? reachable(name) : std::filesystem::path{};
+    if (fd == AT_FDCWD) name = path.c_str();
     struct statx got {};
     if (env().status(fd, name, AT_EMPTY_PATH, STATX_TYPE | STATX_MODE | STATX_NLINK | STATX_INO | STATX_SIZE, got) != 0)
         return {};
@@ -50,7 +53,7 @@ int open_at(int folder, const char* name, int flags, mode_t mode) {
     constexpr int tries_max = 300;
     for (int tries = 1;; ++tries) {
         const int fd = file_call({.kind = FileCall::open, .folder = folder, .name = name, .flags = flags},
-                                 [&] { return ::openat(folder, name, flags, mode); });
+                                 [&] { return open_guarded(folder, name, flags, mode); });
         if (fd >= 0 || (errno != EMFILE && errno != ENFILE) || tries == tries_max) return fd;
         env().sleep(std::chrono::milliseconds{10});
     }
@@ -129,7 +132,9 @@ bool no_inodes_left(int fd) {
 
 tl::unexpected<Error> io_failure(std::string_view what, int error) {
     const auto code = error == ENOSPC || error == EDQUOT ? ErrorCode::disk_full : ErrorCode::io_failed;
-    return tl::unexpected{Error{code, fmt::format("cannot {}: {}", what, std::strerror(error)), {}, error}};
+    const char* why =
+        error == ELOOP && refuses_links() ? "it is a symbolic link, and root follows none here" : std::strerror(error);
+    return tl::unexpected{Error{code, fmt::format("cannot {}: {}", what, why), {}, error}};
 }
 tl::unexpected<Error> creation_failure(int folder, std::string_view what, int error) {
     auto failed = io_failure(fmt::format("make {}", what), error);

@@ -16,6 +16,7 @@
 #include "ring/ledger/disk/file_header.hpp"
 #include "ring/ledger/disk/folder_errors.hpp"
 #include "ring/ledger/disk/mapped_page.hpp"
+#include "ring/ledger/disk/privilege.hpp"
 
 namespace anel {
 namespace {
@@ -53,12 +54,13 @@ Result<Descriptor> open_folder(int parent, const char* name) {
 ///
 /// Nor may a part be a symbolic link or a pipe, for example: a node that writes to it would write somewhere else.
 Result<void> check_part(const Folders& folders, const std::filesystem::path& part) {
-    if (is_mount(AT_FDCWD, part.string())) {
+    const auto reached = reachable(part);
+    if (is_mount(AT_FDCWD, reached.string())) {
         return unusable(fmt::format("{} is a mount of its own, but a ledger must be on one mount", part.string()),
                         fmt::format("mount the whole folder {} instead", folders.path.string()));
     }
     std::error_code problem;  // a part that is missing or cannot be read is reported by the step that needs it
-    const auto status = std::filesystem::symlink_status(part, problem);
+    const auto status = std::filesystem::symlink_status(reached, problem);
     if (!std::filesystem::exists(status) || is_regular_file(status) || is_directory(status)) return {};
     return unusable(fmt::format("{} is {}, and a ledger has only plain files and folders", part.string(),
                                 is_symlink(status) ? "a symbolic link" : "a special file"),
@@ -67,18 +69,20 @@ Result<void> check_part(const Folders& folders, const std::filesystem::path& par
 
 Result<void> check_parts(const Folders& folders) {
     std::error_code problem;
-    std::filesystem::directory_iterator file{folders.path, problem};
+    std::filesystem::directory_iterator file{reachable(folders.path), problem};
     for (; file != std::filesystem::directory_iterator{}; file.increment(problem)) {
         const auto name = file->path().filename().string();  // output.txt, or a rotated one such as output.000001.txt
         if (name == "output.txt" || ::fnmatch("output.[0-9]*.txt?(.zst)", name.c_str(), FNM_EXTMATCH) == 0)
-            ANEL_TRY(check_part(folders, file->path()));
+            ANEL_TRY(check_part(folders, folders.path / name));
     }
     const auto anel = folders.path / ledger_folder;
     ANEL_TRY(check_part(folders, anel));
-    std::filesystem::recursive_directory_iterator part{anel, problem};
+    const auto reached = reachable(anel);
+    std::filesystem::recursive_directory_iterator part{reached, problem};
     for (; part != std::filesystem::recursive_directory_iterator{}; part.increment(problem)) {
         // Emacs, for example, makes a link with such a name while somebody edits a file.
-        if (!part->path().filename().string().starts_with('.')) ANEL_TRY(check_part(folders, part->path()));
+        if (part->path().filename().string().starts_with('.')) continue;
+        ANEL_TRY(check_part(folders, anel / part->path().lexically_relative(reached)));
     }
     return {};
 }
@@ -97,7 +101,7 @@ bool is_mount(int folder, const std::string& name) {
 
 bool is_on_share(const std::filesystem::path& path) {
     struct statfs system {};
-    return ::statfs(path.c_str(), &system) == 0 && unfit_name(static_cast<long>(system.f_type)) != nullptr;
+    return ::statfs(reachable(path).c_str(), &system) == 0 && unfit_name(static_cast<long>(system.f_type)) != nullptr;
 }
 
 Result<void> check_not_newer(const Folders& folders) {
@@ -114,6 +118,7 @@ Result<void> check_not_newer(const Folders& folders) {
 }
 
 Result<Folders> open_data_folder(const std::filesystem::path& path, std::optional<long> magic) {
+    ANEL_TRY(enter_data_folder(path));
     const std::string name = path.string();
     Folders folders{.path = path, .data = {}, .anel = {}, .journal = {}, .checkpoint = {}};
     const int fd = open_at(AT_FDCWD, path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
@@ -148,6 +153,7 @@ Result<Folders> open_data_folder(const std::filesystem::path& path, std::optiona
 }
 
 Result<Folders> open_folder_to_read(const std::filesystem::path& path) {
+    ANEL_TRY(enter_data_folder(path));
     Folders folders{.path = path, .data = {}, .anel = {}, .journal = {}, .checkpoint = {}};
     folders.data = Descriptor{open_at(AT_FDCWD, path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
     if (!folders.data.valid()) {

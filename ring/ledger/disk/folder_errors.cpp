@@ -7,6 +7,7 @@
 #include <cerrno>
 #include <cstring>
 #include <fstream>
+#include "ring/ledger/disk/privilege.hpp"
 
 namespace anel {
 namespace {
@@ -47,13 +48,14 @@ std::optional<Part> closed_part(const std::filesystem::path& folder) {
     std::vector<std::filesystem::path> paths{folder, folder / "output.txt", folder / ".anel"};
     std::error_code ignored;  // a folder that cannot be listed is itself found to be closed
     const auto skip = std::filesystem::directory_options::skip_permission_denied;
-    for (std::filesystem::recursive_directory_iterator entry{folder / ".anel", skip, ignored}, end; entry != end;
+    const auto anel = reachable(folder / ".anel");
+    for (std::filesystem::recursive_directory_iterator entry{anel, skip, ignored}, end; entry != end;
          entry.increment(ignored)) {
-        paths.push_back(entry->path());
+        paths.push_back(folder / ".anel" / entry->path().lexically_relative(anel));
     }
     for (const auto& path : paths) {
         Part part{path.string(), {}};
-        if (::stat(path.c_str(), &part.status) == 0 && !may_write(part.status)) return part;
+        if (::stat(reachable(path).c_str(), &part.status) == 0 && !may_write(part.status)) return part;
     }
     return std::nullopt;
 }
@@ -76,7 +78,7 @@ Error unusable_folder(std::string cause, std::string hint) {
 Error not_allowed(const std::filesystem::path& folder) {
     const auto name = folder.string();
     struct stat status {};
-    if (::stat(folder.c_str(), &status) != 0) {
+    if (::stat(reachable(folder).c_str(), &status) != 0) {
         return unusable_folder(fmt::format("data folder {} cannot be reached by uid {}", name, ::geteuid()),
                                "a folder above it is closed to that user (chmod o+x), or SELinux refuses it (give the "
                                "volume the suffix :z)");

@@ -2,13 +2,14 @@
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
-#include <sys/file.h>
 #include <sys/sysmacros.h>
 
 #include <cerrno>
 #include <fstream>
 #include <set>
 #include <sstream>
+
+#include "ring/ledger/disk/file_lock.hpp"
 
 namespace anel {
 namespace {
@@ -39,28 +40,25 @@ std::string describe_holders(int fd) {
     return holders.empty() ? "in another container" : fmt::format("process {}", fmt::join(holders, ", "));
 }
 
-int lock_at_once(int fd, int how) {
-    return file_call({.kind = FileCall::lock, .fd = fd}, [&] { return ::flock(fd, how | LOCK_NB); });
-}
-
 }  // namespace
 
 Result<void> share_folder_lock(int fd, const Folders& folders) {
-    if (lock_at_once(fd, LOCK_SH) != 0 && errno == EWOULDBLOCK) {
+    if (lock_file(fd, LockKind::shared) == Lock::busy) {
         return unusable(
             fmt::format("anel repair or migrate is running in {} ({})", folders.path.string(), describe_holders(fd)),
-            "start again when it has finished");
+            "start again when it has finished; if that is another program which has locked the folder, end it");
     }
     return {};  // on a file system without locks, a repair refuses to run
 }
 
 Result<void> take_folder_lock_alone(int fd, const Folders& folders) {
-    if (lock_at_once(fd, LOCK_EX) == 0) return {};
+    const auto lock = lock_file(fd, LockKind::exclusive);
+    if (lock == Lock::taken) return {};
     const std::string where = folders.path.string();
-    if (errno == EWOULDBLOCK) {
+    if (lock == Lock::busy) {
         return unusable(
             fmt::format("a node, a repair or a migration is running in {} ({})", where, describe_holders(fd)),
-            "stop all nodes first, including paused ones");
+            "stop all nodes first, including paused ones, and any other program that has locked the folder");
     }
     return unusable(
         fmt::format("cannot tell whether a node is running in {}: cannot lock it: {}", where, std::strerror(errno)));

@@ -8,6 +8,7 @@
 #include <sys/vfs.h>
 
 #include <fstream>
+#include "ring/ledger/disk/privilege.hpp"
 
 #include "common/descriptor.hpp"
 #include "common/lines.hpp"
@@ -52,7 +53,8 @@ std::string option_risk(const std::filesystem::path& folder, std::string_view op
 std::string power_cut_risk(const std::filesystem::path& folder) {
     struct statfs system {};
     struct stat status {};
-    if (::statfs(folder.c_str(), &system) != 0 || ::stat(folder.c_str(), &status) != 0) return {};
+    const auto path = reachable(folder);
+    if (::statfs(path.c_str(), &system) != 0 || ::stat(path.c_str(), &status) != 0) return {};
     if (system.f_type == TMPFS_MAGIC) {
         return fmt::format("{} is in memory, so acked messages are lost at a reboot: put it on a disk",
                            folder.string());

@@ -9,6 +9,7 @@
 #include "ring/ledger/disk/bytes.hpp"
 #include "ring/ledger/disk/crc32c.hpp"
 #include "ring/ledger/disk/durable_file.hpp"
+#include "ring/ledger/disk/privilege.hpp"
 
 namespace anel {
 namespace {
@@ -150,11 +151,12 @@ Result<Descriptor> hold_index(FileSystem& files, const Folders& folders, const O
 
 Result<void> copy_index(FileSystem& files, const Folders& from, const Folders& to, const Manifest& manifest,
                         const Descriptor& newest) {
+    const RightsFor writing{to.path};
     const auto folder = ANEL_TRY(make_folder(files, to, to.anel.get(), index_folder));
     if (newest.valid()) ANEL_TRY(copy_whole(files, newest.get(), folder.get(), std::to_string(manifest.back().number)));
     for (const auto& file : std::span{manifest.begin(), manifest.end() - 1}) {
         for (const auto& name : {std::to_string(file.number), last_name(file.number)}) {
-            const auto fd = ANEL_TRY(open_index(files, from, name));
+            const auto fd = ANEL_TRY(with_rights_for(from.path, [&] { return open_index(files, from, name); }));
             if (fd.valid()) ANEL_TRY(copy_whole(files, fd.get(), folder.get(), name));
         }
     }

@@ -79,17 +79,11 @@ BOOST_AUTO_TEST_CASE(nodes_that_make_their_key_pair_at_once_all_get_the_same) {
 BOOST_AUTO_TEST_CASE(only_the_owner_of_the_folder_can_read_the_secret_key) {
     const Folder folder;
     const Folders folders = open(folder);
-    const bool root = ::geteuid() == 0;  // it makes keys for nodes that run as another user
-    if (root) BOOST_REQUIRE(::chown((folder.path() / ".anel").c_str(), 4711, 4711) == 0);
     FileSystem files;
     BOOST_REQUIRE(server_certificate(files, folders, pair_of('a')).has_value());
     BOOST_REQUIRE(let_in(files, folders, "alice", {pair_of('b').public_key}).value());
     const auto secret = status_of(folder.path() / ".anel/server.key_secret");
     BOOST_TEST((secret.st_mode & 0777U) == 0600U);
-    for (const auto* name :
-         {".anel/server.key_secret", ".anel/server.key", ".anel/clients", ".anel/clients/alice.key"}) {
-        BOOST_TEST(status_of(folder.path() / name).st_uid == (root ? 4711U : ::geteuid()), name);
-    }
 }
 
 BOOST_AUTO_TEST_CASE(a_client_is_let_in_once_and_shut_out_once) {

@@ -1,0 +1,65 @@
+// Resolves a path one component at a time, as the kernel does, and records who has had a say in where it leads.
+#pragma once
+
+#include <sys/stat.h>
+
+#include <filesystem>
+#include <vector>
+
+#include "common/descriptor.hpp"
+
+namespace anel {
+
+struct Account {
+    uid_t uid = 0;
+    gid_t gid = 0;
+    std::vector<gid_t> groups{};
+    /// With the groups of the user database. @param gid  the only group of a user that is not in there
+    [[nodiscard]] static Account of(uid_t uid, gid_t gid);
+};
+/// The group `nogroup`, which has no files.
+inline constexpr gid_t no_group = 65534;
+
+/// Whether a user other than root and this process may create names in this folder.
+[[nodiscard]] bool is_writable_by_others(const struct stat& folder);
+
+/// Each step opens the next component in the descriptor of the last one. So what the walk says holds for file(), whatever
+/// is renamed meanwhile.
+class PathWalk {
+public:
+    explicit PathWalk(const std::filesystem::path& path);
+    /// Continues with another name in the folder that has the file, or that would have it.
+    void go_to_sibling(const std::filesystem::path& name);
+
+    /// 0, or the errno of the step that failed.
+    [[nodiscard]] int error() const { return error_; }
+    /// Opened with O_PATH. After an error it is the last folder that was reached.
+    [[nodiscard]] int file() const { return file_.get(); }
+    [[nodiscard]] const struct stat& status() const { return status_; }
+    /// The owners of the links that were followed, except for root and this process's user. A hard link has no owner
+    /// of its own, and counts as a link of its folder's owner.
+    [[nodiscard]] const std::vector<Account>& link_owners() const { return link_owners_; }
+    /// Whether each of them could follow its link to the end, and read file(). Only owner, group and mode grant access.
+    [[nodiscard]] bool may_link_owners_read() const;
+    /// Whether another user could make the path lead somewhere else.
+    [[nodiscard]] bool is_redirectable() const { return is_redirectable_; }
+
+private:
+    void walk(const std::filesystem::path& path);
+    void step(const std::filesystem::path& name);
+    void follow(const Descriptor& link, const struct stat& status, const std::filesystem::path& name);
+    void add_link_owner(uid_t uid);
+    void move_to(Descriptor file);
+    [[nodiscard]] bool may_link_owners(mode_t access) const;
+
+    Descriptor file_;
+    Descriptor folder_;  ///< the one before `file_`
+    struct stat status_ {};
+    std::vector<Account> link_owners_;
+    int links_ = 0;
+    int error_ = 0;
+    bool may_link_owners_pass_ = true;
+    bool is_redirectable_ = false;
+};
+
+}  // namespace anel
