@@ -72,7 +72,9 @@ void free_hash(XXH3_state_t* hash) { XXH3_freeState(hash); }
 
 }  // namespace
 
-void tell_sender(const std::string& text) { std::fputs(fmt::format("anel send: {}\n", text).c_str(), stderr); }
+void tell_sender(const std::string& text) {
+    std::fputs(fmt::format("anel send: {}\n", printable(text)).c_str(), stderr);
+}
 
 LineReader::LineReader(Descriptor file, Wanted wanted)
     : file_{std::move(file)}, wanted_{std::move(wanted)}, hash_{XXH3_createState(), free_hash} {

@@ -8,6 +8,7 @@
 #include <map>
 #include <ranges>
 
+#include "ring/command/commands.hpp"
 #include "ring/command/send/follow/losses.hpp"
 #include "ring/command/send/follow/waiting_files.hpp"
 
@@ -91,8 +92,9 @@ public:
     /// After stop() the log is read to its end once more, because it may go away together with its application.
     [[nodiscard]] Result<bool> has_ended() const override {
         if (stop_ != Stop::done) return false;
-        if (auto error = files_.any_error()) return failure(ErrorCode::io_failed, error->cause, error->hint);
-        if (auto error = losses_.unread_successor()) return tl::unexpected{*error};
+        // Here already, so that no file name can pass for a line of advice.
+        if (auto error = files_.any_error()) return failure(ErrorCode::io_failed, printable(error->message()));
+        if (auto error = losses_.unread_successor()) return failure(error->code, printable(error->message()));
         return true;
     }
 

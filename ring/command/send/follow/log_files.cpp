@@ -202,9 +202,8 @@ Result<void> LogFiles::skip(const LogFile& file) {
 /// @return none: the name has passed to another file since the listing
 Result<std::optional<OpenFile>> LogFiles::open(const LogFile& file) const {
     OpenFile opened{.file = file,
-                    .descriptor = Descriptor{::open(file.path.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC)}};
-    if (!opened.descriptor.valid() && errno == ENOENT) return std::nullopt;
-    if (!opened.descriptor.valid()) return io_failure("read " + opened.name(), errno);
+                    .descriptor = ANEL_TRY(open_source_file(file.path, O_RDONLY | O_NONBLOCK, file.link))};
+    if (!opened.descriptor.valid()) return std::nullopt;
     if (!ANEL_TRY(opened.file.stat(opened.descriptor.get())) || opened.file.identity != file.identity)
         return std::nullopt;
     ANEL_TRY(measure(opened));

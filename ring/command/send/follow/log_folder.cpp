@@ -17,6 +17,7 @@
 
 #include "client/target_of_links.hpp"
 #include "ring/command/send/follow/log_names.hpp"
+#include "ring/ledger/disk/path_walk.hpp"
 
 namespace anel::command {
 namespace {
@@ -35,9 +36,31 @@ std::vector<std::filesystem::path> matching_folders(const std::filesystem::path&
     return folders;
 }
 
+bool is_link(int folder, const std::string& name) {
+    struct stat status {};
+    return ::fstatat(folder, name.c_str(), &status, AT_SYMLINK_NOFOLLOW) == 0 && S_ISLNK(status.st_mode);
+}
+
 std::string path_of_descriptor(int file) { return fmt::format("/proc/self/fd/{}", file); }
 
 }  // namespace
+
+Result<Descriptor> open_source_file(const std::filesystem::path& path, int flags, const std::filesystem::path& link) {
+    PathWalk walk{link.empty() ? path : link};
+    if (!link.empty()) walk.go_to_sibling(path.filename());
+    if (walk.error() == ENOENT) return Descriptor{};
+    if (walk.error() != 0) return io_failure("read " + path.string(), walk.error());
+    if (!walk.may_link_owners_read()) {
+        const auto way = link.empty() ? "" : fmt::format(" (through {})", link.string());
+        return failure(ErrorCode::io_failed,
+                       fmt::format("{} is not sent: uid {} has made a link on the way to it{}, and may not read it",
+                                   path.string(), walk.link_owners().front().uid, way),
+                       "remove the link, or give it to root with chown -h");
+    }
+    Descriptor file{::open(path_of_descriptor(walk.file()).c_str(), flags | O_CLOEXEC)};
+    if (!file.valid()) return io_failure("read " + path.string(), errno);
+    return file;
+}
 
 Result<bool> LogFile::stat(int descriptor) {
     struct statx status {};
@@ -86,7 +109,7 @@ void LogFolders::find_folders() {
     // A log behind a link is rotated where it really is.
     const auto add_target = [&](const std::filesystem::path& link) {
         const auto target = client::target_of_links(link);
-        if (target != link) folders_[target.parent_path()].push_back({target.filename().string()});
+        if (target != link) folders_[target.parent_path()].push_back({target.filename().string(), false, link});
     };
     for (const std::filesystem::path given : names_) {
         const auto name = given.filename().string();
@@ -120,13 +143,23 @@ void LogFolders::list_folder(const std::filesystem::path& folder, const std::vec
     std::error_code ignored;
     const auto state = state_file_.filename().string();
     const bool has_state = !state.empty() && equivalent(absolute(state_file_, ignored).parent_path(), where, ignored);
+    const bool has_links = !PathWalk{where}.link_owners().empty();
     for (const auto& name : names.value_or(std::vector<std::string>{})) {
         if (has_state && (name == state || name == state + ".lock")) continue;
         LogFile file{folder / name};
+        // A file that is refused stays out of the listing. Otherwise a link could hide a file that is named directly, too.
+        Result<Descriptor> allowed;
         for (const auto& rule : rules) {
-            if (auto found = rule.role_of(name); found.first > file.role)
-                std::tie(file.role, file.log) = std::move(found);
+            auto found = rule.role_of(name);
+            if (found.first <= file.role) continue;
+            if (found.first >= Role::rotated && (has_links || !rule.link.empty() || is_link(opened.get(), name))) {
+                allowed = open_source_file(file.path, O_PATH, rule.link);
+                if (!allowed) continue;
+            }
+            std::tie(file.role, file.log) = std::move(found);
+            file.link = rule.link;
         }
+        if (!allowed && !file.is_of_log()) listing.errors.emplace(file.path, allowed.error());
         if (file.role < least) continue;
         const auto is_regular = file.stat();
         if (!is_regular && file.is_of_log()) listing.errors.emplace(file.path, is_regular.error());

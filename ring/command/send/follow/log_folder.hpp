@@ -30,7 +30,8 @@ struct LogFile {
     FileIdentity identity{};
     std::uint64_t created_ns = 0;  ///< its last write, where the file system knows no better
     FileStamp stamp{};
-    std::uint64_t names = 0;  ///< 0: it was removed
+    std::uint64_t names = 0;       ///< 0: it was removed
+    std::filesystem::path link{};  ///< that has led to its folder; empty: the folder was named
 
     [[nodiscard]] bool is_named() const { return role == Role::matched || role == Role::live; }
     [[nodiscard]] bool is_of_log() const { return role >= Role::rotated; }
@@ -38,6 +39,12 @@ struct LogFile {
     /// @return false: there is no regular file
     [[nodiscard]] Result<bool> stat(int descriptor = -1);
 };
+
+/// Opens a file that is to be sent. It refuses to go through another user's link to a file that this user cannot read.
+/// @param link  if there is one, the file is looked up beside the target of this link
+/// @return invalid: there is no such file
+[[nodiscard]] Result<Descriptor> open_source_file(const std::filesystem::path& path, int flags,
+                                                  const std::filesystem::path& link = {});
 
 /// The order in which files are read for the first time. A live one is the last.
 [[nodiscard]] bool is_older(const LogFile& one, const LogFile& other);
@@ -73,6 +80,7 @@ private:
     struct Rule {
         std::string name;
         bool is_pattern = false;
+        std::filesystem::path link{};  ///< that leads to `name`; empty: the name was given
         /// @return also the name of the log that the file belongs to, or looks as if it did
         [[nodiscard]] std::pair<Role, std::string> role_of(const std::string& file) const;
     };

@@ -1,0 +1,347 @@
+"""Root does nothing for a data folder's owner that this user could not do, and ships no file for the writer of a log."""
+
+import ctypes
+import os
+import pathlib
+import re
+import shutil
+import signal
+import struct
+import subprocess
+import tempfile
+import unittest
+
+from common import ANELD, BINARIES, TIMEOUT, Ring, enter_namespaces, main, push_text, skip_file, wait_until
+from harness import anel_commands
+
+ANEL = os.path.join(BINARIES, "anel")
+OWNER, STRANGER = 61001, 61002  # users without a name
+SECRET = "only for root\n"
+
+# How each command is run, in a folder that has `data`. Those that remove something come last. A new command needs a line.
+COMMANDS = [
+    "completion bash", "send --timeout 0.01 text", "rotate --timeout 0.01", "demo", "status data --timeout 0.01",
+    "status data --page --timeout 0.01", "doctor data --port 5999 --timeout 0.01", "verify data",
+    "read data --reader old --cursor-file out/cursor", "watch data --from start --until-end --reader new",
+    "export data out/rows --reader rows", "mirror data out/mirror",
+    "sign data --signing-key signing.key --heads out/heads --until-end",
+    "prove 1 data --heads out/heads --timeout 0", "verify data --heads out/heads --public-key signing.key.pub",
+    "backup data out/backup", "key list data", "key new bob data --out out/bob", "key remove alice data",
+    "reader list data", "reader remove old data", "settings data --retention-days 30 --yes",
+    "prune data --retention-bytes 64K", "repair data", "up data --nodes 1 --clients 0 --feed-base-port 0", "aneld",
+    "repair data --adopt", "migrate data out/a out/b", "reset data --yes"]
+NEED_NODES = ("send", "rotate", "demo", "status", "doctor")
+ENDLESS = ("demo", "mirror", "up", "aneld")
+
+
+def below(folder):
+    return [folder, *folder.rglob("*")]
+
+
+def give(folder, user):
+    for path in below(folder):
+        os.chown(path, user, user, follow_symlinks=False)
+
+
+def owners(folder):
+    return {path.lstat().st_uid for path in below(folder)}
+
+
+def catches_signals(process):
+    status = pathlib.Path(f"/proc/{process.pid}/status").read_text(encoding="ascii")
+    return int(re.search(r"SigCgt:\s+(\w+)", status)[1], 16) >> (signal.SIGTERM - 1) & 1
+
+
+class Accesses:
+    """Records each time that one of these files or folders is opened, read, changed, or given a new entry."""
+
+    def __init__(self, paths):
+        libc = ctypes.CDLL(None)
+        self.events = libc.inotify_init1(os.O_NONBLOCK | os.O_CLOEXEC)
+        access, modify, opened, moved, created, deleted = 1, 2, 0x20, 0xc0, 0x100, 0x200
+        for path in paths:
+            assert libc.inotify_add_watch(self.events, bytes(path), access | modify | opened | moved | created | deleted) > 0
+
+    def any(self):
+        try:
+            return bool(os.read(self.events, 65536))
+        except BlockingIOError:
+            return False
+
+    def close(self):
+        os.close(self.events)
+
+
+class AsRoot(unittest.TestCase):
+    def setUp(self):
+        # Only root can enter this folder, as with the volumes of Docker.
+        self.top = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="anel-privilege-")))
+        self.data, self.out = self.top / "data", self.top / "out"
+
+    def run_command(self, line, before=()):
+        """@return (exit code, all that it has printed)"""
+        words = [str(self.top / word) if word.split("/")[0] in ("data", "out") else word for word in line.split()]
+        command = [ANELD, "--port", "5999"] if line == "aneld" else [ANEL, *words]
+        log = self.top / "log"
+        with open(log, "wb") as file:
+            process = subprocess.Popen([*before, *command], cwd=self.top, stdout=file, stderr=file,
+                                       env=os.environ | {"ANEL_DATA": str(self.data), "TMPDIR": str(self.top)})
+        try:
+            if words[0] in ENDLESS:
+                def has_begun():
+                    if words[0] == "up":
+                        return any(path.stat().st_size for path in self.top.glob("anel-up-*/node_0.log"))
+                    return b"incarnation" in log.read_bytes() if line == "aneld" else catches_signals(process)
+                wait_until(lambda: process.poll() is not None or has_begun(), f"{line} begins", 0.002)
+                process.terminate()
+            return process.wait(TIMEOUT), log.read_text(errors="replace")
+        finally:
+            process.kill()
+            for logs in self.top.glob("anel-up-*"):
+                shutil.rmtree(logs)
+
+    def must(self, line, code=0, **options):
+        got, said = self.run_command(line, **options)
+        self.assertEqual(got, code, f"{line}: {said}")
+        return said
+
+
+class DataFolder(AsRoot):
+    @classmethod
+    def setUpClass(cls):
+        """A backup with every kind of file."""
+        folder = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory(prefix="anel-privilege-")))
+        cls.model = folder / "model"
+        with Ring(BINARIES, nodes=1, settings={"ANEL_COMPRESS": "zstd"}) as ring:
+            def anel(*words):
+                done = ring.anel(*map(str, words), cwd=folder)
+                assert done.returncode == 0, done.stderr
+            ring.wait_healthy()
+            for _ in range(3):
+                push_text(ring, 0, os.urandom(20_000).hex())
+                anel("rotate")
+            push_text(ring, 0, "last")
+            wait_until(lambda: len(list(pathlib.Path(ring.data).glob("*.zst"))) == 3, "the files are compressed")
+            anel("settings", ring.data, "--compress", "off")
+            ring.stop()
+            subprocess.run(["unzstd", "-q", "--rm", f"{ring.data}/output.000002.txt.zst"], check=True)
+            anel("read", ring.data, "--reader", "old", "--count", "1")
+            anel("key", "new", "alice", ring.data)
+            anel("sign", "--new-key", "example.com/test", "--signing-key", "signing.key")
+            anel("backup", ring.data, cls.model)
+
+    def setUp(self):
+        super().setUp()
+        for name in ("signing.key", "signing.key.pub"):
+            shutil.copy(self.model.parent / name, self.top)
+        self.restore()
+
+    def restore(self):
+        for folder in (self.data, self.out, self.top / "outside"):
+            shutil.rmtree(folder, ignore_errors=True)
+        self.out.mkdir()
+        shutil.copytree(self.model, self.data)
+        os.chown(self.data, OWNER, OWNER)
+        self.must("repair data --adopt")
+        shutil.rmtree(self.data / ".anel.old-1")
+        self.must("aneld")
+        self.run_command("status data --page --timeout 0.01")  # makes the token
+        (self.data / ".anel/lock").touch()
+        os.chown(self.data / ".anel/lock", OWNER, OWNER)
+
+    def kinds_of_path(self):
+        """One path of each kind; a number makes no other kind."""
+        paths = {re.sub(r"\d+", "", str(path)): path.relative_to(self.data) for path in sorted(self.data.rglob("*"))}
+        self.assertGreater(len(paths), 20)
+        return paths.values()
+
+    def attack(self, plant, is_suited=lambda path: True):
+        """Moves each kind of path out of the folder, makes it root's, and runs all commands with `plant` in its place."""
+        for name in [name for name in self.kinds_of_path() if is_suited(self.data / name)]:
+            self.restore()
+            outside = self.top / "outside" / "file"
+            outside.parent.mkdir()
+            (self.data / name).rename(outside)
+            give(outside, 0)
+            plant(self.data / name, outside)
+            watched = below(outside)
+            accesses = Accesses(watched)
+            for line in COMMANDS:
+                code, said = self.run_command(line)
+                self.assertFalse(accesses.any(), f"{line} has used what {name} leads to: {said}")
+                self.assertGreaterEqual(code, 0, f"{line} with {name}: {said}")
+            accesses.close()
+            self.assertEqual({path.stat().st_uid for path in watched}, {0}, name)
+
+    def test_each_command_is_tried(self):
+        self.assertEqual({line.split()[0] for line in COMMANDS}, {*anel_commands(), "aneld"})
+
+    def test_each_command_works_and_leaves_the_folder_to_its_owner_and_the_rest_to_root(self):
+        self.out.chmod(0o700)
+        for line in COMMANDS:
+            code, said = self.run_command(line)
+            self.assertNotRegex(said, "denied|cannot be reached|/proc/self", line)
+            if line.split()[0] not in NEED_NODES:
+                self.assertEqual(code, 0, f"{line}: {said}")
+            self.assertEqual((owners(self.data), owners(self.out)), ({OWNER}, {0}), line)
+
+    def test_no_command_follows_a_symbolic_link(self):
+        def plant(path, outside):
+            path.symlink_to(outside)
+            os.chown(path, OWNER, OWNER, follow_symlinks=False)
+        self.top.chmod(0o755)
+        self.attack(plant)
+
+    def test_no_command_opens_a_file_that_is_closed_to_the_owner(self):
+        def plant(path, outside):
+            outside.chmod(0o660)  # the group of root must not help either
+            path.hardlink_to(outside)
+        self.attack(plant, pathlib.Path.is_file)
+
+    def test_no_command_waits_for_a_pipe(self):
+        def plant(path, _):
+            os.mkfifo(path)
+            os.chown(path, OWNER, OWNER)
+        self.attack(plant, pathlib.Path.is_file)
+
+    def link_key_to_secret(self):
+        (self.top / "secret").write_text(SECRET)
+        (self.data / ".anel/server.key").unlink()
+        (self.data / ".anel/server.key").symlink_to(self.top / "secret")
+
+    def test_no_link_is_followed_in_a_folder_of_root_that_others_may_write(self):
+        give(self.data, 0)
+        self.data.chmod(0o777)
+        self.link_key_to_secret()
+        self.assertIn("server.key: it is a symbolic link", self.must("backup data out/backup", 1))
+
+    def test_root_that_cannot_change_its_ids_refuses_or_only_reads(self):
+        self.assertIn("SETUID and SETGID", self.must("verify data", 2, before=["setpriv", "--bounding-set=-setuid"]))
+        powerless = ["setpriv", "--bounding-set=-all"]
+        self.must("verify data", before=powerless)
+        (self.data / "output.000002.txt").rename(self.top / "secret")
+        (self.data / "output.000002.txt").symlink_to(self.top / "secret")
+        self.assertIn("symbolic link", self.must("read data", 1, before=powerless))
+
+    def test_a_link_in_the_path_leads_only_to_what_its_owner_owns(self):
+        self.top.chmod(0o755)
+        link = self.out / "link"
+        link.symlink_to(self.data)
+        for user, code in ((0, 0), (OWNER, 0), (STRANGER, 2)):
+            os.chown(link, user, user, follow_symlinks=False)
+            self.must("verify out/link", code)
+        link.unlink()
+        (self.top / "private").mkdir()
+        link.symlink_to(self.top / "private")
+        os.chown(link, OWNER, OWNER, follow_symlinks=False)
+        for line in ("backup data out/link", "migrate data out/link", "export data out/link", "mirror data out/link",
+                     "sign data --signing-key signing.key --heads out/link", "key new bob data --out out/link/bob",
+                     "read data --cursor-file out/link/cursor", "read data --cursor-file out/link", "up out/link/new",
+                     "reset out/link --yes"):
+            self.assertIn(f"link of uid {OWNER}", self.must(line, 2))
+        self.assertEqual(os.listdir(self.top / "private"), [])
+
+    def test_a_cursor_file_above_or_in_the_folder_changes_no_rights(self):
+        (self.data / "output.txt").chmod(0o600)
+        os.chown(self.data / "output.txt", 0, 0)
+        for cursor in (self.top / "cursor", self.data / "cursor"):
+            self.assertIn("denied", self.run_command(f"read data --cursor-file {cursor}")[1])
+
+    def test_repair_gives_away_no_private_file_that_the_owner_has_moved_in(self):
+        moved = [self.data / ".anel/note", self.data / ".anel.old-7", self.data / ".anel.old-7/note"]
+        moved[0].touch(0o600)
+        moved[1].mkdir(0o700)
+        moved[2].touch(0o644)
+        self.must("repair data")
+        self.assertEqual({path.stat().st_uid for path in moved}, {0})
+
+    def test_a_folder_of_a_later_format_keeps_its_owners(self):
+        with open(self.data / ".anel/ledger", "r+b") as file:
+            file.seek(4096 + 8)
+            file.write(struct.pack("<I", 1000))
+        (self.data / ".anel/later").touch()
+        self.assertIn("newer", self.run_command("repair data")[1])
+        self.assertEqual((self.data / ".anel/later").stat().st_uid, 0)
+
+    def test_a_ring_that_root_has_run_in_the_folder_of_a_user_goes_on(self):
+        give(self.data, 0)
+        os.chown(self.data, OWNER, OWNER)
+        self.must("aneld")
+        self.must("backup data out/backup")
+        self.link_key_to_secret()
+        self.must("backup data out/again", 1)
+
+    def test_the_name_of_a_key_is_no_path(self):
+        self.assertIn("not a valid client name", self.must("key remove ../server data", 2))
+        self.assertTrue((self.data / ".anel/server.key").exists())
+
+
+class FollowedLog(AsRoot):
+    def setUp(self):
+        super().setUp()
+        self.top.chmod(0o755)
+        self.logs, self.other = self.top / "logs", self.top / "other"
+        self.logs.mkdir()
+        self.other.mkdir()
+        give(self.logs, STRANGER)
+        self.file = self.other / "real.log"
+        self.file.write_text(SECRET)
+
+    def link(self, name, target, user):
+        (self.logs / name).symlink_to(target)
+        os.chown(self.logs / name, user, user, follow_symlinks=False)
+
+    def is_sent(self, pattern="logs/*.log"):
+        code, said = self.run_command(f"send --dry-run --follow {pattern}")
+        self.assertEqual(code != 0, "is not sent: uid" in said, said)
+        return "from line 1, byte 0" in said
+
+    def test_a_link_is_followed_only_if_its_owner_could_read_the_file(self):
+        for user, folder_mode, file_mode, is_sent in ((0, 0o700, 0o600, True), (STRANGER, 0o755, 0o644, True),
+                                                      (STRANGER, 0o755, 0o640, False), (STRANGER, 0o700, 0o644, False)):
+            for name, target, pattern in (("app.log", self.file, "logs/*.log"), ("app.log", self.file, "logs/app.log"),
+                                          ("folder", self.other, "logs/*/real.log")):
+                with self.subTest(user=user, modes=f"{folder_mode:o} {file_mode:o}", pattern=pattern):
+                    self.other.chmod(folder_mode)
+                    self.file.chmod(file_mode)
+                    self.link(name, target, user)
+                    self.assertEqual(self.is_sent(pattern), is_sent)
+                (self.logs / name).unlink()
+
+    def test_a_link_of_root_or_a_hard_link_is_no_way_around(self):
+        self.file.chmod(0o600)
+        (self.other / "current").symlink_to(self.file)
+        self.link("app.log", self.other / "current", STRANGER)
+        self.assertFalse(self.is_sent())
+        (self.logs / "app.log").unlink()
+        (self.logs / "app.log").hardlink_to(self.file)
+        self.assertFalse(self.is_sent())
+
+    def test_the_rotations_of_a_linked_file_count_as_linked(self):
+        self.link("app.log", self.other / "next.log", STRANGER)
+        self.file.chmod(0o600)
+        self.file.rename(self.other / "next.log.1")
+        self.assertIn("next.log.1 is not sent", self.must("send --dry-run --follow logs/app.log", 1))
+
+    def test_a_link_does_not_keep_a_file_from_being_sent_under_its_own_name(self):
+        self.file.chmod(0o600)
+        self.link("app.log", self.file, STRANGER)
+        self.assertTrue(self.is_sent("logs/app.log --follow other/*.log"))
+
+    def test_file_names_are_escaped(self):
+        self.file.chmod(0o600)
+        self.link("a\x1b[2J\nb.log", self.file, STRANGER)
+        (self.logs / "c\x1b[2J.log").write_text("one line\nand one without an end")
+        said = self.must("send --dry-run --follow logs/*.log", 1)
+        self.assertNotIn("\x1b", said)
+        self.assertIn(r"a\x1b[2J\nb.log", said)
+        self.assertIn(r"c\x1b[2J.log: the last line", said)
+
+
+if __name__ == "__main__":
+    if os.geteuid() != 0:
+        skip_file("only root has privileges to guard")
+    enter_namespaces("--net")  # clients that find no node in the folder try the usual ports
+    subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
+    os.umask(0o022)
+    main()
