@@ -2,7 +2,6 @@
 
 #include <fcntl.h>
 #include <fmt/format.h>
-#include <sys/file.h>
 
 #include <algorithm>
 #include <cerrno>
@@ -12,6 +11,7 @@
 #include "ring/ledger/disk/durable_file.hpp"
 #include "ring/ledger/disk/errors.hpp"
 #include "ring/ledger/disk/fail_points.hpp"
+#include "ring/ledger/disk/file_lock.hpp"
 #include "ring/ledger/journal/text_sums.hpp"
 #include "ring/ledger/output/archive.hpp"
 #include "ring/ledger/output/output_writer.hpp"
@@ -41,7 +41,8 @@ public:
           plain_name_{rotated_name(number)},
           archive_name_{archive_name(number)} {}
 
-    Result<void> run() {
+    /// @param waits_for_others  see free_in_steps()
+    Result<void> run(bool& waits_for_others) {
         ANEL_TRY(take_plain());
         ANEL_TRY(check_other_archive());
         archive_.emplace(
@@ -49,7 +50,7 @@ public:
         ANEL_TRY(write_archive());
         ANEL_TRY(check_text());
         ANEL_TRY(name_archive());
-        return remove_plain();
+        return remove_plain(waits_for_others);
     }
 
 private:
@@ -63,7 +64,9 @@ private:
         plain_ = ANEL_TRY(std::move(found));
         const int fd = plain_.get();
         if (!plain_.valid()) return fenced("it is gone");
-        if (file_call({.kind = FileCall::lock, .fd = fd}, [fd] { return ::flock(fd, LOCK_EX | LOCK_NB); }) != 0) {
+        // A reader's lock must not stop us. Then several nodes may do the work, and each archive is as good as the others.
+        if (lock_range(fd, LockKind::exclusive, compression_byte) != Lock::taken &&
+            is_write_locked(fd, compression_byte)) {
             return fenced("another process has it");
         }
         return check_named(plain_.get(), plain_name_);
@@ -152,7 +155,7 @@ private:
         return named;
     }
 
-    Result<void> remove_plain() {
+    Result<void> remove_plain(bool& waits_for_others) {
         fail_points::pass("archive.named");
         ANEL_TRY(fsync_folder(files_, data_, "the data folder"));
         // Somebody who saw both may have removed the archive, or removed both and put a plain file back.
@@ -163,10 +166,11 @@ private:
         }
         ANEL_TRY(fsync_folder(files_, data_, "the data folder"));
         if (bytes_ <= free_step_bytes) return {};
-        free_in_steps(files_, std::move(plain_), [this] {
+        const auto pause = [this] {
             env().sleep(std::chrono::milliseconds{10});
             return go_on_();
-        });
+        };
+        free_in_steps(files_, std::move(plain_), pause, waits_for_others);
         return {};
     }
 
@@ -231,12 +235,13 @@ Result<CompressReport> compress_rotated(FileSystem& files, const std::filesystem
     if (plain.size() == put_off.size()) return report;
     const auto ledger = ANEL_TRY(open_to_read(files, folder));
     const auto& manifest = ledger.output.manifest();
+    bool waits_for_others = true;
     for (const auto number : plain) {
         const bool is_due = number < manifest.back().number && !ANEL_TRY(ledger.output.is_expired(number)) &&
                             ledger.mark && ledger.mark->segment.value >= manifest.after(number).segment;
         if (!is_due || put_off.contains(number) || !go_on()) continue;
         const auto begun = env().now();
-        const auto done = Compression{files, ledger, number, go_on}.run();
+        const auto done = Compression{files, ledger, number, go_on}.run(waits_for_others);
         if (done) report.archived.push_back(number);
         if (done || done.error().code == ErrorCode::fenced) continue;
         if (!status_at(folders.data.get(), rotated_name(number).c_str())) continue;  // and its checksums with it

@@ -215,7 +215,7 @@ private:
     }
 
     void free_gradually(Descriptor file) {
-        must_stop_ = must_stop_ || !free_in_steps(files_, std::move(file), options_.pause);
+        must_stop_ = must_stop_ || !free_in_steps(files_, std::move(file), options_.pause, waits_for_others_);
     }
 
     FileSystem& files_;
@@ -232,6 +232,7 @@ private:
     std::uint64_t compressible_ = 0;  ///< of `retained_bytes`
     PruneReport report_;
     bool must_stop_ = false;
+    bool waits_for_others_ = true;
 };
 
 }  // namespace

@@ -17,6 +17,8 @@ using namespace std::chrono_literals;
 constexpr auto rest_min = 50ms;
 constexpr auto rest_max = 1000ms;
 constexpr auto check_every = 5s;
+/// Nodes close a removed file within a second.
+constexpr auto closed_within = 5s;
 constexpr std::string_view held_back = "retention is held back: ";
 /// Low, but a machine that is always busy must still free disk space.
 constexpr int retention_niceness = 10;
@@ -89,6 +91,14 @@ Result<void> RetentionThread::inspect(Seen& seen) {
     std::ranges::move(checks_.warnings(seen.readers), std::back_inserter(seen.warnings));
     if (compresses && !compress_error_.empty()) seen.warnings.push_back(compress_error_);
     if (!not_compressed_.empty()) seen.warnings.push_back(not_compressed_.begin()->second);
+    // An honest reader has one file open, which is an eighth of the limit.
+    const auto held = files_.bytes_held(Clock::now() - closed_within);
+    if (settings_.retention.bytes != 0 && held > settings_.retention.bytes / 2) {
+        seen.warnings.push_back(fmt::format(
+            "a program keeps removed files of {} open, and they take more than half as much space as retention allows: "
+            "find it with lsof +L1, and end it",
+            folder_.string()));
+    }
     if (seen.disk.is_low()) {
         seen.warnings.push_back(fmt::format(
             "the disk of {} has less than {} MiB left: free some space, or limit the output with anel settings",

@@ -20,6 +20,7 @@
 #include "ring/retention/disk_space.hpp"
 #include "ring/retention/folder_checks.hpp"
 #include "ring/retention/prune.hpp"
+#include "ring/retention/removed_files.hpp"
 
 namespace anel {
 
@@ -68,7 +69,7 @@ private:
     Clock::time_point compress_at_{};
     std::map<std::uint64_t, std::string> not_compressed_;  ///< why each such file stays plain, by its number
     std::string compress_error_;  ///< why the last call could compress nothing at all; empty: it could
-    FileSystem files_;
+    RemovedFiles files_;
     FileStatus output_;  ///< output.txt at the last scan
     Clock::time_point poll_at_{};
     Clock::duration poll_after_{};

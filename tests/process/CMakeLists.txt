@@ -22,6 +22,8 @@ anel_test(retention TIER full SANITIZED)
 anel_test(archives TIER full SANITIZED)
 anel_test(put_back TIER full SANITIZED)
 anel_test(settings SANITIZED)
+anel_test(privilege TIER full)  # it starts two thousand programs
+anel_test(reader_locks TIER full SANITIZED)
 anel_test(clocks TIER full)  # a sanitizer has to be loaded before libfaketime
 anel_test(sign SANITIZED)
 anel_test(editor TIER full SANITIZED)

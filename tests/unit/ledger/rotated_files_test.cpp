@@ -167,11 +167,14 @@ BOOST_AUTO_TEST_CASE(a_removed_file_is_freed_in_steps_once_the_others_have_close
         int pauses = 0;
         std::vector<std::uint64_t> steps_left;
         const int fd = own.get();
-        BOOST_TEST(free_in_steps(files, std::move(own), [&] {
+        const auto pause = [&] {
             if (!other) steps_left.push_back(status_at(fd, "")->bytes / free_step_bytes);
             if (++pauses == closed_after) other.reset();
             return true;
-        }));
+        };
+        bool waits = true;
+        BOOST_TEST(free_in_steps(files, std::move(own), pause, waits));
+        BOOST_TEST(waits == (closed_after == 3), "after a wait in vain, the next file is not waited for");
         if (closed_after == 3) {
             BOOST_TEST(steps_left == (std::vector<std::uint64_t>{2, 1}));
         } else {
@@ -183,7 +186,9 @@ BOOST_AUTO_TEST_CASE(a_removed_file_is_freed_in_steps_once_the_others_have_close
 BOOST_AUTO_TEST_CASE(nobody_is_waited_for_where_the_kernel_does_not_tell_who_has_a_file_open) {
     FileSystem files;
     int pauses = 0;
-    BOOST_TEST(free_in_steps(files, Descriptor{::open("/dev/null", O_RDWR)}, [&] { return ++pauses > 0; }));
+    bool waits = true;
+    const auto pause = [&] { return ++pauses > 0; };
+    BOOST_TEST(free_in_steps(files, Descriptor{::open("/dev/null", O_RDWR)}, pause, waits));
     BOOST_TEST(pauses == 0);
 }
 
