@@ -1,7 +1,6 @@
 // The program of a node: reads the settings, puts the parts together, and runs until the node has left the ring.
 #include <fmt/format.h>
 #include <malloc.h>
-#include <spdlog/sinks/stdout_sinks.h>
 #include <spdlog/spdlog.h>
 
 #include <atomic>
@@ -17,9 +16,11 @@
 #include "ring/daemon/command_line.hpp"
 #include "ring/daemon/daemon.hpp"
 #include "ring/daemon/ledger_settings.hpp"
+#include "ring/daemon/log.hpp"
 #include "ring/daemon/memory.hpp"
 #include "ring/daemon/own_address.hpp"
 #include "ring/daemon/slow_start.hpp"
+#include "ring/daemon/systemd.hpp"
 #include "ring/feed/output_feed.hpp"
 #include "ring/keys/client_folder.hpp"
 #include "ring/keys/key_files.hpp"
@@ -35,19 +36,6 @@ namespace anel {
 namespace {
 
 constexpr std::chrono::seconds own_name_timeout{10};
-
-/// Puts the node's id into every log line. Other threads may be logging meanwhile.
-void name_in_log(std::optional<NodeId> id) {
-    spdlog::set_pattern(fmt::format("%Y-%m-%dT%H:%M:%S.%eZ %L node {}: %v", id ? std::to_string(id->value) : "?"),
-                        spdlog::pattern_time_type::utc);
-}
-
-void start_log(const Settings& settings) {
-    auto log = std::make_shared<spdlog::logger>("aneld", std::make_shared<spdlog::sinks::stderr_sink_mt>());
-    log->set_level(spdlog::level::from_str(settings.log_level));
-    spdlog::set_default_logger(std::move(log));
-    name_in_log(settings.id);
-}
 
 /// The name or address by which others know this node; empty: use the address of its machine.
 std::string own_name_of(const Settings& settings) {
@@ -220,6 +208,7 @@ Result<Ending> run(Settings settings) {
              .bytes_under_way = std::min<std::size_t>(limits::feed_bytes_under_way_max, settings.unread_bytes / 2),
              .ask_log = ask_log,
              .keys = read_keys(),
+             .needs_key = settings.read_access == ReadAccess::restricted,
              .metrics = feed_metrics,
              .guard = transport->guard(),
              .why_stale = [&]() -> std::string_view {
@@ -264,6 +253,7 @@ Result<Ending> run(Settings settings) {
                   settings.node.client_limits,
                   {.status = [&](const Report& report) { return status_json(report, process); },
                    .metrics = [&](const Report& report) { return metrics_json(report, process); }}};
+    notify_ready();
     auto ending = daemon.run();
     if (ending.exit_code != 0 || is_paused) return ending;
     if (const auto finished = ledger->finish(node.status().tip.round); !finished) return ending_of(finished.error());
@@ -299,10 +289,7 @@ Ending run_lives(const Settings& settings) {
 
 int main(int argc, char** argv) {
     const auto asked = anel::read_command_line({argv + 1, argv + argc});
-    if (!asked) {
-        fmt::print(stderr, "aneld: {}\n", asked.error().message());
-        return anel::exit_code_of(asked.error().code);
-    }
+    if (!asked) return anel::report_ending(anel::ending_of(asked.error()));
     if (!asked->print.empty()) {
         fmt::print("{}", asked->print);
         return 0;
@@ -310,6 +297,5 @@ int main(int argc, char** argv) {
     const anel::PrivilegeGuard guard;
     const auto entered = anel::enter_data_folder(asked->settings.data);  // before any thread
     const auto ending = entered ? anel::run_lives(asked->settings) : anel::ending_of(entered.error());
-    if (!ending.text.empty()) fmt::print(stderr, "aneld: {}\n", ending.text);
-    return ending.exit_code;
+    return anel::report_ending(ending);
 }

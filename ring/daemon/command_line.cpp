@@ -7,6 +7,7 @@
 
 #include "common/try.hpp"
 #include "ring/core/version.hpp"
+#include "ring/daemon/cgroup.hpp"
 #include "ring/daemon/help_text.hpp"
 #include "ring/replicated/engine_address.hpp"
 
@@ -24,6 +25,16 @@ A ring of three on one machine: make the folder, then run this in three terminal
 Exit codes: 0 stopped as told, 2 configuration, 10 sync failed, 11 ledger damaged, 12 data folder unusable,
 13 port in use, 14 another node with this id is running, 15 the servers of the ledger do not answer.
 )";
+
+/// A higher limit does not raise the default: other processes may share the cgroup.
+Settings defaults_here() {
+    Settings settings;
+    if (const auto limit = cgroup_memory_limit(); limit && *limit < settings.memory_bytes) {
+        settings.memory_bytes = *limit;
+        settings.is_memory_from_cgroup = true;
+    }
+    return settings;
+}
 
 }  // namespace
 
@@ -67,7 +78,7 @@ Result<CommandLine> read_command_line(std::vector<std::string> arguments, const 
         auto values = ANEL_TRY(values_of_file(file));
         sources.push_back({"file " + file, std::move(values)});
     }
-    auto settings = ANEL_TRY(resolve_settings(sources));
+    auto settings = ANEL_TRY(resolve_settings(sources, defaults_here()));
     auto print = print_config ? as_toml(settings) : std::string{};
     return CommandLine{std::move(settings), std::move(print)};
 }

@@ -40,11 +40,13 @@ Result<void> share_memory(Settings& settings) {
     settings.cut_above_bytes = settings.memory_bytes / 8 * 7;
     const auto least = own + std::max<std::uint64_t>(for_clients_least, 8 * client.window_bytes);
     if (settings.cut_above_bytes < least) {
+        const bool is_from_cgroup = settings.is_memory_from_cgroup && !settings.given.contains("memory_bytes");
         return failure(
             ErrorCode::bad_configuration,
             fmt::format(
-                "memory_bytes = {}: too small for message_bytes = {} and sessions = {}; allowed: at least {}MiB",
-                settings.memory_bytes, client.message_bytes, node.sessions, (least / 7 * 8 >> 20U) + 1));
+                "memory_bytes = {}{}: too small for message_bytes = {} and sessions = {}; allowed: at least {}MiB",
+                settings.memory_bytes, is_from_cgroup ? " (the memory limit of this container or service)" : "",
+                client.message_bytes, node.sessions, (least / 7 * 8 >> 20U) + 1));
     }
     const auto for_clients = settings.cut_above_bytes - own;
     settings.connections = for_clients / 2 / connection_bytes;

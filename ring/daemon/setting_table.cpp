@@ -217,6 +217,9 @@ const std::vector<Setting>& setting_table() {
                 "address to listen on for HTTP; for access from other machines set another one, or *"),
         number({"feed_port", "ANEL_FEED_PORT"}, {0, port_max}, at(&S::feed_port),
                "port for readers of the durable output; 0: off"),
+        word<ReadAccess>({"read_access", "ANEL_READ_ACCESS"},
+                         {{"open", ReadAccess::open}, {"restricted", ReadAccess::restricted}}, at(&S::read_access),
+                         "if restricted, the feed always needs a key, and the status page always needs its token"),
         {"link_ports", "ANEL_LINK_PORTS", "first-last, ports from 1 to 65535, or 0: any free one",
          "ports for the connections between neighbours in the ring", set_link_ports, show_link_ports},
         word<std::string>({"log", "ANEL_LOG"},
@@ -233,8 +236,8 @@ const std::vector<Setting>& setting_table() {
               at(node, &NodeConfig::client_limits, &limits::ClientLimits::message_bytes),
               "largest message that a client may send"),
         bytes({"memory_bytes", "ANEL_MEMORY_BYTES"}, {128 * mib, 64 * gib}, at(&S::memory_bytes),
-              "most memory that this process uses, such as the limit of its container; the number of clients follows "
-              "from it"),
+              "most memory that this process uses, which limits the number of clients; the default is lowered to the "
+              "limit of its container or service"),
         number({"sessions", "ANEL_SESSIONS"}, {1, 10'000'000}, at(node, &NodeConfig::sessions),
                "most sessions in the ledger; above it the idlest one is retired"),
         bytes({"segment_bytes", "ANEL_SEGMENT_BYTES"}, {64 * kib, 16 * gib}, at(node, &NodeConfig::segment_bytes),

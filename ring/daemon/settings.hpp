@@ -19,6 +19,12 @@
 
 namespace anel {
 
+/// Who may read the output through a node's ports.
+enum class ReadAccess {
+    open,        ///< anybody on this machine on the status page, and anybody at the feed until a client has a key
+    restricted,  ///< only those with the page's token or with a key
+};
+
 struct Settings {
     NodeConfig node;                      ///< `self`, `format` and `rotation` are known once the ledger is open
     std::optional<NodeId> id;             ///< none: the lowest one that no living node has
@@ -29,6 +35,7 @@ struct Settings {
     std::uint16_t http_port = 0;          ///< 0: none
     std::string http_bind = "localhost";  ///< not `bind`: the page shows the output to anybody who can reach it
     std::uint16_t feed_port = 0;          ///< 0: none
+    ReadAccess read_access = ReadAccess::open;
     std::string data = "shared_data";
     std::string ledger;  ///< of a ring that spans machines (engine_address.hpp); empty: it is in the data folder
     std::string bind;    ///< empty: localhost, or every address if `advertise` leads elsewhere
@@ -38,6 +45,7 @@ struct Settings {
     OutputSettings output;
     std::string log_level = "info";
     std::uint64_t memory_bytes = std::uint64_t{2} << 30U;  ///< of this whole process, at most
+    bool is_memory_from_cgroup = false;                    ///< the default was lowered to the cgroup's limit
 
     std::set<std::string> given;  ///< the names of the settings that some source has a value for
 

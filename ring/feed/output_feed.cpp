@@ -175,6 +175,11 @@ private:
 
     ReadResult<FeedAnswer> answer_to(const FeedRequest& request, const Sender& sender) {
         if (port_.has_stale_keys()) return read_failure(ReadFault::unreachable, keys_are_stale);
+        if (options_.needs_key && !sender.is_key) {
+            return read_failure(ReadFault::unreadable,
+                                "this feed needs a key, because ANEL_READ_ACCESS is restricted: make one with anel key "
+                                "new, or read from the data folder");
+        }
         if (const auto* commit = std::get_if<CommitCursor>(&request)) {
             return ANEL_TRY(
                 reader_.commit_cursor(*commit, {.is_at_feed = true, .key = sender.is_key ? sender.name : ""}));

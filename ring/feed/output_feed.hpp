@@ -29,6 +29,7 @@ struct FeedOptions {
     std::size_t bytes_under_way;     ///< limit of the output in flight to all readers
     CursorsAhead::AskLog ask_log{};  ///< empty if the folder is the ledger itself
     ClientKeys keys;                 ///< until the first call of clients_are()
+    bool needs_key = false;          ///< also while no client has one
     FeedMetrics& metrics;            ///< must outlive the feed
     Guard& guard;                    ///< must outlive the feed, too
     /// Why the folder may lack messages for more than a moment; empty: it does not. Called on the feed's thread.

@@ -43,7 +43,8 @@ bool has_entry(std::string_view list, char separator, std::string_view entry) {
 
 }  // namespace
 
-std::optional<HttpAnswer> check_access(const HttpRequest& request, const std::string& token, RefusalLog& refusals) {
+std::optional<HttpAnswer> check_access(const HttpRequest& request, const std::string& token, RefusalLog& refusals,
+                                       LocalAccess local) {
     if (request.path == "/healthz" || request.path == "/readyz") return std::nullopt;
     if (is_for_another_site(request)) {
         refusals.add(&RefusalCounters::http_other_site, request.address,
@@ -61,7 +62,8 @@ std::optional<HttpAnswer> check_access(const HttpRequest& request, const std::st
     }
     const bool knows_token = same_token(request.header("Authorization").value_or(""), "Bearer " + token) ||
                              has_entry(request.header("Cookie").value_or(""), ';', cookie);
-    if (knows_token || is_from_here(request)) return std::nullopt;
+    const bool is_open_here = local == LocalAccess::all || request.path == "/metrics";
+    if (knows_token || (is_open_here && is_from_here(request))) return std::nullopt;
     refusals.add(&RefusalCounters::http_without_token, request.address, "the status page needs its token");
     return plain_answer(401, "a token is needed: anel status --page prints a link that has it",
                         {{"WWW-Authenticate", "Bearer"}});

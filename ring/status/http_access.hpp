@@ -21,6 +21,6 @@ struct HttpRequest {
 /// The answer to a request that is not let in: a refusal, or a redirect that turns the token of a link into a cookie.
 /// None: it is let in.
 [[nodiscard]] std::optional<HttpAnswer> check_access(const HttpRequest& request, const std::string& token,
-                                                     RefusalLog& refusals);
+                                                     RefusalLog& refusals, LocalAccess local = LocalAccess::all);
 
 }  // namespace anel

@@ -96,8 +96,8 @@ HttpRequest request_of(HttpConnection& connection) {
 /// One thread does all input and output, and never blocks. The handler may wait, so it runs on another one, `worker_`.
 class Server final : public HttpServer {
 public:
-    Server(std::string token, RefusalLog& refusals, Handler handler)
-        : token_{std::move(token)}, refusals_{refusals}, handler_{std::move(handler)} {}
+    Server(std::string token, LocalAccess local, RefusalLog& refusals, Handler handler)
+        : token_{std::move(token)}, local_{local}, refusals_{refusals}, handler_{std::move(handler)} {}
     ~Server() override {
         io_.stop();
         if (thread_.joinable()) thread_.join();
@@ -182,7 +182,7 @@ private:
             return refuse_malformed(connection, plain_answer(405, "GET only", {{"Allow", "GET, HEAD"}}));
         }
         const auto request = request_of(*connection);
-        if (const auto refusal = check_access(request, token_, refusals_)) return reply(connection, *refusal);
+        if (const auto refusal = check_access(request, token_, refusals_, local_)) return reply(connection, *refusal);
         asio::post(worker_, [this, connection, path = request.path] { reply(connection, handle(path)); });
     }
 
@@ -212,6 +212,7 @@ private:
     }
 
     std::string token_;
+    LocalAccess local_;
     RefusalLog& refusals_;
     Handler handler_;
     asio::io_context io_;  ///< before all that holds a socket
@@ -224,8 +225,9 @@ private:
 }  // namespace
 
 Result<std::unique_ptr<HttpServer>> HttpServer::start(const std::vector<std::string>& hosts, std::uint16_t port,
-                                                      std::string token, RefusalLog& refusals, Handler handler) {
-    auto server = std::make_unique<Server>(std::move(token), refusals, std::move(handler));
+                                                      std::string token, RefusalLog& refusals, Handler handler,
+                                                      LocalAccess local) {
+    auto server = std::make_unique<Server>(std::move(token), local, refusals, std::move(handler));
     for (const auto& host : hosts) {
         auto error = server->listen(host == "*" ? "::" : host, port);
         // The machine may have no IPv6.

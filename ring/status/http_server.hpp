@@ -27,6 +27,9 @@ struct HttpAnswer {
     return {.status = status, .body = std::string{line} + "\n", .headers = std::move(headers)};
 }
 
+/// What a request from this machine gets without the token.
+enum class LocalAccess { all, metrics };
+
 /// Accepts GET and HEAD only.
 class HttpServer {
 public:
@@ -38,7 +41,8 @@ public:
     /// @param refusals  must outlive the server.
     [[nodiscard]] static Result<std::unique_ptr<HttpServer>> start(const std::vector<std::string>& hosts,
                                                                    std::uint16_t port, std::string token,
-                                                                   RefusalLog& refusals, Handler handler);
+                                                                   RefusalLog& refusals, Handler handler,
+                                                                   LocalAccess local = LocalAccess::all);
     virtual ~HttpServer() = default;  ///< waits for the handler if it is running
     HttpServer(const HttpServer&) = delete;
     HttpServer& operator=(const HttpServer&) = delete;

@@ -32,8 +32,10 @@ Result<void> StatusPage::start(RefusalLog& refusals) {
     const auto& settings = process_.settings;
     FileSystem files;
     const auto token = ANEL_TRY(page_token(files, settings.data));
-    http_ = ANEL_TRY(HttpServer::start(listening_hosts(settings.http_bind), settings.http_port, token, refusals,
-                                       [this](std::string_view path) { return answer(path); }));
+    const auto local = settings.read_access == ReadAccess::open ? LocalAccess::all : LocalAccess::metrics;
+    http_ = ANEL_TRY(HttpServer::start(
+        listening_hosts(settings.http_bind), settings.http_port, token, refusals,
+        [this](std::string_view path) { return answer(path); }, local));
     return {};
 }
 

@@ -11,6 +11,7 @@
 #include "ring/command/read/chosen_source.hpp"
 #include "ring/command/signing/read_exit_code.hpp"
 #include "ring/daemon/clock.hpp"
+#include "ring/daemon/systemd.hpp"
 #include "ring/ledger/disk/durable_file.hpp"
 #include "ring/ledger/disk/privilege.hpp"
 #include "ring/signing/signer.hpp"
@@ -249,6 +250,7 @@ int run(const SignFlags& flags) {
     FileSystem files;
     auto signer = open_signer(files, flags);
     if (!signer) return fail("sign", signer.error());
+    notify_ready();
     return Signing{flags, *chosen, *signer}.run();
 }
 

@@ -1,0 +1,14 @@
+// Finds the memory limit of this process's container or service.
+#pragma once
+
+#include <cstdint>
+#include <filesystem>
+#include <optional>
+
+namespace anel {
+
+/// The lowest limit of the process's cgroup (v1 or v2) and of those above it, in bytes. None: no limit can be read.
+/// @param process  the process's folder in /proc
+[[nodiscard]] std::optional<std::uint64_t> cgroup_memory_limit(const std::filesystem::path& process = "/proc/self");
+
+}  // namespace anel
