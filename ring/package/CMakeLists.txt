@@ -12,7 +12,8 @@ function(install_folder_for_debian folder destination)
   install(DIRECTORY ${CMAKE_SOURCE_DIR}/${folder} DESTINATION ${destination} COMPONENT debian EXCLUDE_FROM_ALL ${ARGN}
           PATTERN __pycache__ EXCLUDE)
 endfunction()
-install_for_debian(FILES ${debian}/aneld@.service DESTINATION lib/systemd/system)
+install_for_debian(FILES ${debian}/aneld@.service ${debian}/anel-signer.service DESTINATION lib/systemd/system)
+install_for_debian(PROGRAMS ${debian}/check-mount DESTINATION libexec/anel)
 install_for_debian(FILES ${debian}/aneld.env ${debian}/aneld-0.env ${debian}/aneld-1.env ${debian}/aneld-2.env
                    DESTINATION /etc/anel)
 install_for_debian(FILES ${CMAKE_SOURCE_DIR}/compose/observe/alarms.yml ${debian}/prometheus.yml
@@ -56,7 +57,7 @@ set(CPACK_DEBIAN_COMPRESSION_TYPE xz)
 set(CPACK_DEBIAN_PACKAGE_SECTION net)
 set(CPACK_DEBIAN_PACKAGE_PRIORITY optional)
 set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
-set(CPACK_DEBIAN_PACKAGE_DEPENDS adduser)
+set(CPACK_DEBIAN_PACKAGE_DEPENDS "adduser, python3")
 set(CPACK_DEBIAN_PACKAGE_RECOMMENDS "python3-zmq, python3-msgpack")  # only the Python client needs them
 set(CPACK_DEBIAN_PACKAGE_CONTROL_EXTRA ${debian}/conffiles ${debian}/postinst ${debian}/prerm ${debian}/postrm)
 set(CPACK_DEBIAN_PACKAGE_CONTROL_STRICT_PERMISSION ON)

@@ -79,7 +79,8 @@ installed() {
     [ "$(messages)" -eq 1 ] || fail "the message is not in the file"
     [ "$(owner $data/output.txt)" = anel:anel ] || fail "output.txt belongs to $(owner $data/output.txt)"
     [ "$(anel read --raw)" = one ] || fail "anel read does not find the folder"
-    [ "$(anel read 127.0.0.1:7000..7002 --raw)" = one ] || fail "there is no feed"
+    [[ $(anel read 127.0.0.1:7000..7002 --raw 2>&1 || true) == *"needs a key"* ]] || fail "the feed needs no key"
+    ! setpriv --reuid=nobody --regid=nogroup --clear-groups cat $data/output.txt 2>/dev/null || fail "every user can read the log"
     [ "$(anel status | grep -c '^127\.0\.0\.1:')" -eq 3 ] || fail "anel status: $(anel status)"
     [ "$(anel status --page | wc -l)" -eq 3 ] || fail "not every node has a status page"
     ! doctor | grep ^fail || fail "the doctor faults a healthy ring"
@@ -148,15 +149,15 @@ removed_and_purged() {
     quiet_dpkg -P anel
     grep -q "the ledger stays in $data" /tmp/dpkg.log || fail "a purge does not say where the ledger stays"
     [ ! -e /etc/anel ] || fail "settings are there after the purge"
-    ! getent passwd anel || fail "the user is there after the purge"
-    ! getent group anel || fail "the group is there after the purge"
+    [ "$(owner $data/.anel/ledger)" = anel:anel ] || fail "the purge frees the number that owns the ledger"
     cmp /tmp/before "$data/output.txt" || fail "the output has changed"
     [ -f $data/.anel/ledger ] || fail "the ledger is gone"
     say "purged, and the ledger stays"
 }
 
-# Somebody else has the user's number by now.
+# A purge of 1.0 removed the user, and somebody else has its number by now.
 installed_again() {
+    userdel anel
     adduser --quiet --system --group another
     quiet_dpkg -i "$package"
     [ "$(owner $data/.anel/ledger)" = anel:anel ] || fail "the ledger belongs to $(owner $data/.anel/ledger)"
@@ -231,11 +232,11 @@ services() {
     systemctl stop aneld@2
     cp /etc/anel/aneld-2.env /tmp/aneld-2.env
     echo PORT=nonsense >>/etc/anel/aneld-2.env
-    systemctl start aneld@2 2>/dev/null || true
+    ! systemctl start aneld@2 2>/dev/null || fail "systemctl start succeeds with a wrong setting"
     wait_until "a wrong setting does not end the service" systemctl --quiet is-failed aneld@2
     [ "$(systemctl show -P ExecMainStatus aneld@2)" = 2 ] || fail "it left with $(systemctl show -P ExecMainStatus aneld@2)"
     [ "$(systemctl show -P NRestarts aneld@2)" = 0 ] || fail "a node with a wrong setting was started again"
-    grep -q 'port = "nonsense" (from environment): invalid; allowed:' <(journalctl --quiet -u aneld@2) ||
+    grep -q 'port = "nonsense" (from environment): invalid; allowed:' <(journalctl --quiet -p err -u aneld@2) ||
         fail "the journal does not say what is wrong"
     cp /tmp/aneld-2.env /etc/anel/aneld-2.env
     systemctl start aneld@2
