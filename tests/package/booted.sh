@@ -1,0 +1,67 @@
+#!/bin/bash
+# What systemd_test.sh does in its container, as root and with systemd as process 1.
+set -euo pipefail
+trap 'echo "FAILED in line $LINENO: $BASH_COMMAND"; journalctl -q -n 15' ERR
+data=/var/lib/anel
+nodes=(aneld@0 aneld@1 aneld@2)
+cd /root
+
+fails() { ! "$@"; }
+eventually() { timeout 60 bash -c "until $1; do sleep 0.1; done"; }
+start() { systemctl reset-failed; systemctl restart "${nodes[@]}"; eventually 'anel status --healthy >/dev/null'; }
+as() { runuser -u "$1" -- "${@:2}"; }
+http_status() { python3 -c 'import http.client as h, sys
+c = h.HTTPConnection("127.0.0.1:5080"); c.request("GET", sys.argv[1]); print(c.getresponse().status)' "$1"; }
+
+echo "a new installation is closed to other users"
+[[ $(dpkg -i /test/anel.deb) == *"systemctl enable --now"* ]]
+start
+as nobody anel send one
+fails as nobody cat $data/output.txt
+[[ $(anel read 127.0.0.1:7000 2>&1 || true) == *"needs a key"* ]]
+[ "$(http_status /picture) $(http_status /metrics)" = "401 200" ]
+useradd -G anel alice
+[ "$(as alice anel read $data --raw)" = one ]
+
+echo "the operator's mode survives"
+chmod 755 $data
+dpkg -i /test/anel.deb >/dev/null
+start
+as nobody cat $data/output.txt >/dev/null
+chmod 750 $data
+
+echo "a start that fails says so"
+echo PORT=5001 >>/etc/anel/aneld-2.env
+fails systemctl restart aneld@2
+eventually 'journalctl -q -p err -u aneld@2 | grep "aneld: .*5001"'
+sed -i '$d' /etc/anel/aneld-2.env
+eventually 'journalctl -q -p info..info -o cat -u aneld@0 | grep "^node 0: anel "'
+
+echo "the signer signs"
+fails systemctl start anel-signer
+anel key new signer --rights read
+anel sign --new-key example.com/test --signing-key signing.key
+install -D -m 600 -t /etc/anel-signer signing.key signer.key_secret
+systemctl start anel-signer
+eventually 'anel prove 1 --heads /var/lib/anel-signer/heads >/dev/null 2>&1'
+fails as anel ls /var/lib/anel-signer/heads
+systemctl stop anel-signer "${nodes[@]}"
+
+echo "no node starts without its disk"
+mv $data /srv/disk
+install -d -o anel -g anel $data
+mount --bind /srv/disk $data
+start
+systemctl stop "${nodes[@]}"
+umount $data
+fails systemctl start aneld@0
+systemctl stop aneld@0
+[ -z "$(ls -A $data)" ]
+mount --bind /srv/disk $data
+start
+
+echo "the next system user inherits nothing"
+dpkg -P anel
+adduser --quiet --system --group other
+[ "$(stat -c %U $data/.anel/server.key_secret)" = anel ]
+touch /test/passed
