@@ -112,7 +112,7 @@ void CursorChecks::judge(FolderReader& reader, std::vector<Shown> hellos) {
     const bool is_behind = remote_ != nullptr && !(may_be_behind && catch_up(reader));
     for (auto& one : hellos) {
         std::optional<Reject> refusal;
-        if (const auto refreshed = reader.refresh(); !refreshed) {
+        if (const auto refreshed = reader.refresh(one.hello.cursor.sequence); !refreshed) {
             refusal = unchecked(one.hello, refreshed.error());
         } else if (reader.identity().id != ledger_) {
             // The reader opens the folder by its path. This node exits as soon as it checks that path itself.

@@ -53,10 +53,14 @@ LedgerCalls::Outcome LedgerCalls::grant(const AskGrant& action) {
     const auto granted = ledger_.grant(action.highest_named);
     const bool disk_full = !granted && granted.error().code == ErrorCode::disk_full;
     if (disk_full) {
-        log_no_space("no epoch can be granted", granted.error());
+        log_refusal("no epoch can be granted", granted.error());
     } else if (!granted && granted.error().code != ErrorCode::newer_epoch &&
                granted.error().code != ErrorCode::fenced) {
         return tl::unexpected{granted.error()};
+    }
+    // Only a refusal that needs the operator has a hint.
+    if (!granted && !disk_full && !granted.error().hint.text.empty()) {
+        log_refusal("no epoch can be granted", granted.error());
     }
     auto history = ANEL_TRY(ledger_.read(action.applied));
     if (!granted) return GrantRefused{history.tip.epoch, disk_full};
@@ -74,12 +78,12 @@ LedgerCalls::Outcome LedgerCalls::decide(DecideRound& action) {
 LedgerCalls::Outcome LedgerCalls::refuse_round(std::string_view what, const Error& error) {
     if (error.code == ErrorCode::fenced) return RoundRefused{DecideRefusal::fenced};
     if (error.code != ErrorCode::disk_full) return tl::unexpected{error};
-    log_no_space(what, error);
+    log_refusal(what, error);
     return RoundRefused{DecideRefusal::disk_full};
 }
 
-void LedgerCalls::log_no_space(std::string_view what, const Error& error) {
-    if (no_space_log_.may_log(steady_now())) spdlog::warn("{}: {}", what, error.message());
+void LedgerCalls::log_refusal(std::string_view what, const Error& error) {
+    if (refusal_log_.may_log(steady_now())) spdlog::warn("{}: {}", what, error.message());
 }
 
 LedgerThread::LedgerThread(Ledger& ledger, Mailbox<Result<Input>>& answers)

@@ -48,10 +48,10 @@ private:
     [[nodiscard]] Outcome decide(DecideRound& action);
     /// Tells the core why a round or a new segment was refused, if it can continue after this error.
     [[nodiscard]] Outcome refuse_round(std::string_view what, const Error& error);
-    void log_no_space(std::string_view what, const Error& error);
+    void log_refusal(std::string_view what, const Error& error);
 
     Ledger& ledger_;
-    LogLimit no_space_log_;  ///< limits the log: on a full disk every round would add a line, perhaps to the same disk
+    LogLimit refusal_log_;  ///< limits the log: on a full disk every round would add a line, perhaps to the same disk
 };
 
 /// Makes the calls on a thread of its own, for a ledger that may take seconds. The loop keeps running. The answers

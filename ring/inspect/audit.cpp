@@ -86,7 +86,7 @@ private:
         report_.checked_from = report_.exact_from = std::max(journal_begin_.offset, retained_from_);
         report_.sessions = sessions.sessions();
         report_.counted_rounds = sessions.counted_rounds();
-        report_.awaits_recovery = newest != nullptr && newest->from_earlier_boot();
+        report_.awaits_recovery = newest != nullptr && (newest->from_earlier_boot() || is_torn_.value_or(false));
         if (untrimmed_.mark && at_.round < untrimmed_.mark->round) {
             return ledger_damaged(
                 fmt::format("the journal ends with round {}, and a checkpoint has round {}: the "
@@ -120,16 +120,26 @@ private:
         const ByteRange after{at_.output_end, ANEL_TRY(output_.size())};
         if (after.end <= after.begin) return {};
         const auto text = fmt::format("{} bytes follow the last round", after.end - after.begin);
-        if (report_.awaits_recovery || report_.is_restored()) {
+        if ((newest != nullptr && newest->from_earlier_boot()) || report_.is_restored()) {
             report_.add({.kind = FindingKind::trailing,
                          .is_fault = false,
                          .bytes = after,
                          .text = text + ": a power cut or a restore has left them"});
             return {};
         }
-        if (newest != nullptr && ANEL_TRY(newest->slots()) > at_.slots) return {};
+        if (newest != nullptr && ANEL_TRY(newest->count_records()) > at_.slots) return {};
         if (ANEL_TRY(find_untrimmed_journal(view_)).newest !=
             (newest != nullptr ? newest->number() : SegmentNumber{})) {
+            return {};
+        }
+        // Somebody may have forged such text, so it is a fault until a node has removed it.
+        if (ANEL_TRY(output_.has_torn_round_at(after.begin, view_.file.identity().format))) {
+            report_.awaits_recovery = is_torn_.value_or(true);
+            report_.add(
+                {.kind = FindingKind::trailing,
+                 .bytes = after,
+                 .text = text + ", and no record has them: a disk that failed leaves such text, which was never acked",
+                 .hint = "start a node, which turns them into blanks"});
             return {};
         }
         const auto& folder = view_.folders.path;
@@ -164,7 +174,7 @@ private:
         auto index = at_.round < indexed ? ANEL_TRY(IndexReader::open(view_.files, view_.folders, header.output))
                                          : IndexReader{};
         for (std::uint64_t slot = 1; slot <= slots; ++slot) {
-            const auto record = ANEL_TRY(segment.next(records_));
+            const auto record = ANEL_TRY(segment.read_after(at_, records_));
             if (!ANEL_TRY(counts(segment, slot, record))) break;
             at_ = position_after(record.header, at_);
             if (report_.rounds++ == 0) report_.first_round = at_.round;
@@ -180,10 +190,10 @@ private:
         return {};
     }
 
-    /// Whether a record counts. After a reboot there may be a last record that nobody decided. If a restored output.txt
+    /// Whether a record counts. There may be a last record that nobody decided. If a restored output.txt
     /// has other text in its place, it does not count.
     Result<bool> counts(const Segment& segment, std::uint64_t slot, const Record& record) {
-        const bool certain = !segment.from_earlier_boot() || segment.final_slots() || slot <= segment.decided();
+        const bool certain = segment.final_slots() || slot <= segment.decided();
         if (certain || !report_.is_restored() || ANEL_TRY(output_.size()) <= record.header.output_offset) return true;
         return !ANEL_TRY(difference(record.text, record.header.output_offset));
     }
@@ -197,6 +207,9 @@ private:
             env().sleep(std::chrono::milliseconds{10});
             found = ANEL_TRY(difference(record.text, header.output_offset));
         }
+        if (found && last && ANEL_TRY(view_.open_segment(segment.number().next(), Access::read))) {
+            return fenced("a grant has decided meanwhile whether the last record counts");
+        }
         const bool is_foreign = found && ANEL_TRY(contradicts(record.text, header.output_offset));
         if (!found || at_.output_end <= ANEL_TRY(output_.size())) {
             has_own_text_ = has_own_text_ || !is_foreign;
@@ -204,6 +217,7 @@ private:
         }
         if (!found) return {};
         // A holder that is paused or dead leaves a part of the text. Only a power cut may leave other bytes.
+        is_torn_ = is_torn_.value_or(true) && !is_foreign && at_.round > report_.checkpoint.value_or(Round{});
         report_.last_round_pending = last && (segment.from_earlier_boot() || !is_foreign);
         report_.add({.kind = FindingKind::differs,
                      .is_fault = !report_.last_round_pending,
@@ -222,6 +236,7 @@ private:
         report_.filler_bytes += header.base_offset - header.gap_begin;
         const auto compare = [&](std::string_view part, std::uint64_t offset) -> Result<void> {
             if (const auto found = ANEL_TRY(difference(part, offset))) {
+                is_torn_ = is_torn_.value_or(true) && offset >= untrimmed_.mark.value_or(CheckpointMark{}).output_end;
                 report_.add({FindingKind::differs, !perhaps_unwritten, header.output.number, *found});
             }
             return {};
@@ -280,9 +295,7 @@ private:
     /// Whether the output has other bytes where `text` belongs. Missing bytes and zeros do not count: a write that is
     /// not finished, or a power cut, leaves those.
     Result<bool> contradicts(std::string_view text, std::uint64_t offset) {
-        const auto there = ANEL_TRY(text_.get(read_, offset, text.size()));
-        const auto fits = [](std::byte found, std::byte wanted) { return found == wanted || found == std::byte{0}; };
-        return !std::equal(there.begin(), there.end(), as_bytes(text).begin(), fits);
+        return !is_torn_copy(ANEL_TRY(text_.get(read_, offset, text.size())), text);
     }
 
     AuditScope scope_;
@@ -297,6 +310,7 @@ private:
     std::uint64_t retained_from_ = 0;  ///< the output before this offset was removed
     bool has_own_text_ = false;        ///< the text of some round is where it belongs
     unsigned foreign_rounds_ = 0;      ///< rounds in whose place the output has other text
+    std::optional<bool> is_torn_;      ///< whether all rounds that differ only lack unsynced text; none: none differs
     ReadAhead records_;
     ReadAhead text_;
     ReadAt read_ = [this](std::span<std::byte> into, std::uint64_t at) { return output_.read(into, at); };

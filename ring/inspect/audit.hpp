@@ -27,7 +27,7 @@ enum class FindingKind {
     unchecked,        ///< such text has no checksum, or is the rest of a round that was cut
     lost,             ///< such text is missing
     appended,         ///< somebody else wrote after the last round
-    trailing,         ///< text after the last round that a power cut or a restore may have left
+    trailing,         ///< text after the last round that a power cut, a lost volume or a restore may have left
     index_differs,    ///< entries of rounds that the journal has are damaged or missing
     index_lost,       ///< older entries are, so readers cannot get those rounds
     sessions,         ///< the sessions of the journal and of the checkpoint do not add up
@@ -76,7 +76,7 @@ struct AuditReport {
     std::uint64_t counted_rounds = 0;  ///< whose messages were counted against all sessions they changed
     bool is_backup = false;            ///< `anel backup` has made the folder, so it is no fault that it is a copy
     bool last_round_pending = false;   ///< decided, not yet in output.txt: the next holder writes it
-    bool awaits_recovery = false;      ///< no ring has run since the machine started
+    bool awaits_recovery = false;      ///< a power cut or a lost volume explains all text that differs
 
     /// Adds a finding, or extends the last one if this continues it.
     void add(AuditFinding finding);

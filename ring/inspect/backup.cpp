@@ -14,6 +14,7 @@
 #include "ring/ledger/disk/errors.hpp"
 #include "ring/ledger/disk/privilege.hpp"
 #include "ring/ledger/markers.hpp"
+#include "ring/ledger/output/output_writer.hpp"
 #include "ring/reading/opened_ledger.hpp"
 
 namespace anel {
@@ -137,23 +138,35 @@ Result<void> copy_output(FileSystem& files, const Moment& moment, const LedgerVi
 }
 
 /// Gives the copy the text that a reader of the original would take from the journal: that of the last round, whose
-/// holder may not have written it yet, and after a power cut that of all rounds since the checkpoint.
+/// holder may not have written it yet, and whatever the page cache has lost.
 Result<void> complete_output(FileSystem& files, const Moment& moment, const Folders& to) {
     const RightsFor writing{to.path};
     Bytes buffer;
+    Bytes found;
+    // After a power cut a file may have any bytes where it was not synced.
+    const bool is_after_restart = !moment.segments.empty() && moment.segments.back()->from_earlier_boot();
     for (std::size_t at = 0; const auto& segment : moment.segments) {
         const auto& end = moment.ends[at++];
-        const bool is_unrecovered = moment.segments.back()->from_earlier_boot();
-        if (end.slots == 0 || (!is_unrecovered && end.round != moment.end.round)) continue;
-        const auto& file = segment->header().output;
+        const auto& header = segment->header();
+        const auto& file = header.output;
         const bool is_newest = file.number == moment.segments.back()->header().output.number;
         const auto name = is_newest ? output_name : rotated_name(file.number);
-        const auto text = ANEL_TRY(open_existing(files, to.data.get(), name, O_WRONLY));
+        const auto text = ANEL_TRY(open_existing(files, to.data.get(), name, O_RDWR));
         if (!text.valid()) continue;  // it is removed, or an archive
-        for (auto slot = is_unrecovered ? 1 : end.slots; slot <= end.slots; ++slot) {
+        const auto put = [&](std::string_view part, std::uint64_t offset) {
+            return write_all(files, text.get(), {as_bytes(part)}, offset - file.base, "backup.write", name);
+        };
+        ANEL_TRY(for_each_filler(header.gap_begin, header.base_offset, put));
+        const Round synced = moment.untrimmed.mark.value_or(CheckpointMark{}).round;
+        for (auto slot = std::max(synced.value, header.base_round) - header.base_round + 1; slot <= end.slots; ++slot) {
             const auto record = ANEL_TRY(segment->read(slot, buffer));
-            ANEL_TRY(write_all(files, text.get(), {as_bytes(record.text)}, record.header.output_offset - file.base,
-                               "backup.write", name));
+            const std::uint64_t offset = record.header.output_offset;
+            found.resize(record.text.size());
+            found.resize(ANEL_TRY(read_at(text.get(), found, offset - file.base, name)));
+            if (as_text(found) == record.text) continue;
+            if (is_after_restart || record.header.round == moment.end.round.value || is_torn_copy(found, record.text)) {
+                ANEL_TRY(put(record.text, offset));
+            }
         }
         if (files.fdatasync(text.get()) != 0) return sync_failure(name, errno);
     }

@@ -74,8 +74,9 @@ private:
             ANEL_TRY(for_each_filler(header.gap_begin, header.base_offset, put));
             const auto slots = std::min(ANEL_TRY(segment.slots()), report_.last_round.value - header.base_round);
             ReadAhead ahead;
-            for (std::uint64_t slot = 1; slot <= slots; ++slot) {
-                const auto record = ANEL_TRY(segment.next(ahead));
+            for (end.at = ANEL_TRY(segment.position_at(0)); end.at.slots < slots;) {
+                const auto record = ANEL_TRY(segment.read_after(end.at, ahead));
+                end.at = position_after(record.header, end.at);
                 if (!checkpoint || Round{record.header.round} > checkpoint->mark.round) {
                     for (const auto& change : record.changes) sessions.change(change);
                     sessions.forget_ended();
@@ -84,7 +85,6 @@ private:
                 end.index.add(header.output, end.entry);
                 ANEL_TRY(put(record.text, record.header.output_offset));
             }
-            end.at = ANEL_TRY(segment.position_at(slots));
             end.epoch = segment.epoch();
         }
         const auto& entries = sessions.by_idleness();

@@ -36,6 +36,7 @@ add_library(ring_ledger STATIC
   markers.cpp
   newest_segment.cpp
   grant.cpp
+  recover_output.cpp
   register_files.cpp
   open.cpp
   output_settings.cpp

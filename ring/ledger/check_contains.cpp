@@ -49,6 +49,11 @@ Result<bool> FileLedger::contains(const Tip& known) {
 
 Result<void> FileLedger::check_contains(const Tip& known) {
     if (ANEL_TRY(contains(known))) return {};
+    // The disk may have lost the round before it was durable, and then nobody has put anything back.
+    for (const auto& [number, segment] : segments_) {
+        if (files_.fdatasync(segment->fd()) != 0)
+            return sync_failure(fmt::format(".anel/journal/{}", number.value), errno);
+    }
     return was_put_back(fmt::format("round {}, sequence {}", known.round.value, known.sequence.value));
 }
 

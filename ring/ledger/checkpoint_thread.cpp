@@ -26,18 +26,19 @@ void CheckpointThread::take_output(OutputWriter output) {
     changed_.notify_all();
 }
 
-void CheckpointThread::begin_catch_up() {
+void CheckpointThread::begin_catch_up(SegmentNumber newest) {
     const std::scoped_lock guard{mutex_};
-    must_catch_up_ = true;
+    catch_up_in_ = newest;
     changed_.notify_all();
 }
 
-Result<void> CheckpointThread::catch_up() {
+Result<void> CheckpointThread::catch_up(SegmentNumber newest) {
     auto mark = ANEL_TRY(view_.newest_mark());
     const Round written = output_.opened_after();
     if (written > (mark ? mark->round : Round{})) {
-        auto walk = walk_to(written, mark);
-        // If the journal was trimmed meanwhile, the next checkpoint writes the text.
+        // A round that is not durable may still be lost, and then its text must not be written.
+        auto walk = sync_.wait_durable(newest, written).and_then([&] { return walk_to(written, mark); });
+        // If the ring has moved on meanwhile, the next checkpoint writes the text.
         if (!walk) return walk.error().code == ErrorCode::fenced ? Result<void>{} : forward_error(walk);
     }
     output_.opened_before({});
@@ -83,14 +84,14 @@ void CheckpointThread::run() {
         auto job = std::exchange(waiting_, std::nullopt);
         auto unneeded = std::exchange(unneeded_, {});
         auto newer_outputs = std::exchange(newer_outputs_, {});
-        const bool must_catch_up = std::exchange(must_catch_up_, false);
+        const auto catch_up_in = std::exchange(catch_up_in_, std::nullopt);
         busy_ = true;
         lock.unlock();
         unneeded.clear();
         for (auto& newer : newer_outputs) {
             output_.take(std::move(newer));
         }
-        auto written = must_catch_up ? catch_up() : Result<void>{};
+        auto written = catch_up_in ? catch_up(*catch_up_in) : Result<void>{};
         if (written && job) {
             written = write(*job);
         }
@@ -109,7 +110,9 @@ void CheckpointThread::run() {
 
 Result<void> CheckpointThread::write(Job& job) {
     const Round round = job.snapshot.round;
-    ANEL_TRY(sync_.wait_durable(job.segment, round));
+    if (const auto durable = sync_.wait_durable(job.segment, round); !durable) {
+        return durable.error().code == ErrorCode::fenced ? Result<void>{} : durable;  // a later checkpoint will do
+    }
     ANEL_TRY(check_folder());
     while (true) {
         auto previous = ANEL_TRY(view_.newest_mark());
@@ -128,6 +131,8 @@ Result<void> CheckpointThread::write(Job& job) {
 Result<void> CheckpointThread::finish(const Walk& walk, const std::optional<CheckpointMark>& previous,
                                       Snapshot snapshot) {
     const Position& at = walk.position;
+    // The disk may have lost the snapshot's round, and another one has its number now. This node is about to notice.
+    if (at.sequence != snapshot.sequence || at.wall_us != snapshot.wall_us) return {};
     ANEL_TRY(check_tail(walk, previous));
     const auto tail = ANEL_TRY(output_.tail_hash(at.output_end));
     const CheckpointMark mark{{.round = at.round,
@@ -221,9 +226,8 @@ Result<CheckpointThread::Walk> CheckpointThread::begin_walk(const std::optional<
 Result<void> CheckpointThread::take_gap(Walk& walk) {
     const auto& header = walk.segment->header();
     if (header.gap_begin == header.base_offset) return {};
-    if (!ANEL_TRY(output_.reports_write_errors({header.base_round}, header.gap_begin))) {
-        ANEL_TRY(output_.write_filler(header.gap_begin, header.base_offset));
-    }
+    // The node that made the segment may not have got to it, and a failed write-back may not be reported here.
+    ANEL_TRY(output_.write_filler(header.gap_begin, header.base_offset));
     TextSum sum{{header.gap_begin, header.base_offset}};
     ANEL_TRY(for_each_filler(header.gap_begin, header.base_offset, [&](std::string_view part, std::uint64_t) {
         sum.crc = crc32c(as_bytes(part), sum.crc);

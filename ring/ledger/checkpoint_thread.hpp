@@ -29,7 +29,8 @@ public:
     /// (OutputWriter::opened_before).
     /// The next checkpoint would do so, too, but by then the file may be rotated, and other programs would treat it as
     /// new.
-    void begin_catch_up();
+    /// @param newest  the segment that has the last of those rounds
+    void begin_catch_up(SegmentNumber newest);
     /// Makes a checkpoint soon. If one still waits, this one replaces it.
     void begin(SegmentNumber segment, Snapshot snapshot);
     /// Closes a segment soon. @param segment  whatever owns a descriptor of it
@@ -54,9 +55,9 @@ private:
     };
     void run();
     [[nodiscard]] bool has_work() const {
-        return waiting_ || must_catch_up_ || !unneeded_.empty() || !newer_outputs_.empty();
+        return waiting_ || catch_up_in_ || !unneeded_.empty() || !newer_outputs_.empty();
     }
-    [[nodiscard]] Result<void> catch_up();
+    [[nodiscard]] Result<void> catch_up(SegmentNumber newest);
     /// Closes the files that a checkpoint covers, perhaps another node's, and those that were removed.
     void close_rotated();
     /// Checks that the folder of checkpoints was not moved or replaced. `modified_externally`.
@@ -87,7 +88,7 @@ private:
     std::optional<Job> waiting_;
     std::vector<std::shared_ptr<void>> unneeded_;
     std::vector<OutputWriter> newer_outputs_;
-    bool must_catch_up_ = false;
+    std::optional<SegmentNumber> catch_up_in_;
     bool busy_ = false;
     bool stop_ = false;
     Thread thread_;

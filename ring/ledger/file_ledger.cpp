@@ -68,6 +68,11 @@ Result<FileLedger::End> FileLedger::end() {
     return End{position, fill_at(*newest(), position)};
 }
 
+Result<bool> FileLedger::ends_with_empty_segment() {
+    if (newest() == nullptr || may_lack_text_ || newest()->word() != 0) return false;
+    return ANEL_TRY(newest()->count_records()) == 0 && ANEL_TRY(output_.size()) == newest()->header().base_offset;
+}
+
 Result<void> FileLedger::commit(SegmentNumber segment, RoundRecord&& record) {
     const Round round = record.round;
     // A failed write leaves the record as it is, so it can be moved again.
@@ -91,7 +96,7 @@ Result<void> FileLedger::write_record(SegmentNumber number, RoundRecord&& record
     Segment& segment = *found->second;
     ANEL_ASSERT(record.round > segment.base_round());
     const std::uint64_t slots = record.round.value - segment.base_round().value - 1;
-    if (segment.from_earlier_boot() || segment.word() != slots) {
+    if (is_closed(segment) || segment.word() != slots) {
         return fenced("segment {} was sealed, or its next slot taken", number.value);
     }
     auto before = ANEL_TRY(segment.position_at(slots));
@@ -115,10 +120,15 @@ Result<void> FileLedger::write_record(SegmentNumber number, RoundRecord&& record
     const std::uint64_t end = before.file_offset + written_.header.length;
     ANEL_TRY(reservation_.ensure(files_, segment.fd(), before.file_offset, end, "record.reserve", "the journal"));
     ANEL_TRY(output_.reserve(before.output_end, before.output_end + record.text.size()));
+    // A complete record counts, so it must not be refused or replaced. All that may lack space comes before it.
+    ANEL_TRY(segment.touch_words());
     static constexpr std::array<std::byte, 8> zeros{};
     const BytesView pad{zeros.data(), padding(written_.header)};
     auto done = write_all(files_, segment.fd(), {head_, as_bytes(record.text), pad}, before.file_offset, "record.write",
                           "a record of the journal");
+    if (!done && done.error().code == ErrorCode::disk_full && ANEL_TRY(segment.count_records(slots)) > slots) {
+        done = {};  // the bytes that found no space were there already
+    }
     if (done) {
         written_.text = std::move(record.text);
     }
@@ -132,26 +142,33 @@ Result<void> FileLedger::decide(SegmentNumber number, Round round) {
     ANEL_ASSERT(!written_.decided);
     const auto found = segments_.find(number);
     fail_points::pass("decide.before");
-    if (found == segments_.end() || !ANEL_TRY(found->second->try_decide(written_.slots))) {
+    if (found == segments_.end()) return fenced("segment {} is not the newest", number.value);
+    Segment& segment = *found->second;
+    const bool is_pinned = is_copy_ || segment.pin(written_.slots + 1);
+    auto decided = segment.try_decide(written_.slots);
+    if (!decided && is_copy_) return forward_error(decided);
+    if (!decided || !*decided) {
+        segment.unpin();
         return fenced("segment {} was sealed, or its slot taken", number.value);
     }
-    found->second->append(written_.header);
+    segment.append(written_.header);
     written_.decided = true;
     own_us_ = written_.header.wall_us;
     fail_points::pass("decide.after");
-    return {};
+    // Without a pin, the text has to wait until the record cannot be lost any more.
+    return is_pinned ? Result<void>{} : sync_->wait_durable(number, round);
 }
 
 Result<void> FileLedger::write_output(Round round) {
     ANEL_ASSERT(written_.decided);
     ANEL_ASSERT(written_.header.round == round.value);
-    if (written_.text.empty()) return {};
-    auto done = output_.write(written_.text, written_.header.output_offset);
+    auto done = written_.text.empty() ? Result<void>{} : output_.write(written_.text, written_.header.output_offset);
+    if (const auto found = segments_.find(written_.segment); found != segments_.end()) found->second->unpin();
     if (!done && done.error().code == ErrorCode::disk_full && !is_copy_) {
         // The round is decided and cannot be taken back. The next grant writes its text.
         done.error().code = ErrorCode::fenced;
     }
-    fail_points::pass("output.written");
+    if (!written_.text.empty()) fail_points::pass("output.written");
     return done;
 }
 
@@ -201,22 +218,18 @@ Result<SegmentState> FileLedger::segment_state(SegmentNumber number) {
                             folders_.path.string(), number.value),
                 "run anel verify, and start this node again");
         }
-        // It was trimmed, so it was sealed and durable. Where it ended is not known any more, but everything before our
-        // oldest segment was decided.
-        const Round below = segments_.begin()->second->base_round();
-        return SegmentState{.sealed = true, .decided = below, .durable = below};
+        // It was trimmed, so it was sealed. Where it ended is not known any more, and it may lack a round that this node
+        // has applied.
+        return SegmentState{.sealed = true, .decided = {}, .durable = {}};
     }
     Segment& segment = *entry->second;
     const std::uint64_t base = segment.base_round().value;
-    if (!segment.from_earlier_boot() && !segment.final_slots()) {
-        const std::uint64_t word = segment.word();
-        return SegmentState{.sealed = (word & Segment::sealed_bit) != 0,
-                            .decided = {base + (word & ~Segment::sealed_bit)},
-                            .durable = {base + segment.durable()}};
+    if (const auto slots = segment.final_slots()) {
+        return SegmentState{.sealed = true, .decided = {base + *slots}, .durable = {base + *slots}};
     }
-    auto slots = ANEL_TRY(segment.slots());
-    const std::uint64_t durable = segment.final_slots() ? slots : segment.durable();
-    return SegmentState{.sealed = true, .decided = {base + slots}, .durable = {base + durable}};
+    // A hello must not be answered from an old session table, so a word that is behind does not do.
+    const std::uint64_t slots = ANEL_TRY(segment.count_records(segment.from_earlier_boot() ? 0 : segment.decided()));
+    return SegmentState{.sealed = is_closed(segment), .decided = {base + slots}, .durable = {base + segment.durable()}};
 }
 
 }  // namespace anel

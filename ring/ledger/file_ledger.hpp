@@ -24,8 +24,8 @@ struct LedgerOptions {
     OutputFormat format = OutputFormat::classic;
     OutputSettings settings;
     bool adopt = false;  ///< a new ledger may begin after the text of an output.txt that is not empty
-    /// The folder is one machine's copy of this replicated ledger, and has its id. After a power cut, what was written
-    /// after the last whole round is cut off instead of becoming blanks, because the same text will be written again.
+    /// The folder is one machine's copy of this replicated ledger, and has its id. What a lost round has left
+    /// after the last whole one is cut off instead of becoming blanks, because the same text will be written again.
     /// And a lack of space is always `disk_full`, never `fenced`.
     std::optional<LedgerId> copy_of;
     DurableCallback durable;  ///< called on a thread of the ledger, or by sync() before it returns
@@ -65,8 +65,8 @@ public:
     /// Reserves space and writes the record after the last one. That decides nothing yet. The text is moved from the
     /// record only if the record was written.
     [[nodiscard]] Result<void> write_record(SegmentNumber segment, RoundRecord&& record);
-    /// Decides the record that was written last, by compare-and-set on the segment's word. `disk_full`. `fenced`: the
-    /// segment is sealed, or another node was first.
+    /// Decides the record that was written last, by compare-and-set on the segment's word. `fenced`: the segment is
+    /// sealed, or the word has found no space. The next grant may count the record all the same.
     [[nodiscard]] Result<void> decide(SegmentNumber segment, Round round);
     /// Writes the round that was decided last to output.txt, at its offset. `fenced`: the disk is full.
     [[nodiscard]] Result<void> write_output(Round round);
@@ -77,10 +77,9 @@ public:
         OutputFill fill;
     };
     [[nodiscard]] Result<End> end();
-    /// The newest segment is open and has no round yet. A copy, which has one writer, needs no grant to continue in it.
-    [[nodiscard]] bool ends_with_empty_segment() const {
-        return newest() != nullptr && !newest()->from_earlier_boot() && newest()->word() == 0;
-    }
+    /// The newest segment is open and has no round yet, and the output is in order. A copy, which has one writer, needs
+    /// no grant to continue then.
+    [[nodiscard]] Result<bool> ends_with_empty_segment();
     /// As sync(), but it waits.
     [[nodiscard]] Result<void> make_durable(SegmentNumber segment, Round round) {
         return sync_->wait_durable(segment, round);
@@ -106,6 +105,7 @@ private:
     struct PreparedSegment {
         std::variant<NewFile, Spare> file;
         std::optional<OutputFile> output;  ///< the new file of the output that begins with it
+        std::uint64_t agreed_slots = 0;    ///< of the previous segment: every candidate counts at least these
     };
     FileLedger(FileSystem& files, Folders folders, LedgerFile file, OutputWriter output, const BootId& boot,
                const OutputRotation& rotation);
@@ -115,6 +115,8 @@ private:
     [[nodiscard]] Segment* newest() const { return segments_.empty() ? nullptr : segments_.rbegin()->second.get(); }
 
     // newest_segment.cpp
+    /// Whether nothing more may be decided in this segment.
+    [[nodiscard]] bool is_closed(const Segment& segment) const;
     /// open_newest(), for a node that may make the next checkpoint: see CheckpointThread::begin_catch_up().
     [[nodiscard]] Result<void> go_to_newest();
     /// Moves on to the newest segment, from the newest one known here.
@@ -135,16 +137,25 @@ private:
     [[nodiscard]] Result<SegmentNumber> link_next(PreparedSegment prepared, SegmentHeader header);
     /// Removes a new file of the output, because no segment names it.
     void forget(const std::optional<OutputFile>& output);
-    /// Writes to output.txt what it may lack: after a restart of the machine the text of all rounds since the newest
-    /// checkpoint (rewrite_output), otherwise the text of the last round.
-    [[nodiscard]] Result<void> recover_output(Segment& last, const Position& tip);
-    /// Writes the text of all rounds since the newest checkpoint again, up to the rounds of this segment.
-    [[nodiscard]] Result<void> rewrite_output(SegmentNumber last);
-    /// `next` begins a new file of the output. If the machine was restarted since, the previous file may be torn. This
-    /// repairs it before it gets its final name.
+    /// Completes the sealed segment, and the output as far as every candidate agrees. Returns the header of the next
+    /// segment.
+    [[nodiscard]] Result<SegmentHeader> complete_sealed(PreparedSegment& prepared, Epoch epoch);
+
+    // recover_output.cpp
+    using TextVisitor = std::function<Result<void>(std::string_view text, std::uint64_t offset)>;
+    /// Visits the text and the filler that follow the newest checkpoint, up to round `end` in segment `last`.
+    [[nodiscard]] Result<void> for_each_text(SegmentNumber last, Round end, const TextVisitor& visit);
+    /// Whether the output has the text of all rounds since the newest checkpoint.
+    [[nodiscard]] Result<bool> has_all_text();
+    /// Writes what it lacks of that text, up to round `end` in segment `last`.
+    [[nodiscard]] Result<void> rewrite_output(SegmentNumber last, Round end);
+    /// `next` may begin a new file of the output. This repairs the previous file before it gets its final name.
     [[nodiscard]] Result<void> rotate_output(const Segment& next);
-    /// Completes the sealed segment: makes it durable and calls recover_output(). Returns the header of the next one.
-    [[nodiscard]] Result<SegmentHeader> complete_sealed(const PreparedSegment& prepared, Epoch epoch);
+    /// Writes what the output lacks of the sealed segment and those before it, up to slot `agreed`.
+    /// @param slots  how many this candidate has counted
+    [[nodiscard]] Result<void> recover_agreed_text(Segment& last, std::uint64_t agreed, std::uint64_t slots);
+    /// Writes the rest, once the next segment has its name and the count is final.
+    [[nodiscard]] Result<void> recover_last_text(Segment& last, std::uint64_t agreed, std::uint64_t slots);
 
     // check_contains.cpp
     [[nodiscard]] Result<bool> contains(const Tip& known);
@@ -174,6 +185,8 @@ private:
     OutputRotation rotation_;
     WallTime own_us_ = 0;   ///< as in OutputFill
     bool is_copy_ = false;  ///< LedgerOptions::copy_of
+    /// When this node started, the output lacked text, or the machine had been restarted. Its next grant repairs that.
+    bool may_lack_text_ = false;
     /// A new file of the output, opened for the checkpoint thread. It is handed over once we know the last round whose
     /// text may have been written before it was opened.
     std::optional<OutputWriter> newer_output_;

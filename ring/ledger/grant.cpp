@@ -1,8 +1,7 @@
 // Seals the newest segment and makes the next one: for a new epoch, or because the segment or output.txt is full.
 //
-// Before a segment gets its name, the segment before it is durable and output.txt has all rounds up to there. So a
-// segment that was made since the machine started proves that everything before it is in order. docs/RECOVERY.md
-// describes a start after a power cut.
+// Before a segment gets its name, the segment before it is durable, and so is its seal. The name also settles how many
+// rounds that one has. docs/RECOVERY.md describes a start after a power cut or a lost volume.
 //
 // For example, the power fails when segment 8 has rounds 51 to 60. output.txt may lack some of them, and it may have
 // torn text after them. The next grant seals segment 8, writes the rounds since the last checkpoint again, and makes
@@ -64,6 +63,7 @@ Result<SegmentNumber> FileLedger::rotate(SegmentNumber current, Round last, std:
         prepared.output = ANEL_TRY(with_space_of_spares(files_, folders_, [&] { return output_.prepare_next(); }));
         prepared.output->begun_us = *new_output;
     }
+    ANEL_TRY(sync_->wait_durable(current, last).or_else([&](const Error&) { forget(prepared.output); }));
     const auto sealed = newest()->try_seal(last.value - newest()->base_round().value);
     if (!sealed || !*sealed) {
         forget(prepared.output);
@@ -99,7 +99,7 @@ void FileLedger::forget(const std::optional<OutputFile>& output) {
     }
 }
 
-Result<SegmentHeader> FileLedger::complete_sealed(const PreparedSegment& prepared, Epoch epoch) {
+Result<SegmentHeader> FileLedger::complete_sealed(PreparedSegment& prepared, Epoch epoch) {
     SegmentHeader header;
     header.ledger = id().value;
     header.epoch = epoch.value;
@@ -112,10 +112,13 @@ Result<SegmentHeader> FileLedger::complete_sealed(const PreparedSegment& prepare
     }
     Segment& last = *newest();
     header.output = last.header().output;
-    const auto tip = ANEL_TRY(last.tip());
-    ANEL_TRY(sync_->wait_durable(last.number(), tip.round));
+    auto slots = last.complete(files_);
+    if (!slots && slots.error().code == ErrorCode::sync_failed) sync_->fail(slots.error());
+    if (!slots) return forward_error(slots);
+    const auto tip = ANEL_TRY(last.position_at(*slots));
     fail_points::pass("grant.durable");
-    ANEL_TRY(recover_output(last, tip));
+    prepared.agreed_slots = last.from_earlier_boot() ? tip.slots : std::min(tip.slots, last.durable());
+    ANEL_TRY(recover_agreed_text(last, prepared.agreed_slots, tip.slots));
     header.number = last.number().next().value;
     header.previous_slots = tip.slots;
     header.base_round = tip.round.value;
@@ -123,10 +126,12 @@ Result<SegmentHeader> FileLedger::complete_sealed(const PreparedSegment& prepare
     header.base_wall_us = tip.wall_us;
     header.base_hash = tip.hash;
     header.gap_begin = header.base_offset = tip.output_end;
-    if (last.from_earlier_boot() && is_copy_) {
+    // After a power cut a file may end with any bytes. Otherwise only those of a lost round are the ring's to remove.
+    const bool is_torn = last.from_earlier_boot() || ANEL_TRY(output_.has_torn_round_at(tip.output_end, format()));
+    if (is_torn && is_copy_) {
         ANEL_TRY(output_.cut_off(header.base_offset));
-    } else if (last.from_earlier_boot()) {
-        // Text that a power cut left after the last round becomes a line of blanks.
+    } else if (is_torn) {
+        // They become a line of blanks.
         header.base_offset = std::max(header.base_offset, ANEL_TRY(output_.size()));
     }
     if (prepared.output) {
@@ -168,6 +173,7 @@ Result<SegmentNumber> FileLedger::link_next(PreparedSegment prepared, SegmentHea
         // Somebody has removed the spare meanwhile, and a file that has lost its last name cannot get a new one.
         checkpoints_->close(std::make_shared<Descriptor>(std::move(spare->fd)));
         auto fresh = ANEL_TRY(prepare_new_segment());
+        fresh.agreed_slots = prepared.agreed_slots;
         return link_next(std::move(fresh), header);
     }
     if (!linked) return tl::unexpected{linked.error()};
@@ -181,46 +187,18 @@ Result<SegmentNumber> FileLedger::link_next(PreparedSegment prepared, SegmentHea
         return fenced("the journal up to segment {} was trimmed already", name);
     }
     if (spare != nullptr) remove_spare(files_, folders_, spare->name);
+    file_.raise_named_segment(number);
+    if (newest() != nullptr) {
+        ANEL_TRY(recover_last_text(*newest(), prepared.agreed_slots, header.previous_slots));
+        newest()->raise_durable(header.previous_slots);
+        file_.wake_readers();
+    }
     auto segment = ANEL_TRY(view().open_segment(number, Access::write));
     if (!segment) return fenced("segment {} was trimmed already", name);
     ANEL_TRY(switch_to(std::move(segment), true));
-    file_.raise_named_segment(number);
     ANEL_TRY(output_.write_filler(header.gap_begin, header.base_offset));
     if (newer_output_) ANEL_TRY(go_to_newest());
     return number;
-}
-
-Result<void> FileLedger::recover_output(Segment& last, const Position& tip) {
-    if (last.from_earlier_boot()) return rewrite_output(last.number());
-    const auto& header = last.header();
-    const auto certain = tip.slots > 0 ? ANEL_TRY(last.header_at(tip.slots)).output_offset : header.gap_begin;
-    ANEL_TRY(fenced_if_slept(last, output_.check(certain)));
-    if (tip.slots == 0) return output_.write_filler(header.gap_begin, header.base_offset);
-    auto record = ANEL_TRY(last.read(tip.slots, buffer_));
-    return output_.write(record.text, record.header.output_offset);
-}
-
-Result<void> FileLedger::rotate_output(const Segment& next) {
-    if (!next.from_earlier_boot() || next.header().output.number <= output_.newest().number) return {};
-    return rewrite_output({next.number().value - 1});
-}
-
-Result<void> FileLedger::rewrite_output(SegmentNumber last) {
-    auto mark = ANEL_TRY(view().newest_mark());
-    const Round after = mark ? mark->round : Round{0};
-    JournalWalk walk{view(), mark ? mark->segment : SegmentNumber{1}};
-    while (true) {
-        Segment* segment = ANEL_TRY(walk.next());
-        if (segment == nullptr || segment->number() > last) return {};
-        const auto& header = segment->header();
-        ANEL_TRY(output_.write_filler(header.gap_begin, header.base_offset));
-        auto slots = ANEL_TRY(segment->slots());
-        const std::uint64_t done = std::max(after.value, header.base_round) - header.base_round;
-        for (std::uint64_t slot = done + 1; slot <= slots; ++slot) {
-            auto record = ANEL_TRY(segment->read(slot, buffer_));
-            ANEL_TRY(output_.write(record.text, record.header.output_offset));
-        }
-    }
 }
 
 }  // namespace anel

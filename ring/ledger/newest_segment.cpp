@@ -6,9 +6,14 @@
 
 namespace anel {
 
+bool FileLedger::is_closed(const Segment& segment) const {
+    // A node of release 1.0 does not sync its seal, so the page cache may lose it.
+    return segment.sealed() || segment.from_earlier_boot() || file_.named_segment() > segment.number();
+}
+
 Result<void> FileLedger::go_to_newest() {
     ANEL_TRY(open_newest());
-    if (std::exchange(must_catch_up_, false)) checkpoints_->begin_catch_up();
+    if (newest() != nullptr && std::exchange(must_catch_up_, false)) checkpoints_->begin_catch_up(newest()->number());
     return {};
 }
 
@@ -17,7 +22,7 @@ Result<void> FileLedger::open_newest() {
     if (newer_output_ && newest() != nullptr) {
         // No segment follows this one now. So what was written before the descriptor was opened belongs to rounds up to
         // here.
-        auto slots = ANEL_TRY(newest()->slots());
+        auto slots = ANEL_TRY(newest()->count_records());
         newer_output_->opened_before({newest()->base_round().value + slots});
         checkpoints_->take_output(std::move(*std::exchange(newer_output_, std::nullopt)));
         must_catch_up_ = true;
@@ -35,7 +40,7 @@ void FileLedger::leave_removed_output() {
 
 Result<void> FileLedger::walk_segments() {
     while (newest() != nullptr) {
-        if (!newest()->sealed() && !newest()->from_earlier_boot()) return {};
+        if (!is_closed(*newest())) return {};
         const SegmentNumber named = file_.named_segment();  // read first, so the search below has to find it
         auto next = ANEL_TRY(view().open_segment(newest()->number().next(), Access::write));
         if (next) {
@@ -91,15 +96,17 @@ Result<void> FileLedger::switch_to(std::unique_ptr<Segment> segment, bool made_h
         keep_segments(0);  // trimmed between the two opens
         return find_newest();
     }
-    // If the disk is full, the next write tries again; reading needs no new file. After a restart of the machine the
-    // previous file has to be written again first, which a grant does.
-    auto entered = segment->from_earlier_boot() ? Result<void>{} : enter_output(*segment);
+    // If the disk is full, the next write tries again; reading needs no new file. At the start the previous file may be
+    // torn, and then a grant has to write it again first.
+    auto entered = !checkpoints_ || segment->from_earlier_boot() ? Result<void>{} : enter_output(*segment);
     if (!entered && entered.error().code != ErrorCode::disk_full) return entered;
     // Records that are older than `own` are written again before its first sync counts (sync_thread.hpp). For example,
-    // with 7 slots decided that is up to slot 8, whose record may be written and not decided yet.
-    const auto older = segment->from_earlier_boot() ? std::numeric_limits<std::uint64_t>::max() : own->decided() + 1;
-    sync_->watch(std::move(own), made_here ? 0 : older);
-    for (auto& forgotten : sync_->forget_below(number)) {
+    // with 7 records that is up to slot 8, whose record may be half written.
+    std::uint64_t older = std::numeric_limits<std::uint64_t>::max();
+    if (made_here) older = 0;
+    else if (!is_closed(*segment)) older = ANEL_TRY(segment->count_records()) + 1;
+    sync_->watch(std::move(own), older);
+    for (auto& forgotten : sync_->forget_before(*segment)) {
         if (checkpoints_) checkpoints_->close(std::move(forgotten));
     }
     reservation_ = Reservation{Reservation::FileSize::grows};

@@ -108,6 +108,12 @@ Result<void> FileLedger::start(const LedgerOptions& options) {
     sync_ = std::make_unique<SyncThread>(files_, file_, std::move(callback), options.sync_took);
     auto own = ANEL_TRY(OutputWriter::reopen(files_, folders_));
     ANEL_TRY(go_to_newest());
+    may_lack_text_ = newest() != nullptr && (!ANEL_TRY(has_all_text()) || newest()->from_earlier_boot());
+    if (newest() != nullptr && !may_lack_text_) {
+        // If the disk is full, the next write tries again.
+        const auto entered = enter_output(*newest());
+        if (!entered && entered.error().code != ErrorCode::disk_full) return entered;
+    }
     // The output may have moved to a new file since `own` was opened. Open that one, too, and then check what is
     // decided.
     while (own.newest().number < output_.newest().number) {
@@ -116,7 +122,7 @@ Result<void> FileLedger::start(const LedgerOptions& options) {
     }
     Round written;
     if (newest() != nullptr) {
-        written = {newest()->base_round().value + ANEL_TRY(newest()->slots())};
+        written = {newest()->base_round().value + ANEL_TRY(newest()->count_records())};
     }
     own.opened_before(written);
     output_.forget_rotated();

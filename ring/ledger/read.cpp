@@ -92,6 +92,10 @@ Result<bool> FileLedger::read_rounds(Round applied, SegmentNumber from, History&
 Result<void> FileLedger::read_segment(Segment& segment, Round applied, History& history) {
     auto slots = ANEL_TRY(segment.slots());
     const std::uint64_t base = segment.base_round().value;
+    // A node applies only rounds that it knows to be decided. If the word is behind, the next grant brings the rest.
+    if (!segment.final_slots() && !segment.from_earlier_boot() && !is_copy_) {
+        slots = std::min(slots, std::max(segment.decided(), std::max(applied.value, base) - base));
+    }
     if (!history.rounds.empty()) {
         ANEL_ASSERT(history.rounds.back().round == segment.base_round());
     }

@@ -21,7 +21,7 @@ ReadError ends_before(const Cursor& cursor, Sequence end) {
                         end.value, sequences_text(end.next(), cursor.sequence))};
 }
 
-ReadResult<void> FolderReader::refresh() {
+ReadResult<void> FolderReader::refresh(Sequence needed) {
     const auto writer = rounds_ ? rounds_->remote_writer() : std::nullopt;
     if (writer) remote_boot_ = writer;
     if (!rounds_ || writer || rounds_->is_stale()) {
@@ -32,8 +32,13 @@ ReadResult<void> FolderReader::refresh() {
         opened.boot = remote_boot_.value_or(opened.boot);
         opened.is_remote = is_remote();
         rounds_.emplace(files_, std::move(opened), reach_);
+        check_records_at_ = {};
     }
-    auto refreshed = rounds_->refresh();
+    auto refreshed = rounds_->refresh(Evidence::words);
+    if (refreshed && !remote_boot_ && (end() < needed || env().now() >= check_records_at_)) {
+        refreshed = rounds_->refresh(Evidence::records);
+        check_records_at_ = env().now() + std::chrono::seconds{1};
+    }
     if (!refreshed) {
         rounds_.reset();
         return forward_error(refreshed);
@@ -43,7 +48,7 @@ ReadResult<void> FolderReader::refresh() {
 }
 
 ReadResult<Bounds> FolderReader::find(const Search& search) {
-    ANEL_TRY(refresh());
+    ANEL_TRY(refresh(Sequence{UINT64_MAX}));
     const auto& identity = rounds_->ledger().file.identity();
     const Sequence oldest = std::min(ANEL_TRY(rounds_->output().oldest()).base_sequence, end()).next();
     auto found = std::optional{SequenceRange{{1}, end()}};
@@ -85,13 +90,13 @@ Result<Sequence> FolderReader::find_by_offset(std::uint64_t offset) {
 
 ReadResult<ReadBatch> FolderReader::read(const Cursor& cursor, std::size_t bytes) {
     // The cursor may come from another reader of this folder, which has refreshed more recently.
-    if (!rounds_ || cursor.sequence > end()) ANEL_TRY(refresh());
+    if (!rounds_ || cursor.sequence > end()) ANEL_TRY(refresh(cursor.sequence));
     auto batch = read_after(cursor, bytes);
     if (!batch && batch.error().fault == ReadFault::damaged) {
-        // What was output.txt at the last refresh may have been rotated since, and removed with its index.
-        const auto newest_before = manifest().back().number;
+        // What was output.txt at the last refresh may have been rotated since, and removed with its index. Or a
+        // checkpoint has just written text that was missing, and trimmed its record.
         ANEL_TRY(refresh());
-        if (manifest().back().number > newest_before) batch = read_after(cursor, bytes);
+        batch = read_after(cursor, bytes);
     }
     rounds_->close_files();
     return batch;
@@ -149,7 +154,7 @@ ReadResult<Cursor> FolderReader::check(const Cursor& cursor) {
                                         at, index_name(file_of(cursor.sequence).number)),
                             cursor.sequence.next());
     }
-    if (ANEL_TRY(is_replica(rounds_->ledger().folders))) return found;  // the other machines may be ahead
+    if (ANEL_TRY(rounds_->may_be_behind())) return found;
     return tl::unexpected{ends_before(cursor, end())};
 }
 
@@ -198,7 +203,8 @@ Result<void> FolderReader::load(const IndexEntry& first, std::size_t bytes) {
         const std::size_t at = entry.output_offset - first.output_offset;
         const auto text = std::string_view{text_}.substr(at, entry.text_bytes);
         if (at + text.size() > got || crc32c(as_bytes(text)) != entry.text_crc) {
-            const auto unwritten = ANEL_TRY(rounds_->unwritten_text(entry.round));
+            const auto unwritten =
+                ANEL_TRY(rounds_->unwritten_text(entry.round, as_bytes(text.substr(0, std::max(got, at) - at))));
             if (!unwritten) break;
             unwritten->copy(text_.data() + at, text.size());
         }

@@ -25,8 +25,9 @@ public:
     explicit FolderReader(std::filesystem::path folder, Reach reach = Reach::durable)
         : folder_{std::move(folder)}, reach_{reach} {}
 
-    /// Takes in what has become durable.
-    [[nodiscard]] ReadResult<void> refresh();
+    /// Takes in what has become durable. It goes by the records when it opens the folder, then once a second, and
+    /// whenever the words do not reach `needed`.
+    [[nodiscard]] ReadResult<void> refresh(Sequence needed = {});
     /// Refreshes, and then searches.
     [[nodiscard]] ReadResult<Bounds> find(const Search& search);
     /// As MessageSource::read(), but it does not wait, and gives what was durable at the last refresh. The batch ends
@@ -44,7 +45,7 @@ public:
     [[nodiscard]] Sequence end() const { return rounds_->last_sequence(); }
     [[nodiscard]] Round last_round() const { return rounds_->last_round(); }
     /// As DurableRounds::text_end().
-    [[nodiscard]] std::optional<std::uint64_t> text_end() const { return rounds_->text_end(); }
+    [[nodiscard]] Result<std::optional<std::uint64_t>> text_end() { return rounds_->text_end(); }
     /// As in DurableRounds.
     [[nodiscard]] Result<void> make_durable_here() { return rounds_->make_durable_here(); }
     [[nodiscard]] const Manifest& manifest() const { return rounds_->output().manifest(); }
@@ -73,6 +74,7 @@ private:
     FileSystem files_;
     std::optional<DurableRounds> rounds_;  ///< none: the folder is not open
     std::optional<BootId> remote_boot_;    ///< of the kernel that was seen to write the folder through a share
+    Env::Time check_records_at_;
     std::vector<IndexEntry> entries_;
     std::string text_;
     std::vector<RoundText> loaded_;     ///< their text is in `text_`

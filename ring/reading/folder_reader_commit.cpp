@@ -45,9 +45,10 @@ ReadResult<CommittedCursor> FolderReader::commit_cursor(const CommitCursor& requ
         return read_failure(ReadFault::malformed, good.error().message());
     ANEL_TRY(refresh());
     auto found = ANEL_TRY(find_reader(files_, rounds_->ledger().folders, name));
-    if (found && found->committed_to > end()) ANEL_TRY(refresh());  // another process may have moved it just now
+    if (found && found->committed_to > end())
+        ANEL_TRY(refresh(found->committed_to));  // another process may have moved it just now
     // Otherwise the reader would wait without an error, and skip the new messages up to its committed cursor.
-    if (found && found->committed_to > end() && !ANEL_TRY(is_replica(rounds_->ledger().folders))) {
+    if (found && found->committed_to > end() && !ANEL_TRY(rounds_->may_be_behind())) {
         return tl::unexpected{ends_before({.sequence = found->committed_to}, end())};
     }
     if (request.done) ANEL_TRY(read(*request.done, 0));  // checks that it is of this history

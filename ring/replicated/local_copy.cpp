@@ -99,7 +99,7 @@ Result<void> LocalCopy::start() {
     }
     sessions_.forget_ended();
     segment_ = history.tip.segment;
-    if (ledger_->ends_with_empty_segment()) {
+    if (ANEL_TRY(ledger_->ends_with_empty_segment())) {
         FileSystem files;  // the process that made the segment may have ended before its name was durable
         ANEL_TRY(fsync_folder(files, folders().journal.get(), ".anel/journal"));
     } else {

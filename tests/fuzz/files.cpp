@@ -99,7 +99,10 @@ void read_segment(BytesView input) {
     const auto slots = (*segment)->slots().value_or(0);
     ReadAhead ahead;
     std::uint64_t in_a_row = 0;
-    while ((*segment)->next(ahead)) ++in_a_row;
+    for (auto at = (*segment)->position_at(0).value(); const auto record = (*segment)->read_after(at, ahead);
+         ++in_a_row) {
+        at = position_after(record->header, at);
+    }
     require(in_a_row >= slots, "the records that count can be read one after the other");
     Bytes buffer;
     for (std::uint64_t slot = 1; slot <= slots + 1; ++slot) {

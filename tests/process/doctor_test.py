@@ -122,8 +122,13 @@ class Doctor(unittest.TestCase):
             _, found, _ = self.ask(ring.data)
             self.assert_finding(found["ledger"], "ok", "untouched")
             output = os.path.join(ring.data, "output.txt")
+            size = os.path.getsize(output)
             with open(output, "ab") as file:
                 file.write(b"Container 0 \nMensagem: forged\n")
+            self.assert_finding(self.ask(ring.data)[1]["ledger"], "fail", "no record has them", "start a node")
+            os.truncate(output, size)
+            with open(output, "ab") as file:
+                file.write(b"a note\n")
             self.assert_finding(self.ask(ring.data)[1]["ledger"], "fail", "the ring did not write them", "truncate -s")
             self.assertEqual(ring.anel("verify", ring.data).returncode, 1)
             os.rename(output, output + ".old")

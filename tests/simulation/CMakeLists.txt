@@ -2,7 +2,7 @@
 find_package(Boost CONFIG REQUIRED COMPONENTS context)
 pkg_check_modules(zstd_of_judge REQUIRED IMPORTED_TARGET libzstd)
 # The unit tests of the ledger cut the power of the same disk.
-add_library(simulated_disk STATIC system/disk.cpp system/disk_images.cpp system/power_cut.cpp)
+add_library(simulated_disk STATIC system/disk.cpp system/disk_images.cpp system/page_cache.cpp system/power_cut.cpp)
 target_link_libraries(simulated_disk PUBLIC common ring_ledger)
 add_library(simulation STATIC
   clients/client.cpp clients/reader.cpp clients/story_client.cpp

@@ -56,6 +56,9 @@ void Simulation::add_station(const std::string& path) {
     station.cut_power = [this, &station] {
         if (world_.faults) cut_power(station);
     };
+    station.lose_pages = [this, &station] {
+        if (world_.faults) lose_pages(station);
+    };
     site_.kernel.disk.make_empty(path);
     site_.kernel.disk.make_empty(station.data());
     station.folder.emplace(world_, site_.kernel.disk, judge_, station, site_.stations.size() > 1);
@@ -121,6 +124,10 @@ void Simulation::heal() {
     for (auto& second : seconds_) second->kill("one of an id is enough");
     if (rival_) rival_->vanish();
     for (auto& station : site_.stations) station.is_disk_full = false;
+    // After a disk has lost writes, the operator restarts the nodes.
+    for (auto& station : site_.stations) {
+        if (station.has_lost_pages && !station.is_closed) site_.kernel.kill_all(station, "its disk has lost writes");
+    }
     if (!operator_.is_busy()) remove_some();
     // One node can do without a silent one, but a log may still have to be made, or a folder to be put back.
     if (world_.nodes.size() == 1 || operator_.is_busy() || judge_.was_restored()) site_.servers.answer_at_last();

@@ -66,6 +66,9 @@ private:
     void start_second_process();
     void deafen_one();
     void cut_power(Station& station);
+    void lose_pages(Station& station);
+    /// @param share  of the pages that could not be written
+    void evict(Station& station, double share);
     void part();
     void fill_disk();
     void use_up_descriptors();

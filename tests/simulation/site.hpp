@@ -12,7 +12,8 @@ namespace anel::simulation {
 /// A machine, and the judge's eye on its data folder.
 struct Station : Machine {
     std::optional<FolderWatch> folder{};
-    std::uint64_t closings = 0;  ///< how often the operator has begun to work on its folder
+    bool has_lost_pages = false;  ///< while processes ran, so its output may have holes until a checkpoint or a start
+    std::uint64_t closings = 0;   ///< how often the operator has begun to work on its folder
 };
 
 struct Site {

@@ -124,7 +124,7 @@ Finding ledger_in(const std::string& folder, FileSystem& files, const Settings& 
     const auto report = audit(opened->view(files), opened->output, AuditScope::journal);
     if (!report) return failed(report.error());
     for (const auto& finding : report->findings) {
-        // After a power cut the first grant writes the text of the journal again.
+        // The first grant repairs what the page cache has lost.
         const bool is_recovered = report->awaits_recovery && finding.kind == FindingKind::differs;
         if (finding.is_fault && !is_recovered) return failed({ErrorCode::modified_externally, finding.line()});
     }

@@ -95,7 +95,8 @@ Result<void> Mirror::sync(const std::string& name) {
 ReadResult<bool> Mirror::update() {
     ANEL_TRY(check_target());
     const auto bounds = ANEL_TRY(reader_.find({}));
-    if (!reader_.text_end()) return read_failure(ReadFault::no_ledger, "no node has run since the machine started");
+    const auto text_end = ANEL_TRY(reader_.text_end());
+    if (!text_end) return read_failure(ReadFault::no_ledger, "no node has recovered the output yet");
     ANEL_TRY(reader_.make_durable_here());  // after a power cut the copy must not be longer than the folder's text
     if (!ANEL_TRY(has_same_history())) ANEL_TRY(set_aside("is not a copy of this ledger"));
     const auto cursor = ANEL_TRY(reader_.read({bounds.ledger, reader_.end()}, 0)).next;
@@ -107,7 +108,7 @@ ReadResult<bool> Mirror::update() {
     state_->cursor = cursor;
     ANEL_TRY(remove_before(oldest));
     budget_ = update_bytes_max;
-    const auto copied = ANEL_TRY(copy_files(reader_.text_end().value_or(0)));
+    const auto copied = ANEL_TRY(copy_files(*text_end));
     if (copied == Copied::differs) ANEL_TRY(set_aside("differs from the ledger's"));
     else if (state_->bytes >= saved_bytes_ + unsaved_bytes_max) ANEL_TRY(save());
     return copied == Copied::all;

@@ -23,6 +23,7 @@ struct FileCall {
         open,
         make_folder,
         read,
+        read_from_disk,  ///< past the page cache
         list,
         write,
         reserve,  ///< the size of the file stays
@@ -50,6 +51,7 @@ struct FileCall {
     std::int64_t bytes = 0;
     std::span<const iovec> pieces{};      ///< of `write`
     const std::uint64_t* word = nullptr;  ///< of `load` and `exchange`
+    std::span<std::byte> into{};          ///< of `read_from_disk`
 };
 
 /// This class does the real thing. Only a simulator derives from it.

@@ -33,9 +33,16 @@ Lock lock_range(int fd, LockKind kind, LockRange range) {
     return try_lock(fd, [&] { return ::fcntl(fd, F_OFD_SETLK, &request); });
 }
 
-bool is_write_locked(int fd, LockRange range) {
+void unlock_range(int fd, LockRange range) {
     auto request = request_for(LockKind::shared, range);
-    return ::fcntl(fd, F_OFD_GETLK, &request) == 0 && request.l_type != F_UNLCK;
+    request.l_type = F_UNLCK;
+    try_lock(fd, [&] { return ::fcntl(fd, F_OFD_SETLK, &request); });
+}
+
+std::optional<off_t> find_write_lock(int fd, LockRange range) {
+    auto request = request_for(LockKind::shared, range);
+    if (::fcntl(fd, F_OFD_GETLK, &request) != 0 || request.l_type == F_UNLCK) return std::nullopt;
+    return request.l_start;
 }
 
 Result<Descriptor> lock_out_other_writers(FileSystem& files, int anel) {

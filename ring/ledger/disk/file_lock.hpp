@@ -33,8 +33,10 @@ inline constexpr LockRange compression_byte{std::numeric_limits<off_t>::max() - 
 
 /// A read or write lock that belongs to the open file (F_OFD_SETLK), without waiting.
 [[nodiscard]] Lock lock_range(int fd, LockKind kind, LockRange range);
-/// Whether another open file has a write lock there. The locks of readers do not count.
-[[nodiscard]] bool is_write_locked(int fd, LockRange range);
+void unlock_range(int fd, LockRange range);
+/// Where a write lock of another open file begins, if there is one in the range. The locks of readers do not count.
+[[nodiscard]] std::optional<off_t> find_write_lock(int fd, LockRange range);
+[[nodiscard]] inline bool is_write_locked(int fd, LockRange range) { return find_write_lock(fd, range).has_value(); }
 
 /// Waits for the lock on `.anel/lock`, and holds it while the result lives. Only those who may write that file can open it.
 /// @param anel  the open folder `.anel`

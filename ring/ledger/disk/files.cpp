@@ -204,6 +204,31 @@ Result<std::size_t> read_at(int fd, std::span<std::byte> into, std::uint64_t off
     return done;
 }
 
+Result<std::size_t> read_from_disk(int fd, std::span<std::byte> into, std::uint64_t offset, std::string_view what) {
+    struct alignas(4096) Block {
+        std::array<std::byte, 4096> bytes;
+    };
+    const std::size_t skipped = offset % sizeof(Block);
+    std::vector<Block> blocks((skipped + into.size() + sizeof(Block) - 1) / sizeof(Block));
+    const auto whole = std::as_writable_bytes(std::span{blocks});
+    const auto at = static_cast<off_t>(offset - skipped);
+    const ssize_t got = file_call({.kind = FileCall::read_from_disk, .fd = fd, .offset = at, .into = whole}, [&] {
+        const int flags = ::fcntl(fd, F_GETFL);
+        ::fcntl(fd, F_SETFL, flags | O_DIRECT);
+        ssize_t direct = ::pread(fd, whole.data(), whole.size(), at);
+        // The first direct read after a failed write-back reports that old error.
+        if (direct < 0) direct = ::pread(fd, whole.data(), whole.size(), at);
+        const int error = errno;
+        ::fcntl(fd, F_SETFL, flags);
+        errno = error;
+        return direct < 0 && error == EINVAL ? ::pread(fd, whole.data(), whole.size(), at) : direct;
+    });
+    if (got < 0) return io_failure(fmt::format("read {}", what), errno);
+    const auto bytes = std::min(into.size(), std::max(static_cast<std::size_t>(got), skipped) - skipped);
+    std::copy_n(whole.subspan(skipped).begin(), bytes, into.begin());
+    return bytes;
+}
+
 Result<BytesView> ReadAhead::get(const ReadAt& read, std::uint64_t offset, std::uint64_t bytes) {
     if (offset < begin_ || offset + bytes > begin_ + filled_) {
         // Most walks end after a few records, so the pieces begin small.

@@ -104,6 +104,11 @@ public:
 [[nodiscard]] Result<std::size_t> read_at(int fd, std::span<std::byte> into, std::uint64_t offset,
                                           std::string_view what);
 
+/// As read_at(), but it reads what the disk has. The page cache may have more: Linux keeps a page that it could not
+/// write, and counts it as clean. A file system without direct I/O is read as usual. No other thread may use `fd`.
+[[nodiscard]] Result<std::size_t> read_from_disk(int fd, std::span<std::byte> into, std::uint64_t offset,
+                                                 std::string_view what);
+
 /// Reads as read_at() does, from one file or from the output as a whole.
 using ReadAt = std::function<Result<std::size_t>(std::span<std::byte>, std::uint64_t)>;
 

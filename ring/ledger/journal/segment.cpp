@@ -13,11 +13,18 @@
 #include "ring/ledger/disk/errors.hpp"
 #include "ring/ledger/disk/fail_points.hpp"
 #include "ring/ledger/disk/file_header.hpp"
+#include "ring/ledger/disk/file_lock.hpp"
 
 namespace anel {
 namespace {
 
 constexpr std::array<char, 8> segment_magic{'A', 'N', 'E', 'L', 'S', 'E', 'G', '\n'};
+
+/// Always 0. It is stored to only to make its page dirty.
+constexpr std::size_t unused_word = 2;
+
+/// A pin is a lock on the byte with its slot's number. The last bytes of a file are locked for other reasons.
+constexpr LockRange all_slots{1, off_t{1} << 40U};
 
 /// A read error must not be taken for the end of the records.
 Result<std::size_t> read_record(int fd, std::span<std::byte> into, std::uint64_t offset) {
@@ -97,14 +104,57 @@ Position Segment::base() const {
 Result<bool> Segment::try_decide(std::uint64_t slots) { return words_.exchange(0, slots, slots + 1); }
 Result<bool> Segment::try_seal(std::uint64_t slots) { return words_.exchange(0, slots, slots | sealed_bit); }
 
+Result<void> Segment::touch_words() {
+    std::uint64_t seen = 0;
+    return words_.exchange(unused_word, seen, 0).map([](bool) {});
+}
+
 Result<void> Segment::seal() {
-    std::optional<std::uint64_t> valid;
-    if (from_earlier_boot_) {
-        valid = ANEL_TRY(slots());
+    // Readers go by a sealed word until there is a next segment, so it has to cover all records.
+    const std::uint64_t records = ANEL_TRY(count_records());
+    for (std::uint64_t seen = word(); (seen & sealed_bit) == 0;) {
+        if (ANEL_TRY(words_.exchange(0, seen, std::max(seen, records) | sealed_bit))) break;
     }
-    std::uint64_t seen = word();
-    while (seen != (valid.value_or(seen & ~sealed_bit) | sealed_bit)) {
-        if (ANEL_TRY(words_.exchange(0, seen, valid.value_or(seen & ~sealed_bit) | sealed_bit))) break;
+    return {};
+}
+
+Result<std::uint64_t> Segment::complete(FileSystem& files) {
+    const auto name = fmt::format(".anel/journal/{}", header_.number);
+    // From here on the page cannot go back without an error of the sync below. But it may have lost the seal before.
+    ANEL_TRY(touch_words());
+    if (!sealed()) return fenced("{} has lost its seal", name);
+    // A holder that pins its slot after this line finds the seal, and writes no text.
+    const auto pinned_slot = static_cast<std::uint64_t>(find_write_lock(fd(), all_slots).value_or(0));
+    std::uint64_t slots = ANEL_TRY(count_records());
+    if (slots < pinned_slot) {
+        return failure(ErrorCode::fenced,
+                       fmt::format("the disk has lost round {}, whose text a paused node may still write",
+                                   header_.base_round + pinned_slot),
+                       "resume or kill that node");
+    }
+    // Readers must not go by a word that is ahead, in case another candidate writes a lost record again.
+    while (slots < decided()) {
+        ANEL_TRY(words_.store(0, slots | sealed_bit));
+        slots = ANEL_TRY(count_records());
+    }
+    ANEL_TRY(write_again(files, durable() + 1, slots));
+    const auto effect = fail_points::pass("segment.sync");
+    errno = effect.error;
+    if (effect.error != 0 || files.fdatasync(fd()) != 0) return sync_failure(name, errno);
+    return slots;
+}
+
+bool Segment::pin(std::uint64_t slot) {
+    return lock_range(fd(), LockKind::exclusive, {static_cast<off_t>(slot), 1}) == Lock::taken;
+}
+
+void Segment::unpin() { unlock_range(fd(), all_slots); }
+
+Result<void> Segment::write_again(FileSystem& files, std::uint64_t first, std::uint64_t last) {
+    Bytes buffer;
+    for (std::uint64_t slot = first; slot <= last; ++slot) {
+        ANEL_TRY(read(slot, buffer));
+        ANEL_TRY(write_all(files, fd(), {buffer}, starts_[slot - 1], "segment.write_again", "a record of the journal"));
     }
     return {};
 }
@@ -114,32 +164,36 @@ void Segment::raise_durable(std::uint64_t slots) {
     static_cast<void>(words_.raise(1, slots));
 }
 
-Result<std::uint64_t> Segment::slots() {
-    if (final_slots_) return *final_slots_;
-    if (!from_earlier_boot_) return decided();
-    if (!valid_records_) {
-        Bytes buffer;
-        Position at = end_;
-        while (const auto next = ANEL_TRY(valid_after(at, buffer))) at = position_after(*next, at);
-        if (at.slots < durable()) {
-            return damaged(at.slots + 1, at.file_offset,
-                           fmt::format("{} slots were durable before the restart of the machine", durable()));
-        }
-        valid_records_ = at.slots;
-    }
-    return *valid_records_;
+Result<std::uint64_t> Segment::count_records(std::uint64_t known) {
+    const auto read = [this](std::span<std::byte> into, std::uint64_t at) { return read_record(fd(), into, at); };
+    return count_from(ANEL_TRY(position_at(std::max(known, durable()))), UINT64_MAX, read);
 }
 
-Result<std::optional<RecordHeader>> Segment::valid_after(const Position& before, Bytes& buffer) {
-    buffer.resize(record_header_bytes);
-    auto got = ANEL_TRY(read_record(fd(), buffer, before.file_offset));
-    if (got < record_header_bytes) return std::optional<RecordHeader>{};
-    const RecordHeader header = header_in(buffer);
-    if (fault_of(header, before)) return std::optional<RecordHeader>{};
-    buffer.resize(ANEL_TRY(bytes_to_read(fd(), before.file_offset, header.length)));
-    got = ANEL_TRY(read_record(fd(), buffer, before.file_offset));
-    if (got < header.length || !decode_record(header, buffer)) return std::optional<RecordHeader>{};
-    return std::optional{header};
+Result<std::uint64_t> Segment::count_stored(std::uint64_t known, std::uint64_t slots) {
+    const ReadAt direct = [this](std::span<std::byte> into, std::uint64_t at) {
+        return read_from_disk(fd(), into, at, "a record of the journal");
+    };
+    ReadAhead ahead;
+    const auto read = [&](std::span<std::byte> into, std::uint64_t at) -> Result<std::size_t> {
+        const auto bytes = ANEL_TRY(ahead.get(direct, at, into.size()));
+        std::ranges::copy(bytes, into.begin());
+        return bytes.size();
+    };
+    return count_from(ANEL_TRY(position_at(known)), slots, read);
+}
+
+Result<std::uint64_t> Segment::count_from(Position at, std::uint64_t last, const ReadAt& read) const {
+    Bytes buffer;
+    while (at.slots < last) {
+        buffer.resize(record_header_bytes);
+        if (ANEL_TRY(read(buffer, at.file_offset)) < record_header_bytes) break;
+        const RecordHeader header = header_in(buffer);
+        if (fault_of(header, at)) break;
+        buffer.resize(ANEL_TRY(bytes_to_read(fd(), at.file_offset, header.length)));
+        if (ANEL_TRY(read(buffer, at.file_offset)) < header.length || !decode_record(header, buffer)) break;
+        at = position_after(header, at);
+    }
+    return at.slots;
 }
 
 Result<Position> Segment::position_at(std::uint64_t slots) {
@@ -195,19 +249,18 @@ Result<Record> Segment::read(std::uint64_t slot, Bytes& buffer) {
     return std::move(*record);
 }
 
-Result<Record> Segment::next(ReadAhead& ahead) {
-    const std::uint64_t slot = end_.slots + 1;
-    const std::uint64_t offset = end_.file_offset;
+Result<Record> Segment::read_after(const Position& before, ReadAhead& ahead) const {
+    const std::uint64_t slot = before.slots + 1;
+    const std::uint64_t offset = before.file_offset;
     const ReadAt read = [this](std::span<std::byte> into, std::uint64_t at) { return read_record(fd(), into, at); };
     auto bytes = ANEL_TRY(ahead.get(read, offset, record_header_bytes));
     if (bytes.size() < record_header_bytes) return damaged(slot, offset, "the file ends before it");
     const RecordHeader header = header_in(bytes);
-    if (const auto fault = fault_of(header, end_)) return damaged(slot, offset, *fault);
+    if (const auto fault = fault_of(header, before)) return damaged(slot, offset, *fault);
     const auto length = ANEL_TRY(bytes_to_read(fd(), offset, header.length));
     bytes = ANEL_TRY(ahead.get(read, offset, length));
     auto record = decode_record(header, bytes);
     if (!record) return damaged(slot, offset, record.error());
-    append(header);
     return std::move(*record);
 }
 
@@ -217,10 +270,11 @@ void Segment::append(const RecordHeader& header) {
 }
 
 tl::unexpected<Error> Segment::damaged(std::uint64_t slot, std::uint64_t offset, std::string_view why) const {
-    return ledger_damaged(
-        fmt::format("the record of round {} (.anel/journal/{}, slot {}, byte {}) cannot be read back: {}",
-                    header_.base_round + slot, header_.number, slot, offset, why),
-        hints::good_copy);
+    auto cause = fmt::format("the record of round {} (.anel/journal/{}, slot {}, byte {}) cannot be read back: {}",
+                             header_.base_round + slot, header_.number, slot, offset, why);
+    if (slot <= final_slots_.value_or(durable())) return ledger_damaged(std::move(cause), hints::good_copy);
+    return failure(ErrorCode::sync_failed, std::move(cause),
+                   "the disk has lost a write that was not synced yet; check the disk, and start again");
 }
 
 }  // namespace anel

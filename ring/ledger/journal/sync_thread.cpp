@@ -6,6 +6,7 @@
 #include <cerrno>
 
 #include "common/assert.hpp"
+#include "ring/ledger/disk/errors.hpp"
 #include "ring/ledger/disk/fail_points.hpp"
 
 namespace anel {
@@ -41,16 +42,13 @@ void SyncThread::watch(std::unique_ptr<Segment> segment, std::uint64_t slots_to_
     watched_.insert_or_assign(number, std::make_shared<Watched>(Watched{std::move(segment), slots_to_write_again, {}}));
 }
 
-std::vector<std::shared_ptr<void>> SyncThread::forget_below(SegmentNumber number) {
+std::vector<std::shared_ptr<void>> SyncThread::forget_before(const Segment& next) {
     std::vector<std::shared_ptr<void>> forgotten;
-    {
-        const std::scoped_lock guard{mutex_};
-        while (!watched_.empty() && watched_.begin()->first < number) {
-            forgotten.push_back(std::move(watched_.extract(watched_.begin()).mapped()));
-        }
-        durable_.erase(durable_.begin(), durable_.lower_bound(number));
+    const std::scoped_lock guard{mutex_};
+    while (!watched_.empty() && watched_.begin()->first < next.number()) {
+        forgotten.push_back(std::move(watched_.extract(watched_.begin()).mapped()));
     }
-    changed_.notify_all();
+    previous_ = {{next.number().value - 1}, next.base_round()};
     return forgotten;
 }
 
@@ -58,7 +56,7 @@ void SyncThread::request(SegmentNumber segment, Round round, bool may_wait) {
     std::unique_lock lock{mutex_};
     if (error_) return;
     const bool here = may_wait && !busy_ && requests_.empty() && last_took_ <= quick && env().now() >= may_stall_until_;
-    requests_.push_back({segment, round, true});
+    requests_.push_back({segment, round, nullptr});
     if (here) {
         answer(lock);
     } else {
@@ -69,17 +67,15 @@ void SyncThread::request(SegmentNumber segment, Round round, bool may_wait) {
 
 Result<void> SyncThread::wait_durable(SegmentNumber segment, Round round) {
     std::unique_lock lock{mutex_};
+    const auto durable = std::make_shared<std::optional<Round>>();
     if (!error_) {
-        requests_.push_back({segment, round, false});
+        requests_.push_back({segment, round, durable});
         asked_.notify_all();
     }
-    const auto is_durable = [&] {
-        const auto known = durable_.find(segment);
-        return (known != durable_.end() && known->second >= round) || !watched_.contains(segment);
-    };
-    changed_.wait(lock, [&] { return error_ || stop_ || is_durable(); });
+    changed_.wait(lock, [&] { return error_ || stop_ || durable->has_value(); });
     if (error_) return tl::unexpected<Error>{*error_};
-    if (!is_durable()) return failure(ErrorCode::sync_failed, "the ledger was closed before the round was durable");
+    if (!*durable) return failure(ErrorCode::sync_failed, "the ledger was closed before the round was durable");
+    if (**durable < round) return fenced("round {} is not known to be durable", round.value);
     return {};
 }
 
@@ -113,50 +109,48 @@ void SyncThread::run() {
 void SyncThread::answer(std::unique_lock<Mutex>& lock) {
     busy_ = true;
     const SegmentNumber number = requests_.front().segment;
-    Round wanted;
-    bool report = false;
+    std::optional<Round> to_report;
+    std::vector<Request> waiting;
     std::erase_if(requests_, [&](const Request& request) {
         if (request.segment != number) return false;
-        wanted = std::max(wanted, request.round);
-        report = report || request.report;
+        if (request.outcome) waiting.push_back(request);
+        else to_report = std::max(to_report.value_or(Round{}), request.round);
         return true;
     });
     const auto found = watched_.find(number);
     const auto watched = found == watched_.end() ? nullptr : found->second;
+    // Of a segment that was forgotten, only the header of the next one says which rounds have survived.
+    const Round survived = number == previous_.first ? previous_.second : Round{};
     lock.unlock();
-    // A segment that was forgotten has a successor, and the node that made the successor made this one durable first.
-    Result<Round> durable = watched ? sync(*watched) : wanted;
-    if (durable && *durable < wanted) {  // the ring itself never takes a decided round back
-        durable = failure(
-            ErrorCode::modified_externally,
-            fmt::format(".anel/journal/{} was put back to an earlier state while this node ran, and has lost round {}",
-                        number.value, wanted.value),
-            "run anel verify, and start this node again");
-    }
+    const Result<Round> durable = watched ? sync(*watched, to_report.value_or(Round{})) : survived;
     if (!durable) {
         fail(durable.error());
     } else {
-        if (report) callback_(*durable);
+        if (to_report && *durable >= *to_report) callback_(*durable);
         ledger_.wake_readers();  // also if another node did the sync: it may have died before it woke them
     }
     lock.lock();
-    if (durable && watched_.contains(number)) {
-        auto& known = durable_[number];
-        known = std::max(known, *durable);
-    }
+    for (const auto& request : waiting) *request.outcome = durable.value_or(Round{});
     busy_ = false;
     changed_.notify_all();
     if (!requests_.empty()) asked_.notify_all();
 }
 
-Result<Round> SyncThread::sync(Watched& watched) {
+Result<Round> SyncThread::sync(Watched& watched, Round decided) {
     Segment& segment = *watched.segment;
     const std::uint64_t slots = segment.decided();  // read before the sync, so it covers them
+    const std::uint64_t durable = segment.durable();
     const Round last{segment.base_round().value + slots};
-    if (slots <= segment.durable()) {
+    if (slots <= durable && last >= decided) {
         return last;  // another node has synced it, or we have
     }
-    ANEL_TRY(write_again(watched, slots));
+    if (const auto older = std::min(slots, watched.slots_to_write_again); durable < older) {
+        ANEL_TRY(segment.write_again(files_, durable + 1, older));
+        // The page cache may have lost a record between our read and our write, and a candidate may have counted
+        // without it. One that seals the segment after this check finds it.
+        if (segment.sealed()) return Round{segment.base_round().value + durable};
+    }
+    if (slots >= watched.slots_to_write_again) watched.slots_to_write_again = 0;
     const auto name = fmt::format(".anel/journal/{}", segment.number().value);
     // The records of all these slots are before the current end of the file.
     const auto end = static_cast<off_t>(ANEL_TRY(status_of(segment.fd(), name)).bytes);
@@ -169,27 +163,19 @@ Result<Round> SyncThread::sync(Watched& watched) {
     if (effect.error != 0 || files_.sync_tail(segment.fd(), *watched.records) != 0) {
         return sync_failure(name, errno);
     }
+    // After the sync, which names the cause if that was the disk.
+    if (last < decided) {
+        return modified_externally(
+            fmt::format("{} was put back to an earlier state while this node ran, and has lost round {}", name,
+                        decided.value),
+            "run anel verify, and start this node again");
+    }
     last_took_ = env().now() - begun;
     if (last_took_ >= stall) may_stall_until_ = begun + last_took_ + stall_counts_for;
     if (took_) took_(std::chrono::duration_cast<std::chrono::microseconds>(last_took_));
     fail_points::pass("segment.synced");
     segment.raise_durable(slots);
     return last;
-}
-
-Result<void> SyncThread::write_again(Watched& watched, std::uint64_t slots) {
-    Segment& segment = *watched.segment;
-    const std::uint64_t last = std::min(slots, watched.slots_to_write_again);
-    for (std::uint64_t slot = segment.durable() + 1; slot <= last; ++slot) {
-        auto before = ANEL_TRY(segment.position_at(slot - 1));
-        ANEL_TRY(segment.read(slot, buffer_));
-        ANEL_TRY(write_all(files_, segment.fd(), {buffer_}, before.file_offset, "segment.write_again",
-                           "a record of the journal"));
-    }
-    if (slots >= watched.slots_to_write_again) {
-        watched.slots_to_write_again = 0;
-    }
-    return {};
 }
 
 }  // namespace anel

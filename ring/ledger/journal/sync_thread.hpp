@@ -6,9 +6,9 @@
 // opened are written again through it, with the same bytes, before its first sync counts.
 //
 // A sync leaves the segment's first page alone. Its two words change with each round, so an fdatasync would write them
-// each time, which made a sync of one small round a third longer. Nothing needs them after a power cut: then the valid
-// records count. (Where the pages of memory are larger than 8 KiB, the words share one with the first records, and are
-// written with each sync.)
+// each time, which made a sync of one small round a third longer. Nothing needs them on the disk, because the records
+// count. (Where the pages of memory are larger than 8 KiB, the words share one with the first records, and are written
+// with each sync.)
 #pragma once
 
 #include <chrono>
@@ -40,15 +40,16 @@ public:
     /// Takes over a descriptor of the segment that nothing else uses.
     /// @param slots_to_write_again  slots whose records may have been written before it was opened
     void watch(std::unique_ptr<Segment> segment, std::uint64_t slots_to_write_again);
-    /// Forgets the segments below `number`. They have a successor, so they are durable.
+    /// Forgets the segments before `next`. The rounds that it continues are durable, and any others are lost.
     /// @return what keeps them open. The last close of a removed file may take long, so the caller chooses the thread.
-    [[nodiscard]] std::vector<std::shared_ptr<void>> forget_below(SegmentNumber number);
+    [[nodiscard]] std::vector<std::shared_ptr<void>> forget_before(const Segment& next);
 
     /// Reports through the callback when `round` is durable.
     /// @param may_wait  this call may do the sync itself, if the last one was quick and none has stalled lately. For a
     ///                  small round that takes half as long as waking this thread and being woken by it.
     void request(SegmentNumber segment, Round round, bool may_wait);
-    /// Waits until `round` is durable. `sync_failed`, `ledger_damaged`, `io_failed`.
+    /// Waits until `round` is durable. `sync_failed`, `ledger_damaged`, `io_failed`. `fenced`: this node cannot vouch
+    /// for it, and the next grant will say whether it counts.
     [[nodiscard]] Result<void> wait_durable(SegmentNumber segment, Round round);
     /// The error that happened here or was passed to fail(). After one, this node decides nothing more.
     [[nodiscard]] Result<void> check();
@@ -65,13 +66,13 @@ private:
     struct Request {
         SegmentNumber segment;
         Round round;
-        bool report = false;
+        std::shared_ptr<std::optional<Round>> outcome;  ///< for wait_durable(); null: the callback gets it
     };
     void run();
     /// Answers all requests of one segment by one sync, on the thread that calls.
     void answer(std::unique_lock<Mutex>& lock);
-    [[nodiscard]] Result<Round> sync(Watched& watched);
-    [[nodiscard]] Result<void> write_again(Watched& watched, std::uint64_t slots);
+    /// @param decided  a round that this node has seen decided   @return the last round that is known to be durable
+    [[nodiscard]] Result<Round> sync(Watched& watched, Round decided);
 
     FileSystem& files_;
     const LedgerFile& ledger_;
@@ -87,9 +88,8 @@ private:
     std::chrono::steady_clock::time_point may_stall_until_{};
     std::deque<Request> requests_;
     std::map<SegmentNumber, std::shared_ptr<Watched>> watched_;
-    std::map<SegmentNumber, Round> durable_;  ///< what was made durable here, for wait_durable()
+    std::pair<SegmentNumber, Round> previous_;  ///< the segment before the newest one, and its last round
     std::optional<Error> error_;
-    Bytes buffer_;
     Thread thread_;  ///< last, so that it starts after all other members are ready
 };
 

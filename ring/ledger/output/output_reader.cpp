@@ -81,6 +81,20 @@ Result<bool> OutputReader::ends_with_line_feed() const {
     return last[0] == std::byte{'\n'};
 }
 
+bool is_torn_copy(BytesView found, std::string_view text) {
+    const auto fits = [](std::byte there, char wanted) {
+        return there == static_cast<std::byte>(wanted) || there == std::byte{0};
+    };
+    return found.size() <= text.size() && std::equal(found.begin(), found.end(), text.begin(), fits);
+}
+
+Result<bool> OutputReader::has_torn_round_at(std::uint64_t offset, OutputFormat format) const {
+    const std::string_view start = format == OutputFormat::jsonl ? R"({"sequence":)" : "Container ";
+    Bytes found(start.size());
+    found.resize(ANEL_TRY(read(found, offset)));
+    return !found.empty() && is_torn_copy(found, start);
+}
+
 Result<std::uint64_t> OutputReader::tail_hash(std::uint64_t end) const {
     if (end > 0 && is_rotated(end - 1)) return 0;
     Bytes tail(std::min(end - std::min(end, newest().base), tail_bytes));

@@ -4,6 +4,7 @@
 #include <limits>
 #include <map>
 
+#include "ring/core/config.hpp"
 #include "ring/ledger/disk/byte_range.hpp"
 #include "ring/ledger/disk/folder.hpp"
 #include "ring/ledger/output/archive.hpp"
@@ -58,6 +59,9 @@ public:
     [[nodiscard]] Result<std::size_t> read(std::span<std::byte> into, std::uint64_t offset) const;
     /// Whether the last line is complete. True for an empty output.
     [[nodiscard]] Result<bool> ends_with_line_feed() const;
+    /// Whether the bytes from `offset` on may be what is left of a lost round: they begin as the text of a round does,
+    /// with zeros where a page is missing. False: somebody else has written them.
+    [[nodiscard]] Result<bool> has_torn_round_at(std::uint64_t offset, OutputFormat format) const;
     /// XXH3 of the last 64 KiB before `end`, as far as they are in one file; 0: that file is rotated.
     /// `modified_externally` if output.txt lacks them.
     [[nodiscard]] Result<std::uint64_t> tail_hash(std::uint64_t end) const;
@@ -118,5 +122,9 @@ private:
     mutable std::optional<ArchiveReader> unpacker_;
     mutable WhichArchive unpacked_;
 };
+
+/// Whether `found` is what an unfinished or lost write leaves of `text`: it may end early and have zeros, but it has no
+/// other bytes.
+[[nodiscard]] bool is_torn_copy(BytesView found, std::string_view text);
 
 }  // namespace anel

@@ -37,6 +37,10 @@ std::string_view name_of(Fault fault) {
         case Fault::wall_clock_wrong: return "wall clock wrong";
         case Fault::wall_clock_jump: return "wall clock jumps";
         case Fault::power_cut: return "power cut";
+        case Fault::volume_lost: return "volume lost and mounted again";
+        case Fault::write_back_failed: return "write-back failed";
+        case Fault::page_evicted: return "unwritten page evicted";
+        case Fault::round_lost: return "record left out by a grant";
         case Fault::bytes_lost: return "bytes lost";
         case Fault::name_lost: return "name lost";
         case Fault::no_space: return "no room";

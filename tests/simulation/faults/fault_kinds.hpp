@@ -45,6 +45,10 @@ enum class Fault : std::size_t {
     wall_clock_jump,
     // Disks, and what the ledger does there.
     power_cut,
+    volume_lost,
+    write_back_failed,
+    page_evicted,
+    round_lost,
     bytes_lost,
     name_lost,
     no_space,

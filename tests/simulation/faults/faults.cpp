@@ -28,6 +28,7 @@ void Simulation::begin_faults() {
     repeat_fault(plan.second_process_mean, [this] { start_second_process(); });
     repeat_fault(plan.wall_jump_mean, [this] { any_host().jump_wall(); });
     repeat_fault(plan.power_cut_mean, [this] { cut_power(site_.any_station()); });
+    repeat_fault(plan.pages_lost_mean, [this] { lose_pages(site_.any_station()); });
     repeat_fault(plan.partition_mean, [this] { part(); });
     repeat_fault(plan.link_reset_mean, [this] { network_.reset_some_link(); });
     repeat_fault(plan.deaf_mean, [this] { deafen_one(); });
@@ -129,11 +130,15 @@ void Simulation::deafen_one() {
 void Simulation::cut_power(Station& station) {
     const bool is_shared = &station == &site_.stations.front();
     if (station.is_closed || (is_shared && site_.has_log())) return;
-    world_.strike(Fault::power_cut);
-    world_.tell([&] { return is_shared ? "the power goes" : "the power of " + station.path + " goes"; });
+    const bool keeps_boot_id = world_.random.chance(world_.plan.keeps_boot_id);
+    world_.strike(keeps_boot_id ? Fault::volume_lost : Fault::power_cut);
+    world_.tell([&] {
+        if (keeps_boot_id) return "the volume of " + station.path + " is lost, and mounted again";
+        return is_shared ? "the power goes" : "the power of " + station.path + " goes";
+    });
     site_.kernel.kill_all(station, "power cut");
     if (is_shared) network_.power_cut();
-    ++station.boots;
+    if (!keeps_boot_id) ++station.boots;
     const PowerCut cut{site_.kernel.disk.current(station.path)};
     const auto outcome = cut.at_random([this](std::size_t limit) { return world_.random.below(limit); });
     for (std::size_t at = 0; at < outcome.size(); ++at) {
@@ -143,6 +148,39 @@ void Simulation::cut_power(Station& station) {
     }
     site_.kernel.disk.put(station.path, cut.image(outcome), Disk::Identities::same);
     station.folder->read_again(Judge::Cause::power_cut);
+}
+
+void Simulation::lose_pages(Station& station) {
+    if (station.is_closed || (&station == &site_.stations.front() && site_.has_log())) return;
+    auto& random = world_.random;
+    // All pages, those with the words, all others, or any.
+    const auto some_pages = [&random](std::uint64_t kind) {
+        return [&random, kind](const SimFile&, std::size_t sector) {
+            return kind == 0 || (kind == 3 ? random.chance(0.5) : (kind == 1) == (sector == 0));
+        };
+    };
+    auto& disk = site_.kernel.disk;
+    if (random.chance(0.5)) disk.write_back(station.data(), some_pages(random.between(1, 3)));
+    if (disk.fail_write_back(station.data(), some_pages(random.below(4)))) {
+        world_.strike(Fault::write_back_failed);
+        world_.tell([&] { return "the disk of " + station.path + " refuses a write-back"; });
+    }
+    // Also those of a sync that has failed, and perhaps only after other nodes have started and read them.
+    for (auto times = random.between(1, 3); times > 0; --times) {
+        const auto delay = random.chance(0.5) ? 0us : random.between(0us, 500ms);
+        world_.events.after(delay, [this, &station] { evict(station, world_.random.chance(0.5) ? 1 : 0.5); });
+    }
+}
+
+void Simulation::evict(Station& station, double share) {
+    if (!world_.faults || station.is_closed) return;
+    const auto is_chosen = [&](const SimFile&, std::size_t) { return world_.random.chance(share); };
+    if (!site_.kernel.disk.evict(station.data(), is_chosen)) return;
+    world_.strike(Fault::page_evicted);
+    world_.tell([&] { return "unwritten pages of " + station.path + " are evicted"; });
+    station.has_lost_pages = true;
+    // Those that run may end now. Any process that starts later has no such excuse.
+    for (auto* program : site_.kernel.programs_on(station)) program->met_error = true;
 }
 
 void Simulation::part() {

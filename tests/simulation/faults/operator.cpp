@@ -22,7 +22,7 @@ Operator::Operator(Site& site, std::function<void()> history_ends, std::function
 void Operator::run_tool(const std::string& name, const std::function<void(Station&)>& command,
                         const std::function<void(Station&)>& afterwards) {
     auto& station = site_.any_station();
-    if (station.is_closed || !station.folder->is_recovered()) return;
+    if (station.is_closed || !station.folder->is_in_use()) return;
     kernel_.spawn(
         name, station, Program::Role::tool, [command, &station] { command(station); },
         [afterwards, &station] {
@@ -33,7 +33,7 @@ void Operator::run_tool(const std::string& name, const std::function<void(Statio
 void Operator::remove_oldest_file() {
     run_tool("rm", [this](Station& station) {
         const auto finished = station.folder->rotated_files();
-        if (finished.empty()) return;
+        if (finished.empty() || !station.folder->is_recovered()) return;
         const auto number = *finished.begin();
         world_.strike(Fault::file_removed);
         site_.judge.removed(number);
@@ -81,13 +81,18 @@ void Operator::compress() {
 
 void Operator::verify() {
     run_tool("verify", [this](Station& station) {
+        const bool may_be_torn = !station.folder->is_recovered() || station.has_lost_pages;
+        const Round durable = site_.judge.durable();
         const auto report = audit(station.data());
         kernel_.check_alive();
         if (kernel_.self().met_error) return;
         // It gives up if it is frozen again and again while the journal is trimmed, and says so.
         if (!report && kernel_.self().freezes > 0 && report.error().cause.starts_with("the journal changes")) return;
         world_.strike(Fault::verified);
-        if (report && !report->difference) return;
+        if (report && !site_.has_log() && !report->failure && report->last_round < durable) {
+            throw Violation{"S2: verify does not find rounds that were durable"};
+        }
+        if (report && (!report->difference || (may_be_torn && report->awaits_recovery))) return;
         throw Violation{"S6: verify finds fault with a sound ledger: " +
                         (report ? *report->difference : report.error().message())};
     });

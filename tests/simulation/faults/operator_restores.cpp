@@ -140,6 +140,7 @@ void Operator::migrate() {
     };
     run_offline("migrate", source, move, [this, &source] {
         auto& judge = site_.judge;
+        source.folder->read_again(Judge::Cause::power_cut);  // the copies have exactly its complete records
         judge.migrated();
         site_.log.begins_after(judge.newest_hash(), source.folder->newest_file());
         world_.plan.use_log();

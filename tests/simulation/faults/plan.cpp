@@ -69,6 +69,12 @@ void draw_disk_faults(Plan& plan, Random& random) {
     if (random.chance(0.3)) plan.log_away_mean = random.between(500ms, 3000ms);
 }
 
+void draw_cache_losses(Plan& plan, Random& random) {
+    if (random.chance(0.6)) plan.keeps_boot_id = 0.7;
+    if (random.chance(0.25)) plan.pages_lost_mean = random.between(100ms, 1000ms);
+    if (random.chance(0.2)) plan.pages_lost_at_word = 0.02;
+}
+
 void draw_retention(Plan& plan, Random& random) {
     if (random.chance(0.5)) plan.compress_mean = random.between(20ms, 300ms);
     if (!random.chance(0.5)) return;
@@ -258,6 +264,7 @@ Plan plan_of(std::uint64_t seed, const PlanRange& range) {
     const bool retires_soon = plan.config.sessions != NodeConfig{}.sessions;
     if (plan.prune_mean > Duration{0} && !retires_soon && random.chance(0.3)) retain_days(plan, random);
     plan.settings_differ = random.chance(0.5);
+    if (range.level == FaultLevel::all) draw_cache_losses(plan, random);
     return plan;
 }
 
@@ -327,6 +334,9 @@ std::string describe(const Plan& plan) {
     part("link_swap", plan.link_swap);
     part("sync_failure", plan.sync_failure);
     part("power_cut_at_name", plan.power_cut_at_name);
+    part("keeps_boot_id", plan.keeps_boot_id);
+    mean("pages_lost", plan.pages_lost_mean);
+    part("pages_lost_at_word", plan.pages_lost_at_word);
     part("stop_at_link", plan.stop_at_link);
     part("call_failure", plan.call_failure);
     part("slow_call", plan.slow_call);

@@ -62,9 +62,8 @@ std::string unpacked(std::string_view frames, std::size_t bytes) {
 std::optional<SegmentHead> read_segment_head(std::string_view segment) {
     if (segment.size() < SegmentHead::first_record || segment.substr(4096, 8) != "ANELSEG\n") return std::nullopt;
     const auto head = segment.substr(4096);
-    const auto boot = head.substr(40, 40);
     return SegmentHead{.number = number_at(head, 24),
-                       .boot = boot.substr(0, boot.find('\0')),
+                       .previous_slots = number_at(head, 80),
                        .base_hash = number_at(head, 128),
                        .file = number_at(head, 136),
                        .file_base = number_at(head, 152),

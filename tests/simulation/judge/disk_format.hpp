@@ -22,7 +22,7 @@ struct StoredRound {
 struct SegmentHead {
     static constexpr std::size_t first_record = 8192;
     std::uint64_t number = 0;
-    std::string_view boot;
+    std::uint64_t previous_slots = 0;
     std::uint64_t base_hash = 0;
     std::uint64_t file = 0;
     std::uint64_t file_base = 0;

@@ -49,6 +49,9 @@ void FolderWatch::saw(const Program& program, const FileCall& call, const Shared
         // Not every file system can sync or recover such a file (docs/decisions/0049).
         if (file->name == SimFile::no_name)
             throw Violation{"S2: " + program.name + " writes a file that never had a name"};
+        if (is_copy_ && file != segment_ && file == newest_segment()) named(program, file);  // by an adoption
+        // A complete record counts, decided or not. After a seal it is up to the grant.
+        if (file == segment_ && number_at(file->bytes, 0) >> 63U == 0) take_records(program.name, UINT64_MAX);
         const auto base = bases_.find(file->identity);
         if (base == bases_.end() || !judge_.has(tip_hash_)) return;
         const auto offset = static_cast<std::size_t>(call.offset);
@@ -59,6 +62,9 @@ void FolderWatch::saw(const Program& program, const FileCall& call, const Shared
     } else if (call.kind == FileCall::unlink && program.name == "prune" && number_of_rotated(call.name) != 0) {
         pruned(number_of_rotated(call.name));
     } else {
+        if (call.kind == FileCall::link && file == find(".anel/journal") && file->find(call.name) == newest_segment()) {
+            named(program, newest_segment());
+        }
         count_names(call, file);
     }
 }
@@ -98,44 +104,69 @@ void FolderWatch::decided(const Program& program, const SharedFile& segment, std
         throw Violation{
             fmt::format("S1: {} decides in segment {}, which is not the newest", program.name, head.number)};
     }
-    if (slot == 1) {
-        if (head.life != 0) world_.strike(Fault::segment_used_again);
-        segment_ = segment;
-        slots_ = 0;
-        records_end_ = SegmentHead::first_record;
-    }
-    auto round = segment == segment_ && slot == slots_ + 1
-                     ? read_stored_round(std::string_view{segment->bytes}.substr(records_end_), head.life)
-                     : std::nullopt;
-    if (!round) {
+    if (slot != slots_) {
         throw Violation{fmt::format("S1: {} decides slot {} of segment {}, which is not the next one or has no record",
                                     program.name, slot, head.number)};
     }
-    round->file = head.file;
-    round->may_leave_gap = slot == 1;
-    const auto output = find("output.txt");
-    if (bases_.try_emplace(output->identity, head.file_base).first->second != head.file_base) {
-        throw Violation{fmt::format("S5: a round of file {} is decided while output.txt is another", head.file)};
-    }
-    ++slots_;
-    records_end_ += round->length;
-    tip_hash_ = round->hash;
     is_in_use_ = is_recovered_ = true;
-    if (is_copy_) return judge_.copied(program.name, *round);
-    if (round->offset < std::exchange(seen_end_, 0)) {
-        throw Violation{
-            fmt::format("S5: round {} is written over what a power cut has left", round->record.round.value)};
+    world_.tell([&] { return fmt::format("{} -> write_output round={}", program.name, last_round_.value); });
+}
+
+void FolderWatch::take_records(const std::string& process, std::uint64_t last) {
+    const auto head = *read_segment_head(segment_->bytes);
+    while (slots_ < last) {
+        auto round = read_stored_round(std::string_view{segment_->bytes}.substr(records_end_), head.life);
+        if (!round) return;
+        if (slots_ == 0 && head.life != 0) world_.strike(Fault::segment_used_again);
+        round->file = head.file;
+        round->may_leave_gap = slots_ == 0;
+        const auto output = find("output.txt");
+        if (bases_.try_emplace(output->identity, head.file_base).first->second != head.file_base) {
+            throw Violation{fmt::format("S5: a round of file {} is decided while output.txt is another", head.file)};
+        }
+        ++slots_;
+        records_end_ += round->length;
+        tip_hash_ = round->hash;
+        last_round_ = round->record.round;
+        if (is_copy_) {
+            judge_.copied(process, *round);
+            continue;
+        }
+        if (round->offset < std::exchange(seen_end_, 0)) {
+            throw Violation{fmt::format("S5: round {} is written over what a lost round has left", last_round_.value)};
+        }
+        unsynced_.push_back({last_round_, segment_, find(".anel/journal"), std::to_string(head.number),
+                             records_end_ - round->length, head.life});
+        judge_.decided(std::move(*round));
     }
-    unsynced_.push_back({round->record.round, segment, find(".anel/journal"), std::to_string(head.number),
-                         records_end_ - round->length, records_end_});
-    world_.tell([&] { return fmt::format("{} -> write_output round={}", program.name, round->record.round.value); });
-    judge_.decided(std::move(*round));
+}
+
+void FolderWatch::named(const Program& program, const SharedFile& segment) {
+    const auto head = *read_segment_head(segment->bytes);
+    if (segment_ && !is_copy_) take_records(program.name, head.previous_slots);
+    if (head.base_hash != tip_hash_ && !is_copy_) {
+        judge_.left_out(head.base_hash);
+        std::erase_if(unsynced_, [&](const Unsynced& one) { return one.round > judge_.newest(); });
+        note_text_end();
+    }
+    find_durable();
+    tip_hash_ = head.base_hash;
+    segment_ = segment;
+    slots_ = 0;
+    records_end_ = SegmentHead::first_record;
+}
+
+void FolderWatch::note_text_end() {
+    const auto output = find("output.txt");
+    const auto base = output ? bases_.find(output->identity) : bases_.end();
+    seen_end_ = base != bases_.end() ? base->second + output->bytes.size() : 0;
 }
 
 void FolderWatch::find_durable() {
     for (; !unsynced_.empty(); unsynced_.pop_front()) {
         const auto& next = unsynced_.front();
-        if (!next.segment->is_stored(next.begin, next.end)) return;
+        const auto stored = std::string_view{next.segment->stored}.substr(0, next.segment->stored_size);
+        if (!read_stored_round(stored.substr(std::min(next.begin, stored.size())), next.life)) return;
         if (!next.segment->is_stored(4096, SegmentHead::first_record)) return;
         if (!next.journal->stored_names.contains(next.name)) return;
         judge_.became_durable(next.round);
@@ -150,11 +181,8 @@ void FolderWatch::read_again(Judge::Cause cause) {
     records_end_ = SegmentHead::first_record;
     const auto head = segment_ ? read_segment_head(segment_->bytes) : SegmentHead{};
     if (!head) throw Violation{"S2: the newest segment has a name and no header"};
-    // The word counts only in the boot that it was written in.
-    const auto word = segment_ ? number_at(segment_->bytes, 0) : 0;
-    const auto most = !segment_ ? 0 : head->boot == machine_.boot() ? word << 1U >> 1U : UINT64_MAX;
     std::vector<StoredRound> rounds;
-    for (tip_hash_ = head->base_hash; slots_ < most; ++slots_) {
+    for (tip_hash_ = head->base_hash; segment_; ++slots_) {
         auto round = read_stored_round(std::string_view{segment_->bytes}.substr(records_end_), head->life);
         if (!round || round->previous_hash != tip_hash_) break;
         round->file = head->file;
@@ -163,10 +191,9 @@ void FolderWatch::read_again(Judge::Cause cause) {
         tip_hash_ = round->hash;
         rounds.push_back(std::move(*round));
     }
-    const auto output = find("output.txt");
-    const auto base = output ? bases_.find(output->identity) : bases_.end();
     if (cause == Judge::Cause::operator_) is_in_use_ = false;
-    seen_end_ = cause == Judge::Cause::power_cut && base != bases_.end() ? base->second + output->bytes.size() : 0;
+    seen_end_ = 0;
+    if (cause == Judge::Cause::power_cut) note_text_end();
     if (!is_copy_) judge_.found(head->base_hash, std::move(rounds), cause);
 }
 

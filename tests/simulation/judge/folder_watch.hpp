@@ -33,12 +33,17 @@ private:
         SharedFile journal;  ///< the folder of the segment; after a restore its path leads elsewhere, or nowhere
         std::string name;
         std::size_t begin = 0;
-        std::size_t end = 0;
+        std::uint64_t life = 0;
     };
     void saw(const Program& program, const FileCall& call, const SharedFile& file);
     void decided(const Program& program, const SharedFile& segment, std::uint64_t slot);
+    /// Gives the judge the complete records of `segment_` that it does not have yet, up to slot `last`.
+    void take_records(const std::string& process, std::uint64_t last);
+    /// A new segment has its name, which settles how many rounds the one before has.
+    void named(const Program& program, const SharedFile& segment);
     void pruned(std::uint64_t number);
     void find_durable();
+    void note_text_end();
     void count_names(const FileCall& call, const SharedFile& folder);
     [[nodiscard]] SharedFile find(const std::string& path) const { return disk_.find(data_ + "/" + path); }
     [[nodiscard]] SharedFile newest_segment() const;
@@ -52,12 +57,13 @@ private:
     bool is_in_use_ = false;
     bool is_recovered_ = false;
     std::uint64_t tip_hash_ = 0;
-    SharedFile segment_;  ///< of the last decision
+    SharedFile segment_;  ///< the newest
     std::uint64_t slots_ = 0;
+    Round last_round_;
     std::size_t records_end_ = 0;
     std::deque<Unsynced> unsynced_;
     std::map<std::uint64_t, std::uint64_t> bases_;  ///< where files begin in the output, by their identities
-    std::uint64_t seen_end_ = 0;                    ///< a power cut has left text up to this byte
+    std::uint64_t seen_end_ = 0;                    ///< lost rounds have left text up to this byte
 };
 
 }  // namespace anel::simulation

@@ -62,6 +62,8 @@ public:
     enum class Cause { power_cut, operator_ };
     /// The ledger has these rounds now, after the one with this hash. Only the operator may take back what was acked.
     void found(std::uint64_t base_hash, std::vector<StoredRound> rounds, Cause cause);
+    /// A grant has left out the rounds after the one with this hash. Nobody may have been told that they are durable.
+    void left_out(std::uint64_t last_hash);
     /// The ledger continues in a log, whose epochs begin with 1 again.
     void migrated();
     /// A machine writes a round of the log to its own folder.

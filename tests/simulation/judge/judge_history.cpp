@@ -93,6 +93,15 @@ void Judge::found(std::uint64_t base_hash, std::vector<StoredRound> rounds, Caus
     granted_.clear();
 }
 
+void Judge::left_out(std::uint64_t last_hash) {
+    world_.strike(Fault::round_lost);
+    go_to(last_hash);
+    if (newest() < durable_) {
+        throw Violation{fmt::format("S2: a grant keeps {} rounds, {} were durable", newest().value, durable_.value)};
+    }
+    check_acked_written();
+}
+
 void Judge::migrated() {
     became_durable(newest());
     hops_.clear();

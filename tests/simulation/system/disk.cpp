@@ -50,11 +50,7 @@ void store_part(SimFile& file, const FileCall& call) {
     if (!file.changes.empty()) file.stored_names = file.names;
     file.changes.clear();
     const auto [first, end] = covered_by(call, file);
-    for (auto entry = first; entry != end; ++entry) {
-        const auto begin = entry->first * SimFile::sector_bytes;
-        if (file.stored.size() < begin + SimFile::sector_bytes) file.stored.resize(begin + SimFile::sector_bytes);
-        file.stored.replace(begin, SimFile::sector_bytes, file.sector(entry->first));
-    }
+    for (auto entry = first; entry != end; ++entry) file.store_sector(entry->first);
     file.dirty.erase(first, end);
     file.stored_size = file.bytes.size();
 }
@@ -99,6 +95,17 @@ std::string SimFile::sector(std::size_t number) const {
     std::string text(sector_bytes, '\0');
     if (number * sector_bytes < bytes.size()) bytes.copy(text.data(), sector_bytes, number * sector_bytes);
     return text;
+}
+
+std::string SimFile::stored_sector(std::size_t number) const {
+    std::string text(sector_bytes, '\0');
+    if (number * sector_bytes < stored.size()) stored.copy(text.data(), sector_bytes, number * sector_bytes);
+    return text;
+}
+
+void SimFile::store_sector(std::size_t number) {
+    stored.resize(std::max(stored.size(), (number + 1) * sector_bytes));
+    stored.replace(number * sector_bytes, sector_bytes, sector(number));
 }
 
 Disk::Disk(std::filesystem::path root) : path_{std::move(root)}, root_{real_file(AT_FDCWD, path_.c_str())} {}
@@ -200,6 +207,7 @@ std::int64_t Disk::perform(const FileCall& call, const std::function<std::int64_
     const auto offset = static_cast<std::size_t>(call.offset);
     // tmpfs has nothing to sync, and would only fill the memory that is reserved with zeros.
     if (file && (call.kind == FileCall::sync || call.kind == FileCall::sync_all)) return sync(call);
+    if (file && call.kind == FileCall::read_from_disk) return read_from_disk(*file, call);
     if (file && (call.kind == FileCall::reserve || call.kind == FileCall::extend)) {
         const auto end = offset + static_cast<std::size_t>(call.bytes);
         file->room = std::max(file->room, end);

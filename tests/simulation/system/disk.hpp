@@ -52,6 +52,9 @@ struct SimFile {
     [[nodiscard]] bool is_stored(std::size_t begin, std::size_t end) const;
     /// As processes see it; zeros follow the end of the file.
     [[nodiscard]] std::string sector(std::size_t number) const;
+    /// As the disk has it.
+    [[nodiscard]] std::string stored_sector(std::size_t number) const;
+    void store_sector(std::size_t number);
 };
 
 /// Paths begin at its root, an empty folder, which it leaves empty.
@@ -73,6 +76,17 @@ public:
     void fail_sync(const FileCall& call);
     /// Puts the file's identity in the place of its inode number and its creation time.
     void disguise(struct statx& status);
+
+    // --- what the page cache does by itself, while processes use the files (page_cache.cpp) -------
+    /// Says whether a sector is hit.
+    using Choice = std::function<bool(const SimFile& file, std::size_t sector)>;
+    /// The kernel writes the chosen dirty sectors below this folder.
+    void write_back(const std::string& path, const Choice& is_chosen);
+    /// The same, but the disk refuses them. They count as clean, and descriptors that are open hear of it.
+    /// @return whether there were any
+    bool fail_write_back(const std::string& path, const Choice& is_chosen);
+    /// Clean sectors leave the cache, so processes see what the disk has. @return whether that changed any byte
+    bool evict(const std::string& path, const Choice& is_chosen);
 
     // --- what happens to whole folders, none of which may be in use (disk_images.cpp) -------------
     [[nodiscard]] SharedFile find(std::string_view path) const { return root_->find(path); }
@@ -100,6 +114,8 @@ private:
     void note_open(const FileCall& call, int fd);
     void change_name(const FileCall& call, const SharedFile& file);
     [[nodiscard]] std::int64_t sync(const FileCall& call);
+    [[nodiscard]] static std::int64_t read_from_disk(const SimFile& file, const FileCall& call);
+    void for_each_file(const std::string& path, const std::function<void(SimFile&, const std::string&)>& visit);
 
     [[nodiscard]] SharedFile copy_of(const SharedFile& file, Identities identities, Copies& copies);
     void make_real(const SharedFile& file, const std::string& path, std::map<const SimFile*, std::string>& made);

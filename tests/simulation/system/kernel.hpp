@@ -27,6 +27,7 @@ struct Machine {
     /// Is told of each call that has succeeded, and of its file.
     std::function<void(const Program&, const FileCall&, const SharedFile&)> watch{};
     std::function<void()> cut_power{};
+    std::function<void()> lose_pages{};
 
     [[nodiscard]] std::string data() const { return path + "/data"; }
     [[nodiscard]] std::string boot() const { return path + ", boot " + std::to_string(boots); }

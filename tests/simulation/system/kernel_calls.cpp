@@ -28,6 +28,7 @@ std::string describe_call(const FileCall& call, const std::string& file) {
         case FileCall::open: return ((call.flags & O_TMPFILE) == O_TMPFILE ? "make a file in " : "open ") + path;
         case FileCall::make_folder: return "mkdir " + path;
         case FileCall::read: return fmt::format("read {}, {} bytes at {}", file, call.bytes, call.offset);
+        case FileCall::read_from_disk: return fmt::format("read {} from the disk at {}", file, call.offset);
         case FileCall::list: return "list " + file;
         case FileCall::write: return fmt::format("write {}, {} bytes at {}", file, bytes_to_write(call), call.offset);
         case FileCall::reserve:
@@ -161,6 +162,12 @@ void Kernel::after_call(const FileCall& what, std::int64_t result) {
     const bool names = what.kind == FileCall::link || what.kind == FileCall::rename || what.kind == FileCall::unlink;
     if (names && world_.fault(world_.plan.power_cut_at_name)) {
         world_.events.after(world_.random.between(0us, world_.random.chance(0.5) ? 100us : 10ms), machine.cut_power);
+    }
+    // The worst moment to lose a page is while a process that has just decided or sealed is paused.
+    const bool counts = what.kind == FileCall::exchange && offset_of_word(what) == 0;
+    if (counts && program_->role == Program::Role::node && world_.fault(world_.plan.pages_lost_at_word)) {
+        freeze(*program_, world_.random.between(1ms, 1500ms));
+        world_.events.after(world_.random.between(0us, 1ms), machine.lose_pages);
     }
 }
 

@@ -29,7 +29,8 @@ add_executable(unit_ledger
   world/recording_disk.cpp
   world/site.cpp
   repair_test.cpp
-  world/world.cpp)
+  world/world.cpp
+  lost_cache_test.cpp)
 target_link_libraries(unit_ledger PRIVATE ring_inspect ring_retention ring_core fail_points simulated_disk Boost::unit_test_framework)
 target_compile_definitions(unit_ledger PRIVATE BOOST_TEST_DYN_LINK)
 anel_test(ledger SANITIZED COMMAND unit_ledger --run_test=!a_crash:!after_a_power_cut:!disk_faults:!@backups)

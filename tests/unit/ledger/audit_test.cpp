@@ -155,9 +155,9 @@ BOOST_AUTO_TEST_CASE(a_message_that_somebody_appended_is_a_difference_whether_th
     auto ledger = must_open(options_for(folder));
     must_append(*ledger, must_grant(*ledger, 0).segment, make_round(1));
     std::ofstream{folder.path() / "output.txt", std::ios::app} << text_of(2);
-    BOOST_TEST(must_audit(folder).has(FindingKind::appended));
+    BOOST_TEST(must_audit(folder).difference.has_value());
     ledger.reset();
-    BOOST_TEST(must_audit(folder).difference.value_or("").starts_with("82 bytes follow the last round, and the ring"));
+    BOOST_TEST(must_audit(folder).difference.value_or("").starts_with("82 bytes follow the last round, and no record"));
 }
 
 BOOST_AUTO_TEST_CASE(an_audit_of_the_journal_alone_minds_what_the_journal_has_and_nothing_before) {

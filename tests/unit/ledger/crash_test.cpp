@@ -95,10 +95,11 @@ void recover(const Folder& folder, std::uint64_t vouched) {
     auto ledger = must_open(options_for(folder));
     auto history = ledger->read({0});
     BOOST_REQUIRE_MESSAGE(history.has_value(), why(history));
-    const auto tip = history->tip;
-    BOOST_TEST(tip.round.value >= vouched);
-    const auto grant = must_grant(*ledger, tip.epoch.value);
-    BOOST_TEST(ledger->read({0})->tip.round.value == tip.round.value);
+    BOOST_TEST(history->tip.round.value >= vouched);
+    const auto grant = must_grant(*ledger, history->tip.epoch.value);
+    // The grant also counts a last record that was complete and not decided.
+    const auto tip = ledger->read({0})->tip;
+    BOOST_TEST(tip.round.value - history->tip.round.value <= 1U);
     const std::array<std::size_t, 5> fillers{0, 600'000, 600'000, 0, 0};
     std::string expected;
     for (std::uint64_t round = 1; round <= tip.round.value; ++round) {

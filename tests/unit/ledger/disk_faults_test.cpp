@@ -227,6 +227,7 @@ void one_fault(const Fault& fault, FileCall::Kind call, anel::testing::Dice& dic
     BOOST_TEST(!disk.synced_again());
     disk.heal();
     // The next node, on the same machine; then the power goes.
+    site.has_failed_write = call == FileCall::sync;
     recover(site, disk.vouched(), 0);
     const auto vouched = disk.vouched();
     const auto cut = disk.cut_power();

@@ -95,9 +95,10 @@ BOOST_AUTO_TEST_CASE(a_sealed_segment_fences_its_holder) {
     BOOST_TEST(grant.segment.value == 2U);
     BOOST_TEST((stale->decide(old.segment, {2}).error().code == ErrorCode::fenced));
     BOOST_TEST((stale->write_record(old.segment, RoundRecord{record}).error().code == ErrorCode::fenced));
-    must_append(*candidate, grant.segment, make_round(2, "new"));
-    BOOST_TEST(folder.output() == text_of(1) + text_of(2, "new"));
-    BOOST_TEST(stale->read({1})->rounds.size() == 1U);
+    // Its record was complete, so the grant has counted it.
+    must_append(*candidate, grant.segment, make_round(3, "new"));
+    BOOST_TEST(folder.output() == text_of(1) + text_of(2, "stale") + text_of(3, "new"));
+    BOOST_TEST(stale->read({1})->rounds.size() == 2U);
 }
 
 BOOST_AUTO_TEST_CASE(a_taken_slot_fences_the_node_that_comes_second) {
@@ -156,7 +157,7 @@ BOOST_AUTO_TEST_CASE(rotation_goes_on_in_the_same_epoch) {
     BOOST_TEST(history->tip.epoch.value == 1U);
     BOOST_TEST(history->tip.segment.value == 2U);
     BOOST_TEST((ledger->rotate(grant.segment, {1}, std::nullopt).error().code == ErrorCode::fenced));
-    const auto words = other->segment_state(grant.segment);
+    const auto words = ledger->segment_state(grant.segment);
     BOOST_TEST(words->sealed);
     BOOST_TEST(words->durable.value == 1U);
 }
@@ -346,6 +347,7 @@ BOOST_AUTO_TEST_CASE(a_damaged_record_stops_the_ring) {
         const auto grant = must_grant(*ledger, 0);
         must_append(*ledger, grant.segment, make_round(1));
         must_append(*ledger, grant.segment, make_round(2));
+        must_sync(*ledger, grant.segment, 2);
         {
             std::fstream file{folder.path() / ".anel/journal/1"};
             file.seekp(where);

@@ -113,8 +113,8 @@ BOOST_AUTO_TEST_CASE(a_grant_makes_durable_what_it_builds_on_before_it_has_a_nam
     auto candidate = must_open(with(folder, files));
     static_cast<void>(files.take());
     static_cast<void>(must_grant(*candidate, 1));
-    const Calls expected{"sync journal/1", "write output.txt", "sync hidden",  "sync journal",
-                         "link journal/2", "sync journal",     "unlink hidden"};
+    const Calls expected{"sync journal/1", "sync hidden",  "sync journal",
+                         "link journal/2", "sync journal", "unlink hidden"};
     BOOST_TEST(files.take() == expected, boost::test_tools::per_element());
 }
 

@@ -93,7 +93,7 @@ private:
     void restarted() {
         const auto stale = site_.book.message("one", "stale", 400);
         BOOST_REQUIRE(node_->write_record(segment_, RoundRecord{stale}).has_value());
-        site_.book.tried(stale);
+        site_.book.decided(stale, SIZE_MAX);  // by the grant, which counts the record
         auto old = std::exchange(node_, must_open(options_of(site_)));
         const auto old_segment = segment_;
         segment_ = must_grant(*node_, 2).segment;

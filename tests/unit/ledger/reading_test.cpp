@@ -136,24 +136,33 @@ BOOST_AUTO_TEST_CASE(in_a_replica_a_message_is_given_once_it_is_decided) {
     const Folder folder;
     Writer writer{folder.path()};
     writer.add(2);
-    BOOST_TEST(read_from(folder.path()).sequences.empty());
+    FileSystem files;
+    DurableRounds rounds{files, open_to_read(files, folder.path()).value()};
+    BOOST_TEST((rounds.refresh(Evidence::words) && rounds.last_sequence().value == 0U));
     std::ofstream{folder.path() / ".anel/replica"}.close();
-    BOOST_TEST(read_from(folder.path()).sequences == from_to(1, 2));
+    BOOST_TEST((rounds.refresh(Evidence::words) && rounds.last_sequence().value == 2U));
 }
 
 // The trap: a reader sees text that a power cut would take back.
 BOOST_AUTO_TEST_CASE(a_message_is_given_once_it_is_durable) {
     const Folder folder;
     auto ledger = must_open(options_for(folder));
-    FolderSource source{folder.path()};
-    BOOST_TEST(must_read(source) == "");
+    struct : FileSystem {
+        int fdatasync(int fd) override { return ++syncs, FileSystem::fdatasync(fd); }
+        int syncs = 0;
+    } files;
+    DurableRounds rounds{files, open_to_read(files, folder.path()).value()};
+    const auto last_by = [&](Evidence evidence) { return rounds.refresh(evidence) ? rounds.last_round().value : 99; };
     const auto grant = must_grant(*ledger, 0);
     must_append(*ledger, grant.segment, make_round(1));
     must_append(*ledger, grant.segment, make_round(2));
-    BOOST_TEST(must_read(source) == "");
+    BOOST_TEST(last_by(Evidence::words) == 0U);
     must_sync(*ledger, grant.segment, 2);
     must_append(*ledger, grant.segment, make_round(3));
-    BOOST_TEST(must_read(source) == text_up_to(2));
+    BOOST_TEST(last_by(Evidence::words) == 2U);
+    BOOST_TEST(files.syncs == 0);
+    BOOST_TEST(last_by(Evidence::records) == 3U);
+    BOOST_TEST(files.syncs == 1);
 }
 
 BOOST_AUTO_TEST_CASE(a_durable_round_that_its_holder_has_not_written_yet_comes_from_the_journal) {

@@ -25,11 +25,6 @@ void set_words(const Folder& folder, std::uint64_t segment, std::uint64_t decide
     file.write(reinterpret_cast<const char*>(&decided), 8);
     file.write(reinterpret_cast<const char*>(&durable), 8);
 }
-void overwrite(const std::filesystem::path& path, std::uint64_t offset, std::string_view text) {
-    std::fstream file{path};
-    file.seekp(static_cast<std::streamoff>(offset));
-    file.write(text.data(), static_cast<std::streamsize>(text.size()));
-}
 
 /// Where the last record of the first segment begins. The file is longer than its records.
 std::uint64_t last_record(const Folder& folder) { return content_of(folder.path() / ".anel/journal/1").rfind("ANLR"); }
@@ -200,7 +195,11 @@ BOOST_AUTO_TEST_CASE(a_fenced_record_after_a_sealed_count_never_counts) {
         must_append(*stale, old.segment, make_round(1));
         BOOST_REQUIRE(stale->write_record(old.segment, make_round(2, "stale")).has_value());
         auto other = must_open(on(folder, 'A'));
+        // The record is complete only after the grant.
+        const auto begin = last_record(folder);
+        overwrite(folder.path() / ".anel/journal/1", begin, "....");
         const auto grant = must_grant(*other, 1);
+        overwrite(folder.path() / ".anel/journal/1", begin, "ANLR");
         must_append(*other, grant.segment, make_round(2, "new"));
     }
     auto ledger = must_open(on(folder, 'B'));

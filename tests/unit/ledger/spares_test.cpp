@@ -102,7 +102,11 @@ struct Yard {
         auto node = granted();
         BOOST_REQUIRE(node->write_record(segment, std::move(undecided)).has_value());
         const auto inode = status_at(AT_FDCWD, file("journal", segment.value).c_str()).value().inode;
+        // The grant comes before the record is complete, or it would count it.
+        const auto path = file("journal", segment.value);
+        overwrite(path, Segment::records_begin, "....");
         grant(*node);
+        overwrite(path, Segment::records_begin, "ANLR");
         must_checkpoint(*node, round);
         node.reset();
         node = granted();

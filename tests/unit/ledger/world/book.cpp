@@ -92,9 +92,9 @@ Snapshot Book::snapshot() const {
     return snapshot;
 }
 
-std::string Book::text() const {
+std::string Book::text(std::uint64_t rounds) const {
     std::string text;
-    for (std::uint64_t round = 0; round < decided_; ++round) text += tries_[round].back().record.text;
+    for (std::uint64_t round = 0; round < std::min(decided_, rounds); ++round) text += tries_[round].back().record.text;
     return text;
 }
 

@@ -30,8 +30,8 @@ public:
     [[nodiscard]] std::uint64_t rounds() const { return decided_; }
     [[nodiscard]] const Sessions& sessions() const { return sessions_.back(); }
     [[nodiscard]] Snapshot snapshot() const;
-    /// The text of all decided rounds.
-    [[nodiscard]] std::string text() const;
+    /// The text of all decided rounds, or of the first `rounds`.
+    [[nodiscard]] std::string text(std::uint64_t rounds = UINT64_MAX) const;
     [[nodiscard]] const std::string& start() const { return start_; }
 
     /// Goes through output.txt after a recovery that found `rounds`, after a cut at this `moment`: the text of

@@ -40,16 +40,19 @@ void recover(Site& site, std::uint64_t vouched, std::size_t moment) {
     const std::size_t size_before = size_of_output(site.disk.folder());
     const auto read_before = read_from(site.disk.folder());
     auto ledger = must_open(options_of(site));
-    const auto history = ledger->read({0});
+    auto history = ledger->read({0});
     BOOST_REQUIRE_MESSAGE(history.has_value(), why(history));
-    const auto tip = history->tip;
-    const auto grant = must_grant(*ledger, tip.epoch.value);
+    const auto grant = must_grant(*ledger, history->tip.epoch.value);
+    history = ledger->read({0});
+    const auto tip = history.value().tip;
     const auto output = output_of(site.disk.folder());
     site.book.found(output, tip.round.value, vouched, moment);
     // A reader needs no recovery: it gets what the recovery finds, and the same afterwards.
     BOOST_REQUIRE_MESSAGE(!read_before.error || tip.round.value == 0,
                           (read_before.error ? read_before.error->text : ""));
-    BOOST_REQUIRE((read_before.text == site.book.text()));
+    // Only a grant writes a record again that the disk has refused, so until then no reader may take it.
+    const auto least = site.has_failed_write ? site.book.text(vouched) : site.book.text();
+    BOOST_REQUIRE((read_before.text.starts_with(least) && site.book.text().starts_with(read_before.text)));
     BOOST_REQUIRE((must_read(site.disk.folder()) == site.book.text()));
     BOOST_REQUIRE_LE(output.size(), std::max(size_before, output.find_last_not_of(" \n") + 2));
     Sessions sessions;

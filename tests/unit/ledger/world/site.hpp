@@ -10,7 +10,8 @@ namespace anel::test {
 struct Site {
     RecordingDisk& disk;
     Book book;
-    char boot_name = 'A';  ///< of the machine as it runs now
+    char boot_name = 'A';           ///< of the machine as it runs now
+    bool has_failed_write = false;  ///< the page cache may have records that the disk lacks
 };
 
 /// What the ledger calls durable is told to the disk.

@@ -73,6 +73,12 @@ std::string letters(std::size_t count) {
     while (text.size() < count) text.append(some, 0, count - text.size());
     return text;
 }
+void overwrite(const std::filesystem::path& file, std::uint64_t offset, std::string_view bytes) {
+    std::fstream stream{file};
+    stream.seekp(static_cast<std::streamoff>(offset));
+    stream.write(bytes.data(), std::ssize(bytes));
+}
+
 std::string text_of(std::uint64_t round, std::string_view who, std::size_t filler) {
     return fmt::format("Container {} \nMensagem: {}{}\n{}\n", who, round, letters(filler), std::string(56, '#'));
 }

@@ -14,6 +14,8 @@ namespace anel::test {
 
 /// Empty if there is no such file.
 [[nodiscard]] std::string content_of(const std::filesystem::path& file);
+/// Changes bytes of a file in place.
+void overwrite(const std::filesystem::path& file, std::uint64_t offset, std::string_view bytes);
 /// All files of the output, joined.
 [[nodiscard]] std::string output_of(const std::filesystem::path& folder);
 

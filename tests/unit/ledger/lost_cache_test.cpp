@@ -1,0 +1,123 @@
+// The page cache loses pages while the boot id stays: at an unmount, or after a write-back has failed.
+#include <fcntl.h>
+
+#include <boost/test/data/test_case.hpp>
+#include <boost/test/unit_test.hpp>
+
+#include "ring/inspect/audit.hpp"
+#include "ring/inspect/backup.hpp"
+#include "tests/unit/ledger/world/messages.hpp"
+#include "tests/unit/ledger/world/world.hpp"
+
+using namespace anel;
+using namespace anel::test;
+
+BOOST_AUTO_TEST_SUITE(after_the_cache_is_lost)
+
+namespace {
+
+struct ThreeRounds {
+    ThreeRounds() {
+        static_cast<void>(must_grant(*holder, 0));
+        for (std::uint64_t round = 1; round <= 3; ++round) must_append(*holder, {1}, make_round(round));
+        must_sync(*holder, {1}, 3);
+    }
+    void set_words(std::uint64_t decided, std::uint64_t durable) const {
+        const std::array words{decided, durable};
+        overwrite(segment, 0, as_text(std::as_bytes(std::span{words})));
+    }
+    void lose_last_record() const { overwrite(segment, content_of(segment).rfind("ANLR"), std::string(8, '\0')); }
+    /// A new node gets an epoch, and writes this round.
+    void continue_with(std::uint64_t round) const {
+        const auto node = must_open(options_for(folder));
+        const auto grant = must_grant(*node, node->read({0})->tip.epoch.value);
+        BOOST_REQUIRE(node->read({0})->tip.round.value == round - 1);
+        must_append(*node, grant.segment, make_round(round, "new"));
+        BOOST_TEST(audit(folder.path())->difference.value_or("") == "");
+    }
+
+    const Folder folder;
+    const std::filesystem::path segment = folder.path() / ".anel/journal/1";
+    const std::filesystem::path output = folder.path() / "output.txt";
+    const std::string text = text_of(1) + text_of(2) + text_of(3);
+    std::unique_ptr<FileLedger> holder = must_open(options_for(folder));
+};
+
+}  // namespace
+
+BOOST_DATA_TEST_CASE_F(ThreeRounds, everybody_finds_all_records_whatever_the_words_say,
+                       boost::unit_test::data::xrange(6U) * boost::unit_test::data::xrange(3U), decided, lost_text) {
+    holder.reset();
+    set_words(decided, std::min(decided, 2U));
+    if (lost_text == 1) std::filesystem::resize_file(output, 5);
+    if (lost_text == 2) overwrite(output, 5, std::string(text_of(1).size(), '\0'));
+    BOOST_TEST(must_read(folder.path()) == text);
+    const auto report = audit(folder.path());
+    BOOST_TEST(report->last_round.value == 3U);
+    BOOST_TEST((!report->difference || report->awaits_recovery));
+    const Folder copy;
+    BOOST_TEST(backup(folder.path(), copy.path())->sound());
+    BOOST_TEST(copy.output() == text);
+    continue_with(4);
+    BOOST_TEST(folder.output() == text + text_of(4, "new"));
+}
+
+BOOST_FIXTURE_TEST_CASE(a_holder_whose_word_went_back_is_fenced_and_loses_no_round, ThreeRounds) {
+    set_words(1, 1);
+    BOOST_TEST((append(*holder, {1}, make_round(4)).error().code == ErrorCode::fenced));
+    BOOST_TEST(holder->segment_state({1})->decided.value == 3U);
+    BOOST_TEST(holder->read({3})->tip.round.value == 3U);
+    must_append(*holder, must_grant(*holder, 1).segment, make_round(4));
+    BOOST_TEST(folder.output() == text + text_of(4));
+}
+
+BOOST_FIXTURE_TEST_CASE(a_paused_holder_is_fenced_even_if_the_seal_is_lost, ThreeRounds) {
+    static_cast<void>(must_grant(*must_open(options_for(folder)), 1));
+    set_words(3, 3);
+    BOOST_TEST((append(*holder, {1}, make_round(4)).error().code == ErrorCode::fenced));
+}
+
+// The trap: the holder wakes up, and writes its text over that of a newer round.
+BOOST_FIXTURE_TEST_CASE(no_epoch_begins_while_a_paused_holder_may_write_the_text_of_a_lost_record, ThreeRounds) {
+    BOOST_REQUIRE(holder->write_record({1}, make_round(4)));
+    BOOST_REQUIRE(holder->decide({1}, {4}));
+    lose_last_record();
+    const auto refused = must_open(options_for(folder))->grant({1});
+    BOOST_REQUIRE(!refused);
+    BOOST_TEST(refused.error().message().ends_with("resume or kill that node"));
+    holder.reset();
+    continue_with(4);
+}
+
+BOOST_FIXTURE_TEST_CASE(a_read_lock_on_the_segment_stops_neither_a_holder_nor_a_grant, ThreeRounds) {
+    const Descriptor reader{::open(segment.c_str(), O_RDONLY | O_CLOEXEC)};
+    struct flock all {};
+    all.l_type = F_RDLCK;
+    BOOST_REQUIRE(::fcntl(reader.get(), F_OFD_SETLK, &all) == 0);
+    must_append(*holder, {1}, make_round(4));
+    BOOST_TEST(holder->segment_state({1})->durable.value == 4U);  // it had no pin, so it has synced first
+    continue_with(5);
+}
+
+BOOST_FIXTURE_TEST_CASE(the_text_of_a_lost_round_becomes_blanks, ThreeRounds) {
+    holder.reset();
+    const std::string torn = "Container 0 \nMensagem: nev";
+    overwrite(output, text.size(), torn);
+    const auto report = audit(folder.path());
+    BOOST_TEST(report->has(FindingKind::trailing));
+    BOOST_TEST(report->difference.value().find("truncate") == std::string::npos);
+    continue_with(4);
+    BOOST_TEST(folder.output() == text + std::string(torn.size() - 1, ' ') + "\n" + text_of(4, "new"));
+}
+
+BOOST_FIXTURE_TEST_CASE(a_node_vouches_for_no_round_that_a_grant_has_left_out, ThreeRounds) {
+    must_append(*holder, {1}, make_round(4));
+    lose_last_record();
+    std::filesystem::resize_file(output, text.size());
+    continue_with(4);
+    BOOST_TEST(holder->segment_state({2}).has_value());  // it learns of the new segment
+    BOOST_TEST(!holder->make_durable({1}, {4}));
+    BOOST_TEST(holder->segment_state({1})->durable.value == 3U);
+}
+
+BOOST_AUTO_TEST_SUITE_END()
