@@ -14,7 +14,7 @@ foreach(name admission feed hostile http)
 endforeach()
 
 # These take long, or need root.
-foreach(name disk full_disk namespaces no_ipv6 power_cut_risk real_input removal rotation share slow_link
+foreach(name disk full_disk lost_volume namespaces no_ipv6 power_cut_risk real_input removal rotation share slow_link
              slow_reading)
   anel_test(${name} TIER full SANITIZED)
 endforeach()
