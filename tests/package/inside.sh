@@ -107,7 +107,7 @@ mended_by_root() {
     stop_ring
 
     chown -R 0:0 $data/.anel/journal
-    [[ $(doctor) =~ fail\ +owner.*run\ (anel\ repair\ [a-z/]+) ]] || fail "the doctor on files of root: $(doctor)"
+    [[ $(doctor) =~ fail\ +owner.*run\ ((anel\ repair|chown\ -R\ anel:anel)\ [a-z/]+) ]] || fail "the doctor on files of root: $(doctor)"
     ${BASH_REMATCH[1]} >/dev/null || fail "the doctor's advice"
 
     local slip
