@@ -1,0 +1,42 @@
+// The memory limit of a node's container, from files as the kernel shows them.
+#include "ring/daemon/cgroup.hpp"
+
+#include <boost/test/unit_test.hpp>
+#include <fstream>
+
+#include "tests/unit/temporary_folder.hpp"
+
+BOOST_AUTO_TEST_SUITE(a_cgroup)
+
+namespace {
+
+struct Container {
+    void write(const std::string& name, const std::string& text) const {
+        std::filesystem::create_directories((top.path() / name).parent_path());
+        std::ofstream{top.path() / name} << text << '\n';
+    }
+    [[nodiscard]] std::uint64_t limit() const { return anel::cgroup_memory_limit(top.path()).value_or(0); }
+
+    anel::testing::TemporaryFolder top{"cgroup"};
+    std::string mount = (top.path() / "fs").string();
+};
+
+}  // namespace
+
+BOOST_FIXTURE_TEST_CASE(of_version_2_has_the_lowest_limit_of_its_ancestors, Container) {
+    write("cgroup", "0::/pod/node");
+    write("mountinfo", "35 24 0:30 / " + mount + " rw - cgroup2 cgroup2 rw");
+    write("fs/pod/node/memory.max", "max");
+    BOOST_TEST(limit() == 0U);
+    write("fs/pod/memory.max", "268435456");
+    BOOST_TEST(limit() == 268435456U);
+}
+
+BOOST_FIXTURE_TEST_CASE(of_version_1_is_found_where_only_a_part_of_the_tree_is_mounted, Container) {
+    write("cgroup", "5:cpu:/other\n4:memory:/docker/4f2a");
+    write("mountinfo", "40 36 0:36 /docker/4f2a " + mount + " ro - cgroup cgroup rw,memory");
+    write("fs/memory.limit_in_bytes", "268435456");
+    BOOST_TEST(limit() == 268435456U);
+}
+
+BOOST_AUTO_TEST_SUITE_END()
