@@ -46,7 +46,8 @@ struct Visitor {
         struct stat status {};
         if (::fstat(file, &status) != 0) return;
         const bool is_folder = S_ISDIR(status.st_mode);
-        const bool may_give = is_restored || (status.st_mode & S_IROTH) != 0;
+        const mode_t open_to_all = is_folder ? S_IROTH | S_IXOTH : S_IROTH;
+        const bool may_give = is_restored || (status.st_mode & open_to_all) == open_to_all;
         if (is_folder && (status.st_uid != 0 || may_give)) {
             for (const auto& name : list_names(file, "a folder").value_or(std::vector<std::string>{}))
                 walk(open_entry(file, name).get(), status, is_restored && is_closed_to_others(status));
@@ -69,13 +70,12 @@ void visit_files_of_root(const std::filesystem::path& folder, const Visit& visit
         visitor.owner.st_uid = user->pw_uid;
         visitor.owner.st_gid = user->pw_gid;
     }
-    const bool has_restored_ledger = is_ledger_of_root(open_entry(data, ledger_folder).get());
     for (const auto& name : list_names(data, folder.native()).value_or(std::vector<std::string>{})) {
         if (!is_name_of_ring(name)) continue;
+        // The folder's owner can give any entry a name of the ring. No node needs an old ledger, so that stays as it is.
+        if (name.starts_with(".anel.old") && !is_closed_to_others(top)) continue;
         const auto entry = open_entry(data, name);
-        const bool is_file = status_at(entry.get(), "").value_or(FileStatus{}).is_regular;
-        visitor.walk(entry.get(), top,
-                     is_closed_to_others(top) || (is_file ? has_restored_ledger : is_ledger_of_root(entry.get())));
+        visitor.walk(entry.get(), top, is_closed_to_others(top) || is_ledger_of_root(entry.get()));
     }
     if (top.st_uid == 0) visit(data, visitor.owner, true);
 }

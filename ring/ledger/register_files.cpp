@@ -11,7 +11,6 @@
 #include <cerrno>
 #include <chrono>
 #include <cstring>
-#include <fstream>
 #include <map>
 
 #include "common/lines.hpp"
@@ -108,9 +107,10 @@ bool RegisterFiles::has_node(const std::filesystem::path& folder) {
 
 bool RegisterFiles::has_node_of_1_0(const std::filesystem::path& folder) {
     return std::ranges::any_of(living_in(folder), [&](const auto& node) {
-        std::string text;
-        std::getline(std::ifstream{folder / ".anel" / "nodes" / std::to_string(node.first.value)}, text, '\0');
-        return text.find("\nretention ") == std::string::npos;
+        Bytes text(4096);
+        const auto file = open_entry(open_register(folder).get(), node.first);
+        text.resize(read_at(file.get(), text, 0, "the register").value_or(0));
+        return as_text(text).find("\nretention ") == std::string::npos;
     });
 }
 
