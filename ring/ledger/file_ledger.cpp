@@ -64,7 +64,7 @@ Result<void> FileLedger::fenced_if_slept(const Segment& segment, Result<void> sa
 
 Result<FileLedger::End> FileLedger::end() {
     ANEL_ASSERT(newest() != nullptr);
-    const auto position = ANEL_TRY(newest()->tip());
+    const auto position = ANEL_TRY(newest()->position_at(newest()->decided()));
     return End{position, fill_at(*newest(), position)};
 }
 

@@ -117,7 +117,9 @@ Result<SegmentHeader> FileLedger::complete_sealed(PreparedSegment& prepared, Epo
     if (!slots) return forward_error(slots);
     const auto tip = ANEL_TRY(last.position_at(*slots));
     fail_points::pass("grant.durable");
-    prepared.agreed_slots = last.from_earlier_boot() ? tip.slots : std::min(tip.slots, last.durable());
+    // A candidate that finds fewer records than the sealed word says lowers it, and counts again. So it either finds
+    // those that we have just written again, or we see its lower word here.
+    prepared.agreed_slots = last.from_earlier_boot() ? tip.slots : std::min(tip.slots, last.decided());
     ANEL_TRY(recover_agreed_text(last, prepared.agreed_slots, tip.slots));
     header.number = last.number().next().value;
     header.previous_slots = tip.slots;

@@ -108,7 +108,7 @@ Result<void> FileLedger::start(const LedgerOptions& options) {
     sync_ = std::make_unique<SyncThread>(files_, file_, std::move(callback), options.sync_took);
     auto own = ANEL_TRY(OutputWriter::reopen(files_, folders_));
     ANEL_TRY(go_to_newest());
-    may_lack_text_ = newest() != nullptr && (!ANEL_TRY(has_all_text()) || newest()->from_earlier_boot());
+    may_lack_text_ = newest() != nullptr && (newest()->from_earlier_boot() || !ANEL_TRY(has_all_text()));
     if (newest() != nullptr && !may_lack_text_) {
         // If the disk is full, the next write tries again.
         const auto entered = enter_output(*newest());

@@ -34,7 +34,8 @@ Result<void> FileLedger::for_each_text(SegmentNumber last, Round end, const Text
 
 Result<bool> FileLedger::has_all_text() {
     ANEL_TRY(output_.open_up_to(newest()->header().output));
-    const Round end{newest()->base_round().value + ANEL_TRY(newest()->count_records())};
+    // A living holder may be about to write the last round, and each grant checks that one anyway.
+    const Round end{newest()->base_round().value + std::max<std::uint64_t>(ANEL_TRY(newest()->count_records()), 1) - 1};
     const ReadAt read = [this](std::span<std::byte> into, std::uint64_t at) { return output_.read(into, at); };
     ReadAhead ahead;
     bool has_all = true;

@@ -101,6 +101,10 @@ Result<void> DurableRounds::tail_journal(Evidence evidence) {
             ANEL_TRY(take_slots(segment, slots));
             return opened_.output.open_up_to(segment.header().output);
         }
+        if (last_.round > next->base_round()) {  // a node of release 1.0 leaves out a record that was not decided
+            return modified_externally(fmt::format("the ring has continued without round {}", last_.round.value),
+                                       "read again");
+        }
         segment.set_final_slots(next->header().previous_slots);
         ANEL_TRY(take_slots(segment, next->header().previous_slots));
         newest_ = std::move(next);

@@ -132,7 +132,7 @@ Result<std::uint64_t> Segment::complete(FileSystem& files) {
                                    header_.base_round + pinned_slot),
                        "resume or kill that node");
     }
-    // Readers must not go by a word that is ahead, in case another candidate writes a lost record again.
+    // Readers and candidates go by the sealed word, so it must not stay ahead: one of them may write a lost record again.
     while (slots < decided()) {
         ANEL_TRY(words_.store(0, slots | sealed_bit));
         slots = ANEL_TRY(count_records());

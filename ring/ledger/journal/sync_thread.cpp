@@ -120,7 +120,9 @@ void SyncThread::answer(std::unique_lock<Mutex>& lock) {
     const auto found = watched_.find(number);
     const auto watched = found == watched_.end() ? nullptr : found->second;
     // Of a segment that was forgotten, only the header of the next one says which rounds have survived.
-    const Round survived = number == previous_.first ? previous_.second : Round{};
+    // A checkpoint compares its round with the journal, so any later header will do for it. An ack cannot.
+    const Round survived = number <= previous_.first ? previous_.second : Round{};
+    if (!watched && number != previous_.first) to_report.reset();
     lock.unlock();
     const Result<Round> durable = watched ? sync(*watched, to_report.value_or(Round{})) : survived;
     if (!durable) {

@@ -103,9 +103,9 @@ BOOST_AUTO_TEST_CASE(rounds_below_the_durable_word_must_be_there) {
         must_sync(*ledger, grant.segment, 2);
     }
     overwrite(folder.path() / ".anel/journal/1", last_record(folder) + record_header_bytes + 50, "rotten");
-    auto ledger = FileLedger::open(on(folder, 'B'));
-    BOOST_REQUIRE(!ledger);
-    BOOST_TEST((ledger.error().code == ErrorCode::ledger_damaged));
+    const auto history = FileLedger::open(on(folder, 'B')).and_then([](auto ledger) { return ledger->read({0}); });
+    BOOST_REQUIRE(!history);
+    BOOST_TEST((history.error().code == ErrorCode::ledger_damaged));
 }
 
 // The trap: a candidate computes the end of the output, freezes, and uses that number after others have written more.
