@@ -248,10 +248,14 @@ class DataFolder(AsRoot):
             self.assertIn("denied", self.run_command(f"read data --cursor-file {cursor}")[1])
 
     def test_repair_gives_away_no_private_file_that_the_owner_has_moved_in(self):
-        moved = [self.data / ".anel/note", self.data / ".anel.old-7", self.data / ".anel.old-7/note"]
+        moved = [self.data / ".anel/note", self.data / ".anel.old-7", self.data / ".anel.old-7/note",
+                 self.data / ".anel/closed", self.data / ".anel/closed/note", self.data / ".anel.old-8"]
         moved[0].touch(0o600)
         moved[1].mkdir(0o700)
         moved[2].touch(0o644)
+        moved[3].mkdir(0o744)
+        moved[4].touch(0o644)
+        moved[5].mkdir(0o755)
         self.must("repair data")
         self.assertEqual({path.stat().st_uid for path in moved}, {0})
 
