@@ -15,10 +15,10 @@ namespace {
 
 constexpr limits::ClientLimits defaults;
 constexpr RejectCode all_codes[]{
-    RejectCode::too_large,     RejectCode::malformed,    RejectCode::conflict,     RejectCode::session_retired,
-    RejectCode::gap,           RejectCode::hello_first,  RejectCode::no_ring,      RejectCode::too_many_sessions,
-    RejectCode::shutting_down, RejectCode::disk_full,    RejectCode::ledger_away,  RejectCode::busy,
-    RejectCode::wrong_name,    RejectCode::other_ledger, RejectCode::other_history};
+    RejectCode::too_large,     RejectCode::malformed,    RejectCode::conflict,      RejectCode::session_retired,
+    RejectCode::gap,           RejectCode::hello_first,  RejectCode::no_ring,       RejectCode::too_many_sessions,
+    RejectCode::shutting_down, RejectCode::disk_full,    RejectCode::ledger_away,   RejectCode::busy,
+    RejectCode::wrong_name,    RejectCode::other_ledger, RejectCode::other_history, RejectCode::unknown};
 
 template <class Request>
 void check_request(const Request& request) {
