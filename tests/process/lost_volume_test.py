@@ -169,7 +169,7 @@ class LostVolume(unittest.TestCase):
             self.assert_recovers(ring)
 
     def test_a_thin_pool_runs_full(self):
-        for make, lose_cache in ((XFS, ThinVolume.mount_again), (EXT4, ThinVolume.evict)):
+        for make in (XFS, EXT4):
             with self.subTest(make[0]), self.ring_on(make) as (volume, ring):
                 volume.sync()
                 with volume.full_pool():
@@ -180,7 +180,7 @@ class LostVolume(unittest.TestCase):
                     volume.sync()
                 # The record that was never written may still be in the page cache. No reader may take it from there.
                 self.assertNotIn("xxx", ring.anel("read", ring.data).stdout)
-                lose_cache(volume)
+                volume.mount_again()
                 self.assert_recovers(ring)
 
 

@@ -29,7 +29,7 @@ def waiting_for_leases():
 
 
 class Slow(ReadingTest):
-    def test_a_message_in_the_file_is_not_shown_before_its_sync(self):
+    def test_a_reader_syncs_a_message_itself_whose_node_has_not(self):
         for killed in False, True:
             ring = self.enterContext(KnownRing())
             node = ring.nodes[0]
@@ -39,8 +39,7 @@ class Slow(ReadingTest):
             self.start("send", "--nodes", ring.addresses(), "--timeout", TIMEOUT, "pay")
             wait_until(lambda: is_stopped(node), "the node is about to sync")
             self.assertIn(b"pay", read_output(ring))
-            self.assertEqual(self.must("read", ring.data), b"")
-            self.assertIsNone(watch.poll())
+            self.assertEqual(self.must("read", ring.data, "--raw"), b"pay\n")
             if killed:
                 arm(ring, 0, "")
             node.resume()

@@ -137,8 +137,9 @@ Result<std::uint64_t> Segment::complete(FileSystem& files) {
         ANEL_TRY(words_.store(0, slots | sealed_bit));
         slots = ANEL_TRY(count_records());
     }
-    ANEL_TRY(write_again(files, durable() + 1, slots));
-    const auto effect = fail_points::pass("segment.sync");
+    const std::uint64_t synced = durable();
+    ANEL_TRY(write_again(files, synced + 1, slots));
+    const auto effect = fail_points::pass(synced < slots ? "segment.sync" : "seal.sync");
     errno = effect.error;
     if (effect.error != 0 || files.fdatasync(fd()) != 0) return sync_failure(name, errno);
     return slots;
