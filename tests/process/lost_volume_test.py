@@ -38,7 +38,7 @@ class ThinVolume(contextlib.ExitStack):
         os.mkdir(self.pool), os.mkdir(self.folder)
         run("mount", "-t", "tmpfs", "-o", "size=120m", "anel", self.pool)
         self.callback(run, "umount", "-l", self.pool)
-        run("truncate", "-s", "320M", self.image)
+        run("truncate", "-s", "320M" if self.make == XFS else "64M", self.image)
         run(*self.make, self.image)
         run("fallocate", "-l", "1M", self.image)  # for what the file system writes for itself
         self.mount()
@@ -77,7 +77,8 @@ class ThinVolume(contextlib.ExitStack):
         os.remove(ballast)
 
     def release_first_block(self, path):
-        """Gives a file's first block back to the pool. The disk has zeros there, and the next write needs space."""
+        """From now on only the first block of this file needs space in the pool. The disk has zeros there."""
+        run("fallocate", "-l", str(os.path.getsize(self.image)), self.image)
         block = re.search(r"^ *0: +0\.\. *\d+: *(\d+)", run("filefrag", "-e", "-b4096", path), re.MULTILINE)[1]
         run("fallocate", "--punch-hole", "-o", str(int(block) * 4096), "-l", "4096", self.image)
 
