@@ -1,8 +1,10 @@
 # The client library; it depends only on common.
 add_library(anel_client STATIC
-  client.cpp dealer.cpp error.cpp feed_source.cpp greeting.cpp key.cpp link.cpp options.cpp producer.cpp
-  producer_state.cpp reader.cpp resolver.cpp shell.cpp
-  session/batch.cpp session/holder_redirect.cpp session/session.cpp session/session_link.cpp session/session_replies.cpp)
+  src/client.cpp src/dealer.cpp src/error.cpp src/feed_source.cpp src/greeting.cpp src/key.cpp src/link.cpp src/options.cpp
+  src/producer.cpp src/producer_state.cpp src/reader.cpp src/resolver.cpp src/shell.cpp
+  src/session/batch.cpp src/session/holder_redirect.cpp src/session/session.cpp src/session/session_link.cpp
+  src/session/session_replies.cpp)
+target_include_directories(anel_client PUBLIC include)
 add_library(anel::client ALIAS anel_client)
 target_link_libraries(anel_client PUBLIC common Threads::Threads PRIVATE PkgConfig::zmq)
 include(install.cmake)

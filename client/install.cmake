@@ -4,26 +4,6 @@ include(CMakePackageConfigHelpers)
 include(GNUInstallDirs)
 find_package(tl-expected REQUIRED)
 
-# In the tree a header is included by its path from the root, which could clash with a user's own headers
-# (common/ids.hpp); installed, it is <anel/ids.hpp>. A header that includes one that is not installed is an error.
-set(public_headers client/client.hpp client/error.hpp client/options.hpp client/outcome.hpp client/producer.hpp
-                   client/reader.hpp client/timing.hpp common/ids.hpp common/strong.hpp)
-set(installed_headers)
-foreach(header ${public_headers})
-  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/${header})
-  file(READ ${CMAKE_SOURCE_DIR}/${header} text)
-  foreach(other ${public_headers})
-    get_filename_component(name ${other} NAME)
-    string(REPLACE "#include \"${other}\"" "#include <anel/${name}>" text "${text}")
-  endforeach()
-  if(text MATCHES "#include \"([^\"]*)\"")
-    message(FATAL_ERROR "${header} is installed and includes ${CMAKE_MATCH_1}, which is not (client/install.cmake)")
-  endif()
-  get_filename_component(name ${header} NAME)
-  file(CONFIGURE OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/include/anel/${name} CONTENT "${text}" @ONLY)
-  list(APPEND installed_headers ${CMAKE_CURRENT_BINARY_DIR}/include/anel/${name})
-endforeach()
-
 # One archive: users need not know that the client protocol is a separate library here.
 add_library(anel_library STATIC $<TARGET_OBJECTS:anel_client> $<TARGET_OBJECTS:common>)
 # It may become part of somebody's shared library. None of its symbols is meant to be replaced at run time.
@@ -38,7 +18,7 @@ target_link_libraries(anel_library INTERFACE PkgConfig::zmq fmt::fmt tl::expecte
 set(config_folder ${CMAKE_INSTALL_LIBDIR}/cmake/anel)
 install(TARGETS anel_library EXPORT anel ARCHIVE DESTINATION ${CMAKE_INSTALL_LIBDIR} COMPONENT development
         INCLUDES DESTINATION ${CMAKE_INSTALL_INCLUDEDIR})
-install(FILES ${installed_headers} DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/anel COMPONENT development)
+install(DIRECTORY include/ ../common/include/ DESTINATION ${CMAKE_INSTALL_INCLUDEDIR} COMPONENT development)
 install(EXPORT anel NAMESPACE anel:: FILE anelTargets.cmake DESTINATION ${config_folder} COMPONENT development)
 configure_package_config_file(anelConfig.cmake.in ${CMAKE_CURRENT_BINARY_DIR}/anelConfig.cmake
                               INSTALL_DESTINATION ${config_folder})

@@ -4,3 +4,4 @@ add_library(common STATIC
   msgpack/field_reader.cpp msgpack/later_fields.cpp
   reading/cursor.cpp reading/named_reader.cpp reading/round_text.cpp reading/source.cpp reading/tailer.cpp)
 target_link_libraries(common PUBLIC anel_flags fmt::fmt PRIVATE msgpack::cxx)
+target_include_directories(common PUBLIC include)

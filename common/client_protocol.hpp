@@ -9,8 +9,8 @@
 #include <variant>
 #include <vector>
 
+#include "anel/ids.hpp"
 #include "common/blob.hpp"
-#include "common/ids.hpp"
 #include "common/limits.hpp"
 #include "common/msgpack/field_reader.hpp"
 #include "common/reading/cursor.hpp"

@@ -9,8 +9,8 @@
 #include <span>
 #include <vector>
 
+#include "anel/ids.hpp"
 #include "common/assert.hpp"
-#include "common/ids.hpp"
 
 namespace anel {
 

@@ -6,7 +6,7 @@
 #include <chrono>
 #include <string>
 
-#include "common/ids.hpp"
+#include "anel/ids.hpp"
 
 namespace anel {
 

@@ -1,4 +1,4 @@
-# The node. Arrows point one way: common <- core <- ledger <- keys <- reading <- transport, inspect, retention <- feed, daemon <- status.
+# The programs aneld and anel. README.md has a map of these folders.
 find_package(PkgConfig REQUIRED)
 find_package(Boost CONFIG REQUIRED)  # for Beast, which has headers only
 pkg_check_modules(xxhash REQUIRED IMPORTED_TARGET GLOBAL libxxhash)
@@ -10,18 +10,9 @@ block()
 endblock()
 target_compile_definitions(PkgConfig::xxhash INTERFACE $<$<BOOL:${XXH3_HAS_DISPATCH}>:ANEL_XXH3_DISPATCH>)
 add_subdirectory(core)
+add_subdirectory(os)
 add_subdirectory(ledger)
-add_subdirectory(keys)
-add_subdirectory(reading)
-add_subdirectory(retention)
-add_subdirectory(inspect)
-add_subdirectory(signing)
 add_subdirectory(transport)
-add_subdirectory(replicated)
-add_subdirectory(feed)
-add_subdirectory(daemon)
-add_subdirectory(status)
-add_subdirectory(command)
-
-add_executable(aneld aneld.cpp shared.cpp)
-target_link_libraries(aneld PRIVATE ring_daemon ring_feed ring_ledger ring_replicated ring_status fmt::fmt spdlog::spdlog)
+add_subdirectory(node)
+add_subdirectory(services)
+add_subdirectory(tools)

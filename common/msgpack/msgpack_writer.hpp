@@ -6,8 +6,8 @@
 #include <utility>
 #include <vector>
 
+#include "anel/strong.hpp"
 #include "common/blob.hpp"
-#include "common/strong.hpp"
 
 namespace anel {
 

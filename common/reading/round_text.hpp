@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "common/ids.hpp"
+#include "anel/ids.hpp"
 
 namespace anel {
 

@@ -1,4 +1,4 @@
-// The requests of a reader, and their answers. A folder (ring/reading) and a feed (client/feed_source.hpp) serve the
+// The requests of a reader, and their answers. A folder (ring/services/reading) and a feed (client/src/feed_source.hpp) serve the
 // same requests. A feed gets its answers from a folder, so both behave alike.
 #pragma once
 
@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
+#include "anel/ids.hpp"
 #include "common/format.hpp"
-#include "common/ids.hpp"
 #include "common/reading/cursor.hpp"
 #include "common/reading/round_text.hpp"
 #include "common/result.hpp"

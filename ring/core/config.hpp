@@ -5,8 +5,8 @@
 #include <chrono>
 #include <cstddef>
 
+#include "anel/ids.hpp"
 #include "common/format.hpp"
-#include "common/ids.hpp"
 #include "common/instant.hpp"
 #include "common/limits.hpp"
 #include "ring/core/output_rotation.hpp"

@@ -1,5 +1,5 @@
 // What the core knows of the shared ledger: the values that it exchanges with it, and the interface. FileLedger
-// (ring/ledger) implements it on the shared folder, LogLedger (ring/replicated) on several machines, and the simulator
+// (ring/ledger) implements it on the shared folder, LogLedger (ring/services/replicated) on several machines, and the simulator
 // in memory.
 #pragma once
 
@@ -9,7 +9,7 @@
 #include <tuple>
 #include <vector>
 
-#include "common/ids.hpp"
+#include "anel/ids.hpp"
 #include "common/result.hpp"
 #include "common/sequence_runs.hpp"
 

@@ -7,8 +7,8 @@
 #include <variant>
 #include <vector>
 
+#include "anel/ids.hpp"
 #include "common/blob.hpp"
-#include "common/ids.hpp"
 #include "ring/core/ledger.hpp"
 
 namespace anel {

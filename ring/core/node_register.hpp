@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "common/ids.hpp"
+#include "anel/ids.hpp"
 #include "common/result.hpp"
 
 namespace anel {

@@ -4,8 +4,8 @@
 #include <string>
 #include <string_view>
 
+#include "anel/ids.hpp"
 #include "common/client_protocol.hpp"
-#include "common/ids.hpp"
 #include "ring/core/config.hpp"
 
 namespace anel {

@@ -1,18 +1,6 @@
-# The ledger on the shared volume. Its modules build on each other: disk (system calls), output (output.txt and the
-# rotated files), journal (segments, records, checkpoints, index), and here what a node calls.
+# The ledger on the shared volume. Its modules build on each other: output (output.txt and the rotated files),
+# journal (segments, records, checkpoints, index), and here what a node calls.
 add_library(ring_ledger STATIC
-  disk/crc32c.cpp
-  disk/durable_file.cpp
-  disk/env.cpp
-  disk/file_lock.cpp
-  disk/files.cpp
-  disk/folder.cpp
-  disk/folder_lock.cpp
-  disk/folder_errors.cpp
-  disk/mapped_page.cpp
-  disk/path_walk.cpp
-  disk/power_cut_risk.cpp
-  disk/privilege.cpp
   output/archive.cpp
   output/output_rotated.cpp
   output/output_next_file.cpp
@@ -41,7 +29,5 @@ add_library(ring_ledger STATIC
   open.cpp
   output_settings.cpp
   read.cpp)
-# Their short private names would clash with those of other files.
-set_source_files_properties(disk/path_walk.cpp disk/privilege.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 target_link_libraries(ring_ledger PRIVATE PkgConfig::xxhash PkgConfig::zstd)
-target_link_libraries(ring_ledger PUBLIC common Threads::Threads)
+target_link_libraries(ring_ledger PUBLIC ring_os)

@@ -4,7 +4,7 @@
 
 #include <algorithm>
 #include <array>
-#include "ring/ledger/disk/privilege.hpp"
+#include "ring/os/privilege.hpp"
 
 namespace anel {
 

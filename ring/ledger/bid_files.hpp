@@ -3,7 +3,7 @@
 #pragma once
 
 #include "ring/core/token/spilled_bids.hpp"
-#include "ring/ledger/disk/folder.hpp"
+#include "ring/os/folder.hpp"
 
 namespace anel {
 

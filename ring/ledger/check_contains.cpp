@@ -7,9 +7,9 @@
 
 #include <cerrno>
 
-#include "ring/ledger/disk/errors.hpp"
 #include "ring/ledger/file_ledger.hpp"
 #include "ring/ledger/output/manifest_file.hpp"
+#include "ring/os/errors.hpp"
 
 namespace anel {
 namespace {

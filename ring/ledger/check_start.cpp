@@ -4,9 +4,9 @@
 
 #include <algorithm>
 
-#include "ring/ledger/disk/errors.hpp"
 #include "ring/ledger/journal/checkpoint_file.hpp"
 #include "ring/ledger/markers.hpp"
+#include "ring/os/errors.hpp"
 
 namespace anel {
 namespace {

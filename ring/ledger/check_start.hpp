@@ -27,7 +27,7 @@ namespace anel {
 [[nodiscard]] Result<void> check_start(const Folders& folders, const LedgerFile& file,
                                        const std::optional<CheckpointMark>& mark, const OutputReader& output);
 
-/// Whether the folder is a copy of a replicated log (ring/replicated). A backup of it is not.
+/// Whether the folder is a copy of a replicated log (ring/services/replicated). A backup of it is not.
 [[nodiscard]] Result<bool> is_replica(const Folders& folders);
 /// Checks that the folder is not such a copy. Without that log, a node would decide other rounds with the same numbers.
 /// `folder_unusable`.

@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
-#include "ring/ledger/disk/crc32c.hpp"
-#include "ring/ledger/disk/errors.hpp"
 #include "ring/ledger/journal/spares.hpp"
+#include "ring/os/crc32c.hpp"
+#include "ring/os/errors.hpp"
 
 namespace anel {
 

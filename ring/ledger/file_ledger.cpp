@@ -7,9 +7,9 @@
 #include <cstring>
 
 #include "common/assert.hpp"
-#include "ring/ledger/disk/errors.hpp"
-#include "ring/ledger/disk/fail_points.hpp"
 #include "ring/ledger/journal/spares.hpp"
+#include "ring/os/errors.hpp"
+#include "ring/os/fail_points.hpp"
 
 namespace anel {
 namespace {

@@ -10,11 +10,11 @@
 #include "ring/core/config.hpp"
 #include "ring/core/ledger.hpp"
 #include "ring/ledger/checkpoint_thread.hpp"
-#include "ring/ledger/disk/durable_file.hpp"
 #include "ring/ledger/journal/spares.hpp"
 #include "ring/ledger/journal/sync_thread.hpp"
 #include "ring/ledger/journal/untrimmed_journal.hpp"
 #include "ring/ledger/output_settings.hpp"
+#include "ring/os/durable_file.hpp"
 
 namespace anel {
 

@@ -14,10 +14,10 @@
 #include <cerrno>
 
 #include "common/assert.hpp"
-#include "ring/ledger/disk/errors.hpp"
-#include "ring/ledger/disk/fail_points.hpp"
 #include "ring/ledger/file_ledger.hpp"
 #include "ring/ledger/journal/spares.hpp"
+#include "ring/os/errors.hpp"
+#include "ring/os/fail_points.hpp"
 
 namespace anel {
 

@@ -5,7 +5,7 @@
 
 #include <cerrno>
 
-#include "ring/ledger/disk/durable_file.hpp"
+#include "ring/os/durable_file.hpp"
 
 namespace anel {
 namespace {

@@ -7,19 +7,19 @@
 #include <string>
 #include <string_view>
 
-#include "ring/ledger/disk/folder.hpp"
+#include "ring/os/folder.hpp"
 
 namespace anel {
 
 enum class Marker {
-    replica,       ///< a replicated log decides what is in this folder (ring/replicated)
+    replica,       ///< a replicated log decides what is in this folder (ring/services/replicated)
     newcomer,      ///< that log may not be there yet
     founder,       ///< this folder may begin it
     moved,         ///< the ledger continues elsewhere, and nothing is added here
     backup,        ///< `anel backup` has made this folder, and nobody has adopted it yet
     new_rotation,  ///< the other machines do not have this folder's rotation yet (shared_rotation.hpp)
-    may_remove,    ///< `anel settings --yes` has allowed retention to remove an oversized file (ring/retention)
-    unfinished,    ///< `anel migrate` still fills this folder, or was interrupted. This one lies beside `.anel`
+    may_remove,  ///< `anel settings --yes` has allowed retention to remove an oversized file (ring/services/retention)
+    unfinished,  ///< `anel migrate` still fills this folder, or was interrupted. This one lies beside `.anel`
 };
 
 /// Its name in its folder.

@@ -2,11 +2,11 @@
 #include <fmt/format.h>
 
 #include "ring/ledger/check_start.hpp"
-#include "ring/ledger/disk/errors.hpp"
-#include "ring/ledger/disk/folder_errors.hpp"
-#include "ring/ledger/disk/folder_lock.hpp"
 #include "ring/ledger/file_ledger.hpp"
 #include "ring/ledger/markers.hpp"
+#include "ring/os/errors.hpp"
+#include "ring/os/folder_errors.hpp"
+#include "ring/os/folder_lock.hpp"
 
 namespace anel {
 namespace {

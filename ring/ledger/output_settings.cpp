@@ -4,11 +4,11 @@
 
 #include <array>
 
-#include "ring/ledger/disk/durable_file.hpp"
-#include "ring/ledger/disk/errors.hpp"
-#include "ring/ledger/disk/file_header.hpp"
-#include "ring/ledger/disk/file_lock.hpp"
-#include "ring/ledger/disk/privilege.hpp"
+#include "ring/os/durable_file.hpp"
+#include "ring/os/errors.hpp"
+#include "ring/os/file_header.hpp"
+#include "ring/os/file_lock.hpp"
+#include "ring/os/privilege.hpp"
 
 namespace anel {
 namespace {

@@ -5,7 +5,7 @@
 #include <cstdint>
 
 #include "ring/core/output_rotation.hpp"
-#include "ring/ledger/disk/folder.hpp"
+#include "ring/os/folder.hpp"
 
 namespace anel {
 

@@ -6,8 +6,8 @@
 // segment 9 is right, so node 2 writes the text of the seventh round after it has done that.
 #include <algorithm>
 
-#include "ring/ledger/disk/errors.hpp"
 #include "ring/ledger/file_ledger.hpp"
+#include "ring/os/errors.hpp"
 
 namespace anel {
 

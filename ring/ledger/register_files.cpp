@@ -15,11 +15,11 @@
 
 #include "common/lines.hpp"
 #include "common/reading/cursor.hpp"
-#include "ring/ledger/disk/durable_file.hpp"
-#include "ring/ledger/disk/errors.hpp"
-#include "ring/ledger/disk/file_lock.hpp"
-#include "ring/ledger/disk/files.hpp"
-#include "ring/ledger/disk/privilege.hpp"
+#include "ring/os/durable_file.hpp"
+#include "ring/os/errors.hpp"
+#include "ring/os/file_lock.hpp"
+#include "ring/os/files.hpp"
+#include "ring/os/privilege.hpp"
 
 namespace anel {
 namespace {

@@ -12,7 +12,7 @@
 #include <vector>
 #include <zmq.hpp>
 
-#include "ring/keys/key_pair.hpp"
+#include "ring/services/keys/key_pair.hpp"
 #include "ring/transport/address.hpp"
 
 namespace anel {

@@ -11,7 +11,7 @@
 #include <string>
 
 #include "ring/core/node_register.hpp"
-#include "ring/keys/client_keys.hpp"
+#include "ring/services/keys/client_keys.hpp"
 #include "ring/transport/frames.hpp"
 #include "ring/transport/guard/refusal_log.hpp"
 #include "ring/transport/sockets.hpp"

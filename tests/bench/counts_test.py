@@ -171,7 +171,7 @@ class Counts(unittest.TestCase):
             self.assertGreater(cost, 0, what)
 
     def test_a_round_does_not_ask_for_the_times_of_files(self):
-        """Since Linux 6.13 that makes a sync slower: see FileStatus in ring/ledger/disk/files.hpp."""
+        """Since Linux 6.13 that makes a sync slower: see FileStatus in ring/os/files.hpp."""
         with Tracer(self.ring) as tracer:
             push_single(self.clients[0], 100)
         if tracer.calls is None:

@@ -24,7 +24,7 @@ target_link_options(later_aneld PRIVATE -Wl,--allow-multiple-definition)
 # Programs that were written for the C++ library of each release still compile.
 file(GLOB programs */program.cpp)
 add_library(earlier_programs OBJECT ${programs})
-target_include_directories(earlier_programs PRIVATE ${CMAKE_BINARY_DIR}/client/include)
+target_include_directories(earlier_programs PRIVATE ${root}client/include ${root}common/include)
 set_target_properties(earlier_programs PROPERTIES UNITY_BUILD OFF)
 
 add_executable(ring_messages ring_messages.cpp ../unit/transport/random_messages.cpp)

@@ -15,7 +15,7 @@
 #include <mutex>
 #include <thread>
 
-#include "ring/replicated/engine.hpp"
+#include "ring/services/replicated/engine.hpp"
 
 namespace {
 

@@ -10,7 +10,7 @@
 #include <mutex>
 #include <optional>
 
-#include "ring/ledger/disk/fail_points.hpp"
+#include "ring/os/fail_points.hpp"
 
 namespace anel::fail_points {
 namespace {

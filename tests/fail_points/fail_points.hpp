@@ -1,4 +1,4 @@
-// Makes something happen at the named points of the ledger (ring/ledger/disk/fail_points.hpp). Linked into the tests
+// Makes something happen at the named points of the ledger (ring/os/fail_points.hpp). Linked into the tests
 // and into `failing_aneld`, a node for tests, and not into what people run.
 //
 // ANEL_FAIL_POINTS="name=action[@N][,...]": at the N-th time the point is passed (default 1)

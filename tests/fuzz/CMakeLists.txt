@@ -15,5 +15,5 @@ add_executable(fuzz main.cpp no_checksums.cpp ../unit/transport/random_messages.
 target_link_libraries(fuzz PRIVATE fuzzed_parsers)
 target_link_options(fuzz PRIVATE -fsanitize=fuzzer)
 # no_checksums.cpp replaces it, so it has to stay a piece of its own in the library.
-set_source_files_properties(${CMAKE_SOURCE_DIR}/ring/ledger/disk/crc32c.cpp
-  DIRECTORY ${CMAKE_SOURCE_DIR}/ring/ledger PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+set_source_files_properties(${CMAKE_SOURCE_DIR}/ring/os/crc32c.cpp
+  DIRECTORY ${CMAKE_SOURCE_DIR}/ring/os PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)

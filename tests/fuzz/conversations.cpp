@@ -3,9 +3,9 @@
 
 #include "ring/core/clients/clients.hpp"
 #include "ring/core/token/round_builder.hpp"
-#include "ring/feed/waiting_readers.hpp"
-#include "ring/keys/client_keys.hpp"
-#include "ring/ledger/disk/bytes.hpp"
+#include "ring/os/bytes.hpp"
+#include "ring/services/feed/waiting_readers.hpp"
+#include "ring/services/keys/client_keys.hpp"
 #include "ring/transport/frames.hpp"
 #include "tests/fuzz/target.hpp"
 

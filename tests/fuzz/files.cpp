@@ -7,19 +7,19 @@
 #include <filesystem>
 #include <fstream>
 
-#include "client/producer_state.hpp"
+#include "client/src/producer_state.hpp"
 #include "common/certificate.hpp"
-#include "ring/command/read/rows.hpp"
 #include "ring/core/output_format.hpp"
-#include "ring/daemon/settings.hpp"
-#include "ring/keys/key_set.hpp"
-#include "ring/ledger/disk/bytes.hpp"
 #include "ring/ledger/journal/checkpoint_file.hpp"
 #include "ring/ledger/journal/ledger_file.hpp"
 #include "ring/ledger/journal/record.hpp"
 #include "ring/ledger/journal/segment.hpp"
 #include "ring/ledger/output/manifest_file.hpp"
 #include "ring/ledger/register_files.hpp"
+#include "ring/node/settings/settings.hpp"
+#include "ring/os/bytes.hpp"
+#include "ring/services/keys/key_set.hpp"
+#include "ring/tools/read/rows.hpp"
 #include "tests/fuzz/target.hpp"
 
 namespace anel::fuzz {

@@ -6,7 +6,7 @@
 #include <atomic>
 
 #include "common/descriptor.hpp"
-#include "ring/status/http_server.hpp"
+#include "ring/services/status/http_server.hpp"
 #include "tests/fuzz/target.hpp"
 
 namespace anel::fuzz {

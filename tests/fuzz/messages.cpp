@@ -4,9 +4,9 @@
 #include "common/client_protocol.hpp"
 #include "common/escape.hpp"
 #include "common/feed_protocol.hpp"
-#include "ring/replicated/engine_address.hpp"
-#include "ring/replicated/nats/nats_text.hpp"
-#include "ring/replicated/round_parts.hpp"
+#include "ring/services/replicated/engine_address.hpp"
+#include "ring/services/replicated/nats/nats_text.hpp"
+#include "ring/services/replicated/round_parts.hpp"
 #include "tests/fuzz/target.hpp"
 #include "tests/unit/transport/random_messages.hpp"
 

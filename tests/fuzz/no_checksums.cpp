@@ -1,7 +1,7 @@
-// Takes the place of ring/ledger/disk/crc32c.cpp, and of the two hashes of libxxhash that records have. Sums and hashes are
+// Takes the place of ring/os/crc32c.cpp, and of the two hashes of libxxhash that records have. Sums and hashes are
 // right if they are 0, so changed inputs reach the code after them.
 #include "ring/core/xxh3.hpp"
-#include "ring/ledger/disk/crc32c.hpp"
+#include "ring/os/crc32c.hpp"
 
 extern "C" XXH64_hash_t XXH3_64bits(const void*, std::size_t) { return 0; }
 extern "C" XXH64_hash_t XXH3_64bits_withSeed(const void*, std::size_t, XXH64_hash_t) { return 0; }

@@ -1,5 +1,5 @@
 // Keys, heads and proofs, which an auditor gets from those whom it does not trust.
-#include "ring/signing/proof.hpp"
+#include "ring/services/signing/proof.hpp"
 #include "tests/fuzz/target.hpp"
 
 namespace anel::fuzz {

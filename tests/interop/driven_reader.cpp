@@ -4,8 +4,8 @@
 #include <iostream>
 #include <nlohmann/json.hpp>
 
-#include "client/options.hpp"
-#include "client/reader.hpp"
+#include "anel/options.hpp"
+#include "anel/reader.hpp"
 #include "common/base64.hpp"
 
 namespace {

@@ -13,28 +13,35 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "interop"))
 
 from harness import BINARIES, REPOSITORY  # noqa: E402
 
-LEDGER = ["ring/core", "ring/ledger"]
+RING = ["ring/core", "ring/os", "ring/ledger"]
+KEYS, READING, INSPECT, RETENTION = (f"ring/services/{name}" for name in ("keys", "reading", "inspect", "retention"))
 # What each module may include beside itself and `common`. A file is in the module with the longest path that it begins
 # with.
 ARROWS = {
     "common": [],
+    "common/include": [],
     "ring/core": [],
-    "ring/ledger/disk": ["ring/core"],
-    "ring/ledger/output": ["ring/core", "ring/ledger/disk"],
-    "ring/ledger/journal": ["ring/core", "ring/ledger/disk", "ring/ledger/output"],
-    "ring/ledger": ["ring/core"],
-    "ring/keys": ["ring/core", "ring/ledger/disk"],
-    "ring/transport": ["ring/core", "ring/keys"],
-    "ring/reading": [*LEDGER, "ring/keys"],
-    "ring/retention": [*LEDGER, "ring/keys", "ring/reading"],
-    "ring/inspect": [*LEDGER, "ring/keys", "ring/reading"],
-    "ring/signing": [*LEDGER, "ring/reading", "ring/inspect"],
-    "ring/feed": [*LEDGER, "ring/keys", "ring/reading", "ring/transport"],
-    "ring/replicated": [*LEDGER, "ring/keys", "ring/reading", "ring/inspect", "ring/transport"],
-    "ring/daemon": [*LEDGER, "ring/keys", "ring/reading", "ring/retention", "ring/transport", "ring/replicated"],
-    "ring": [],
+    "ring/os": [],
+    "ring/ledger/output": ["ring/core", "ring/os"],
+    "ring/ledger/journal": ["ring/core", "ring/os", "ring/ledger/output"],
+    "ring/ledger": ["ring/core", "ring/os"],
+    "ring/transport": ["ring/core", KEYS],
+    KEYS: ["ring/core", "ring/os"],
+    READING: [*RING, KEYS],
+    RETENTION: [*RING, KEYS, READING],
+    INSPECT: [*RING, KEYS, READING],
+    "ring/services/signing": [*RING, READING, INSPECT],
+    "ring/services/feed": [*RING, KEYS, READING, "ring/transport"],
+    "ring/services/replicated": [*RING, KEYS, READING, INSPECT, "ring/transport"],
+    "ring/node/settings": [*RING, KEYS, READING, RETENTION, "ring/transport", "ring/services/replicated"],
+    "ring/node": [*RING, KEYS, READING, RETENTION, "ring/transport"],
+    "ring/services/status": [*RING, KEYS, READING, RETENTION, "ring/transport", "ring/node", "ring/services/feed",
+                             "ring/services/replicated"],
+    "ring/node/backend": [*RING, "ring/transport", "ring/node", "ring/services"],
+    "ring/node/main.cpp": [*RING, "ring/transport", "ring/node", "ring/services"],
     "client": [],  # the library, which people build into their programs
-    "ring/command": ["client", "ring"],
+    "client/include": [],
+    "ring/tools": ["client", "ring"],
 }
 # Headers and symbols of sockets, files, clocks, threads, loggers, the environment and chance.
 IMPURE_HEADERS = ["zmq*", "spdlog/*", "fstream", "iostream", "filesystem", "thread", "mutex", "atomic", "future",
@@ -45,7 +52,7 @@ FILE_SYMBOLS = ["fopen*", "open", "open64", "openat*", "read", "write", "socket"
 
 
 def is_in(path, folder):
-    return path.startswith(folder + "/")
+    return path == folder or path.startswith(folder + "/")
 
 
 def matching(names, patterns):
@@ -57,7 +64,8 @@ def includes(root):
     """{source file: what it includes}. Headers of the system are named and not read."""
     files = sorted(str(path.relative_to(root)) for folder in ("common", "ring", "client")
                    for path in (root / folder).rglob("*.[ch]pp") if "example" not in path.parts)
-    rules = subprocess.check_output(["g++", "-M", "-MG", "-nostdinc", "-w", "-I.", "-xc++", *files], cwd=root, text=True)
+    rules = subprocess.check_output(["g++", "-M", "-MG", "-nostdinc", "-w", "-I.", "-Iclient/include", "-Icommon/include",
+                                     "-xc++", *files], cwd=root, text=True)
     return {file: rest for _, file, *rest in map(str.split, rules.replace("\\\n", "").splitlines())}
 
 
@@ -66,9 +74,9 @@ def wrong_arrows(root):
     for file, headers in includes(root).items():
         room = max((room for room in ARROWS if is_in(file, room)), key=len)
         ours = [header for header in headers if (root / header).exists()]
-        allowed = ["common", room, *ARROWS[room]]
-        refused = [one for one in ours if ".." in one or not any(is_in(one, folder) for folder in allowed)
-                   or room == "ring" and is_in(one, "ring/command")]
+        # Only the folders called `include` are installed.
+        allowed = ["common/include" if room.endswith("/include") else "common", room, *ARROWS[room]]
+        refused = [one for one in ours if ".." in one or not any(is_in(one, folder) for folder in allowed)]
         if room == "ring/core":
             refused += matching(headers, IMPURE_HEADERS)
         if room == "common":
@@ -104,10 +112,10 @@ class Arrows(unittest.TestCase):
         root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         wrong = [("ring/core", "zmq.hpp"), ("ring/core", "thread"), ("ring/core", "common/random_number.hpp"),
                  ("ring/core", "ring/ledger/a.hpp"), ("common", "ring/core/a.hpp"), ("common", "mutex"),
-                 ("ring/ledger", "ring/transport/a.hpp"), ("ring/ledger/disk", "ring/ledger/a.hpp"),
-                 ("ring/daemon", "ring/status/a.hpp"), ("client", "ring/core/a.hpp"), ("ring", "ring/command/a.hpp"), ("ring", "client/a.hpp"),
-                 ("ring/daemon", "client/a.hpp"),
-                 ("ring/command", "tests/a.hpp"), ("ring/core", "ring/core/../ledger/a.hpp")]
+                 ("ring/ledger", "ring/transport/a.hpp"), ("ring/os", "ring/ledger/a.hpp"),
+                 ("ring/node", "ring/services/status/a.hpp"), ("client", "ring/core/a.hpp"),
+                 ("ring/services/status", "ring/tools/a.hpp"), ("client/include", "common/a.hpp"), ("ring/node", "client/a.hpp"),
+                 ("ring/tools", "tests/a.hpp"), ("ring/core", "ring/core/../ledger/a.hpp")]
         for number, (room, header) in enumerate([*wrong, ("ring/core", "common/a.hpp")]):
             (root / room).mkdir(parents=True, exist_ok=True)
             (root / room / f"{number}.cpp").write_text(f"#include <{header}>\n")

@@ -1,7 +1,7 @@
-// How a host opens its ledger and calls it, as ring/shared.cpp and Daemon do.
-#include "ring/daemon/ledger_calls.hpp"
+// How a host opens its ledger and calls it, as ring/node/backend/shared.cpp and Daemon do.
 #include "ring/ledger/bid_files.hpp"
-#include "ring/replicated/log_ledger.hpp"
+#include "ring/node/ledger_calls.hpp"
+#include "ring/services/replicated/log_ledger.hpp"
 #include "tests/simulation/host.hpp"
 
 namespace anel::simulation {

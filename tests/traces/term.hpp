@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "common/strong.hpp"
+#include "anel/strong.hpp"
 
 namespace anel::traces {
 

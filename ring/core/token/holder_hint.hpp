@@ -8,7 +8,7 @@
 #include <chrono>
 #include <optional>
 
-#include "common/ids.hpp"
+#include "anel/ids.hpp"
 #include "common/instant.hpp"
 
 namespace anel {

@@ -6,13 +6,13 @@
 #include <array>
 #include <cerrno>
 
-#include "ring/ledger/disk/bytes.hpp"
-#include "ring/ledger/disk/crc32c.hpp"
-#include "ring/ledger/disk/durable_file.hpp"
-#include "ring/ledger/disk/errors.hpp"
-#include "ring/ledger/disk/fail_points.hpp"
-#include "ring/ledger/disk/file_header.hpp"
 #include "ring/ledger/journal/spares.hpp"
+#include "ring/os/bytes.hpp"
+#include "ring/os/crc32c.hpp"
+#include "ring/os/durable_file.hpp"
+#include "ring/os/errors.hpp"
+#include "ring/os/fail_points.hpp"
+#include "ring/os/file_header.hpp"
 
 namespace anel {
 namespace {

@@ -3,8 +3,8 @@
 #pragma once
 
 #include "ring/core/ledger.hpp"
-#include "ring/ledger/disk/folder.hpp"
 #include "ring/ledger/journal/text_sums.hpp"
+#include "ring/os/folder.hpp"
 
 namespace anel {
 

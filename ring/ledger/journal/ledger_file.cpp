@@ -6,9 +6,9 @@
 
 #include <array>
 
-#include "ring/ledger/disk/durable_file.hpp"
-#include "ring/ledger/disk/errors.hpp"
-#include "ring/ledger/disk/file_header.hpp"
+#include "ring/os/durable_file.hpp"
+#include "ring/os/errors.hpp"
+#include "ring/os/file_header.hpp"
 
 namespace anel {
 namespace {

@@ -6,8 +6,8 @@
 #include <optional>
 
 #include "ring/core/config.hpp"
-#include "ring/ledger/disk/folder.hpp"
-#include "ring/ledger/disk/mapped_page.hpp"
+#include "ring/os/folder.hpp"
+#include "ring/os/mapped_page.hpp"
 
 namespace anel {
 
@@ -60,7 +60,7 @@ public:
     [[nodiscard]] SegmentNumber named_segment() const;
     void raise_named_segment(SegmentNumber number);
 
-    /// Wakes those who wait for more rounds (ring/reading/round_watch.hpp). It never waits, and any thread may call it.
+    /// Wakes those who wait for more rounds (ring/services/reading/round_watch.hpp). It never waits, and any thread may call it.
     void wake_readers() const;
 
 private:

@@ -9,8 +9,8 @@
 #include "common/assert.hpp"
 #include "common/limits.hpp"
 #include "ring/core/xxh3.hpp"
-#include "ring/ledger/disk/bytes.hpp"
-#include "ring/ledger/disk/crc32c.hpp"
+#include "ring/os/bytes.hpp"
+#include "ring/os/crc32c.hpp"
 
 namespace anel {
 namespace {

@@ -6,10 +6,10 @@
 #include <cerrno>
 
 #include "common/lines.hpp"
-#include "ring/ledger/disk/bytes.hpp"
-#include "ring/ledger/disk/crc32c.hpp"
-#include "ring/ledger/disk/durable_file.hpp"
-#include "ring/ledger/disk/privilege.hpp"
+#include "ring/os/bytes.hpp"
+#include "ring/os/crc32c.hpp"
+#include "ring/os/durable_file.hpp"
+#include "ring/os/privilege.hpp"
 
 namespace anel {
 namespace {

@@ -9,9 +9,9 @@
 // retention has removed the file, so a file without messages, such as one of adopted text, gets an empty one.
 #pragma once
 
-#include "ring/ledger/disk/folder.hpp"
 #include "ring/ledger/journal/record.hpp"
 #include "ring/ledger/output/manifest_file.hpp"
+#include "ring/os/folder.hpp"
 
 namespace anel {
 

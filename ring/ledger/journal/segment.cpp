@@ -8,12 +8,12 @@
 #include <cerrno>
 
 #include "common/assert.hpp"
-#include "ring/ledger/disk/bytes.hpp"
-#include "ring/ledger/disk/crc32c.hpp"
-#include "ring/ledger/disk/errors.hpp"
-#include "ring/ledger/disk/fail_points.hpp"
-#include "ring/ledger/disk/file_header.hpp"
-#include "ring/ledger/disk/file_lock.hpp"
+#include "ring/os/bytes.hpp"
+#include "ring/os/crc32c.hpp"
+#include "ring/os/errors.hpp"
+#include "ring/os/fail_points.hpp"
+#include "ring/os/file_header.hpp"
+#include "ring/os/file_lock.hpp"
 
 namespace anel {
 namespace {

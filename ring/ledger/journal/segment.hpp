@@ -15,10 +15,10 @@
 #include <array>
 #include <memory>
 
-#include "ring/ledger/disk/files.hpp"
-#include "ring/ledger/disk/mapped_page.hpp"
 #include "ring/ledger/journal/record.hpp"
 #include "ring/ledger/output/output_file.hpp"
+#include "ring/os/files.hpp"
+#include "ring/os/mapped_page.hpp"
 
 namespace anel {
 

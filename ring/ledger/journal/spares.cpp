@@ -8,10 +8,10 @@
 #include <string>
 #include <vector>
 
-#include "ring/ledger/disk/env.hpp"
-#include "ring/ledger/disk/fail_points.hpp"
-#include "ring/ledger/disk/file_header.hpp"
 #include "ring/ledger/journal/segment.hpp"
+#include "ring/os/env.hpp"
+#include "ring/os/fail_points.hpp"
+#include "ring/os/file_header.hpp"
 
 namespace anel {
 namespace {

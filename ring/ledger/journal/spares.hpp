@@ -9,8 +9,8 @@
 #include <cstddef>
 #include <optional>
 
-#include "common/ids.hpp"
-#include "ring/ledger/disk/folder.hpp"
+#include "anel/ids.hpp"
+#include "ring/os/folder.hpp"
 
 namespace anel {
 

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "ring/ledger/disk/crc32c.hpp"
+#include "ring/os/crc32c.hpp"
 
 namespace anel {
 namespace {

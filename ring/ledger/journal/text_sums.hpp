@@ -2,8 +2,8 @@
 // each gap: text that belongs to no round, such as filler or what `anel repair --adopt` has accepted.
 #pragma once
 
-#include "ring/ledger/disk/byte_range.hpp"
 #include "ring/ledger/journal/round_index.hpp"
+#include "ring/os/byte_range.hpp"
 
 namespace anel {
 

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "ring/ledger/disk/errors.hpp"
+#include "ring/os/errors.hpp"
 
 namespace anel {
 

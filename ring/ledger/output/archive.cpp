@@ -8,7 +8,7 @@
 #include <iterator>
 
 #include "common/assert.hpp"
-#include "ring/ledger/disk/bytes.hpp"
+#include "ring/os/bytes.hpp"
 
 namespace anel {
 namespace {

@@ -6,9 +6,9 @@
 
 #include "common/assert.hpp"
 #include "common/lines.hpp"
-#include "ring/ledger/disk/bytes.hpp"
-#include "ring/ledger/disk/crc32c.hpp"
-#include "ring/ledger/disk/errors.hpp"
+#include "ring/os/bytes.hpp"
+#include "ring/os/crc32c.hpp"
+#include "ring/os/errors.hpp"
 
 namespace anel {
 namespace {

@@ -9,8 +9,8 @@
 #include <fmt/format.h>
 
 #include "ring/core/ledger.hpp"
-#include "ring/ledger/disk/files.hpp"
-#include "ring/ledger/disk/folder.hpp"
+#include "ring/os/files.hpp"
+#include "ring/os/folder.hpp"
 
 namespace anel {
 

@@ -10,10 +10,10 @@
 #include <cstdio>
 
 #include "common/lines.hpp"
-#include "ring/ledger/disk/durable_file.hpp"
-#include "ring/ledger/disk/errors.hpp"
-#include "ring/ledger/disk/fail_points.hpp"
 #include "ring/ledger/output/output_writer.hpp"
+#include "ring/os/durable_file.hpp"
+#include "ring/os/errors.hpp"
+#include "ring/os/fail_points.hpp"
 
 namespace anel {
 

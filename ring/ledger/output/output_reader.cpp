@@ -6,7 +6,7 @@
 #include <array>
 
 #include "ring/core/xxh3.hpp"
-#include "ring/ledger/disk/errors.hpp"
+#include "ring/os/errors.hpp"
 
 namespace anel {
 

@@ -5,11 +5,11 @@
 #include <map>
 
 #include "ring/core/config.hpp"
-#include "ring/ledger/disk/byte_range.hpp"
-#include "ring/ledger/disk/folder.hpp"
 #include "ring/ledger/output/archive.hpp"
 #include "ring/ledger/output/manifest_file.hpp"
 #include "ring/ledger/output/output_file.hpp"
+#include "ring/os/byte_range.hpp"
+#include "ring/os/folder.hpp"
 
 namespace anel {
 

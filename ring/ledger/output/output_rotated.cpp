@@ -9,8 +9,8 @@
 #include <cerrno>
 
 #include "common/lines.hpp"
-#include "ring/ledger/disk/errors.hpp"
 #include "ring/ledger/output/output_reader.hpp"
+#include "ring/os/errors.hpp"
 
 namespace anel {
 

@@ -6,8 +6,8 @@
 #include <algorithm>
 #include <cerrno>
 
-#include "ring/ledger/disk/errors.hpp"
-#include "ring/ledger/disk/fail_points.hpp"
+#include "ring/os/errors.hpp"
+#include "ring/os/fail_points.hpp"
 
 namespace anel {
 

@@ -7,7 +7,7 @@
 #include <string>
 
 #include "ring/core/io.hpp"
-#include "ring/keys/client_keys.hpp"
+#include "ring/services/keys/client_keys.hpp"
 #include "ring/transport/guard/guarded_port.hpp"
 
 namespace anel {

@@ -5,7 +5,7 @@
 #include <stdexcept>
 #include <zmq.hpp>
 
-#include "client/client.hpp"
+#include "anel/client.hpp"
 #include "common/client_protocol.hpp"
 #include "tests/bench/load/processes.hpp"
 

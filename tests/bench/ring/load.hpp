@@ -12,7 +12,7 @@
 #include <thread>
 #include <vector>
 
-#include "client/client.hpp"
+#include "anel/client.hpp"
 #include "tests/bench/ring/ring.hpp"
 
 namespace anel::bench_ring {

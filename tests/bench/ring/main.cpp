@@ -9,7 +9,7 @@
 #include <algorithm>
 #include <array>
 
-#include "ring/ledger/disk/power_cut_risk.hpp"
+#include "ring/os/power_cut_risk.hpp"
 #include "tests/bench/ring/kinds.hpp"
 #include "tests/bench/ring/summary.hpp"
 

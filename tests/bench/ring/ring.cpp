@@ -5,7 +5,7 @@
 #include <cstdlib>
 #include <thread>
 
-#include "ring/command/status/ask_nodes.hpp"
+#include "ring/tools/status/ask_nodes.hpp"
 
 namespace anel::bench_ring {
 

@@ -8,9 +8,9 @@
 #include <string>
 #include <vector>
 
-#include "client/options.hpp"
-#include "ring/command/commands.hpp"
-#include "ring/command/up/local_ring.hpp"
+#include "anel/options.hpp"
+#include "ring/tools/cli/commands.hpp"
+#include "ring/tools/up/local_ring.hpp"
 #include "tests/bench/ring/options.hpp"
 
 namespace anel::bench_ring {

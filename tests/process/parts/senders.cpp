@@ -7,7 +7,7 @@
 #include <cstdio>
 #include <thread>
 
-#include "client/client.hpp"
+#include "anel/client.hpp"
 
 using namespace anel::client;
 

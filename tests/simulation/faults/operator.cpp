@@ -2,11 +2,11 @@
 
 #include <fmt/format.h>
 
-#include "ring/inspect/audit.hpp"
-#include "ring/inspect/backup.hpp"
 #include "ring/ledger/file_ledger.hpp"
-#include "ring/retention/compress.hpp"
-#include "ring/retention/prune.hpp"
+#include "ring/services/inspect/audit.hpp"
+#include "ring/services/inspect/backup.hpp"
+#include "ring/services/retention/compress.hpp"
+#include "ring/services/retention/prune.hpp"
 
 namespace anel::simulation {
 

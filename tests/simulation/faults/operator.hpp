@@ -1,7 +1,7 @@
 // The operator as a fault. It uses the shipped commands, at any moment, and does what the last lines of nodes advise.
 #pragma once
 
-#include "ring/ledger/disk/files.hpp"
+#include "ring/os/files.hpp"
 #include "tests/simulation/site.hpp"
 
 namespace anel::simulation {

@@ -5,7 +5,7 @@
 #include <string_view>
 #include <vector>
 
-#include "common/ids.hpp"
+#include "anel/ids.hpp"
 
 namespace anel::simulation {
 

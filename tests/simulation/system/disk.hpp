@@ -9,7 +9,7 @@
 #include <unordered_map>
 #include <vector>
 
-#include "ring/ledger/disk/env.hpp"
+#include "ring/os/env.hpp"
 
 namespace anel::simulation {
 

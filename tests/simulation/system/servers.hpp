@@ -2,7 +2,7 @@
 // may be away, may never answer one node, and may be put back to a snapshot.
 #pragma once
 
-#include "ring/replicated/engine.hpp"
+#include "ring/services/replicated/engine.hpp"
 #include "tests/simulation/system/kernel.hpp"
 
 namespace anel::simulation {

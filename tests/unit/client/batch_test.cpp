@@ -1,6 +1,6 @@
 #include <boost/test/unit_test.hpp>
 
-#include "client/session/batch.hpp"
+#include "client/src/session/batch.hpp"
 #include "common/client_protocol.hpp"
 
 using namespace anel;

@@ -4,7 +4,7 @@
 #include <iterator>
 
 #include "common/try.hpp"
-#include "ring/command/export/export_folder.hpp"
+#include "ring/tools/export/export_folder.hpp"
 #include "tests/unit/client/disk.hpp"
 #include "tests/unit/temporary_folder.hpp"
 

@@ -13,8 +13,8 @@
 #include <thread>
 #include <vector>
 
-#include "client/client.hpp"
-#include "client/resolver.hpp"
+#include "anel/client.hpp"
+#include "client/src/resolver.hpp"
 #include "common/descriptor.hpp"
 #include "tests/unit/wait_until.hpp"
 

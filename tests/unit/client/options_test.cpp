@@ -1,7 +1,7 @@
 #include <boost/test/unit_test.hpp>
 
-#include "client/checks.hpp"
-#include "client/options.hpp"
+#include "anel/options.hpp"
+#include "client/src/checks.hpp"
 
 using namespace anel;
 using namespace anel::client;

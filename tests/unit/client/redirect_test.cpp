@@ -1,5 +1,5 @@
 // By which address a session redirects to the holder. tests/sessions/redirect.trace says when it does.
-#include "client/session/holder_redirect.hpp"
+#include "client/src/session/holder_redirect.hpp"
 
 #include <boost/test/unit_test.hpp>
 

@@ -5,9 +5,9 @@
 #include <cerrno>
 #include <fstream>
 
-#include "client/producer_state.hpp"
-#include "ring/command/send/state_file.hpp"
+#include "client/src/producer_state.hpp"
 #include "ring/core/xxh3.hpp"
+#include "ring/tools/send/state_file.hpp"
 #include "tests/unit/client/disk.hpp"
 
 using namespace anel;

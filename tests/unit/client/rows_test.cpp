@@ -1,11 +1,11 @@
 // What `anel read` and `anel export` print for a message, and the times that they are given.
-#include "ring/command/read/rows.hpp"
+#include "ring/tools/read/rows.hpp"
 
 #include <boost/test/unit_test.hpp>
 
 #include "common/utc_time.hpp"
-#include "ring/command/read/time_text.hpp"
 #include "ring/core/output_format.hpp"
+#include "ring/tools/read/time_text.hpp"
 
 using namespace anel;
 using namespace anel::command;

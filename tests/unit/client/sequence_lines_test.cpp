@@ -1,5 +1,5 @@
 // The lines of `anel send --sequences`.
-#include "ring/command/send/sequence_lines.hpp"
+#include "ring/tools/send/sequence_lines.hpp"
 
 #include <boost/test/unit_test.hpp>
 

@@ -4,7 +4,7 @@
 
 #include <zmq.hpp>
 
-#include "client/client.hpp"
+#include "anel/client.hpp"
 #include "common/client_protocol.hpp"
 #include "tests/unit/wait_until.hpp"
 

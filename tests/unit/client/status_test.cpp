@@ -1,6 +1,6 @@
 #include <boost/test/unit_test.hpp>
 
-#include "ring/command/status/status_view.hpp"
+#include "ring/tools/status/status_view.hpp"
 
 using namespace anel::command;
 using nlohmann::json;

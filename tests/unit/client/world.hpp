@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "client/session/session.hpp"
+#include "client/src/session/session.hpp"
 
 namespace anel::client {
 

@@ -1,7 +1,7 @@
 // The demonstration in simulated time: five nodes that linger, and five clients that keep in step as `anel demo` does.
 #include <fmt/format.h>
 
-#include "ring/command/up/demo_step.hpp"
+#include "ring/tools/up/demo_step.hpp"
 #include "tests/unit/core/world/ring_checks.hpp"
 
 using namespace anel;

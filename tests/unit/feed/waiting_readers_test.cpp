@@ -1,5 +1,5 @@
 // Which readers wait, and which are answered: by the end of the ledger, by the capacity, and by the time.
-#include "ring/feed/waiting_readers.hpp"
+#include "ring/services/feed/waiting_readers.hpp"
 
 #include <fmt/format.h>
 

@@ -1,5 +1,5 @@
 // What the name of a file says about it.
-#include "ring/command/send/follow/log_names.hpp"
+#include "ring/tools/send/follow/log_names.hpp"
 
 #include <algorithm>
 #include <boost/test/unit_test.hpp>

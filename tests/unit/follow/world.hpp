@@ -14,7 +14,7 @@
 #include <thread>
 
 #include "common/lines.hpp"
-#include "ring/command/send/follow/follower.hpp"
+#include "ring/tools/send/follow/follower.hpp"
 #include "tests/unit/temporary_folder.hpp"
 #include "tests/unit/why.hpp"
 

@@ -7,10 +7,10 @@
 #include <fstream>
 #include <set>
 
-#include "ring/inspect/audit.hpp"
-#include "ring/inspect/backup.hpp"
-#include "ring/retention/compress.hpp"
-#include "ring/retention/prune.hpp"
+#include "ring/services/inspect/audit.hpp"
+#include "ring/services/inspect/backup.hpp"
+#include "ring/services/retention/compress.hpp"
+#include "ring/services/retention/prune.hpp"
 #include "tests/unit/common/seed.hpp"
 #include "tests/unit/ledger/world/messages.hpp"
 #include "tests/unit/ledger/world/mortal.hpp"

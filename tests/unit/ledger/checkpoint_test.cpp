@@ -4,7 +4,7 @@
 #include <boost/test/unit_test.hpp>
 #include <fstream>
 
-#include "ring/inspect/audit.hpp"
+#include "ring/services/inspect/audit.hpp"
 #include "tests/unit/ledger/world/world.hpp"
 #include "tests/unit/why.hpp"
 

@@ -7,10 +7,10 @@
 #include <boost/test/unit_test.hpp>
 #include <random>
 
-#include "ring/ledger/disk/crc32c.hpp"
-#include "ring/ledger/disk/fail_points.hpp"
-#include "ring/ledger/disk/file_header.hpp"
 #include "ring/ledger/journal/record.hpp"
+#include "ring/os/crc32c.hpp"
+#include "ring/os/fail_points.hpp"
+#include "ring/os/file_header.hpp"
 #include "tests/fail_points/fail_points.hpp"
 #include "tests/unit/ledger/world/world.hpp"
 

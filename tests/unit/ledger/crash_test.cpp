@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <boost/test/unit_test.hpp>
 
-#include "ring/inspect/audit.hpp"
+#include "ring/services/inspect/audit.hpp"
 #include "tests/unit/ledger/world/mortal.hpp"
 #include "tests/unit/ledger/world/world.hpp"
 #include "tests/unit/why.hpp"

@@ -1,5 +1,5 @@
 // New files appear whole or not at all, and leave nothing behind for long.
-#include "ring/ledger/disk/durable_file.hpp"
+#include "ring/os/durable_file.hpp"
 
 #include <signal.h>
 

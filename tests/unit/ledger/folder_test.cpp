@@ -14,7 +14,7 @@
 #include <iostream>
 #include <thread>
 
-#include "ring/inspect/backup.hpp"
+#include "ring/services/inspect/backup.hpp"
 #include "tests/unit/ledger/world/world.hpp"
 
 using namespace anel;

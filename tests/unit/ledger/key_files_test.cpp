@@ -5,8 +5,8 @@
 #include <boost/test/unit_test.hpp>
 #include <thread>
 
-#include "ring/inspect/backup.hpp"
-#include "ring/keys/key_files.hpp"
+#include "ring/services/inspect/backup.hpp"
+#include "ring/services/keys/key_files.hpp"
 #include "tests/unit/common/seed.hpp"
 #include "tests/unit/ledger/world/recording_disk.hpp"
 #include "tests/unit/why.hpp"

@@ -7,7 +7,7 @@
 #include <fstream>
 #include <thread>
 
-#include "ring/ledger/disk/env.hpp"
+#include "ring/os/env.hpp"
 #include "tests/unit/ledger/world/world.hpp"
 #include "tests/unit/wait_until.hpp"
 

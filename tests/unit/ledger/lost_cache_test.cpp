@@ -4,8 +4,8 @@
 #include <boost/test/data/test_case.hpp>
 #include <boost/test/unit_test.hpp>
 
-#include "ring/inspect/audit.hpp"
-#include "ring/inspect/backup.hpp"
+#include "ring/services/inspect/audit.hpp"
+#include "ring/services/inspect/backup.hpp"
 #include "tests/unit/ledger/world/messages.hpp"
 #include "tests/unit/ledger/world/world.hpp"
 

@@ -6,8 +6,8 @@
 #include <functional>
 #include <map>
 
-#include "ring/inspect/audit.hpp"
-#include "ring/inspect/repair.hpp"
+#include "ring/services/inspect/audit.hpp"
+#include "ring/services/inspect/repair.hpp"
 #include "tests/unit/ledger/world/world.hpp"
 
 using namespace anel;

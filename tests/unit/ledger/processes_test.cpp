@@ -10,8 +10,8 @@
 #include <random>
 #include <thread>
 
-#include "ring/inspect/audit.hpp"
 #include "ring/ledger/journal/segment.hpp"
+#include "ring/services/inspect/audit.hpp"
 #include "tests/unit/common/seed.hpp"
 #include "tests/unit/ledger/world/world.hpp"
 #include "tests/unit/wait_until.hpp"

@@ -7,10 +7,10 @@
 #include <numeric>
 
 #include "ring/core/output_format.hpp"
-#include "ring/inspect/audit.hpp"
-#include "ring/inspect/backup.hpp"
-#include "ring/inspect/repair.hpp"
-#include "ring/reading/round_watch.hpp"
+#include "ring/services/inspect/audit.hpp"
+#include "ring/services/inspect/backup.hpp"
+#include "ring/services/inspect/repair.hpp"
+#include "ring/services/reading/round_watch.hpp"
 #include "tests/unit/common/seed.hpp"
 #include "tests/unit/ledger/world/messages.hpp"
 #include "tests/unit/ledger/world/world.hpp"

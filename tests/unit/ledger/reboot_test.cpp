@@ -2,8 +2,8 @@
 #include <boost/test/unit_test.hpp>
 #include <fstream>
 
-#include "ring/inspect/audit.hpp"
 #include "ring/ledger/journal/segment.hpp"
+#include "ring/services/inspect/audit.hpp"
 #include "tests/unit/ledger/world/world.hpp"
 
 using namespace anel;

@@ -7,10 +7,10 @@
 #include <fstream>
 
 #include "ring/core/sessions.hpp"
-#include "ring/inspect/audit.hpp"
-#include "ring/inspect/backup.hpp"
-#include "ring/inspect/repair.hpp"
-#include "ring/ledger/disk/folder_lock.hpp"
+#include "ring/os/folder_lock.hpp"
+#include "ring/services/inspect/audit.hpp"
+#include "ring/services/inspect/backup.hpp"
+#include "ring/services/inspect/repair.hpp"
 #include "tests/unit/ledger/world/mortal.hpp"
 #include "tests/unit/ledger/world/world.hpp"
 #include "tests/unit/why.hpp"

@@ -6,11 +6,11 @@
 #include <set>
 #include <thread>
 
-#include "ring/inspect/audit.hpp"
-#include "ring/inspect/backup.hpp"
-#include "ring/inspect/repair.hpp"
-#include "ring/retention/disk_space.hpp"
-#include "ring/retention/prune.hpp"
+#include "ring/services/inspect/audit.hpp"
+#include "ring/services/inspect/backup.hpp"
+#include "ring/services/inspect/repair.hpp"
+#include "ring/services/retention/disk_space.hpp"
+#include "ring/services/retention/prune.hpp"
 #include "tests/unit/common/seed.hpp"
 #include "tests/unit/ledger/world/hooked_files.hpp"
 #include "tests/unit/ledger/world/messages.hpp"

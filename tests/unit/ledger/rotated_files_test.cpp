@@ -6,8 +6,8 @@
 #include <atomic>
 #include <boost/test/unit_test.hpp>
 
-#include "ring/inspect/audit.hpp"
-#include "ring/retention/free_in_steps.hpp"
+#include "ring/services/inspect/audit.hpp"
+#include "ring/services/retention/free_in_steps.hpp"
 #include "tests/unit/ledger/world/world.hpp"
 #include "tests/unit/wait_until.hpp"
 #include "tests/unit/why.hpp"

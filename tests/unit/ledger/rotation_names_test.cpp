@@ -12,9 +12,9 @@
 #include <functional>
 #include <mutex>
 
-#include "ring/inspect/audit.hpp"
-#include "ring/inspect/repair.hpp"
 #include "ring/ledger/output/output_reader.hpp"
+#include "ring/services/inspect/audit.hpp"
+#include "ring/services/inspect/repair.hpp"
 #include "tests/unit/ledger/world/mortal.hpp"
 #include "tests/unit/ledger/world/world.hpp"
 #include "tests/unit/why.hpp"

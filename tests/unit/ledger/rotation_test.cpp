@@ -3,9 +3,9 @@
 #include <fstream>
 #include <functional>
 
-#include "ring/inspect/audit.hpp"
-#include "ring/inspect/backup.hpp"
 #include "ring/ledger/output/output_reader.hpp"
+#include "ring/services/inspect/audit.hpp"
+#include "ring/services/inspect/backup.hpp"
 #include "tests/unit/ledger/world/world.hpp"
 #include "tests/unit/why.hpp"
 

@@ -13,9 +13,9 @@
 #include <set>
 #include <thread>
 
-#include "ring/inspect/audit.hpp"
-#include "ring/ledger/disk/env.hpp"
-#include "ring/reading/opened_ledger.hpp"
+#include "ring/os/env.hpp"
+#include "ring/services/inspect/audit.hpp"
+#include "ring/services/reading/opened_ledger.hpp"
 #include "tests/unit/ledger/world/hooked_files.hpp"
 #include "tests/unit/ledger/world/messages.hpp"
 #include "tests/unit/ledger/world/quick_disk.hpp"

@@ -1,5 +1,5 @@
 // How long a node waits for the servers of its ledger.
-#include "ring/replicated/growing_timeout.hpp"
+#include "ring/services/replicated/growing_timeout.hpp"
 
 #include <boost/test/unit_test.hpp>
 

@@ -1,5 +1,5 @@
 // The keys of a ring on several machines: real folders and key syncs, and an engine in memory that can go back in time.
-#include "ring/replicated/key_sync.hpp"
+#include "ring/services/replicated/key_sync.hpp"
 
 #include <spdlog/spdlog.h>
 

@@ -3,7 +3,7 @@
 #include <boost/test/unit_test.hpp>
 #include <future>
 
-#include "ring/ledger/disk/fail_points.hpp"
+#include "ring/os/fail_points.hpp"
 #include "tests/unit/replicated/machine.hpp"
 #include "tests/unit/wait_until.hpp"
 

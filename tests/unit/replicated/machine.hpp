@@ -3,7 +3,7 @@
 
 #include <boost/test/unit_test.hpp>
 
-#include "ring/replicated/log_ledger.hpp"
+#include "ring/services/replicated/log_ledger.hpp"
 #include "tests/unit/ledger/world/world.hpp"
 #include "tests/unit/replicated/memory_log.hpp"
 #include "tests/unit/why.hpp"

@@ -10,8 +10,8 @@
 #include <thread>
 #include <vector>
 
-#include "ring/replicated/log_entry.hpp"
-#include "ring/replicated/replicated_log.hpp"
+#include "ring/services/replicated/log_entry.hpp"
+#include "ring/services/replicated/replicated_log.hpp"
 
 namespace anel::testing {
 

@@ -1,5 +1,5 @@
 // The right to continue a ledger is moved, never copied: which folders may begin a log, or a ring of their own.
-#include "ring/inspect/migrate.hpp"
+#include "ring/services/inspect/migrate.hpp"
 
 #include "tests/unit/replicated/machine.hpp"
 

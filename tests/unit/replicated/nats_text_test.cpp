@@ -1,5 +1,5 @@
 // What servers of NATS say, and what other programs at their ports may say.
-#include "ring/replicated/nats/nats_text.hpp"
+#include "ring/services/replicated/nats/nats_text.hpp"
 
 #include <boost/test/unit_test.hpp>
 

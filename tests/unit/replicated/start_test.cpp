@@ -3,7 +3,7 @@
 #include <functional>
 #include <thread>
 
-#include "ring/inspect/backup.hpp"
+#include "ring/services/inspect/backup.hpp"
 #include "tests/unit/replicated/machine.hpp"
 #include "tests/unit/wait_until.hpp"
 

@@ -1,5 +1,5 @@
 // Proofs between two heads are those of RFC 6962, and hold for no other history.
-#include "ring/signing/consistency.hpp"
+#include "ring/services/signing/consistency.hpp"
 
 #include <bit>
 #include <boost/test/unit_test.hpp>

@@ -1,5 +1,5 @@
 // A signer that is killed at any call never signs two trees, and keeps few heads.
-#include "ring/signing/signer.hpp"
+#include "ring/services/signing/signer.hpp"
 
 #include <fcntl.h>
 #include <fmt/format.h>

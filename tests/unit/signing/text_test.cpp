@@ -1,7 +1,7 @@
 // Keys, heads and proofs read back, and none of them does after any change.
 #include <boost/test/unit_test.hpp>
 
-#include "ring/signing/proof.hpp"
+#include "ring/services/signing/proof.hpp"
 
 BOOST_AUTO_TEST_SUITE(signed_texts)
 

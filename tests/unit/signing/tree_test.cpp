@@ -1,5 +1,5 @@
 // The tree has the hashes of RFC 6962, and each leaf has exactly one path.
-#include "ring/signing/tree.hpp"
+#include "ring/services/signing/tree.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

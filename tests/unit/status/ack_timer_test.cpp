@@ -1,7 +1,7 @@
 #define BOOST_TEST_DYN_LINK
 #include <boost/test/unit_test.hpp>
 
-#include "ring/daemon/ack_timer.hpp"
+#include "ring/node/ack_timer.hpp"
 
 using namespace anel;
 

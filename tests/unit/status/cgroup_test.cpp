@@ -1,5 +1,5 @@
 // The memory limit of a node's container, from files as the kernel shows them.
-#include "ring/daemon/cgroup.hpp"
+#include "ring/os/cgroup.hpp"
 
 #include <boost/test/unit_test.hpp>
 #include <fstream>

@@ -1,5 +1,5 @@
 // What a node concludes from the answers of the servers and of the other nodes.
-#include "ring/status/cluster_health.hpp"
+#include "ring/services/status/cluster_health.hpp"
 
 #include <boost/test/unit_test.hpp>
 

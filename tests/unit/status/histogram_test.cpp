@@ -1,7 +1,7 @@
 #define BOOST_TEST_DYN_LINK
 #include <boost/test/unit_test.hpp>
 
-#include "ring/daemon/histogram.hpp"
+#include "ring/node/histogram.hpp"
 
 using anel::Histogram;
 

@@ -1,5 +1,5 @@
 // Who may see the status page. Tests on loopback cannot ask from another machine.
-#include "ring/status/http_access.hpp"
+#include "ring/services/status/http_access.hpp"
 
 #include <boost/test/unit_test.hpp>
 #include <map>

@@ -1,5 +1,5 @@
 // The HTTP server on loopback.
-#include "ring/status/http_server.hpp"
+#include "ring/services/status/http_server.hpp"
 
 #include <netinet/in.h>
 #include <sys/socket.h>

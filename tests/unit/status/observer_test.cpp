@@ -5,7 +5,7 @@
 #include <boost/test/unit_test.hpp>
 #include <sstream>
 
-#include "ring/daemon/observer.hpp"
+#include "ring/node/observer.hpp"
 
 using namespace anel;
 using namespace std::chrono_literals;

@@ -1,8 +1,8 @@
 #define BOOST_TEST_DYN_LINK
 #include <boost/test/unit_test.hpp>
 
-#include "ring/daemon/histogram.hpp"
-#include "ring/status/ring_picture.hpp"
+#include "ring/node/histogram.hpp"
+#include "ring/services/status/ring_picture.hpp"
 
 using namespace anel;
 using Json = nlohmann::json;

@@ -1,7 +1,7 @@
 // What a node takes for its own address when its name is looked up again.
 #include <boost/test/unit_test.hpp>
 
-#include "ring/daemon/clock.hpp"
+#include "ring/os/clock.hpp"
 #include "ring/transport/own_host.hpp"
 #include "tests/unit/wait_until.hpp"
 

@@ -11,7 +11,7 @@
 #include <thread>
 
 #include "common/descriptor.hpp"
-#include "ring/daemon/clock.hpp"
+#include "ring/os/clock.hpp"
 #include "ring/transport/transport.hpp"
 #include "tests/unit/transport/no_handshake_limit.hpp"
 #include "tests/unit/wait_until.hpp"

@@ -1,9 +1,9 @@
 // Settings: what wins, and what a wrong value is answered with.
 #include <boost/test/unit_test.hpp>
 
-#include "ring/daemon/command_line.hpp"
-#include "ring/daemon/ledger_settings.hpp"
-#include "ring/daemon/quantity.hpp"
+#include "ring/node/settings/command_line.hpp"
+#include "ring/node/settings/ledger_settings.hpp"
+#include "ring/node/settings/quantity.hpp"
 #include "tests/unit/why.hpp"
 
 using namespace anel;

@@ -3,7 +3,7 @@
 
 #include <fcntl.h>
 
-#include "ring/ledger/disk/files.hpp"
+#include "ring/os/files.hpp"
 
 namespace anel::test {
 

@@ -4,7 +4,7 @@
 #include <boost/test/unit_test.hpp>
 
 #include "common/reading/tailer.hpp"
-#include "ring/reading/folder_source.hpp"
+#include "ring/services/reading/folder_source.hpp"
 
 namespace anel::test {
 

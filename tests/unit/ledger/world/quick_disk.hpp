@@ -1,7 +1,7 @@
 // For tests that need neither free space nor durability.
 #pragma once
 
-#include "ring/ledger/disk/files.hpp"
+#include "ring/os/files.hpp"
 
 namespace anel::test {
 

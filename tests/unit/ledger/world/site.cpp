@@ -5,8 +5,8 @@
 #include <algorithm>
 #include <boost/test/unit_test.hpp>
 
-#include "ring/inspect/audit.hpp"
 #include "ring/ledger/output/output_reader.hpp"
+#include "ring/services/inspect/audit.hpp"
 #include "tests/unit/ledger/world/messages.hpp"
 #include "tests/unit/why.hpp"
 

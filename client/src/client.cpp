@@ -1,0 +1,60 @@
+#include "anel/client.hpp"
+
+#include <stdexcept>
+
+#include "client/src/checks.hpp"
+#include "client/src/shell.hpp"
+#include "common/try.hpp"
+
+namespace anel::client {
+
+Expected<std::unique_ptr<Client>> Client::start(Options options) {
+    auto shell = ANEL_TRY(Shell::start(std::move(options)).map_error(cannot_start));
+    return std::unique_ptr<Client>{new Client{std::move(shell)}};
+}
+
+Client::Client(Options options) {
+    auto shell = Shell::start(std::move(options));
+    if (!shell) throw std::invalid_argument{shell.error().message()};
+    shell_ = std::move(*shell);
+}
+
+Client::Client(std::unique_ptr<Shell> shell) : shell_{std::move(shell)} {}
+Client::~Client() = default;
+
+Outcome Client::send(std::string_view payload, Timestamp timestamp, std::chrono::milliseconds timeout) {
+    return shell_->send(payload, timestamp, timeout);
+}
+
+std::future<Outcome> Client::push(std::string_view payload, Timestamp timestamp) {
+    auto promise = std::make_shared<std::promise<Outcome>>();
+    auto future = promise->get_future();
+    const auto taken =
+        shell_->push({&payload, 1}, timestamp, [promise](const Outcome& outcome) { promise->set_value(outcome); });
+    if (!taken) promise->set_value(taken.error());
+    return future;
+}
+
+tl::expected<Ordinal, Refused> Client::push(std::string_view payload, Timestamp timestamp, Callback callback) {
+    return shell_->push({&payload, 1}, timestamp, std::move(callback)).map([](Taken taken) { return taken.last; });
+}
+
+tl::expected<Ordinal, Refused> Client::post(std::string_view payload, Timestamp timestamp) {
+    return push(payload, timestamp, {});
+}
+
+tl::expected<Taken, Refused> Client::post(std::span<const std::string_view> payloads, Timestamp timestamp) {
+    if (payloads.empty()) return Taken{.first = {1}, .last = {0}};
+    return shell_->push(payloads, timestamp, {});
+}
+
+bool Client::wait_for_capacity(std::chrono::milliseconds timeout) { return shell_->wait_for_capacity(timeout); }
+bool Client::flush(std::chrono::milliseconds timeout) { return shell_->flush(timeout); }
+bool Client::close(std::chrono::milliseconds timeout, OnClose on_close) { return shell_->close(timeout, on_close); }
+const std::string& Client::client_id() const { return shell_->client_id(); }
+Instance Client::instance() const { return shell_->instance(); }
+std::size_t Client::unsettled() const { return shell_->unsettled(); }
+bool Client::ended() const { return shell_->ended(); }
+std::optional<ClientError> Client::last_error() const { return shell_->last_error(); }
+
+}  // namespace anel::client

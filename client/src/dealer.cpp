@@ -1,0 +1,110 @@
+#include "client/src/dealer.hpp"
+
+#include <fmt/format.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <sys/socket.h>
+
+#include <algorithm>
+#include <atomic>
+#include <cerrno>
+#include <cstring>
+
+#include "client/src/clock.hpp"
+#include "client/src/greeting.hpp"
+
+namespace anel::client {
+namespace {
+
+constexpr int events = ZMQ_EVENT_CONNECTED | ZMQ_EVENT_HANDSHAKE_SUCCEEDED | ZMQ_EVENT_DISCONNECTED | ZMQ_EVENT_CLOSED |
+                       ZMQ_EVENT_CONNECT_RETRIED | ZMQ_EVENT_HANDSHAKE_FAILED_NO_DETAIL |
+                       ZMQ_EVENT_HANDSHAKE_FAILED_PROTOCOL | ZMQ_EVENT_HANDSHAKE_FAILED_AUTH;
+constexpr Duration greeting_timeout_min = std::chrono::milliseconds{300};
+constexpr Duration greeting_timeout_max = std::chrono::seconds{10};
+constexpr int silences_max = 20;
+
+}  // namespace
+
+void Dealer::open(const std::string& endpoint, const std::function<void(zmq::socket_t&)>& prepare) {
+    close();
+    endpoint_ = endpoint;
+    opened_at_ = now();
+    socket_ = zmq::socket_t{context_, zmq::socket_type::dealer};
+    socket_.set(zmq::sockopt::linger, 0);
+    socket_.set(zmq::sockopt::ipv6, endpoint.find('[') != std::string::npos);
+    if (key_) {
+        socket_.set(zmq::sockopt::curve_serverkey, key_->server_key);
+        socket_.set(zmq::sockopt::curve_publickey, key_->public_key);
+        socket_.set(zmq::sockopt::curve_secretkey, key_->secret_key);
+    }
+    prepare(socket_);
+    static std::atomic<std::uint64_t> opened{0};  // libzmq frees the name of a closed socket only a moment later
+    const auto where = fmt::format("inproc://anel-monitor-{}", ++opened);
+    if (zmq_socket_monitor(socket_.handle(), where.c_str(), events) != 0) throw zmq::error_t{};
+    monitor_ = zmq::socket_t{context_, zmq::socket_type::pair};
+    monitor_.set(zmq::sockopt::linger, 0);
+    monitor_.connect(where);
+    socket_.connect(endpoint);
+}
+
+void Dealer::close() {
+    if (socket_) zmq_socket_monitor(socket_.handle(), nullptr, 0);
+    monitor_.close();
+    socket_.close();
+    connection_.reset();
+}
+
+std::optional<Dealer::Event> Dealer::next_event() {
+    zmq::message_t head;
+    while (monitor_.recv(head, zmq::recv_flags::dontwait)) {
+        zmq::message_t address;
+        (void)monitor_.recv(address, zmq::recv_flags::dontwait);
+        std::uint16_t event = 0;
+        std::int32_t value = 0;
+        if (head.size() < sizeof event + sizeof value) continue;
+        std::memcpy(&event, head.data(), sizeof event);
+        std::memcpy(&value, head.data<char>() + sizeof event, sizeof value);
+        if (event == ZMQ_EVENT_CONNECTED) {
+            connection_ = connection_.value_or(value);
+            continue;
+        }
+        if (event == ZMQ_EVENT_HANDSHAKE_SUCCEEDED) return Connected{};
+        if (connection_) connection_ = -1;
+        auto gone = why_gone(event, value);
+        opened_at_ = now();  // libzmq connects again
+        return gone;
+    }
+    return std::nullopt;
+}
+
+Instant Dealer::deadline(Instant asked_at, Duration timeout) const {
+    tcp_info info{};
+    socklen_t size = sizeof info;
+    if (connection_.value_or(-1) < 0 || ::getsockopt(*connection_, IPPROTO_TCP, TCP_INFO, &info, &size) != 0)
+        return asked_at + timeout;
+    const Instant heard_at = now() - std::chrono::milliseconds{info.tcpi_last_data_recv};
+    return std::clamp(heard_at + timeout, asked_at + timeout, asked_at + silences_max * timeout);
+}
+
+Dealer::Gone Dealer::why_gone(int event, int value) const {
+    if (event == ZMQ_EVENT_DISCONNECTED) return {"the connection dropped"};
+    if (event == ZMQ_EVENT_CLOSED || event == ZMQ_EVENT_CONNECT_RETRIED) return {"the connection was refused"};
+    if (event == ZMQ_EVENT_HANDSHAKE_FAILED_AUTH) return {"the node does not let this key in", Gone::handshake};
+    const bool no_detail = event == ZMQ_EVENT_HANDSHAKE_FAILED_NO_DETAIL;
+    const bool node_ended_it = no_detail && (value == EPIPE || value == ECONNRESET);
+    const bool mismatch = !no_detail && value == ZMQ_PROTOCOL_ERROR_ZMTP_MECHANISM_MISMATCH;
+    // The link may be slow, and the failed handshake shows how slow.
+    const auto timeout = std::min(greeting_timeout_min + 2 * (now() - opened_at_), greeting_timeout_max);
+    if (mismatch || (node_ended_it && greets_with_curve(endpoint_, timeout) == !key_)) {
+        return {key_ ? "this ring has no keys: connect without one"
+                     : "this ring needs a key: pass the file that anel key new makes (--key, ANEL_KEY)",
+                Gone::wrong_way};
+    }
+    if (no_detail && key_)
+        return {"the node ended the handshake: it has too many connections, or the key is for another ring",
+                Gone::handshake};
+    return {"the handshake failed: the node has too many connections, or this is not its port for clients",
+            Gone::handshake};
+}
+
+}  // namespace anel::client

@@ -1,0 +1,44 @@
+#include "client/src/key.hpp"
+
+#include <fmt/format.h>
+#include <zmq.h>
+
+#include <algorithm>
+
+#include "common/certificate.hpp"
+#include "common/limits.hpp"
+#include "common/random_number.hpp"
+
+namespace anel::client {
+namespace {
+
+tl::unexpected<Error> unusable(std::string cause, Hint hint = {}) {
+    return failure(ErrorCode::bad_configuration, std::move(cause), std::move(hint));
+}
+
+}  // namespace
+
+Result<Key> read_key(const std::filesystem::path& file) {
+    if (zmq_has("curve") == 0) return unusable("keys need a libzmq with CURVE, that is, one built with libsodium");
+    auto certificate = read_certificate(file);
+    if (!certificate) return unusable(certificate.error().message());
+    const auto server = certificate->metadata["server"];
+    if (certificate->secret_key.empty() || !is_key(server)) {
+        return unusable(fmt::format("{} is incomplete", file.string()),
+                        "use the file that anel key new made for this client");
+    }
+    const auto rights = rights_of(*certificate, file.stem().string());
+    if (!rights) return unusable(fmt::format("{}: {}", file.string(), rights.error().message()));
+    const auto many = std::find_if(rights->ids.begin(), rights->ids.end(), [](auto& id) { return id.ends_with('*'); });
+    return Key{certificate->public_key, certificate->secret_key, server,
+               many == rights->ids.end() ? rights->ids.front() : *many};
+}
+
+std::string fresh_client_id(const Key& key) {
+    auto id = key.id_template;
+    if (!id.ends_with('*')) return id;
+    id.pop_back();
+    return (id + fmt::format("{:016x}", random_number())).substr(0, limits::client_id_bytes_max);
+}
+
+}  // namespace anel::client

@@ -1,0 +1,24 @@
+// The key of a client, with which it encrypts its connections (docs/PROTOCOL.md, section 1.3).
+#pragma once
+
+#include <filesystem>
+#include <string>
+
+#include "client/src/checks.hpp"
+
+namespace anel::client {
+
+struct Key {
+    std::string public_key;
+    std::string secret_key;
+    std::string server_key;   ///< the public key of all nodes of the ring
+    std::string id_template;  ///< a client id that the key may use; "alice/*": any that begins with "alice/"
+};
+
+/// Reads the file that `anel key new` makes.
+[[nodiscard]] Result<Key> read_key(const std::filesystem::path& file);
+
+/// A client id that the key may use. If the key allows a prefix, the id gets a random suffix that makes it unique.
+[[nodiscard]] std::string fresh_client_id(const Key& key);
+
+}  // namespace anel::client

@@ -1,0 +1,82 @@
+#include "anel/options.hpp"
+
+#include <fmt/format.h>
+
+#include "client/src/checks.hpp"
+#include "common/client_protocol.hpp"
+#include "common/lines.hpp"
+#include "common/try.hpp"
+
+namespace anel::client {
+namespace {
+
+std::optional<std::uint16_t> parse_port(std::string_view text) {
+    const auto port = parse_number<std::uint16_t>(text);
+    return port == 0 ? std::nullopt : port;
+}
+
+tl::unexpected<Error> bad(std::string cause, Hint hint = {}) {
+    return failure(ErrorCode::bad_configuration, std::move(cause), std::move(hint));
+}
+
+}  // namespace
+
+Result<Endpoint> parse_address(const std::string& text) {
+    const auto colon = text.rfind(':');
+    const auto port = colon == std::string::npos ? std::nullopt : parse_port(std::string_view{text}.substr(colon + 1));
+    auto host = text.substr(0, colon == std::string::npos ? 0 : colon);
+    if (host.size() > 2 && host.front() == '[' && host.back() == ']') host = host.substr(1, host.size() - 2);
+    if (!port || host.empty() || host.find_first_of(" \t/") != std::string::npos) {
+        return bad(fmt::format("'{}' is not host:port with a port from 1 to 65535", text));
+    }
+    return Endpoint{std::move(host), *port};
+}
+
+static Result<std::vector<std::string>> nodes_in(const std::string& text) {
+    std::vector<std::string> nodes;
+    for (std::string_view rest = text; !rest.empty();) {
+        if (constexpr std::string_view scheme = "tcp://"; rest.starts_with(scheme)) rest.remove_prefix(scheme.size());
+        const std::string one{take_until(',', rest)};
+        if (one.empty()) continue;
+        const auto dots = one.find("..");
+        const auto address = ANEL_TRY(parse_address(one.substr(0, dots)));
+        auto last = std::optional{address.port};
+        if (dots != std::string::npos) last = parse_port(std::string_view{one}.substr(dots + 2));
+        if (!last || *last < address.port || *last >= address.port + limits::nodes_max) {
+            return bad(fmt::format("'{}' is not a range of ports such as 127.0.0.1:5000..5004", one));
+        }
+        const auto host = address.host.find(':') == std::string::npos ? address.host : "[" + address.host + "]";
+        for (unsigned port = address.port; port <= *last; ++port) nodes.push_back(fmt::format("{}:{}", host, port));
+    }
+    if (nodes.empty()) return bad(fmt::format("'{}' names no node", text), "give host:port, separated by commas");
+    return nodes;
+}
+
+Expected<std::vector<std::string>> parse_nodes(const std::string& text) {
+    return nodes_in(text).map_error(cannot_start);
+}
+
+Result<void> check(const Options& options) {
+    if (options.nodes.empty()) return bad("no node is named", "give at least one host:port");
+    for (const auto& node : options.nodes) {
+        ANEL_TRY(parse_address(node));
+    }
+    if (options.client_id.size() > limits::client_id_bytes_max) {
+        return bad(fmt::format("the client id has {} bytes; it must have 1 to {}", options.client_id.size(),
+                               limits::client_id_bytes_max));
+    }
+    if (options.client_id.starts_with(anonymous_prefix)) {
+        return bad(fmt::format("client id '{}': ids that begin with '{}' belong to the nodes", options.client_id,
+                               anonymous_prefix));
+    }
+    if (options.batch_messages == 0 || options.batch_messages > limits::batch_messages_max) {
+        return bad(fmt::format("the batch size is {} messages; it must be 1 to {}", options.batch_messages,
+                               limits::batch_messages_max));
+    }
+    if (options.message_bytes == 0) return bad("the limit on the size of a message must be above 0");
+    if (options.window_messages == 0 || options.window_bytes == 0) return bad("the window must be above 0");
+    if (options.timing.answer_timeout.count() <= 0) return bad("the answer timeout must be above 0");
+    return {};
+}
+
+}  // namespace anel::client

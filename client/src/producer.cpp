@@ -1,0 +1,239 @@
+// Decision 0051 says why these steps make the count exact.
+#include "anel/producer.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <deque>
+
+#include "client/src/producer_state.hpp"
+#include "client/src/shell.hpp"
+#include "common/random_number.hpp"
+#include "common/try.hpp"
+
+namespace anel::client {
+namespace {
+
+using Done = tl::expected<void, ClientError>;
+
+/// The state remembers this many runs that were killed around their hello, which may still wait in a frozen node.
+constexpr std::size_t tried_instances_max = 8;
+
+tl::unexpected<ClientError> producer_error(Code code, std::string text) {
+    return tl::unexpected{ClientError{code, std::move(text)}};
+}
+
+tl::unexpected<ClientError> timed_out(const std::optional<ClientError>& last_error) {
+    return producer_error(Code::timeout, last_error ? to_text(*last_error) : "no answer in time");
+}
+
+}  // namespace
+
+class Producer::Body {
+public:
+    Body(Options options, ProducerOptions given) : options_{std::move(options)}, given_{std::move(given)} {
+        if (const auto planned = plan_probes(); !planned) failure = planned.error();
+    }
+
+    /// Each turn says hello as one instance: the probes first, and then the takeover.
+    tl::expected<std::uint64_t, ClientError> resume(std::chrono::milliseconds timeout) {
+        const auto begun = std::chrono::steady_clock::now();
+        while (!failure && !next_number) {
+            const auto waited = std::chrono::floor<std::chrono::milliseconds>(std::chrono::steady_clock::now() - begun);
+            if (shell && !shell->wait_for_welcome(std::max(timeout, waited) - waited))
+                return timed_out(shell->last_error());
+            const auto done = !shell ? connect() : probes_.empty() ? on_takeover() : on_probe();
+            if (done) continue;
+            failure = done.error();
+            shell.reset();
+        }
+        if (failure) return tl::unexpected{*failure};
+        return state_.count;
+    }
+
+    [[nodiscard]] Progress progress() const {
+        if (!next_number) return {.last_sequence = {}, .state = given_.state};
+        const auto session = shell->session_state();
+        auto state = state_;
+        state.count += session.durable.value - state.last.value;
+        state.last = session.durable;
+        state.cursor = session.cursor;
+        state.former_ledgers = session.former_ledgers;
+        return {state.count, state.cursor.sequence, to_text(state)};
+    }
+
+    [[nodiscard]] ClientError not_resumed() const {
+        return failure.value_or(ClientError{Code::closed, "resume() has not succeeded yet"});
+    }
+
+    std::unique_ptr<Shell> shell;
+    std::optional<std::uint64_t> next_number;  ///< none until resume() has succeeded
+    std::optional<ClientError> failure;        ///< of resume()
+
+private:
+    [[nodiscard]] bool is_first_run() const { return state_.instance == Instance{}; }
+
+    /// The instances are probed in the order of their hellos, because the session may pass to a later one meanwhile.
+    Done plan_probes() {
+        if (options_.client_id.empty() || !given_.save_state)
+            return producer_error(Code::cannot_start,
+                                  "a producer needs a client id, and a function that saves its state");
+        state_ = ANEL_TRY(parse_producer_state(given_.state));
+        if (state_.is_stale()) return stale_error();
+        if (state_.is_reset) return {};
+        // A first run probes an instance that nobody has, only to learn whether there is a session.
+        probes_.push_back(is_first_run() ? Instance{random_number()} : state_.instance);
+        probes_.insert(probes_.end(), state_.tried.begin(), state_.tried.end());
+        return {};
+    }
+
+    Done connect() {
+        ANEL_TRY(check_max_count());  // the stored count may already tell, even if no node answers
+        Claim claim{.cursor = state_.cursor, .former_ledgers = state_.former_ledgers};
+        if (probes_.empty()) {
+            claim.purpose = Claim::Purpose::take_over;
+            claim.instance = {random_number()};
+            if (state_.tried.size() >= tried_instances_max) state_.tried.erase(state_.tried.begin());
+            state_.tried.push_back(claim.instance);
+            ANEL_TRY(save());
+        } else {
+            claim.instance = probes_.front();
+            if (claim.instance == state_.instance) claim.session_epoch = state_.session_epoch;
+        }
+        auto started = Shell::start(options_, claim);
+        if (!started) return producer_error(Code::cannot_start, started.error().message());
+        shell = std::move(*started);
+        return {};
+    }
+
+    Done on_probe() {
+        const auto session = std::exchange(shell, nullptr)->session_state();
+        probes_.pop_front();
+        if (!session.welcomed) {
+            if (session.ended->code == Code::conflict && !probes_.empty()) return {};
+            if (session.ended->code != Code::session_retired || !is_first_run()) return tl::unexpected{*session.ended};
+        }
+        probes_.clear();
+        return advance_to(session);
+    }
+
+    Done on_takeover() {
+        const auto session = shell->session_state();
+        if (!session.welcomed) return tl::unexpected{*session.ended};
+        // What the last run has pushed may have been written since the probe.
+        ANEL_TRY(advance_to(session));
+        state_.instance = state_.tried.back();
+        state_.tried.pop_back();
+        state_.session_epoch = session.session_epoch;
+        state_.is_reset = false;
+        ANEL_TRY(save());
+        next_number = state_.count + 1;
+        return {};
+    }
+
+    Done advance_to(const SessionState& session) {
+        if (!state_.is_reset) {
+            if (session.durable < state_.last) {
+                return producer_error(
+                    Code::other_history,
+                    fmt::format("the last {} messages that were acked to client id '{}' are not in the ledger",
+                                state_.last.value - session.durable.value, options_.client_id));
+            }
+            if (is_first_run() && session.durable.value > 0)
+                return producer_error(Code::conflict, "another process has pushed under this client id");
+            state_.count += session.durable.value - state_.last.value;
+            ANEL_TRY(check_max_count());
+        }
+        state_.last = session.durable;
+        state_.cursor = session.cursor;
+        state_.former_ledgers = session.former_ledgers;
+        return {};
+    }
+
+    /// The error is stored, because it would vanish once the program has added enough new messages to its old data. Those
+    /// would then count as sent.
+    Done check_max_count() {
+        if (state_.is_reset || !given_.max_count || state_.count <= *given_.max_count) return {};
+        state_ = {.count = state_.count};
+        auto error = stale_error();
+        if (const auto saved = save(); !saved) {
+            error.value().text += fmt::format(" (this error could not be stored: {})", saved.error().text);
+        }
+        return error;
+    }
+
+    [[nodiscard]] tl::unexpected<ClientError> stale_error() const {
+        return producer_error(
+            Code::state_stale,
+            fmt::format("the ring has acked {} messages of client id '{}', more than the program's data "
+                        "had: it was an old copy. To continue, store Producer::state_at(count)",
+                        state_.count, options_.client_id));
+    }
+
+    Done save() {
+        given_.state = to_text(state_);
+        // If the program's function throws, the producer must not go on as if the state had been saved.
+        failure = {Code::state_not_saved, "save_state has thrown an exception"};
+        const auto saved = given_.save_state(given_.state);
+        failure.reset();
+        return saved ? Done{} : producer_error(Code::state_not_saved, saved.error());
+    }
+
+    Options options_;
+    ProducerOptions given_;
+    ProducerState state_;          ///< it does not change once resume() has succeeded
+    std::deque<Instance> probes_;  ///< the instances that may have the session, and were not probed yet
+};
+
+Producer::Producer(Options options, ProducerOptions producer_options)
+    : body_{std::make_unique<Body>(std::move(options), std::move(producer_options))} {}
+Producer::~Producer() = default;
+
+std::string Producer::state_at(std::uint64_t count) { return to_text(ProducerState{.count = count, .is_reset = true}); }
+
+tl::expected<std::uint64_t, ClientError> Producer::resume(std::chrono::milliseconds timeout) {
+    return body_->resume(timeout);
+}
+
+tl::expected<void, Refused> Producer::post(std::uint64_t number, std::string_view payload, Timestamp timestamp) {
+    return post(number, {&payload, 1}, timestamp).map([](std::size_t) {});
+}
+
+tl::expected<std::size_t, Refused> Producer::post(std::uint64_t first, std::span<const std::string_view> payloads,
+                                                  Timestamp timestamp) {
+    auto& next = body_->next_number;
+    if (!next) return tl::unexpected{Refused{body_->not_resumed()}};
+    if (first != *next)
+        return tl::unexpected{Refused{Code::out_of_order, fmt::format("message {} is due, not {}", *next, first)}};
+    if (payloads.empty()) return 0;
+    const auto count = ANEL_TRY(body_->shell->push(payloads, timestamp, {})).count();
+    *next += count;
+    return count;
+}
+
+bool Producer::wait_for_capacity(std::chrono::milliseconds timeout) {
+    return !body_->next_number || body_->shell->wait_for_capacity(timeout);
+}
+
+Done Producer::flush(std::chrono::milliseconds timeout) {
+    if (!body_->next_number) return tl::unexpected{body_->not_resumed()};
+    if (!body_->shell->flush(timeout)) return timed_out(last_error());
+    if (const auto error = ended()) return tl::unexpected{*error};
+    return {};
+}
+
+Progress Producer::progress() const { return body_->progress(); }
+
+std::size_t Producer::max_message_bytes() const {
+    return body_->next_number ? body_->shell->session_state().message_bytes : 0;
+}
+
+std::optional<ClientError> Producer::ended() const {
+    return body_->next_number ? body_->shell->session_state().ended : body_->failure;
+}
+
+std::optional<ClientError> Producer::last_error() const {
+    return body_->shell ? body_->shell->last_error() : body_->failure;
+}
+
+}  // namespace anel::client

@@ -1,0 +1,183 @@
+#include "anel/reader.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <deque>
+
+#include "client/src/checks.hpp"
+#include "client/src/clock.hpp"
+#include "client/src/feed_source.hpp"
+#include "client/src/outage_warning.hpp"
+#include "common/reading/named_reader.hpp"
+#include "common/reading/tailer.hpp"
+#include "common/try.hpp"
+
+namespace anel::client {
+namespace {
+
+Result<Selection> selection_of(const ReaderOptions& options) {
+    Selection selection{.follow = true};
+    if (std::holds_alternative<from::End>(options.start)) selection.start = Selection::End{};
+    if (const auto* first = std::get_if<Sequence>(&options.start)) selection.start = *first;
+    if (const auto* time = std::get_if<from::Time>(&options.start)) {
+        selection.search.since = std::max<WallTime>(time->wall_us, 1);
+    }
+    if (const auto* given = std::get_if<from::Cursor>(&options.start)) {
+        const auto cursor = parse_cursor(given->text);
+        if (!cursor) {
+            return failure(ErrorCode::bad_configuration,
+                           fmt::format("'{}' is not the cursor of a message", given->text));
+        }
+        selection.start = *cursor;
+    }
+    return selection;
+}
+
+/// For the errors that are final.
+Code code_of(ReadFault fault) {
+    if (fault == ReadFault::other_ledger) return Code::other_ledger;
+    if (fault == ReadFault::other_history) return Code::other_history;
+    if (fault == ReadFault::name_refused) return Code::name_refused;
+    if (fault == ReadFault::removed) return Code::removed;
+    return fault == ReadFault::damaged ? Code::damaged : Code::malformed;
+}
+
+/// What is left of a timeout.
+class Countdown {
+public:
+    explicit Countdown(std::chrono::milliseconds timeout) : timeout_{timeout} {}
+    [[nodiscard]] bool is_over() const { return passed() >= timeout_; }
+    /// At most an hour, so that no sum of times overflows.
+    [[nodiscard]] std::chrono::milliseconds slice() const {
+        const auto gone = passed();
+        return std::min<std::chrono::milliseconds>(std::max(timeout_, gone) - gone, std::chrono::hours{1});
+    }
+
+private:
+    [[nodiscard]] std::chrono::milliseconds passed() const {
+        return std::chrono::floor<std::chrono::milliseconds>(now() - begun_);
+    }
+    std::chrono::milliseconds timeout_;
+    Instant begun_ = now();
+};
+
+}  // namespace
+
+class Reader::Body {
+public:
+    Body(std::unique_ptr<FeedSource> source, const Selection& selection, const ReaderOptions& options)
+        : source_{std::move(source)}, selection_{selection}, outage_{options.on_warning} {
+        if (options.name.empty()) tailer_.emplace(*source_, selection_);
+        else named_.emplace(*source_, options.name);
+    }
+
+    tl::expected<std::optional<ReadMessage>, Unreadable> next(std::chrono::milliseconds timeout) {
+        const Countdown countdown{timeout};
+        do {
+            if (const auto stepped = step(countdown); !stepped) {
+                if (is_final(stepped.error().fault)) return tl::unexpected{unreadable(stepped.error())};
+                last_error_ = stepped.error().text;
+            }
+            outage_.update(last_error_, now());
+        } while (received_.empty() && !countdown.is_over());
+        if (received_.empty()) return std::nullopt;
+        auto message = std::move(received_.front());
+        received_.pop_front();
+        if (named_) given_ = parse_cursor(message.cursor);
+        return message;
+    }
+
+    tl::expected<bool, Unreadable> done(std::chrono::milliseconds timeout) {
+        if (!given_) return true;
+        const Countdown countdown{timeout};
+        do {
+            const auto committed = named_->commit_cursor(*given_, countdown.slice());
+            if (!committed && is_final(committed.error().fault)) return tl::unexpected{unreadable(committed.error())};
+            if (committed && !*committed) continue;
+            last_error_ = committed ? "" : committed.error().text;
+            if (committed) return true;
+        } while (!countdown.is_over());
+        return false;
+    }
+
+    [[nodiscard]] std::optional<ClientError> last_error() const {
+        const auto& text = last_error_.empty() && named_ ? named_->last_error() : last_error_;
+        return text.empty() ? std::nullopt : std::optional{ClientError{Code::unreachable, text}};
+    }
+
+private:
+    /// Commits the cursor, and gets more messages if there are none left.
+    ReadResult<void> step(const Countdown& countdown) {
+        if (named_ && !given_ && !ANEL_TRY(take_name(countdown))) return {};
+        if (named_) ANEL_TRY(named_->commit_if_due(*given_, now()));
+        if (!received_.empty()) return {};
+        if (broken_) return tl::unexpected{*broken_};
+        const auto rounds = ANEL_TRY(tailer_->next(countdown.slice()));
+        if (!rounds.empty() || tailer_->has_caught_up()) last_error_.clear();
+        for (const auto& round : rounds) take(round);
+        if (received_.empty() && broken_) return tl::unexpected{*broken_};
+        return {};
+    }
+
+    /// Begins at the committed cursor of the name, or creates the name. @return false: not yet
+    ReadResult<bool> take_name(const Countdown& countdown) {
+        if (!ANEL_TRY(named_->fetch(countdown.slice()))) return false;
+        if (!tailer_) {
+            selection_.resume(named_->committed());
+            tailer_.emplace(*source_, selection_);
+        }
+        if (!ANEL_TRY(tailer_->start(countdown.slice()))) return false;
+        if (!ANEL_TRY(named_->commit_cursor(tailer_->cursor(), countdown.slice()))) return false;
+        given_ = tailer_->cursor();
+        return true;
+    }
+
+    static Unreadable unreadable(const ReadError& error) {
+        return {{code_of(error.fault), error.text},
+                error.resume.value != 0 ? std::optional{error.resume} : std::nullopt};
+    }
+
+    void take(const RoundText& round) {
+        if (broken_) return;
+        MessageParser parser{round};
+        while (const auto* message = parser.next()) {
+            const auto fields = message->client.value_or(ParsedMessage::ClientFields{});
+            received_.push_back({message->sequence, round.round, round.wall_us, message->node,
+                                 std::string{message->payload},
+                                 to_text(Cursor{tailer_->cursor().ledger, message->sequence, round.hash}),
+                                 std::string{fields.client_id}, fields.client_sequence, fields.timestamp});
+        }
+        if (!parser.is_whole()) broken_ = not_messages(round);
+    }
+
+    std::unique_ptr<FeedSource> source_;
+    Selection selection_;
+    OutageWarning outage_;
+    std::optional<NamedReader> named_;
+    std::optional<Tailer> tailer_;  ///< none: the committed cursor is not known yet
+    std::optional<Cursor> given_;   ///< with a name: after the last message that the caller has got; none: not begun
+    std::deque<ReadMessage> received_;
+    std::optional<ReadError> broken_;  ///< the text after `received_` cannot be parsed
+    std::string last_error_;
+};
+
+Expected<Reader> Reader::open(const ReaderOptions& options) {
+    const auto selection = ANEL_TRY(selection_of(options).map_error(cannot_start));
+    if (!options.name.empty()) ANEL_TRY(check_reader_name(options.name).map_error(cannot_start));
+    auto source = ANEL_TRY(FeedSource::open(options.feeds, options.key_file).map_error(cannot_start));
+    return Reader{std::make_unique<Body>(std::move(source), selection, options)};
+}
+
+Reader::Reader(std::unique_ptr<Body> body) : body_{std::move(body)} {}
+Reader::Reader(Reader&&) noexcept = default;
+Reader& Reader::operator=(Reader&&) noexcept = default;
+Reader::~Reader() = default;
+
+tl::expected<std::optional<ReadMessage>, Unreadable> Reader::next(std::chrono::milliseconds timeout) {
+    return body_->next(timeout);
+}
+tl::expected<bool, Unreadable> Reader::done(std::chrono::milliseconds timeout) { return body_->done(timeout); }
+std::optional<ClientError> Reader::last_error() const { return body_->last_error(); }
+
+}  // namespace anel::client

@@ -1,0 +1,239 @@
+#include "client/src/session/session.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "common/assert.hpp"
+
+namespace anel::client {
+namespace {
+
+/// Reports the outcome of `count` messages. If they continue the run that was reported last, that one grows.
+void report(Ordinal first, std::uint64_t count, Outcome outcome, Actions& actions) {
+    const Ordinal last{first.value + count - 1};
+    auto* run = actions.empty() ? nullptr : std::get_if<Settled>(&actions.back());
+    if (run && run->last.next() == first && run->outcome == outcome) {
+        run->last = last;
+    } else {
+        actions.emplace_back(Settled{first, last, std::move(outcome)});
+    }
+}
+
+/// The same for durable messages whose sequences are known. Within one step they all come from the same ack.
+void report(Ordinal first, SequenceRun known, Round round, Actions& actions) {
+    auto* run = actions.empty() ? nullptr : std::get_if<Settled>(&actions.back());
+    if (run == nullptr || run->sequences.empty() || run->last.next() != first) {
+        run = &std::get<Settled>(actions.emplace_back(Settled{first, first, Durable{known.first, round}}));
+    }
+    for (auto one = known.first; one < known.end(); one = one.next()) run->sequences.push_back(one);
+    run->last = {first.value + known.count - 1};
+}
+
+}  // namespace
+
+Session::Session(Options options, std::function<Instance()> fresh_instance, const std::optional<Claim>& claim)
+    : options_{std::move(options)},
+      fresh_instance_{std::move(fresh_instance)},
+      nodes_{options_.nodes},
+      node_{options_.first_node % nodes_.size()},
+      open_{options_.client_id} {
+    ANEL_ASSERT(!nodes_.empty());
+    ANEL_ASSERT(options_.batch_messages > 0);
+    ANEL_ASSERT(options_.batch_messages <= limits::batch_messages_max);
+    node_limits_.message_bytes = options_.message_bytes;  // until a welcome reports the limit of the node
+    instance_ = claim ? claim->instance : fresh_instance_();
+    if (!claim) return;
+    claim_ = claim->purpose;
+    cursor_ = claim->cursor;
+    ledger_ = cursor_.ledger;
+    former_ledgers_ = claim->former_ledgers;
+    session_epoch_ = claim->session_epoch;
+    // No node creates a session, or takes one over, for a hello that says it has pushed something.
+    if (claim_ == Claim::Purpose::probe) sent_ = {1};
+}
+
+bool Session::has_capacity() const {
+    return unsettled_messages_ < options_.window_messages && unsettled_bytes_ < options_.window_bytes;
+}
+
+std::optional<Refused> Session::refusal(std::string_view payload) const {
+    // The size is checked before the message gets a number. So a message that is refused leaves no gap.
+    if (!fits(payload)) {
+        return Refused{Code::too_large,
+                       fmt::format("the message has {} bytes; the limit is {}", payload.size(), message_bytes())};
+    }
+    if (state_ == LinkState::ended && last_error_) return Refused{*last_error_};
+    if (leave_requested_) return Refused{Code::closed, "the client was closed"};
+    if (!has_capacity()) return Refused{Code::would_block, "the window is full"};
+    return std::nullopt;
+}
+
+Ordinal Session::add(Timestamp timestamp, std::string_view payload) {
+    const auto growth = Batch::bytes_for(payload.size());
+    const auto batch_bytes = std::min(options_.batch_bytes, node_limits_.batch_bytes);
+    if (!open_.empty() && open_.frame_bytes() + growth > batch_bytes) seal_open();
+    const auto before = open_.messages_bytes();
+    open_.append(timestamp, payload);
+    ++last_ordinal_.value;
+    ++unsettled_messages_;
+    unsettled_bytes_ += open_.messages_bytes() - before;
+    if (open_.count() >= options_.batch_messages) seal_open();
+    return last_ordinal_;
+}
+
+/// Closes the open batch and begins a new one.
+void Session::seal_open() {
+    const auto expected = open_.count() >= options_.batch_messages ? open_.messages_bytes() : 0;
+    const Ordinal first{last_ordinal_.value - open_.count() + 1};
+    backlog_.push_back({first, ClientSequence{0}, std::move(open_)});
+    open_ = Batch{options_.client_id, expected};
+}
+
+void Session::count_as_settled(const Entry& entry) {
+    ANEL_ASSERT(unsettled_messages_ >= entry.batch.count());
+    ANEL_ASSERT(unsettled_bytes_ >= entry.batch.messages_bytes());
+    unsettled_messages_ -= entry.batch.count();
+    unsettled_bytes_ -= entry.batch.messages_bytes();
+}
+
+/// Reports the outcome of a batch that is not durable.
+void Session::settle(const Entry& entry, Outcome outcome, Actions& actions) {
+    count_as_settled(entry);
+    report(entry.ordinal, entry.batch.count(), std::move(outcome), actions);
+}
+
+/// Reports a batch as durable, with the ledger sequences that are known.
+void Session::settle_durable(const Entry& entry, RunReader& sequences, Round round, Actions& actions) {
+    count_as_settled(entry);
+    for (std::uint64_t done = 0; done < entry.batch.count();) {
+        const auto run = sequences.from({entry.first.value + done});
+        const auto count = std::min(run.count, entry.batch.count() - done);
+        const Ordinal first{entry.ordinal.value + done};
+        if (run.first.value == 0) report(first, count, Durable{std::nullopt, round}, actions);
+        else report(first, {run.first, count}, round, actions);
+        done += count;
+    }
+}
+
+void Session::settle_acked(const Ack& ack, Actions& actions) {
+    const auto last = ack.last;
+    const SequenceRun only_last{ack.sequence, 1};
+    RunReader sequences{ack.runs.empty() ? std::span{&only_last, 1} : std::span{ack.runs}, ack.last};
+    cut_before(last.next());
+    while (has_numbered() && backlog_.front().last() <= last) {
+        const auto& entry = backlog_.front();
+        settle_durable(entry, sequences, ack.round, actions);
+        if (skipped_ > 0) --skipped_;
+        else if (next_ > 0) in_flight_bytes_ -= entry.batch.frame_bytes();
+        if (next_ > 0) --next_;
+        backlog_.pop_front();
+    }
+    acked_ = last;
+    cursor_ = {ledger_, ack.sequence, ack.hash};
+}
+
+/// The index of the batch that has this client sequence.
+std::optional<std::size_t> Session::find(ClientSequence sequence) const {
+    if (sequence.value == 0 || sequence <= acked_ || sequence > assigned_) return std::nullopt;
+    // Numbered entries come first and in order (invariant 1).
+    const auto above = std::partition_point(backlog_.begin(), backlog_.end(), [&](const Entry& entry) {
+        return entry.numbered() && entry.last() < sequence;
+    });
+    ANEL_ASSERT(above != backlog_.end());
+    ANEL_ASSERT(above->numbered() && above->first <= sequence);
+    return static_cast<std::size_t>(above - backlog_.begin());
+}
+
+/// Makes two batches of the one at `index`. The first keeps `count` messages.
+void Session::split(std::size_t index, std::uint32_t count) {
+    auto& entry = backlog_[index];
+    const ClientSequence first{entry.numbered() ? entry.first.value + count : 0};
+    Entry tail{Ordinal{entry.ordinal.value + count}, first, entry.batch.split_after(count), entry.sent_before};
+    backlog_.insert(backlog_.begin() + static_cast<std::ptrdiff_t>(index) + 1, std::move(tail));
+    if (index < skipped_) ++skipped_;
+    if (index < next_) send_next_from(next_ + 1);
+}
+
+/// Cuts a batch, so that this client sequence is the first of one. Does nothing if it is not in the backlog.
+void Session::cut_before(ClientSequence sequence) {
+    const auto index = find(sequence);
+    if (!index || backlog_[*index].first == sequence) return;
+    split(*index, static_cast<std::uint32_t>(sequence.value - backlog_[*index].first.value));
+}
+
+/// Makes the batch at `index` the next to be sent, and recounts what is in flight.
+void Session::send_next_from(std::size_t index) {
+    next_ = index;
+    skipped_ = std::min(skipped_, next_);
+    in_flight_bytes_ = 0;
+    for (auto sent = skipped_; sent < next_; ++sent) in_flight_bytes_ += backlog_[sent].batch.frame_bytes();
+}
+
+/// Makes the batch that begins with this client sequence the next to be sent. If the sequence is higher than any that
+/// was sent, the first unsent batch goes next.
+void Session::resend_from(ClientSequence sequence) {
+    cut_before(sequence);
+    const auto unsent = std::ranges::partition_point(backlog_, &Entry::numbered);
+    send_next_from(find(sequence).value_or(static_cast<std::size_t>(unsent - backlog_.begin())));
+}
+
+/// Marks this batch and all later ones as never sent.
+void Session::take_numbers_back(std::size_t index) {
+    assigned_ = index == 0 ? acked_ : backlog_[index - 1].last();
+    for (auto later = index; later < backlog_.size(); ++later) {
+        backlog_[later].first = {0};
+        backlog_[later].sent_before = false;
+    }
+    send_next_from(std::min(next_, index));
+}
+
+/// Removes a message that was refused for good. No other node has seen its number or a higher one (`sent_before` is
+/// false), so the messages after it can go out again, with new numbers.
+///
+/// For example, messages 5, 6 and 7 were sent, and the node refuses 6. The last message goes out again as number 6.
+void Session::refuse_entry(std::size_t index, const ClientError& error, Actions& actions) {
+    ANEL_ASSERT(backlog_[index].batch.count() == 1);
+    ANEL_ASSERT(!backlog_[index].sent_before);
+    take_numbers_back(index);
+    settle(backlog_[index], Refused{error}, actions);
+    backlog_.erase(backlog_.begin() + static_cast<std::ptrdiff_t>(index));
+}
+
+/// Settles all numbered messages as unknown, because their outcome can no longer be found out.
+void Session::settle_unknown(const ClientError& error, Actions& actions) {
+    for (; has_numbered(); backlog_.pop_front()) settle(backlog_.front(), Unknown{error}, actions);
+    send_next_from(0);
+}
+
+/// Ends the session, and settles all messages that are left.
+void Session::end(const ClientError& error, Actions& actions) {
+    state_ = LinkState::ended;
+    last_error_ = error;
+    actions.emplace_back(CloseLink{});
+    if (!open_.empty()) seal_open();
+    settle_unknown(error, actions);
+    for (; !backlog_.empty(); backlog_.pop_front()) settle(backlog_.front(), Refused{error}, actions);
+    ANEL_ASSERT(unsettled_messages_ == 0);
+    ANEL_ASSERT(unsettled_bytes_ == 0);
+    actions.emplace_back(Ended{});
+}
+
+void Session::give_up(Actions& actions) {
+    if (state_ == LinkState::ended) return;
+    const auto error = last_error_.value_or(ClientError{Code::unreachable, "no ack came in time"});
+    end(error.code == Code::unreachable ? ClientError{Code::closed, "gave up: " + error.text} : error, actions);
+}
+
+SessionState Session::snapshot() const {
+    return {.welcomed = was_welcomed_,
+            .session_epoch = session_epoch_,
+            .durable = acked_,
+            .message_bytes = message_bytes(),
+            .cursor = cursor_,
+            .former_ledgers = former_ledgers_,
+            .ended = state_ == LinkState::ended ? last_error_ : std::nullopt};
+}
+
+}  // namespace anel::client

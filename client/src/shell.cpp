@@ -1,0 +1,409 @@
+#include "client/src/shell.hpp"
+
+#include <fmt/format.h>
+#include <poll.h>
+#include <sys/eventfd.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <csignal>
+#include <cstdio>
+#include <system_error>
+
+#include "client/src/clock.hpp"
+#include "common/assert.hpp"
+#include "common/random_number.hpp"
+#include "common/try.hpp"
+
+namespace anel::client {
+namespace {
+
+/// `milliseconds::max()` is how people say "for ever", and would overflow the clock.
+std::chrono::steady_clock::time_point after(std::chrono::milliseconds time) {
+    return std::chrono::steady_clock::now() + std::clamp<std::chrono::milliseconds>(time, {}, std::chrono::years{100});
+}
+
+/// Longer ones would overflow the times that are derived from it, and the timers of ZeroMQ.
+constexpr std::chrono::days answer_timeout_max{1};
+constexpr std::size_t replies_at_once = 256;
+/// A user's thread waits at the socket for this long, with its signals blocked. If an ack takes longer, it hardly matters
+/// which thread reads it.
+constexpr std::chrono::milliseconds ack_wait_max{100};
+
+/// Blocks signals on a thread while it uses a socket: they go to another thread, or arrive later. Otherwise libzmq
+/// fails in the middle of an operation, with EINTR.
+class SignalBlock {
+public:
+    SignalBlock() {
+        sigset_t all;
+        sigfillset(&all);
+        pthread_sigmask(SIG_BLOCK, &all, &before_);
+    }
+    SignalBlock(const SignalBlock&) = delete;
+    SignalBlock& operator=(const SignalBlock&) = delete;
+    ~SignalBlock() { pthread_sigmask(SIG_SETMASK, &before_, nullptr); }
+
+private:
+    sigset_t before_{};
+};
+
+/// All clients of a process share the threads of one libzmq context. So a thousand clients have a thousand threads, and
+/// not four thousand. After a fork the new process makes its own, because a fork copies no threads.
+std::shared_ptr<zmq::context_t> shared_context() {
+    static std::mutex mutex;
+    static std::weak_ptr<zmq::context_t> shared;
+    static pid_t made_by = 0;
+    const std::lock_guard lock{mutex};
+    auto context = made_by == ::getpid() ? shared.lock() : nullptr;
+    if (!context) {
+        context = std::make_shared<zmq::context_t>(1);
+        context->set(zmq::ctxopt::max_sockets, context->get(zmq::ctxopt::socket_limit));
+        shared = context;
+        made_by = ::getpid();
+    }
+    return context;
+}
+
+}  // namespace
+
+Result<std::unique_ptr<Shell>> Shell::start(Options options, const std::optional<Claim>& claim) {
+    ANEL_TRY(check(options));
+    auto& answer_timeout = options.timing.answer_timeout;
+    answer_timeout = std::min<std::chrono::microseconds>(answer_timeout, answer_timeout_max);
+    std::optional<Key> key;
+    if (options.key_file) key = ANEL_TRY(read_key(*options.key_file));
+    if (options.client_id.empty())
+        options.client_id = key ? fresh_client_id(*key) : fmt::format("anel-{:016x}", random_number());
+    try {
+        return std::make_unique<Shell>(std::move(options), std::move(key), claim);
+    } catch (const std::exception& error) {  // the system or libzmq has run out of threads or descriptors
+        return failure(ErrorCode::io_failed, std::string{"a client cannot start: "} + error.what());
+    }
+}
+
+Shell::Shell(Options options, std::optional<Key> key, const std::optional<Claim>& claim)
+    : options_{std::move(options)},
+      context_{shared_context()},
+      link_{*context_, std::move(key)},
+      wake_fd_{::eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC)},
+      resolver_{[this] { wake(); }},
+      session_{options_, [] { return Instance{random_number()}; }, claim} {
+    if (!wake_fd_.valid()) throw std::system_error{errno, std::generic_category()};
+    thread_ = std::thread{[this] {
+        thread_id_ = std::this_thread::get_id();
+        run();
+        thread_id_ = std::thread::id{};
+    }};
+}
+
+Shell::~Shell() { (void)close(std::chrono::milliseconds{0}, OnClose::keep_session); }
+
+// --- for the threads of the user -----------------------------------------------------------------
+
+tl::expected<Taken, Refused> Shell::push(std::span<const std::string_view> payloads, Timestamp timestamp,
+                                         Callback callback,
+                                         std::optional<std::chrono::steady_clock::time_point> awaited_until) {
+    std::unique_lock lock{mutex_};
+    auto taken = add(timestamp, payloads);
+    // A callback runs on the client's own thread. If it waited for capacity, it would wait for itself.
+    const bool in_callback = is_own_thread();
+    while (!taken && taken.error().code == Code::would_block && options_.when_full == WhenFull::block && !in_callback) {
+        const auto until = awaited_until.value_or(after(std::chrono::milliseconds::max()));
+        if (!changed_.wait_until(lock, until, [&] { return session_.has_capacity() || ended_; })) break;
+        taken = add(timestamp, payloads);
+    }
+    if (!taken) return taken;
+    if (callback) callbacks_.push_back({taken->last, std::move(callback)});
+    const bool wanted = session_.wants_step();
+    const bool alone = wanted && !in_callback && session_.sends_alone();
+    lock.unlock();
+    if (wanted && !(alone && send_alone(taken->last, awaited_until))) wake();
+    return taken;
+}
+
+Outcome Shell::send(std::string_view payload, Timestamp timestamp, std::chrono::milliseconds deadline) {
+    const auto until = end_of_wait(deadline);
+    const auto outcome = std::make_shared<std::promise<Outcome>>();
+    auto future = outcome->get_future();
+    const auto fulfil = [outcome](const Outcome& told) { outcome->set_value(told); };
+    if (const auto taken = push({&payload, 1}, timestamp, fulfil, until); !taken) return taken.error();
+    if (future.wait_until(until) == std::future_status::ready) return future.get();
+    return Unknown{last_error().value_or(ClientError{Code::timeout, "no ack came in time"})};
+}
+
+tl::expected<Taken, Refused> Shell::add(Timestamp timestamp, std::span<const std::string_view> payloads) {
+    if (auto refused = session_.refusal(payloads.front())) return tl::unexpected{std::move(*refused)};
+    const auto fits = [this](std::string_view payload) { return session_.fits(payload); };
+    const auto count = std::find_if_not(payloads.begin(), payloads.end(), fits) - payloads.begin();
+    payloads = payloads.first(static_cast<std::size_t>(count));
+    Taken taken{session_.last_ordinal().next(), {}};
+    for (const auto payload : payloads) taken.last = session_.add(timestamp, payload);
+    return taken;
+}
+
+/// Sends a message on the user's thread when nothing else is in flight, so that it does not wait until the client's own
+/// thread is awake.
+/// @param awaited_until  the caller waits for the outcome of this message, so it may as well read the ack
+/// @return false if the client's own thread has something to do.
+bool Shell::send_alone(Ordinal ordinal, std::optional<std::chrono::steady_clock::time_point> awaited_until) {
+    const std::unique_lock link{link_mutex_, std::try_to_lock};
+    if (!link || pending_input_ || !link_.is_open()) return false;
+    Actions actions;
+    {
+        const std::lock_guard lock{mutex_};
+        if (!session_.sends_alone()) return false;
+        session_.step(Ticked{}, session_time(), actions);
+        // The ack must not lead to a callback of the user: those are called on the client's own thread.
+        if (options_.on_settled || session_.unsettled_messages() > 1 || ordinal != session_.last_ordinal())
+            awaited_until.reset();
+    }
+    const SignalBlock blocked;
+    if (awaited_until) link_.mute();
+    for (const auto& action : actions) {
+        if (const auto* send = std::get_if<SendFrame>(&action)) link_.send(send->frame);
+    }
+    if (awaited_until) await_ack(*awaited_until);
+    if (pending_input_ || link_.has_reply()) return false;
+    const std::lock_guard lock{mutex_};
+    return session_.next_wakeup().value_or(Instant::max()) >= asleep_until_;
+}
+
+/// Reads the answer to a lone message. Only the usual case is handled here: it is an ack, and no other message was
+/// pushed meanwhile. Everything else is left to the client's own thread.
+void Shell::await_ack(std::chrono::steady_clock::time_point until) {
+    const auto left = std::chrono::floor<std::chrono::milliseconds>(until - std::chrono::steady_clock::now());
+    pending_input_ = link_.wait_for_reply(std::clamp(left, {}, ack_wait_max));
+    link_.unmute();
+    const auto* replied = pending_input_ ? std::get_if<Replied>(&*pending_input_) : nullptr;
+    if (replied == nullptr || !std::holds_alternative<Ack>(replied->reply)) return;
+    std::unique_lock lock{mutex_};
+    if (session_.unsettled_messages() == 1) step(*std::exchange(pending_input_, std::nullopt), std::move(lock));
+}
+
+/// A callback does not wait, because it would wait for its own thread.
+std::chrono::steady_clock::time_point Shell::end_of_wait(std::chrono::milliseconds deadline) const {
+    return after(is_own_thread() ? std::chrono::milliseconds{0} : deadline);
+}
+
+bool Shell::wait_for_capacity(std::chrono::milliseconds deadline) {
+    std::unique_lock lock{mutex_};
+    return changed_.wait_until(lock, end_of_wait(deadline), [&] { return session_.has_capacity() || ended_; });
+}
+
+bool Shell::wait_for_welcome(std::chrono::milliseconds deadline) {
+    std::unique_lock lock{mutex_};
+    return changed_.wait_until(lock, end_of_wait(deadline), [&] { return session_.was_welcomed() || ended_; });
+}
+
+bool Shell::flush(std::chrono::milliseconds deadline) {
+    std::unique_lock lock{mutex_};
+    return changed_.wait_until(lock, end_of_wait(deadline), [&] {
+        return session_.unsettled_messages() == 0 && (undelivered_ == 0 || is_own_thread());
+    });
+}
+
+bool Shell::close(std::chrono::milliseconds deadline, OnClose on_close) {
+    const auto until = end_of_wait(deadline);
+    bool done = flush(deadline);
+    if (on_close == OnClose::end_session && done) {
+        std::unique_lock lock{mutex_};
+        leave_requested_ = true;
+        wake();
+        done = changed_.wait_until(lock, until, [&] { return ended_; }) && bye_durable_;
+    }
+    {
+        const std::lock_guard lock{mutex_};
+        stopping_ = true;
+        done = done && !any_unknown_;
+    }
+    wake();
+    if (!is_own_thread()) std::call_once(joined_, [this] { thread_.join(); });
+    return done;
+}
+
+Instance Shell::instance() {
+    const std::lock_guard lock{mutex_};
+    return session_.instance();
+}
+
+std::size_t Shell::unsettled() {
+    const std::lock_guard lock{mutex_};
+    return session_.unsettled_messages();
+}
+
+bool Shell::ended() {
+    const std::lock_guard lock{mutex_};
+    return ended_;
+}
+
+std::optional<ClientError> Shell::last_error() {
+    const std::lock_guard lock{mutex_};
+    auto error = session_.last_error();
+    if (error) error->text += fmt::format(" (now at {})", session_.node());
+    return error;
+}
+
+SessionState Shell::session_state() {
+    const std::lock_guard lock{mutex_};
+    return session_.snapshot();
+}
+
+void Shell::wake() {
+    if (woken_.exchange(true)) return;
+    const std::uint64_t one = 1;
+    (void)!::write(wake_fd_.get(), &one, sizeof one);
+}
+
+// --- the client's own thread ---------------------------------------------------------------------
+
+/// The session's clock stops during callbacks. Nothing is sent or read then, and that is not the fault of the node.
+Instant Shell::session_time() const { return now() - in_callbacks_; }
+
+/// @param was_woken  its last sleep did not time out   @return -1: for ever
+int Shell::poll_milliseconds(bool was_woken) {
+    const std::lock_guard lock{mutex_};
+    if (stopping_ || session_.wants_step()) return 0;
+    const auto time = session_time();
+    asleep_until_ = session_.next_wakeup().value_or(Instant::max());
+    // A user's thread that sends a message has to wake this one, unless it wakes up before the answer is overdue.
+    if (was_woken) asleep_until_ = std::min(asleep_until_, time + options_.timing.probe_after());
+    if (asleep_until_ == Instant::max()) return -1;
+    const auto wait = std::chrono::ceil<std::chrono::milliseconds>(asleep_until_ - time).count();
+    return static_cast<int>(std::clamp<std::int64_t>(wait, 0, 60'000));
+}
+
+void Shell::run() {
+    const SignalBlock blocked;
+    std::unique_lock link{link_mutex_};
+    for (bool was_woken = false;;) {
+        step(Ticked{});
+        bool stop = false;
+        bool leave = false;
+        {
+            const std::lock_guard lock{mutex_};
+            stop = stopping_ || ended_;
+            leave = std::exchange(leave_requested_, false);
+        }
+        if (leave) step(LeaveRequested{});
+        if (stop) break;
+        const auto error = last_error();
+        outage_.update(error ? fmt::format("client '{}': {}", options_.client_id, to_text(*error)) : "", now());
+        std::array<pollfd, 2> descriptors{{{wake_fd_.get(), POLLIN, 0}, {link_.descriptor(), POLLIN, 0}}};
+        const auto wait = link_.can_receive() ? 0 : poll_milliseconds(was_woken);
+        link.unlock();
+        was_woken = ::poll(descriptors.data(), descriptors.size(), wait) != 0;
+        link.lock();
+        if (descriptors[0].revents != 0) {
+            std::uint64_t count = 0;
+            (void)!::read(wake_fd_.get(), &count, sizeof count);
+            woken_ = false;
+            if (target_node_) connect();
+        }
+        if (const auto pending = std::exchange(pending_input_, std::nullopt)) step(*pending);
+        link_.receive(replies_at_once, [this](const Input& input) { step(input); });
+    }
+    Actions actions;
+    std::unique_lock lock{mutex_};
+    session_.give_up(actions);
+    perform_all(actions, std::move(lock));
+}
+
+/// @param lock  of `mutex_`; it is released before the actions are performed
+void Shell::step(const Input& input, std::unique_lock<std::mutex> lock) {
+    auto actions = std::exchange(spare_actions_, {});
+    session_.step(input, session_time(), actions);
+    perform_all(actions, std::move(lock));
+    actions.clear();
+    spare_actions_ = std::move(actions);
+    if (const auto pending = std::exchange(pending_input_, std::nullopt)) step(*pending);
+}
+
+/// @param lock  of `mutex_`, held since the session returned these actions
+void Shell::perform_all(const Actions& actions, std::unique_lock<std::mutex> lock) {
+    for (const auto& action : actions) undelivered_ += std::holds_alternative<Settled>(action) ? 1 : 0;
+    lock.unlock();
+    for (const auto& action : actions) perform(action);
+}
+
+void Shell::connect() {
+    const auto endpoint = resolver_.endpoint_of(*target_node_);
+    if (!endpoint) {
+        pending_input_ = LookingUp{target_node_->host};
+        return;
+    }
+    target_node_.reset();
+    if (!*endpoint) {
+        pending_input_ = Disconnected{endpoint->error().message()};
+    } else if (const auto why = link_.open(**endpoint)) {
+        pending_input_ = Disconnected{"the address cannot be used: " + *why};
+    } else {
+        pending_input_ = LookedUp{};
+    }
+}
+
+void Shell::perform(const Action& action) {
+    std::visit(Overloaded{
+                   [&](const OpenLink& open) {
+                       const auto address = parse_address(open.node);
+                       if (address) {
+                           target_node_ = *address;
+                           connect();
+                       } else {
+                           pending_input_ = Disconnected{address.error().message()};
+                       }
+                   },
+                   [&](const CloseLink&) {
+                       target_node_.reset();
+                       link_.close();
+                   },
+                   [&](const SendFrame& send) { link_.send(send.frame); },
+                   [&](const Welcomed&) { changed_.notify_all(); },
+                   [&](const Settled& run) { deliver(run); },
+                   [&](const Lost& lost) { deliver_loss(lost); },
+                   [&](const Ended& end) {
+                       const std::lock_guard lock{mutex_};
+                       ended_ = true;
+                       bye_durable_ = end.bye_is_durable;
+                       changed_.notify_all();
+                   },
+               },
+               action);
+}
+
+void Shell::deliver_loss(const Lost& lost) {
+    {
+        const std::lock_guard lock{mutex_};
+        any_unknown_ = true;
+    }
+    const auto begun = now();
+    if (options_.on_lost) options_.on_lost(lost);
+    else std::fputs(fmt::format("anel: client '{}': {}\n", options_.client_id, lost.text).c_str(), stderr);
+    in_callbacks_ += now() - begun;
+}
+
+void Shell::deliver(const Settled& run) {
+    std::vector<Waiting> due;
+    {
+        const std::lock_guard lock{mutex_};
+        if (std::holds_alternative<Unknown>(run.outcome)) any_unknown_ = true;
+        const auto first = std::lower_bound(callbacks_.begin(), callbacks_.end(), run.first,
+                                            [](const Waiting& one, Ordinal ordinal) { return one.ordinal < ordinal; });
+        for (auto one = first; one != callbacks_.end() && one->ordinal <= run.last; ++one) {
+            due.push_back({one->ordinal, std::exchange(one->callback, {})});
+        }
+        while (!callbacks_.empty() && !callbacks_.front().callback) callbacks_.pop_front();
+    }
+    const auto begun = now();
+    if (options_.on_settled) options_.on_settled(run);
+    for (const auto& one : due) {
+        if (one.callback) one.callback(run.outcome_of(one.ordinal));
+    }
+    in_callbacks_ += now() - begun;
+    const std::lock_guard lock{mutex_};
+    ANEL_ASSERT(undelivered_ > 0);
+    --undelivered_;
+    changed_.notify_all();
+}
+
+}  // namespace anel::client

@@ -1,0 +1,108 @@
+// The thread, the sockets and the clock around a session. It does what the session says, and decides nothing.
+#pragma once
+
+#include <atomic>
+#include <condition_variable>
+#include <deque>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <thread>
+
+#include <zmq.hpp>
+
+#include "anel/client.hpp"
+#include "client/src/checks.hpp"
+#include "client/src/link.hpp"
+#include "client/src/outage_warning.hpp"
+#include "client/src/resolver.hpp"
+#include "client/src/session/session.hpp"
+#include "common/descriptor.hpp"
+
+namespace anel::client {
+
+class Shell {
+public:
+    /// @param claim  for the shell of a Producer
+    [[nodiscard]] static Result<std::unique_ptr<Shell>> start(Options options, const std::optional<Claim>& claim = {});
+    Shell(Options options, std::optional<Key> key, const std::optional<Claim>& claim);
+    ~Shell();
+    Shell(const Shell&) = delete;
+    Shell& operator=(const Shell&) = delete;
+
+    /// @param callback  for the last of the messages
+    /// @param awaited_until  the caller will wait for the outcome until then, so it waits no longer for capacity
+    /// @return the ordinals of the messages that were accepted: all, or those before one that is too large. An error
+    /// says why the first message was refused.
+    tl::expected<Taken, Refused> push(std::span<const std::string_view> payloads, Timestamp timestamp,
+                                      Callback callback,
+                                      std::optional<std::chrono::steady_clock::time_point> awaited_until = {});
+    Outcome send(std::string_view payload, Timestamp timestamp, std::chrono::milliseconds deadline);
+    bool wait_for_capacity(std::chrono::milliseconds deadline);
+    /// Only with a claim. @return false if it was neither welcomed nor has ended when the deadline passed.
+    bool wait_for_welcome(std::chrono::milliseconds deadline);
+    bool flush(std::chrono::milliseconds deadline);
+    bool close(std::chrono::milliseconds deadline, OnClose on_close);
+
+    const std::string& client_id() const { return options_.client_id; }
+    Instance instance();
+    std::size_t unsettled();
+    bool ended();
+    std::optional<ClientError> last_error();
+    SessionState session_state();
+
+private:
+    struct Waiting {
+        Ordinal ordinal;
+        Callback callback;  ///< empty after it was called
+    };
+
+    void run();
+    bool send_alone(Ordinal ordinal, std::optional<std::chrono::steady_clock::time_point> awaited_until);
+    void await_ack(std::chrono::steady_clock::time_point until);
+    [[nodiscard]] bool is_own_thread() const { return std::this_thread::get_id() == thread_id_; }
+    [[nodiscard]] std::chrono::steady_clock::time_point end_of_wait(std::chrono::milliseconds deadline) const;
+    void step(const Input& input) { step(input, std::unique_lock{mutex_}); }
+    void step(const Input& input, std::unique_lock<std::mutex> lock);
+    void perform_all(const Actions& actions, std::unique_lock<std::mutex> lock);
+    void perform(const Action& action);
+    void connect();
+    void deliver(const Settled& run);
+    void deliver_loss(const Lost& lost);
+    tl::expected<Taken, Refused> add(Timestamp timestamp, std::span<const std::string_view> payloads);
+    void wake();
+    int poll_milliseconds(bool was_woken);
+    [[nodiscard]] Instant session_time() const;
+
+    const Options options_;
+    /// The client's own thread holds it, except while it sleeps. It guards everything that `mutex_` does not. User
+    /// threads only try_lock it, so a callback, which runs under it, blocks nobody.
+    std::mutex link_mutex_;
+    std::shared_ptr<zmq::context_t> context_;
+    Link link_;
+    Descriptor wake_fd_;
+    std::atomic<bool> woken_{false};
+    Resolver resolver_;
+    std::optional<Endpoint> target_node_;  ///< the node to connect to, while its name is being looked up
+    Instant asleep_until_{};               ///< the client's own thread wakes up by then, in the session's time
+    Duration in_callbacks_{};              ///< how long all callbacks have taken
+    std::optional<Input> pending_input_;   ///< what connect() or await_ack() found out, for the session's next step
+    OutageWarning outage_{options_.on_warning};
+    Actions spare_actions_;  ///< empty between two steps; kept for its capacity
+
+    std::mutex mutex_;  ///< guards everything below
+    std::condition_variable changed_;
+    Session session_;
+    std::deque<Waiting> callbacks_;  ///< in the order of ordinals
+    std::size_t undelivered_ = 0;    ///< runs of outcomes that callbacks have not received yet
+    bool leave_requested_ = false;
+    bool stopping_ = false;
+    bool ended_ = false;
+    bool bye_durable_ = false;
+    bool any_unknown_ = false;                ///< the outcome of some message was Unknown, or it was Lost
+    std::atomic<std::thread::id> thread_id_;  ///< set while it runs; close() changes `thread_` itself
+    std::once_flag joined_;
+    std::thread thread_;
+};
+
+}  // namespace anel::client

@@ -1,0 +1,67 @@
+#include "ring/node/ack_timer.hpp"
+
+#include <algorithm>
+#include <functional>
+#include <optional>
+
+namespace anel {
+namespace {
+
+/// After this time another client can use the entry in the table: the client that had it has probably gone.
+constexpr Duration sample_age_max = std::chrono::seconds{10};
+
+std::uint64_t hash_of(std::string_view name) {
+    return std::max<std::uint64_t>(std::hash<std::string_view>{}(name), 1);  // 0 marks a free entry
+}
+
+}  // namespace
+
+void AckTimer::arrived(const ClientArrived& arrived, Instant now, Histogram& batches) {
+    const auto frame = arrived.frame.bytes();
+    if (is_plain_text(frame)) {
+        batches.observe(1);
+        begin(hash_of(arrived.connection.routing_id), 0, now);
+        return;
+    }
+    // Only the head of the frame is read here. The core will check the rest.
+    const auto request = decode_taken(frame);
+    if (const auto* push = request ? std::get_if<PushRequest>(&*request) : nullptr) {
+        batches.observe(push->count);
+        begin(hash_of(push->client_id), push->last().value, now);
+    }
+}
+
+void AckTimer::replied(const ReplyClient& reply, Instant now, Histogram& latencies) {
+    std::visit(Overloaded{
+                   [&](const Ack& ack) { end(hash_of(ack.client_id), ack.last.value, now, latencies); },
+                   [&](const TextOk&) { end(hash_of(reply.connection.routing_id), 0, now, latencies); },
+                   // After these answers the client sends the push again, which is not timed as the same one.
+                   [&](const Welcome& welcome) { forget(hash_of(welcome.client_id)); },
+                   [&](const Busy& busy) { forget(hash_of(busy.client_id)); },
+                   [&](const Reject& reject) { forget(hash_of(reject.client_id)); },
+                   [&](const TextError&) { forget(hash_of(reply.connection.routing_id)); },
+                   [](const Byed&) {},
+                   [](const NodesReply&) {},
+                   [](const StatusReply&) {},
+               },
+               reply.reply);
+}
+
+void AckTimer::begin(std::uint64_t who, std::uint64_t last, Instant now) {
+    auto& sample = sample_of(who);
+    if (sample.who == 0 || now - sample.since > sample_age_max) sample = {who, last, now};
+}
+
+void AckTimer::end(std::uint64_t who, std::uint64_t last, Instant now, Histogram& latencies) {
+    auto& sample = sample_of(who);
+    if (sample.who != who || last < sample.last) return;
+    latencies.observe(static_cast<std::uint64_t>((now - sample.since).count()));
+    sample = {};
+}
+
+void AckTimer::forget(std::uint64_t who) {
+    auto& sample = sample_of(who);
+    if (sample.who == who) sample = {};
+}
+
+}  // namespace anel

@@ -1,0 +1,149 @@
+#include "ring/node/cursor_checks.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <chrono>
+#include <memory>
+#include <utility>
+
+#include "ring/services/reading/folder_reader.hpp"
+
+namespace anel {
+namespace {
+
+constexpr std::size_t shown_hellos_max = 4096;
+constexpr std::uint64_t show_again_after_ms = 100;
+/// The folder stays open for this long after a check. An open file keeps its space after the ring has deleted it.
+constexpr std::chrono::seconds folder_open_for{1};
+/// After this time without an answer the client is sent to another node. That says nothing about its cursor.
+constexpr std::chrono::seconds catch_up_timeout{1};
+constexpr std::chrono::milliseconds catch_up_pause{1};
+
+Reject unchecked(const HelloRequest& hello, const ReadError& error) {
+    return {hello.client_id, {}, RejectCode::no_ring, "this node cannot read its folder: " + error.text};
+}
+
+/// None: the ledger contains the cursor of this hello.
+/// @param reader  has every round that was decided when the hello came
+std::optional<Reject> refusal_of_cursor(const HelloRequest& hello, FolderReader& reader) {
+    const auto& cursor = hello.cursor;
+    // A ledger has no record of its successors. But if it is a ring's first, every related ledger is one.
+    if (const auto& own = reader.identity(); cursor.ledger != own.id && own.ancestors.front().id == LedgerId{}) {
+        return Reject{hello.client_id,
+                      {},
+                      RejectCode::other_ledger,
+                      fmt::format("this node runs on a folder from before a restore: it has ledger {:016x}, and the "
+                                  "client {:016x}",
+                                  own.id.value, cursor.ledger.value)};
+    }
+    // A snapshot that was restored before the adoption may have lost earlier messages, too.
+    if (const auto left = reader.identity().left(cursor.ledger); left && *left < cursor.sequence) {
+        return Reject{hello.client_id, ClientSequence{left->value + 1}, RejectCode::other_history,
+                      fmt::format("anel repair --adopt has continued the ledger after sequence {}: at least what was "
+                                  "acked to this client with {} is no longer in it",
+                                  left->value, sequences_text(left->next(), cursor.sequence))};
+    }
+    if (cursor.sequence <= reader.end()) {
+        // The hash chain continues across an adoption, so the id of a related ledger does not matter.
+        const auto found = reader.read({{}, cursor.sequence, cursor.hash}, 0);
+        // If the index has lost this entry, no node will ever know more. The client still compares its session.
+        if (found || found.error().fault == ReadFault::damaged) return std::nullopt;
+        if (found.error().fault != ReadFault::other_history) return unchecked(hello, found.error());
+    }
+    // A cursor without a hash is left over from an earlier loss. The message there may be another client's.
+    const auto gone = cursor.hash == 0
+                          ? fmt::format(
+                                "the ledger ends before sequence {}, so more of what was acked to this client "
+                                "may be gone",
+                                cursor.sequence.value)
+                          : fmt::format(
+                                "the message that was acked to this client with sequence {} is no longer in "
+                                "the ledger, and earlier ones may be gone too",
+                                cursor.sequence.value);
+    return Reject{hello.client_id, {}, RejectCode::other_history, "a backup or a snapshot was restored: " + gone};
+}
+
+}  // namespace
+
+CursorChecks::CursorChecks(std::filesystem::path folder, LedgerId ledger, LedgerThread* remote)
+    : folder_{std::move(folder)}, ledger_{ledger}, remote_{remote}, thread_{[this](const std::stop_token& stop) {
+          run(stop);
+      }} {}
+
+bool CursorChecks::takes(const ClientArrived& arrived) {
+    auto hello = decode_hello_with_cursor(arrived.frame.bytes());
+    if (!hello) return false;
+    if (!are_related(hello->cursor.ledger, ledger_)) {
+        auto text = fmt::format("this node is of another ring: it has ledger {:016x}, and the client {:016x}",
+                                ledger_.value, hello->cursor.ledger.value);
+        verdicts_.put(
+            ReplyClient{arrived.connection, Reject{hello->client_id, {}, RejectCode::other_ledger, std::move(text)}});
+        return true;
+    }
+    if (hello->cursor.sequence == Sequence{}) return false;
+    const std::lock_guard lock{mutex_};
+    if (waiting_.size() < shown_hellos_max) waiting_.push_back({arrived, std::move(*hello)});
+    else verdicts_.put(ReplyClient{arrived.connection, Busy{hello->client_id, {}, show_again_after_ms}});
+    came_.notify_one();
+    return true;
+}
+
+void CursorChecks::run(const std::stop_token& stop) {
+    const auto any_waits = [this] { return !waiting_.empty(); };
+    std::unique_lock lock{mutex_};
+    while (came_.wait(lock, stop, any_waits) && !stop.stop_requested()) {
+        auto reader = std::make_unique<FolderReader>(folder_, Reach::decided);
+        do {
+            auto hellos = std::exchange(waiting_, {});
+            lock.unlock();
+            judge(*reader, std::move(hellos));
+            lock.lock();
+        } while (came_.wait_for(lock, stop, folder_open_for, any_waits) && !stop.stop_requested());
+        lock.unlock();  // closing a deleted file may take long
+        reader.reset();
+        lock.lock();
+    }
+}
+
+void CursorChecks::judge(FolderReader& reader, std::vector<Shown> hellos) {
+    const auto is_beyond = [&](const Shown& one) { return one.hello.cursor.sequence > reader.end(); };
+    const bool may_be_behind = remote_ != nullptr && reader.refresh() && std::ranges::any_of(hellos, is_beyond);
+    const bool is_behind = remote_ != nullptr && !(may_be_behind && catch_up(reader));
+    for (auto& one : hellos) {
+        std::optional<Reject> refusal;
+        if (const auto refreshed = reader.refresh(one.hello.cursor.sequence); !refreshed) {
+            refusal = unchecked(one.hello, refreshed.error());
+        } else if (reader.identity().id != ledger_) {
+            // The reader opens the folder by its path. This node exits as soon as it checks that path itself.
+            refusal = Reject{one.hello.client_id, {}, RejectCode::no_ring, "the folder of this node was replaced"};
+        } else if (is_behind && is_beyond(one)) {
+            refusal = Reject{one.hello.client_id,
+                             {},
+                             RejectCode::ledger_away,
+                             "this node cannot find out now where the ledger ends; try another one"};
+        } else {
+            refusal = refusal_of_cursor(one.hello, reader);
+        }
+        if (refusal) verdicts_.put(ReplyClient{one.arrived.connection, std::move(*refusal)});
+        else verdicts_.put(std::move(one.arrived));
+    }
+}
+
+bool CursorChecks::catch_up(FolderReader& reader) {
+    const auto until = std::chrono::steady_clock::now() + catch_up_timeout;
+    // The answer to an earlier question may be older than these hellos, so we wait for it and discard it.
+    if (last_round_.valid() && last_round_.wait_until(until) != std::future_status::ready) return false;
+    asked_ = std::make_shared<std::promise<Round>>();
+    last_round_ = asked_->get_future();
+    remote_->ask(FindLastRound{asked_});
+    if (last_round_.wait_until(until) != std::future_status::ready) return false;
+    const Round last = last_round_.get();
+    while (reader.refresh() && std::chrono::steady_clock::now() < until) {
+        if (reader.last_round() >= last) return true;
+        std::this_thread::sleep_for(catch_up_pause);
+    }
+    return false;
+}
+
+}  // namespace anel

@@ -1,0 +1,359 @@
+#include "ring/node/daemon.hpp"
+
+#include <spdlog/spdlog.h>
+
+#include <algorithm>
+
+#include "ring/core/version.hpp"
+#include "ring/os/clock.hpp"
+
+namespace anel {
+namespace {
+
+/// A cycle reads this much from clients at most. Then it reads from the other nodes again.
+constexpr std::size_t client_bytes_per_cycle = 4 * 1024 * 1024;
+/// A `status` or `nodes` request is never longer, however it is packed. Longer frames are not decoded twice.
+constexpr std::size_t question_bytes_max = 32;
+constexpr std::chrono::milliseconds close_linger{200};
+constexpr std::chrono::seconds check_folder_every{1};
+
+}  // namespace
+
+Daemon::Daemon(Parts parts, NodeId self, limits::ClientLimits limits, Texts texts)
+    : parts_{parts}, ledger_{parts.ledger}, self_{self}, limits_{limits}, texts_{std::move(texts)}, observer_{self} {}
+
+Ending Daemon::run() {
+    reload_keys();
+    step(Ticked{});
+    while (!ending_) run_cycle();
+    if (ending_->exit_code == 0) {
+        read_register();  // so that nothing lingers for nodes that have already ended
+        parts_.transport.finish(close_linger);
+    }
+    return *ending_;
+}
+
+void Daemon::run_cycle() {
+    auto until = std::min(parts_.node.next_wakeup().value_or(check_folder_at_), check_folder_at_);
+    if (reload_keys_at_) until = std::min(until, *reload_keys_at_);
+    if (pause_) until = std::min(until, pause_->poll_at);
+    parts_.transport.wait(until - steady_now(), {{parts_.signals.descriptor(), &ready_.signals},
+                                                 {parts_.answers.descriptor(), &ready_.answers},
+                                                 {parts_.cursor_checks.verdicts().descriptor(), &ready_.cursor_checks},
+                                                 {parts_.report_requests.descriptor(), &ready_.report_requests},
+                                                 {parts_.nodes.descriptor(), &ready_.nodes},
+                                                 {parts_.keys_descriptor, &ready_.keys},
+                                                 {parts_.transport.refusals().descriptor(), &ready_.refusals}});
+    if (check_folder_at_ <= steady_now()) check_folder();  // first, because the node may have slept
+    if (ending_) return;
+    if (ready_.keys || (reload_keys_at_ && *reload_keys_at_ <= steady_now())) reload_keys();
+    if (const auto signal = ready_.signals ? parts_.signals.take() : ""; !signal.empty()) stop_asked(signal);
+    if (ready_.answers) take_answers();
+    if (pause_) check_free_space();
+    if (ending_) return;
+    if (ready_.nodes && parts_.nodes.take_changes()) step(sign_on_and_read());
+    arrived_.clear();
+    parts_.transport.receive_from_ring(arrived_);
+    if (parts_.transport.newcomer_waits()) read_register();
+    for (auto& input : arrived_) {
+        if (!is_from_stranger(input)) step(std::move(input));
+    }
+    if (ready_.cursor_checks) take_verdicts();
+    take_clients();
+    // Only now, because one of the inputs above may be what the timeout waited for.
+    if (const auto wakeup = parts_.node.next_wakeup(); wakeup && *wakeup <= steady_now()) step(Ticked{});
+    if (unsynced_) {
+        sync(true);
+        take_answers();  // if this thread has synced, the acks leave at once
+        sync(false);     // rounds that the core decided in response
+    }
+    observer_.saw(parts_.transport.counters(), steady_now());
+    if (ready_.refusals) {
+        for (const auto& line : parts_.transport.refusals().take_lines()) spdlog::warn("{}", line);
+    }
+    if (parts_.transport.metrics_asked()) parts_.transport.tell_metrics(texts_.metrics(report()));
+    if (ready_.report_requests) {
+        if (parts_.ledger_thread != nullptr) read_register();  // nothing announces that a machine has fallen silent
+        const auto for_all = report();
+        for (auto& request : parts_.report_requests.take()) request.set_value(for_all);
+    }
+}
+
+void Daemon::check_folder() {
+    check_folder_at_ = steady_now() + check_folder_every;
+    if (const auto same = parts_.check_path(); !same) return end(same.error());
+    if (parts_.reload_rotation) parts_.node.set_rotation(parts_.reload_rotation());
+}
+
+void Daemon::reload_keys() {
+    const auto keys = parts_.read_keys();
+    const auto for_clients = parts_.transport.clients_are(keys);
+    parts_.tell_feed(keys);
+    serves_keys_ = for_clients && (!keys.needed || !keys.clients.empty());
+    const auto error = for_clients ? "" : for_clients.error().message();
+    if (!error.empty() && error != keys_error_) spdlog::error("clients cannot be served here: {}", error);
+    keys_error_ = error;
+    const bool is_open = parts_.transport.is_open();
+    if (is_open && !was_open_) {
+        spdlog::warn("anyone who can reach {} may push, because no client has a key (anel key new)",
+                     parts_.transport.registration().clients);
+    }
+    was_open_ = is_open;
+    reload_keys_at_.reset();
+    if (!keys.certain || !error.empty()) reload_keys_at_ = steady_now() + std::chrono::seconds{1};
+}
+
+void Daemon::read_register() {
+    const auto before = parts_.nodes.known();
+    parts_.transport.nodes_are(parts_.nodes.refresh());
+    if (parts_.nodes.known() == before) return;
+    tell_clients();
+    const auto logged = std::exchange(mismatches_, protocol_mismatches(parts_.nodes.known()));
+    for (const auto& line : mismatches_) {
+        if (std::ranges::find(logged, line) == logged.end()) spdlog::warn("{}", line);
+    }
+}
+
+bool Daemon::tell_nodes(const Connection& client) {
+    NodesReply told{parts_.ledger.id(), {}};
+    for (const auto& [id, node] : parts_.nodes.known()) told.nodes.push_back(node.clients);
+    return parts_.transport.perform(ReplyClient{client, std::move(told)});
+}
+
+void Daemon::tell_clients() {
+    std::erase_if(listeners_, [&](const Connection& client) { return !tell_nodes(client); });
+    listeners_max_ = 2 * listeners_.size() + 1024;
+}
+
+/// Signs on in the register, which is how other nodes first see a node that starts, and then reads the register.
+LivingNodes Daemon::sign_on_and_read() {
+    if (const auto signed_on = parts_.nodes.sign_on(parts_.transport.registration()); !signed_on)
+        end(signed_on.error());
+    read_register();
+    LivingNodes found{{}, parts_.nodes.beats()};
+    for (const auto& [id, node] : parts_.nodes.known()) found.nodes.insert(id);
+    return found;
+}
+
+bool Daemon::is_from_stranger(const Input& input) {
+    const auto* arrived = std::get_if<ControlArrived>(&input);
+    if (arrived == nullptr) return false;
+    const auto is_known = [&] {
+        const auto node = parts_.nodes.known().find(arrived->from);
+        return node != parts_.nodes.known().end() && node->second.incarnation == arrived->incarnation;
+    };
+    if (is_known()) return false;
+    read_register();  // it may have started since
+    return !is_known();
+}
+
+void Daemon::take_answers() {
+    for (auto& answer : parts_.answers.take()) {
+        if (pause_) break;
+        if (!answer) return end(answer.error());
+        step(std::move(*answer));
+    }
+}
+
+void Daemon::take_clients() {
+    if (!parts_.transport.clients_waiting()) return;
+    for (std::size_t bytes = 0; bytes < client_bytes_per_cycle && !ending_;) {
+        auto arrived = parts_.transport.next_from_client();
+        if (!arrived) break;
+        bytes += arrived->frame.size();
+        if (answer_question(*arrived)) continue;
+        if (pause_) refuse_while_paused(*arrived);
+        else if (!parts_.cursor_checks.takes(*arrived)) step(std::move(*arrived));
+    }
+    // All clients that asked in this cycle get one text: writing it takes as long as accepting a batch of messages.
+    if (status_asked_.empty()) return;
+    const auto text = texts_.status(report());
+    for (const auto& client : std::exchange(status_asked_, {})) {
+        parts_.transport.perform(ReplyClient{client, StatusReply{text}});
+    }
+}
+
+void Daemon::take_verdicts() {
+    for (auto& verdict : parts_.cursor_checks.verdicts().take()) {
+        auto* hello = std::get_if<ClientArrived>(&verdict);
+        if (hello == nullptr) parts_.transport.perform(std::get<ReplyClient>(verdict));
+        else if (pause_) refuse_while_paused(*hello);
+        else step(std::move(*hello));
+    }
+}
+
+bool Daemon::answer_question(const ClientArrived& arrived) {
+    const auto frame = arrived.frame.bytes();
+    if (is_plain_text(frame) || frame.size() > question_bytes_max) return false;
+    const auto request = decode_request(frame, limits_);
+    if (!request) return false;
+    if (std::holds_alternative<StatusRequest>(*request)) {
+        status_asked_.push_back(arrived.connection);
+    } else if (std::holds_alternative<NodesRequest>(*request)) {
+        (void)tell_nodes(arrived.connection);
+        if (arrived.connection.takes_news()) listeners_.insert(arrived.connection);
+        if (listeners_.size() > listeners_max_) tell_clients();  // which forgets those that are gone
+    } else {
+        return false;
+    }
+    return true;
+}
+
+Report Daemon::report() const {
+    auto node = parts_.node.status();
+    if (node.readiness == Readiness::ready && !serves_keys_) node.readiness = Readiness::no_keys;
+    if (node.readiness == Readiness::ready && parts_.transport.has_stale_keys()) node.readiness = Readiness::no_ledger;
+    auto warnings = mismatches_;
+    if (pause_) {
+        node.leaving = false;
+        node.readiness = Readiness::no_space;
+        warnings.push_back(pause_->why);
+    }
+    if (!keys_error_.empty()) warnings.push_back("clients cannot be served here: " + keys_error_);
+    return {std::move(node),
+            parts_.ledger.id(),
+            observer_.counters(),
+            observer_.histograms(),
+            parts_.node.held_token().value_or(observer_.token()),
+            observer_.views(),
+            parts_.transport.counters(),
+            parts_.transport.refusals().counters(),
+            parts_.nodes.known(),
+            parts_.transport.keys_needed(),
+            parts_.transport.is_open(),
+            std::move(warnings)};
+}
+
+void Daemon::step(Input input) {
+    pending_.push_back(std::move(input));
+    while (!pending_.empty() && !ending_) {
+        auto next = std::move(pending_.front());
+        pending_.pop_front();
+        if (auto* arrived = std::get_if<LinkArrived>(&next); arrived != nullptr) {
+            if (auto* token = std::get_if<Token>(&arrived->message)) fetch_bids(*token, self_, parts_.bids);
+        }
+        const auto now = moment_now();
+        observer_.saw(next, now);
+        const bool may_change_view = observer_.may_change_view(next);
+        auto actions = parts_.node.step(next, now);
+        for (auto& action : actions) {
+            observer_.saw(action, now);
+            std::visit([this](auto& one) { perform(one); }, action);
+            if (ending_) break;
+        }
+        if (may_change_view && !pause_) observer_.after(parts_.node.status(), now);
+    }
+}
+
+void Daemon::end(const Error& error) {
+    if (ending_ || pause_) return;
+    if (error.code == ErrorCode::disk_full && parts_.space_check && !told_to_stop_) return pause(error);
+    ending_ = ending_of(error);
+    if (error.code == ErrorCode::id_taken && parts_.may_change_id && !told_to_stop_) {
+        spdlog::warn("another node has this id, too, so this one takes another id");
+        ending_ = Ending{begin_again, {}};
+    }
+}
+
+void Daemon::stop_asked(const std::string& signal) {
+    spdlog::info("told to stop by {}{}", signal, pause_ ? "" : ": finishing the accepted messages");
+    if (pause_) ending_ = Ending{};
+    else if (!std::exchange(told_to_stop_, true)) step(LeaveAsked{});
+}
+
+void Daemon::pause(const Error& cause) {
+    pause_ = Pause{parts_.space_check->warning(cause), steady_now() + SpaceCheck::poll_interval};
+    spdlog::error("{}", pause_->why);
+    parts_.tell_paused();
+    // Without its ledger the core cannot finish what it has accepted. Asked twice, it does not wait for that.
+    step(LeaveAsked{});
+    step(LeaveAsked{});
+}
+
+void Daemon::check_free_space() {
+    if (ending_ || steady_now() < pause_->poll_at) return;
+    pause_->poll_at = steady_now() + SpaceCheck::poll_interval;
+    if (!parts_.space_check->is_there()) return;
+    spdlog::info("there is free space again");
+    ending_ = Ending{begin_again, {}};
+}
+
+void Daemon::refuse_while_paused(const ClientArrived& arrived) {
+    const auto text = with_slow_reader("the disk of this machine is full; try another node");
+    const auto refuse = [&](std::string_view client_id, ClientSequence first) {
+        parts_.transport.perform(
+            ReplyClient{arrived.connection, Reject{std::string{client_id}, first, RejectCode::disk_full, text}});
+    };
+    if (is_plain_text(arrived.frame.bytes())) {
+        parts_.transport.perform(ReplyClient{arrived.connection, TextError{RejectCode::disk_full, text}});
+    } else if (const auto request = decode_request(arrived.frame.bytes(), limits_)) {
+        std::visit(Overloaded{[&](const PushRequest& push) { refuse(push.client_id, push.first); },
+                              [&](const HelloRequest& hello) { refuse(hello.client_id, {}); },
+                              [&](const ByeRequest& bye) { refuse(bye.client_id, {}); }, [](const auto&) {}},
+                   *request);
+    } else {
+        refuse(request.error().client_id, request.error().sequence);
+    }
+}
+
+void Daemon::sync(bool is_idle) {
+    const auto written = std::exchange(unsynced_, std::nullopt);
+    if (written) ask_ledger(SyncRounds{written->segment, written->round, is_idle});
+}
+
+void Daemon::perform(SendLink& action) {
+    sync(false);  // runs on another thread while the token makes its lap
+    if (action.spill_bid) spill_bid(std::get<Token>(action.message), self_, parts_.bids);
+    parts_.transport.perform(action);
+}
+/// Only a client that listens for the living nodes is told of the holder, which is named as in that list.
+void Daemon::perform(ReplyClient& action) {
+    auto* ack = std::get_if<Ack>(&action.reply);
+    const auto holder = ack != nullptr ? parts_.node.holder_hint() : std::nullopt;
+    if (holder && listeners_.contains(action.connection)) {
+        const auto& living = parts_.nodes.known();
+        if (const auto found = living.find(*holder); found != living.end()) ack->holder = found->second.clients;
+    }
+    const auto explain = [this](auto* refusal) {
+        if (refusal != nullptr && refusal->code == RejectCode::disk_full)
+            refusal->text = with_slow_reader(refusal->text);
+    };
+    explain(std::get_if<Reject>(&action.reply));
+    explain(std::get_if<TextError>(&action.reply));
+    parts_.transport.perform(action);
+}
+std::string Daemon::with_slow_reader(std::string text) const {
+    const auto held = parts_.space_held();
+    return held.empty() ? text : text + "; " + held;
+}
+void Daemon::perform(const BindLink& action) { pending_.emplace_back(parts_.transport.perform(action, steady_now())); }
+void Daemon::perform(const ReadRegister&) { pending_.emplace_back(sign_on_and_read()); }
+void Daemon::perform(const Beat&) { parts_.nodes.beat(); }
+void Daemon::perform(const SignOff&) { parts_.nodes.sign_off(); }
+
+void Daemon::ask_ledger(LedgerAction action) {
+    // No node takes part in an epoch without one of these two.
+    if (std::holds_alternative<AskGrant>(action) || std::holds_alternative<CatchUp>(action)) {
+        check_folder();
+        if (!ending_) ask_ledger(CheckContains{parts_.node.status().tip});
+        if (ending_) return;
+    }
+    if (parts_.ledger_thread != nullptr) return parts_.ledger_thread->ask(std::move(action));
+    auto answer = ledger_.perform(std::move(action));
+    if (!answer) return end(answer.error());
+    if (*answer) pending_.push_back(std::move(**answer));
+}
+
+void Daemon::perform(const MakeDurable& action) {
+    // What a remote ledger has decided is on the disks of most of its machines.
+    if (parts_.ledger_thread != nullptr) pending_.emplace_back(BecameDurable{action.round});
+    else unsynced_ = action;
+}
+
+void Daemon::perform(const WriteCheckpoint&) { ask_ledger(parts_.node.snapshot()); }
+void Daemon::perform(const Stop&) {
+    if (pause_) parts_.transport.close_links();
+    else ending_ = Ending{};
+}
+
+}  // namespace anel

@@ -1,0 +1,118 @@
+#include "ring/node/ledger_calls.hpp"
+
+#include <spdlog/spdlog.h>
+
+#include "common/try.hpp"
+#include "ring/os/clock.hpp"
+
+namespace anel {
+
+LedgerCalls::Outcome LedgerCalls::perform(LedgerAction action) {
+    return std::visit(Overloaded{
+                          [&](AskGrant& ask) { return grant(ask); },
+                          [&](DecideRound& round) { return decide(round); },
+                          [&](CatchUp& catch_up) -> Outcome {
+                              auto history = ANEL_TRY(ledger_.read(catch_up.applied));
+                              return CaughtUp{std::move(history)};
+                          },
+                          [&](RotateSegment& rotate) -> Outcome {
+                              const auto rotated = ledger_.rotate(rotate.current, rotate.last, rotate.new_output);
+                              if (!rotated) return refuse_round("no new segment can be made", rotated.error());
+                              return Rotated{*rotated};
+                          },
+                          [&](ReadSegmentState& read) -> Outcome {
+                              const auto state = ANEL_TRY(ledger_.segment_state(read.segment));
+                              return SegmentStateRead{read.segment, state};
+                          },
+                          [&](CheckFreeSpace& check) -> Outcome {
+                              return ledger_.has_free_space(check.bytes) ? std::optional<Input>{FreeSpaceFound{}}
+                                                                         : std::nullopt;
+                          },
+                          [&](SyncRounds& sync) -> Outcome {
+                              ledger_.sync(sync.segment, sync.round, sync.is_idle);
+                              return std::nullopt;
+                          },
+                          [&](CheckContains& check) -> Outcome {
+                              ANEL_TRY(ledger_.check_contains(check.known));
+                              return std::nullopt;
+                          },
+                          [&](FindLastRound& find) -> Outcome {
+                              const auto state = ANEL_TRY(ledger_.segment_state({}));
+                              find.found->set_value(state.decided);
+                              return std::nullopt;
+                          },
+                          [&](Snapshot& snapshot) -> Outcome {
+                              ledger_.checkpoint(std::move(snapshot));
+                              return std::nullopt;
+                          },
+                      },
+                      action);
+}
+
+LedgerCalls::Outcome LedgerCalls::grant(const AskGrant& action) {
+    const auto granted = ledger_.grant(action.highest_named);
+    const bool disk_full = !granted && granted.error().code == ErrorCode::disk_full;
+    if (disk_full) {
+        log_refusal("no epoch can be granted", granted.error());
+    } else if (!granted && granted.error().code != ErrorCode::newer_epoch &&
+               granted.error().code != ErrorCode::fenced) {
+        return tl::unexpected{granted.error()};
+    }
+    // Only a refusal that needs the operator has a hint.
+    if (!granted && !disk_full && !granted.error().hint.text.empty()) {
+        log_refusal("no epoch can be granted", granted.error());
+    }
+    auto history = ANEL_TRY(ledger_.read(action.applied));
+    if (!granted) return GrantRefused{history.tip.epoch, disk_full};
+    return Granted{*granted, std::move(history)};
+}
+
+LedgerCalls::Outcome LedgerCalls::decide(DecideRound& action) {
+    const auto done = ledger_.commit(action.segment, std::move(action.record));
+    if (done) return RoundWritten{ledger_.committed_hash()};
+    // NOLINTNEXTLINE(bugprone-use-after-move): nothing was written, so the record is unchanged
+    if (done.error().code == ErrorCode::output_full) return OutputFull{std::move(action.record)};
+    return refuse_round("a round was refused", done.error());
+}
+
+LedgerCalls::Outcome LedgerCalls::refuse_round(std::string_view what, const Error& error) {
+    if (error.code == ErrorCode::fenced) return RoundRefused{DecideRefusal::fenced};
+    if (error.code != ErrorCode::disk_full) return tl::unexpected{error};
+    log_refusal(what, error);
+    return RoundRefused{DecideRefusal::disk_full};
+}
+
+void LedgerCalls::log_refusal(std::string_view what, const Error& error) {
+    if (refusal_log_.may_log(steady_now())) spdlog::warn("{}: {}", what, error.message());
+}
+
+LedgerThread::LedgerThread(Ledger& ledger, Mailbox<Result<Input>>& answers)
+    : ledger_{ledger}, calls_{ledger}, answers_{answers}, thread_{[this](const std::stop_token& stop) { run(stop); }} {}
+
+LedgerThread::~LedgerThread() {
+    thread_.request_stop();
+    ledger_.stop();
+}
+
+void LedgerThread::ask(LedgerAction action) {
+    {
+        const std::lock_guard lock{mutex_};
+        questions_.push_back(std::move(action));
+    }
+    asked_.notify_one();
+}
+
+void LedgerThread::run(const std::stop_token& stop) {
+    std::unique_lock lock{mutex_};
+    while (asked_.wait(lock, stop, [this] { return !questions_.empty(); }) && !stop.stop_requested()) {
+        auto question = std::move(questions_.front());
+        questions_.pop_front();
+        lock.unlock();
+        auto answer = calls_.perform(std::move(question));
+        if (!answer) answers_.put(tl::unexpected{std::move(answer.error())});
+        else if (*answer) answers_.put(std::move(**answer));
+        lock.lock();
+    }
+}
+
+}  // namespace anel

@@ -1,0 +1,113 @@
+// Watches the inputs and actions of the core. It counts them for the metrics, and logs each view change with its
+// reason.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "ring/core/io.hpp"
+#include "ring/core/node.hpp"
+#include "ring/node/ack_timer.hpp"
+#include "ring/transport/counters.hpp"
+
+namespace anel {
+
+struct RingCounters {
+    std::uint64_t tokens_received = 0;
+    std::uint64_t rounds_decided = 0;
+    std::uint64_t messages_decided = 0;
+    std::uint64_t output_bytes = 0;
+    std::uint64_t rounds_fenced = 0;
+    std::uint64_t rounds_disk_full = 0;
+    std::uint64_t grants = 0;
+    std::uint64_t grants_refused = 0;
+    std::uint64_t views = 0;
+    std::uint64_t client_frames = 0;
+    std::uint64_t acks = 0;
+    std::uint64_t rejects = 0;
+    std::uint64_t unusable = 0;  ///< requests that were malformed or too large
+    std::uint64_t busys = 0;
+    std::uint64_t checkpoints = 0;
+};
+
+struct RingHistograms {
+    Histogram ack_us;          ///< from the arrival of a push to its ack
+    Histogram lap_us;          ///< from sending the token with an open round to its return
+    Histogram round_messages;  ///< in each round that this node decided
+    Histogram batch_messages;  ///< in each push that came to this node
+};
+
+/// A view that this node entered, and why the view before it ended.
+struct ViewSeen {
+    Epoch epoch;
+    NodeId coordinator;
+    std::vector<NodeId> members;
+    std::string why;
+    std::int64_t wall_us = 0;
+};
+
+/// Limits a kind of log line to one every few seconds.
+class LogLimit {
+public:
+    /// Asks whether a line may be logged now. @return the number of lines left out since the last one, or none if this
+    /// one must be left out, too.
+    [[nodiscard]] std::optional<std::uint64_t> may_log(Instant now);
+
+private:
+    std::optional<Instant> logged_at_;
+    std::uint64_t held_back_ = 0;
+};
+
+class Observer {
+public:
+    explicit Observer(NodeId self) : self_{self} {}
+    void saw(const Input& input, Moment now);
+    void saw(const Action& action, Moment now);
+    /// Logs the connections that were cut and the messages that were dropped since the last such line.
+    void saw(const TransportCounters& counters, Instant now);
+    /// Call this after a step for whose input may_change_view() was true.
+    void after(const NodeStatus& status, Moment now);
+    /// Whether this input can change the view. Most inputs cannot, and for them the status need not be checked.
+    [[nodiscard]] bool may_change_view(const Input& input) const;
+    [[nodiscard]] const RingCounters& counters() const { return counters_; }
+    [[nodiscard]] const RingHistograms& histograms() const { return histograms_; }
+    /// The token as it was when this node last received or sent it.
+    [[nodiscard]] const TokenSeen& token() const { return token_; }
+    /// The latest views, the newest last.
+    [[nodiscard]] const std::deque<ViewSeen>& views() const { return views_; }
+
+private:
+    void token_came(const Token& token, Instant now);
+    void token_goes(const Token& token, Instant now);
+    void client_refused(RejectCode code, const std::string& text, Instant now);
+
+    /// The round that the ledger was asked to decide.
+    struct Deciding {
+        std::uint64_t messages = 0;
+        std::uint64_t bytes = 0;
+    };
+
+    NodeId self_;
+    RingCounters counters_;
+    Deciding deciding_;
+    RingHistograms histograms_;
+    AckTimer ack_timer_;
+    TokenSeen token_;
+    std::optional<Instant> lap_began_;
+    std::deque<ViewSeen> views_;
+    TransportCounters logged_;  ///< each counter as it was at the last log line about it
+    LogLimit guard_log_;
+    LogLimit dropped_log_;
+    LogLimit refused_log_;
+    std::string reason_ = "start";  ///< the latest event that can end a view
+    std::optional<Epoch> epoch_;
+    Phase phase_ = Phase::seeking;
+    bool without_ring_ = false;  ///< clients were told to go to another node
+};
+
+[[nodiscard]] std::string_view name_of(SuspectReason reason);
+
+}  // namespace anel

@@ -1,0 +1,20 @@
+// The command line of `aneld`. In order of precedence: flags, the environment, the file, the defaults.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "ring/node/settings/settings.hpp"
+
+namespace anel {
+
+struct CommandLine {
+    Settings settings;
+    std::string print;  ///< if not empty, print this and exit (--help, --version, --print-config)
+};
+
+/// @param arguments  without the program's name.
+[[nodiscard]] Result<CommandLine> read_command_line(std::vector<std::string> arguments,
+                                                    const Variables& variables = own_variables());
+
+}  // namespace anel

@@ -1,0 +1,274 @@
+// The table of everything that can be set.
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "common/lines.hpp"
+#include "ring/node/settings/quantity.hpp"
+#include "ring/node/settings/settings.hpp"
+#include "ring/services/replicated/engine.hpp"
+
+namespace anel {
+namespace {
+
+using std::string_view;
+
+constexpr std::uint64_t kib = 1024;
+constexpr std::uint64_t mib = 1024 * kib;
+constexpr std::uint64_t gib = 1024 * mib;
+constexpr std::uint64_t port_max = 65'535;
+
+template <class Number>
+bool set_number(string_view text, Number& number) {
+    const auto read = parse_number<Number>(text);
+    if (read) number = *read;
+    return read.has_value();
+}
+
+struct Names {
+    const char* name;
+    const char* environment;
+};
+struct Range {
+    std::uint64_t least;
+    std::uint64_t most;
+    [[nodiscard]] bool has(std::uint64_t value) const { return value >= least && value <= most; }
+};
+
+/// Where a value is in Settings: at(&Settings::node, &NodeConfig::linger) is `settings.node.linger`.
+template <class... Members>
+auto at(Members... members) {
+    return [members...](auto& settings) -> auto& { return (settings.*....*members); };  // settings.*first.*second ...
+}
+
+using Parse = std::function<std::optional<std::uint64_t>(string_view)>;
+
+/// A number within `range`. @param unit  what it counts, for the text about allowed values
+Setting counted(Names names, Range range, const char* unit, std::string help,
+                std::function<void(Settings&, std::uint64_t)> store, std::function<std::string(const Settings&)> show,
+                Parse parse = parse_number<std::uint64_t>) {
+    const auto set = [range, store = std::move(store), parse = std::move(parse)](Settings& settings, string_view text) {
+        const auto value = parse(text);
+        if (!value || !range.has(*value)) return false;
+        store(settings, *value);
+        return true;
+    };
+    return {
+        names.name, names.environment, fmt::format("{} from {} to {}", unit, range.least, range.most), std::move(help),
+        set,        std::move(show)};
+}
+
+/// If the range begins above 0, then 0 means that the node chooses, and is shown as nothing.
+template <class Field>
+Setting number(Names names, Range range, Field field, std::string help) {
+    return counted(
+        names, range, "an integer", std::move(help),
+        [field](Settings& settings, std::uint64_t value) {
+            auto& target = field(settings);
+            target = static_cast<std::remove_reference_t<decltype(target)>>(value);
+        },
+        [field, range](const Settings& settings) {
+            return range.has(field(settings)) ? std::to_string(field(settings)) : "";
+        });
+}
+
+template <class Field>
+Setting milliseconds(Names names, Range range, Field field, std::string help) {
+    auto setting = counted(
+        names, range, "milliseconds", std::move(help),
+        [field](Settings& settings, std::uint64_t value) { field(settings) = std::chrono::milliseconds{value}; },
+        [field](const Settings& settings) { return std::to_string(field(settings).count() / 1000); },
+        [](string_view text) { return parse_duration(text, std::chrono::milliseconds{1}); });
+    setting.allowed += ", or with a unit, such as 2s";
+    return setting;
+}
+
+/// A whole number of seconds or days.
+template <class Field>
+Setting duration(Names names, Range range, std::chrono::seconds unit, Field field, std::string help) {
+    auto setting = counted(
+        names, range, unit.count() == 1 ? "seconds" : "days", std::move(help),
+        [field](Settings& settings, std::uint64_t value) { field(settings) = value; },
+        [field](const Settings& settings) { return std::to_string(field(settings)); },
+        [unit](string_view text) { return parse_duration(text, unit); });
+    setting.allowed += unit.count() == 1 ? ", or with a unit, such as 1h" : ", or with a unit, such as 30d or 2w";
+    return setting;
+}
+
+/// @param zero  what 0 means, if it is allowed although the range begins above it
+template <class Field>
+Setting bytes(Names names, Range range, Field field, std::string help, string_view zero = {}) {
+    const auto set = [range, field, zero](Settings& settings, string_view text) {
+        const auto value = parse_bytes(text);
+        if (!value || !(range.has(*value) || (text == "0" && !zero.empty()))) return false;
+        field(settings) = *value;
+        return true;
+    };
+    auto allowed = fmt::format("a size from {} to {}, such as 1048576, 1M or 2MB{}{}", bytes_text(range.least),
+                               bytes_text(range.most), zero.empty() ? "" : ", or 0: ", zero);
+    const auto show = [field](const Settings& settings) { return bytes_text(field(settings)); };
+    return {names.name, names.environment, std::move(allowed), std::move(help), set, show};
+}
+
+Setting stored(Setting setting, Setting::Scope scope = Setting::Scope::ledger) {
+    setting.scope = scope;
+    return setting;
+}
+
+/// One of a few words, each of which means a value.
+template <class Value, class Field>
+Setting word(Names names, std::vector<std::pair<string_view, Value>> words, Field field, std::string help) {
+    std::string allowed;
+    for (const auto& [text, value] : words) allowed += fmt::format("{}{}", allowed.empty() ? "" : " or ", text);
+    const auto set = [words, field](Settings& settings, string_view text) {
+        const auto found = std::ranges::find(words, text, &std::pair<string_view, Value>::first);
+        if (found != words.end()) field(settings) = found->second;
+        return found != words.end();
+    };
+    const auto show = [words, field](const Settings& settings) {
+        return std::string{std::ranges::find(words, field(settings), &std::pair<string_view, Value>::second)->first};
+    };
+    return {names.name, names.environment, std::move(allowed), std::move(help), set, show};
+}
+
+/// Where to listen.
+Setting address(Names names, std::string Settings::*field, std::string help) {
+    const auto set = [field](Settings& settings, string_view text) {
+        settings.*field = text;
+        return text == "*" || text == "localhost" || is_numeric_host(settings.*field);
+    };
+    const auto show = [field](const Settings& settings) { return settings.*field; };
+    constexpr auto allowed = "a numeric address of this machine, localhost, or * for all";
+    return {names.name, names.environment, allowed, std::move(help), set, show};
+}
+
+bool set_data(Settings& settings, string_view text) {
+    settings.data = text;
+    return !text.empty() && text.find('\0') == string_view::npos;
+}
+
+std::string show_data(const Settings& settings) { return settings.data; }
+
+constexpr auto ledger_form =
+    "nats:// or tls://host:port,.../name[?ca=/FILE&cert=/FILE&key=/FILE&creds=/FILE&unchecked]";
+constexpr auto ledger_help =
+    "NATS JetStream servers that store the ledger of a ring on several machines; by default it is in the data folder";
+
+bool set_ledger(Settings& settings, string_view text) {
+    settings.ledger = text;
+    const auto address = parse_engine_address(text);
+    return address && has_engine(*address);
+}
+
+bool set_advertise(Settings& settings, string_view text) {
+    settings.advertise = text;
+    return !is_any_host(settings.advertise) && parse_endpoint(to_text({settings.advertise, 1})).has_value();
+}
+
+bool set_link_ports(Settings& settings, string_view text) {
+    if (text == "0") return true;
+    auto& [first, last] = settings.link_ports;
+    return set_number(take_until('-', text), first) && set_number(text, last) && first != 0 && first <= last;
+}
+
+std::string show_link_ports(const Settings& settings) {
+    const auto& range = settings.link_ports;
+    return range.first == 0 ? "0" : fmt::format("{}-{}", range.first, range.last);
+}
+
+}  // namespace
+
+std::string flag_of(string_view name) {
+    auto text = fmt::format("--{}", name);
+    std::replace(text.begin(), text.end(), '_', '-');
+    return text;
+}
+
+const std::vector<Setting>& setting_table() {
+    using S = Settings;
+    constexpr auto node = &S::node;
+    constexpr auto output = &S::output;
+    constexpr auto rotation = &OutputSettings::rotation;
+    constexpr auto retention = &OutputSettings::retention;
+    constexpr std::chrono::seconds second{1};
+    static const std::vector<Setting> table{
+        counted(
+            {"id", "ID"}, {0, limits::nodes_max - 1}, "an integer",
+            "this node's number in the ring; by default the lowest one that no living node has",
+            [](Settings& settings, std::uint64_t id) { settings.id = NodeId{id}; },
+            [](const Settings& settings) { return settings.id ? std::to_string(settings.id->value) : std::string{}; }),
+        number({"port", "PORT"}, {1, port_max}, at(&S::port),
+               "port that clients connect to; by default the first free one from 5000 on"),
+        number({"cluster_port", "CLUSTER_PORT"}, {1, port_max}, at(&S::cluster_port),
+               "port that other nodes connect to; by default any free one"),
+        {"advertise", "ANEL_ADVERTISE", "a host name or a numeric address, without a port",
+         "where other nodes and clients reach this node; by default the address that it listens on", set_advertise,
+         [](const Settings& settings) { return settings.advertise; }},
+        number({"nodes_expected", "ANEL_NODES_EXPECTED"}, {0, limits::nodes_max}, at(&S::nodes_expected),
+               "how many nodes the ring should have; with fewer it works, but is reported as degraded; 0: any number"),
+        {"data", "ANEL_DATA", "a folder", "data folder, with output.txt and its journal", set_data, show_data},
+        {"ledger", "ANEL_LEDGER", ledger_form, ledger_help, set_ledger,
+         [](const Settings& settings) { return hide_passwords(settings.ledger); }},
+        address({"bind", "ANEL_BIND"}, &S::bind,
+                "address to listen on; by default localhost, or all if advertise leads elsewhere"),
+        number({"http_port", "ANEL_HTTP_PORT"}, {0, port_max}, at(&S::http_port),
+               "port for status page, metrics and health over HTTP; 0: off"),
+        address({"http_bind", "ANEL_HTTP_BIND"}, &S::http_bind,
+                "address to listen on for HTTP; for access from other machines set another one, or *"),
+        number({"feed_port", "ANEL_FEED_PORT"}, {0, port_max}, at(&S::feed_port),
+               "port for readers of the durable output; 0: off"),
+        word<ReadAccess>({"read_access", "ANEL_READ_ACCESS"},
+                         {{"open", ReadAccess::open}, {"restricted", ReadAccess::restricted}}, at(&S::read_access),
+                         "if restricted, the feed always needs a key, and the status page always needs its token"),
+        {"link_ports", "ANEL_LINK_PORTS", "first-last, ports from 1 to 65535, or 0: any free one",
+         "ports for the connections between neighbours in the ring", set_link_ports, show_link_ports},
+        word<std::string>({"log", "ANEL_LOG"},
+                          {{"error", "error"}, {"warn", "warn"}, {"info", "info"}, {"debug", "debug"}},
+                          at(&S::log_level), "how much to log on standard error"),
+        milliseconds({"linger_ms", "ANEL_LINGER_MS"}, {0, 60'000}, at(node, &NodeConfig::linger),
+                     "how long an idle ring waits for more messages when one comes"),
+        milliseconds({"token_timeout_ms", "ANEL_TOKEN_TIMEOUT_MS"}, {60, 60'000},
+                     at(node, &NodeConfig::timing, &Timing::token_timeout),
+                     "time after which a missing token is overdue; all other times follow from it"),
+        milliseconds({"silence_ms", "ANEL_SILENCE_MS"}, {0, 600'000}, at(node, &NodeConfig::timing, &Timing::silence),
+                     "how long a ring waits for a silent member, if that is longer than the token timeout"),
+        bytes({"message_bytes", "ANEL_MESSAGE_BYTES"}, {kib, 32 * mib},
+              at(node, &NodeConfig::client_limits, &limits::ClientLimits::message_bytes),
+              "largest message that a client may send"),
+        bytes({"memory_bytes", "ANEL_MEMORY_BYTES"}, {128 * mib, 64 * gib}, at(&S::memory_bytes),
+              "most memory that this process uses, which limits the number of clients; the default is lowered to the "
+              "limit of its container or service"),
+        number({"sessions", "ANEL_SESSIONS"}, {1, 10'000'000}, at(node, &NodeConfig::sessions),
+               "most sessions in the ledger; above it the idlest one is retired"),
+        bytes({"segment_bytes", "ANEL_SEGMENT_BYTES"}, {64 * kib, 16 * gib}, at(node, &NodeConfig::segment_bytes),
+              "size at which the journal continues in a new segment"),
+        stored(word<OutputFormat>({"format", "ANEL_FORMAT"},
+                                  {{"classic", OutputFormat::classic}, {"jsonl", OutputFormat::jsonl}}, at(&S::format),
+                                  "format of output.txt; it cannot be changed later"),
+               Setting::Scope::fixed),
+        stored(bytes({"output_bytes", "ANEL_OUTPUT_BYTES"}, {0, 1024 * gib},
+                     at(output, rotation, &OutputRotation::bytes),
+                     "size at which output.txt continues in a new file; 0: no limit")),
+        stored(duration({"output_seconds", "ANEL_OUTPUT_SECONDS"}, {0, 31'536'000}, second,
+                        at(output, rotation, &OutputRotation::seconds),
+                        "length of a period; output.txt is rotated when it ends (1d: each UTC day); 0: off")),
+        stored(
+            duration({"output_seconds_min", "ANEL_OUTPUT_SECONDS_MIN"}, {0, 3600}, second,
+                     at(output, rotation, &OutputRotation::seconds_min),
+                     "minimum age of a full output.txt before a new one begins, so that readers see each file; 0 with "
+                     "retention_bytes")),
+        stored(bytes({"retention_bytes", "ANEL_RETENTION_BYTES"}, {64 * kib, gib * gib},
+                     at(output, retention, &RetentionLimits::bytes),
+                     "most output to retain, with its index; above it the oldest rotated files are removed",
+                     "no limit")),
+        stored(duration({"retention_days", "ANEL_RETENTION_DAYS"}, {0, 36'500}, std::chrono::days{1},
+                        at(output, retention, &RetentionLimits::days),
+                        "days with messages whose files are retained; older ones are removed; 0: all")),
+        stored(word<Compress>({"compress", "ANEL_COMPRESS"}, {{"off", Compress::off}, {"zstd", Compress::zstd}},
+                              at(output, &OutputSettings::compress),
+                              "whether rotated files become archives, such as output.000001.txt.zst")),
+    };
+    return table;
+}
+
+}  // namespace anel

@@ -1,0 +1,38 @@
+#include "ring/node/space_check.hpp"
+
+#include <fmt/format.h>
+#include <sys/statvfs.h>
+
+#include <cerrno>
+
+#include "ring/ledger/journal/spares.hpp"
+#include "ring/os/durable_file.hpp"
+#include "ring/os/privilege.hpp"
+
+namespace anel {
+
+bool SpaceCheck::is_there() const {
+    if (is_free()) return true;
+    FileSystem files;
+    auto folders = open_folder_to_read(folder_);
+    if (folders && open_inner_folders(*folders).value_or(false)) limit_spares(files, *folders, 0);
+    return is_free();
+}
+
+bool SpaceCheck::is_free() const {
+    // A failed trial allocation holds the last free blocks for a moment, and a server on the same disk may need them.
+    struct statvfs mount {};
+    if (::statvfs(reachable(folder_).c_str(), &mount) == 0 && mount.f_bavail * mount.f_frsize < bytes_) return false;
+    FileSystem files;
+    const auto folders = open_folder_to_read(folder_);
+    const int refusal = folders ? try_free_space(files, folders->data.get(), bytes_) : 0;
+    return refusal != ENOSPC && refusal != EDQUOT;
+}
+
+std::string SpaceCheck::warning(const Error& cause) const {
+    return fmt::format(
+        "paused, because {} has no free space ({}): free {} MiB there, and this node catches up by itself", folder_,
+        cause.message(), (bytes_ + (1U << 20U) - 1) >> 20U);
+}
+
+}  // namespace anel

@@ -1,0 +1,52 @@
+// Every header of a ledger's file begins with the kind of file (`magic`), the `version` of the data folder, and
+// a checksum (`crc`) of the fields that follow. Those fields depend on the kind.
+#pragma once
+
+#include <fmt/format.h>
+
+#include <array>
+#include <cstddef>
+
+#include "common/format_version.hpp"
+#include "ring/os/bytes.hpp"
+#include "ring/os/crc32c.hpp"
+#include "ring/os/files.hpp"
+
+namespace anel {
+
+/// CRC32C of the fields that follow `crc`.
+template <class Header>
+[[nodiscard]] std::uint32_t crc_of_header(const Header& header) {
+    return crc32c(bytes_of(header).subspan(offsetof(Header, crc) + sizeof header.crc));
+}
+
+/// The one version of a data folder: of all files in `.anel`, with or without a header, and of the names beside it. The
+/// header of `.anel/ledger` has it at the same place in every release. Decision 0056 says how it may be raised.
+inline constexpr std::uint32_t folder_version = 8;
+inline constexpr std::array<char, 8> ledger_magic{'A', 'N', 'E', 'L', 'L', 'E', 'D', '\n'};
+
+/// Accepts only the version that this program writes, so the checksum need not cover it. `unsupported`.
+[[nodiscard]] inline Result<void> check_version(std::uint32_t found, std::string_view what) {
+    if (found == folder_version) return {};
+    if (found > folder_version) return newer_format(what, found, folder_version);
+    return failure(
+        ErrorCode::unsupported,
+        fmt::format("{} is older than the first release (it has format version {}, and this program reads {})", what,
+                    found, folder_version),
+        "use the build that wrote it, or another data folder");
+}
+
+/// Reads the header at `offset` and checks nothing. If the file is too short for it, `magic` is empty, unless it is
+/// of a later version, whose header may be shorter.
+template <class Header>
+[[nodiscard]] Result<Header> read_header(int fd, std::uint64_t offset, std::string_view what) {
+    Header header;
+    const auto got = ANEL_TRY(read_at(fd, std::as_writable_bytes(std::span{&header, 1}), offset, what));
+    const bool is_newer = got >= offsetof(Header, version) + sizeof header.version && header.version > folder_version;
+    if (got < sizeof header && !is_newer) {
+        header.magic = {};
+    }
+    return header;
+}
+
+}  // namespace anel

@@ -1,0 +1,117 @@
+#include "ring/os/folder_errors.hpp"
+
+#include <fmt/format.h>
+#include <grp.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstring>
+#include <fstream>
+#include "ring/os/privilege.hpp"
+
+namespace anel {
+namespace {
+
+/// The number by which the host knows a user or group of this process. In a container of a rootless engine, or of one
+/// with `userns-remap`, the two differ. Each line of /proc/self/uid_map is a range: its first number here, its first
+/// number on the host, and its length.
+std::uint64_t number_on_host(const char* map, std::uint64_t number) {
+    std::ifstream lines{map};
+    for (std::uint64_t here = 0, host = 0, count = 0; lines >> here >> host >> count;) {
+        if (number >= here && number - here < count) return host + (number - here);
+    }
+    return number;
+}
+
+std::uint64_t user_on_host() { return number_on_host("/proc/self/uid_map", ::geteuid()); }
+bool has_own_numbers() { return user_on_host() != ::geteuid(); }
+
+/// In a container with its own user ids, every user of the host that is not mapped appears as 65534.
+bool is_nobody(const struct stat& status) { return has_own_numbers() && status.st_uid == 65534; }
+bool is_ours(const struct stat& status) { return status.st_uid == ::geteuid() && !is_nobody(status); }
+
+/// Whether owner and mode let this process write. The system may still refuse.
+bool may_write(const struct stat& status) {
+    const mode_t wanted = S_ISDIR(status.st_mode) ? 07 : 06;
+    const bool in_group = !is_nobody(status) && (status.st_gid == ::getegid() || ::group_member(status.st_gid) != 0);
+    const int class_of_user = is_ours(status) ? 6 : in_group ? 3 : 0;
+    return ((status.st_mode >> class_of_user) & wanted) == wanted;
+}
+
+struct Part {
+    std::string name;
+    struct stat status {};
+};
+
+/// The first part of a ledger whose owner or mode keeps this process from writing. The folder itself comes first.
+std::optional<Part> closed_part(const std::filesystem::path& folder) {
+    std::vector<std::filesystem::path> paths{folder, folder / "output.txt", folder / ".anel"};
+    std::error_code ignored;  // a folder that cannot be listed is itself found to be closed
+    const auto skip = std::filesystem::directory_options::skip_permission_denied;
+    const auto anel = reachable(folder / ".anel");
+    for (std::filesystem::recursive_directory_iterator entry{anel, skip, ignored}, end; entry != end;
+         entry.increment(ignored)) {
+        paths.push_back(folder / ".anel" / entry->path().lexically_relative(anel));
+    }
+    for (const auto& path : paths) {
+        Part part{path.string(), {}};
+        if (::stat(reachable(path).c_str(), &part.status) == 0 && !may_write(part.status)) return part;
+    }
+    return std::nullopt;
+}
+
+/// The command that makes a folder writable for this process.
+std::string command_to_open(const std::string& folder, const struct stat& owned) {
+    if (is_ours(owned)) return fmt::format("chmod -R u+rwX {}", folder);
+    const auto way = fmt::format("{}chown -R {}:{} {}", has_own_numbers() ? "on the host, " : "", user_on_host(),
+                                 number_on_host("/proc/self/gid_map", ::getegid()), folder);
+    // Never advise to run a node as root of the host, or as a user that does not exist in the container.
+    if (is_nobody(owned) || (owned.st_uid == 0 && !has_own_numbers())) return way;
+    return fmt::format("{}, or run every node as its owner (with Docker: --user {}:{})", way, owned.st_uid,
+                       owned.st_gid);
+}
+
+Error unusable_folder(std::string cause, std::string hint) {
+    return {ErrorCode::folder_unusable, std::move(cause), std::move(hint)};
+}
+
+Error not_allowed(const std::filesystem::path& folder) {
+    const auto name = folder.string();
+    struct stat status {};
+    if (::stat(reachable(folder).c_str(), &status) != 0) {
+        return unusable_folder(fmt::format("data folder {} cannot be reached by uid {}", name, ::geteuid()),
+                               "a folder above it is closed to that user (chmod o+x), or SELinux refuses it (give the "
+                               "volume the suffix :z)");
+    }
+    const auto closed = closed_part(folder);
+    if (!closed) {
+        return unusable_folder(
+            fmt::format("data folder {} cannot be written by uid {}, although owner and mode allow it", name,
+                        ::geteuid()),
+            fmt::format("with SELinux, give the volume the suffix :z (-v FOLDER:{}:z)", name));
+    }
+    return unusable_folder(fmt::format("{}{} (owner uid {}, mode {:o}) cannot be written by uid {}",
+                                       closed->name == name ? "data folder " : "", closed->name, closed->status.st_uid,
+                                       closed->status.st_mode & 07777U, ::geteuid()),
+                           command_to_open(name, closed->status));
+}
+
+}  // namespace
+
+Error explain(const Folders& folders, Error error, int error_number) {
+    const auto name = "data folder " + folders.path.string();
+    switch (error_number) {
+        case EACCES:
+        case EPERM: return not_allowed(folders.path);
+        case EROFS:
+            return unusable_folder(name + " is mounted read-only", "mount it writable (only readers may have :ro)");
+        case EDQUOT: return unusable_folder(name + " has used up its disk quota", "raise it, or remove files");
+        case ENOSPC:
+            return no_inodes_left(folders.data.get())
+                       ? unusable_folder(name + " is on a disk without free inodes", "remove files")
+                       : unusable_folder(name + " is on a full disk", "free some space");
+        default: return error;
+    }
+}
+
+}  // namespace anel

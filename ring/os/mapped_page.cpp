@@ -1,0 +1,111 @@
+#include "ring/os/mapped_page.hpp"
+
+#include <fmt/format.h>
+#include <setjmp.h>
+#include <signal.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+#include <atomic>
+#include <cerrno>
+
+#include "common/ending.hpp"
+
+namespace anel {
+namespace {
+
+/// Where this thread continues if the kernel refuses its current store.
+thread_local sigjmp_buf* refused = nullptr;
+
+// Async-signal-safe calls only.
+extern "C" void on_sigbus(int) {
+    if (refused != nullptr) {
+        ::siglongjmp(*refused, 1);
+    }
+    constexpr std::string_view text =
+        "anel: a file of .anel was shortened, or its disk failed, while it was mapped (SIGBUS): stop all "
+        "nodes and run anel verify\n";
+    [[maybe_unused]] const auto written = ::write(STDERR_FILENO, text.data(), text.size());
+    ::_exit(exit_code_of(ErrorCode::modified_externally));
+}
+
+bool handle_sigbus() {
+    struct sigaction action {};
+    action.sa_handler = on_sigbus;
+    action.sa_flags = SA_NODEFER;  // the handler may be left by a jump, and the signal must come again
+    return ::sigaction(SIGBUS, &action, nullptr) == 0;
+}
+
+/// Makes one store. False: the kernel refused it, and the word is as it was.
+template <class Store>
+bool attempt(const Store& store) {
+    sigjmp_buf here;
+    if (sigsetjmp(here, 0) != 0) {
+        refused = nullptr;
+        return false;
+    }
+    refused = &here;
+    store();
+    refused = nullptr;
+    return true;
+}
+
+}  // namespace
+
+Result<MappedPage> MappedPage::map(int fd, bool writable, std::string_view what) {
+    [[maybe_unused]] static const bool handled = handle_sigbus();
+    void* at = nullptr;
+    const auto make = [&] {
+        at = ::mmap(nullptr, bytes, writable ? PROT_READ | PROT_WRITE : PROT_READ, MAP_SHARED, fd, 0);
+        // A share without a cache has no shared maps. A reader needs none there, because it maps the page again and
+        // again.
+        if (at == MAP_FAILED && errno == ENODEV && !writable)
+            at = ::mmap(nullptr, bytes, PROT_READ, MAP_PRIVATE, fd, 0);
+        return reinterpret_cast<std::intptr_t>(at);
+    };
+    if (file_call({.kind = FileCall::map, .fd = fd}, make) == -1)
+        return io_failure(fmt::format("map {} for all processes", what), errno);
+    MappedPage page;
+    page.words_.reset(static_cast<std::uint64_t*>(at));
+    return page;
+}
+
+std::uint64_t MappedPage::load(std::size_t word) const {
+    return file_call({.kind = FileCall::load, .word = &words_[word]},
+                     [&] { return std::atomic_ref{words_[word]}.load(std::memory_order_acquire); });
+}
+
+Result<void> MappedPage::store(std::size_t word, std::uint64_t value) {
+    std::uint64_t seen = load(word);
+    while (seen != value) {
+        ANEL_TRY(exchange(word, seen, value));
+    }
+    return {};
+}
+
+Result<bool> MappedPage::exchange(std::size_t word, std::uint64_t& expected, std::uint64_t wanted) {
+    const auto make = [&] {
+        bool exchanged = false;
+        const bool stored = attempt([&] {
+            exchanged =
+                std::atomic_ref{words_[word]}.compare_exchange_strong(expected, wanted, std::memory_order_seq_cst);
+        });
+        return !stored ? -1 : exchanged ? 1 : 0;
+    };
+    const int outcome = file_call({.kind = FileCall::exchange, .word = &words_[word]}, make);
+    if (outcome < 0) {
+        static_cast<void>(load(word));  // a page that cannot even be read ends the process here, with the reason
+        return io_failure("write mapped words", ENOSPC);
+    }
+    return outcome == 1;
+}
+
+Result<void> MappedPage::raise(std::size_t word, std::uint64_t value) {
+    std::uint64_t seen = load(word);
+    while (seen < value) {
+        if (ANEL_TRY(exchange(word, seen, value))) break;
+    }
+    return {};
+}
+
+}  // namespace anel

@@ -1,0 +1,327 @@
+#include "ring/os/privilege.hpp"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <linux/capability.h>
+#include <sys/prctl.h>
+#include <sys/syscall.h>
+
+#include <array>
+#include <cerrno>
+#include <list>
+#include <mutex>
+#include <optional>
+
+#include <algorithm>
+#include <climits>
+#include "common/assert.hpp"
+#include "ring/os/folder.hpp"
+#include "ring/os/path_walk.hpp"
+
+namespace anel {
+namespace {
+
+namespace fs = std::filesystem;
+
+// --- the credentials of a thread -----------------------------------------------------------------
+
+using Capabilities = std::array<__user_cap_data_struct, _LINUX_CAPABILITY_U32S_3>;
+
+struct Credentials {
+    Account account;
+    Capabilities capabilities{};
+    [[nodiscard]] bool has(unsigned capability) const {
+        return (capabilities[0].effective & CAP_TO_MASK(capability)) != 0;
+    }
+};
+
+long call_with(long call, Capabilities& capabilities) {
+    __user_cap_header_struct header{.version = _LINUX_CAPABILITY_VERSION_3, .pid = 0};
+    return ::syscall(call, &header, capabilities.data());
+}
+
+Credentials own_credentials() {
+    Credentials own{{::geteuid(), ::getegid()}};
+    auto& groups = own.account.groups;
+    groups.resize(static_cast<std::size_t>(::getgroups(0, nullptr)));
+    groups.resize(static_cast<std::size_t>(::getgroups(static_cast<int>(groups.size()), groups.data())));
+    call_with(SYS_capget, own.capabilities);
+    return own;
+}
+
+/// Sets the effective ids: the kernel grants some files of /proc by those, whatever setfsuid() says. The real id stays,
+/// so the owner can neither trace nor signal the process. The wrappers of glibc would change all threads.
+/// @return 0, or the errno of the first step that failed
+int take(Credentials wanted) {
+#ifdef SYS_setresuid32
+    constexpr long set_groups = SYS_setgroups32, set_gids = SYS_setresgid32, set_uids = SYS_setresuid32;
+#else
+    constexpr long set_groups = SYS_setgroups, set_gids = SYS_setresgid, set_uids = SYS_setresuid;
+#endif
+    int error = 0;
+    const auto check = [&](long result) { error = error == 0 && result != 0 ? errno : error; };
+    int death_signal = 0;  // a change of ids clears it
+    ::prctl(PR_GET_PDEATHSIG, &death_signal);
+    auto all = wanted.capabilities;
+    for (auto& word : all) word.effective = word.permitted;
+    const auto& [uid, gid, groups] = wanted.account;
+    check(call_with(SYS_capset, all));
+    check(::syscall(set_uids, -1L, long{uid}, -1L));
+    check(call_with(SYS_capset, all));  // the step before has cleared them
+    check(::syscall(set_gids, -1L, long{gid}, -1L));
+    check(::syscall(set_groups, groups.size(), groups.data()));
+    check(call_with(SYS_capset, wanted.capabilities));
+    if (death_signal != 0) ::prctl(PR_SET_PDEATHSIG, death_signal);
+    return error;
+}
+
+// --- the folders of this process -----------------------------------------------------------------
+
+/// The data folder, or a target.
+struct Place {
+    std::string name;  ///< as the caller wrote it, without a slash at its end
+    bool is_target = false;
+    bool is_guarded = false;  ///< another user can change it, or the path to it
+    uid_t user = 0;           ///< of the data folder
+    Descriptor pinned{};      ///< its number stays when the folder is replaced; invalid: it has not been there yet
+};
+
+struct Guard {
+    Credentials caller;
+    std::optional<Credentials> owner{};  ///< none: the process keeps its ids
+    std::list<Place> places{};
+    std::mutex pinning{};
+};
+
+Guard* guard = nullptr;  ///< null: the process has no privileges
+thread_local bool is_caller = false;
+
+void apply_rights() {
+    if (guard == nullptr || !guard->owner) return;
+    const int error = errno;
+    const int failed = take(is_caller ? guard->caller : *guard->owner);
+    ANEL_ASSERT(failed == 0);
+    errno = error;
+}
+
+/// The innermost place that the path begins with.
+Place* place_of(std::string_view path) {
+    Place* found = nullptr;
+    if (guard == nullptr) return found;
+    for (auto& place : guard->places) {
+        const auto size = place.name.size();
+        if (!path.starts_with(place.name) || (path.size() > size && path[size] != '/')) continue;
+        if (found == nullptr || size > found->name.size()) found = &place;
+    }
+    return found;
+}
+
+std::string name_of_place(const fs::path& folder) {
+    auto name = folder.string();
+    while (name.size() > 1 && name.ends_with('/')) name.pop_back();
+    return name;
+}
+
+/// The rest of a path, relative to its place.
+std::string below(const Place& place, std::string_view path) {
+    const auto begin = path.find_first_not_of('/', place.name.size());
+    return begin == path.npos ? "." : std::string{path.substr(begin)};
+}
+
+/// The status of whatever tells the owner of a data folder: `.anel`, or else the folder.
+struct stat owner_of(const PathWalk& folder) {
+    struct stat status {};
+    if (folder.error() != 0) {
+        status.st_uid = guard->caller.account.uid;
+        return status;
+    }
+    const Descriptor anel{::openat(folder.file(), ledger_folder, O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)};
+    const bool tells = ::fstat(anel.get(), &status) == 0 && (status.st_uid != 0 || is_ledger_of_root(anel.get()));
+    return tells ? status : folder.status();
+}
+
+/// Another user's link may lead only to what that user owns. @param user  whose rights are to be used there
+Result<void> check_links(const PathWalk& walk, const fs::path& path, std::optional<uid_t> user = std::nullopt) {
+    for (const auto& [uid, gid, groups] : walk.link_owners()) {
+        if (uid == walk.status().st_uid && uid == user.value_or(uid) && walk.may_link_owners_read()) continue;
+        return unusable(
+            fmt::format("{} leads through a link of uid {} to something that is not that user's", path.string(), uid),
+            "if that is what you mean, name the path that the link leads to");
+    }
+    return {};
+}
+
+bool is_same_folder(const struct stat& one, int other) {
+    struct stat status {};
+    return ::fstat(other, &status) == 0 && status.st_dev == one.st_dev && status.st_ino == one.st_ino;
+}
+
+/// The descriptor of the folder that has the place's name now: a restore replaces it under a reader. -1: see errno.
+int pin(Place& place) {
+    const std::lock_guard lock{guard->pinning};
+    const auto is_pinned = [&] {
+        struct stat named {};
+        return ::stat(place.name.c_str(), &named) == 0 && is_same_folder(named, place.pinned.get());
+    };
+    if (is_pinned()) return place.pinned.get();
+    const AsCaller caller;
+    if (is_pinned()) return place.pinned.get();
+    const PathWalk walk{place.name};
+    const auto user = place.is_target ? std::nullopt : std::optional{place.user};
+    const bool is_trusted = check_links(walk, place.name, user) && (!user || owner_of(walk).st_uid == *user);
+    if (walk.error() != 0 || !is_trusted) {
+        errno = walk.error() != 0 ? walk.error() : EACCES;
+        return -1;
+    }
+    if (place.pinned.valid()) return ::dup3(walk.file(), place.pinned.get(), O_CLOEXEC);
+    place.pinned = Descriptor{::fcntl(walk.file(), F_DUPFD_CLOEXEC, 0)};
+    return place.pinned.get();
+}
+
+void add_place(const PathWalk& walk, Place place) {
+    place.is_guarded = place.is_guarded || walk.is_redirectable() || is_writable_by_others(walk.status());
+    if (walk.error() == 0) place.pinned = Descriptor{::fcntl(walk.file(), F_DUPFD_CLOEXEC, 0)};
+    // Of two places with one name the first counts. So the data folder does not become a target by being named as one.
+    guard->places.insert(place.is_target ? guard->places.end() : guard->places.begin(), std::move(place));
+}
+
+/// None: the process cannot take these ids, but it cannot write that user's files either.
+Result<std::optional<Credentials>> credentials_for(const struct stat& owned, const fs::path& folder) {
+    // A folder often stays in the group of root when it is given to a user.
+    Credentials owner{Account::of(owned.st_uid, owned.st_gid == 0 ? no_group : owned.st_gid),
+                      guard->caller.capabilities};
+    // These open no file. They let a node use a port below 1024, and a command use the space that ext4 keeps for root.
+    owner.capabilities[0].effective &= CAP_TO_MASK(CAP_NET_BIND_SERVICE) | CAP_TO_MASK(CAP_SYS_RESOURCE);
+    owner.capabilities[1].effective = 0;
+    const int error = take(owner);
+    static_cast<void>(take(guard->caller));  // a step that fails here has failed above, too
+    if (error == 0) return owner;
+    // EINVAL: the user has no id in this user namespace, so capabilities do not count for its files.
+    if (error == EINVAL || !guard->caller.has(CAP_DAC_OVERRIDE)) return std::nullopt;
+    return unusable(
+        fmt::format("{} belongs to uid {}, and this process cannot take that id", folder.string(), owned.st_uid),
+        "run it as that user, or give it the capabilities SETUID and SETGID");
+}
+
+int open_without_links(int folder, std::string_view name, int flags, mode_t mode) {
+    if (const auto slash = name.find('/'); slash != name.npos) {
+        const std::string first{name.substr(0, slash)};
+        const auto rest = name.substr(std::min(name.find_first_not_of('/', slash), name.size()));
+        const Descriptor inner{::openat(folder, first.c_str(), O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)};
+        return inner.valid() ? open_without_links(inner.get(), rest.empty() ? "." : rest, flags, mode) : -1;
+    }
+    while (true) {
+        const int fd = ::openat(folder, std::string{name}.c_str(), flags | O_NOFOLLOW | O_NONBLOCK, mode);
+        if (fd >= 0 || errno != EWOULDBLOCK || (flags & O_NONBLOCK) != 0) return fd;
+        env().sleep(std::chrono::milliseconds{1});  // a node has a lease on the file, as FileSystem::has_alone() takes
+    }
+}
+
+}  // namespace
+
+PrivilegeGuard::PrivilegeGuard() {
+    ANEL_ASSERT(guard == nullptr);
+    auto own = own_credentials();
+    if (own.account.uid == 0 || own.has(CAP_DAC_OVERRIDE) || own.has(CAP_DAC_READ_SEARCH))
+        guard = new Guard{std::move(own)};
+}
+
+PrivilegeGuard::~PrivilegeGuard() {
+    leave_data_folder();
+    delete std::exchange(guard, nullptr);
+}
+
+Result<void> enter_data_folder(const fs::path& folder) {
+    if (guard == nullptr || (is_in_data_folder() && place_of(folder.native()) != nullptr)) return {};
+    if (is_in_data_folder()) return unusable(fmt::format("{} is a second data folder of one command", folder.string()));
+    const PathWalk walk{folder};
+    const auto owned = owner_of(walk);
+    ANEL_TRY(check_links(walk, folder, walk.error() == 0 ? std::optional{owned.st_uid} : std::nullopt));
+    const bool is_of_other = owned.st_uid != guard->caller.account.uid;
+    // A program with capabilities does not become root by entering root's folder.
+    if (is_of_other && owned.st_uid != 0) guard->owner = ANEL_TRY(credentials_for(owned, folder));
+    add_place(walk, {.name = name_of_place(folder),
+                     .is_guarded = is_of_other || is_writable_by_others(owned),
+                     .user = owned.st_uid});
+    apply_rights();
+    return {};
+}
+
+bool is_in_data_folder() { return guard != nullptr && std::ranges::count(guard->places, false, &Place::is_target) > 0; }
+
+void leave_data_folder() {
+    if (guard == nullptr) return;
+    if (const auto owner = std::exchange(guard->owner, std::nullopt)) {
+        const int failed = take(guard->caller);
+        ANEL_ASSERT(failed == 0);
+    }
+    std::erase_if(guard->places, [](const Place& place) { return !place.is_target; });
+}
+
+Result<void> add_target_folder(const fs::path& folder) {
+    if (guard == nullptr) return {};
+    const AsCaller caller;
+    const PathWalk walk{folder};
+    ANEL_TRY(check_links(walk, folder));
+    add_place(walk, {.name = name_of_place(folder), .is_target = true});
+    return {};
+}
+
+Result<fs::path> add_target_file(const fs::path& file) {
+    const AsCaller caller;
+    constexpr int links_max = 40;  // as in Linux
+    auto path = file;
+    for (int links = 0; links < links_max; ++links) {
+        const Descriptor link{::open(path.c_str(), O_PATH | O_NOFOLLOW | O_CLOEXEC)};
+        struct stat status {};
+        std::array<char, PATH_MAX + 1> target{};
+        if (::fstat(link.get(), &status) != 0 || ::readlinkat(link.get(), "", target.data(), PATH_MAX) < 0) break;
+        if (guard != nullptr && status.st_uid != 0 && status.st_uid != guard->caller.account.uid) {
+            return unusable(fmt::format("{} is a link of uid {}", path.string(), status.st_uid),
+                            "if that is what you mean, name the path that the link leads to");
+        }
+        path = path.parent_path() / target.data();
+    }
+    if (path.has_parent_path()) ANEL_TRY(add_target_folder(path.parent_path()));
+    return path;
+}
+
+RightsScope::RightsScope(Of whom) : was_caller_{std::exchange(is_caller, whom == Of::caller)} {
+    if (is_caller != was_caller_) apply_rights();
+}
+
+RightsScope::~RightsScope() {
+    if (std::exchange(is_caller, was_caller_) != was_caller_) apply_rights();
+}
+
+RightsFor::RightsFor(const fs::path& folder)
+    : RightsScope{[](const Place* place) {
+          return place != nullptr && place->is_target ? Of::caller : Of::owner;
+      }(place_of(folder.native()))} {}
+
+fs::path reachable(const fs::path& path) {
+    auto* place = place_of(path.native());
+    if (place == nullptr || !place->is_guarded) return path;
+    return fmt::format("/proc/self/fd/{}/{}", pin(*place), below(*place, path.native()));  // nothing is below -1
+}
+
+int open_guarded(int folder, const char* name, int flags, mode_t mode) {
+    if (!refuses_links()) return ::openat(folder, name, flags, mode);
+    if (folder != AT_FDCWD) return open_without_links(folder, name, flags, mode);
+    auto* place = place_of(name);
+    if (place == nullptr || !place->is_guarded) return ::openat(folder, name, flags, mode);
+    const int pinned = pin(*place);
+    return pinned < 0 ? -1 : open_without_links(pinned, below(*place, name), flags, mode);
+}
+
+bool refuses_links() { return guard != nullptr && std::ranges::any_of(guard->places, &Place::is_guarded); }
+
+bool is_ledger_of_root(int folder) {
+    struct stat own {};
+    struct stat ledger {};
+    return ::fstat(folder, &own) == 0 && own.st_uid == 0 &&
+           ::fstatat(folder, "ledger", &ledger, AT_SYMLINK_NOFOLLOW) == 0 && S_ISREG(ledger.st_mode) &&
+           ledger.st_uid == 0;
+}
+
+}  // namespace anel

@@ -1,0 +1,34 @@
+#include "ring/services/feed/cursors_ahead.hpp"
+
+#include <chrono>
+
+namespace anel {
+namespace {
+
+constexpr std::size_t cursors_ahead_max = 4096;
+/// Each question adds an entry to the log, and readers must not slow the ring.
+constexpr std::chrono::seconds questions_apart{1};
+
+bool has_come(const std::shared_future<Round>& answer) {
+    return answer.valid() && answer.wait_for(std::chrono::seconds{0}) == std::future_status::ready;
+}
+
+}  // namespace
+
+bool CursorsAhead::is_lost(const Cursor& cursor, Round last, Instant now) {
+    if (!ask_ || cursor.hash == 0) return false;  // a reader without a hash waits for a future sequence
+    if (shown_.size() >= cursors_ahead_max) shown_.clear();
+    const auto& known = shown_[{cursor.sequence, cursor.hash}];
+    if (known.valid()) return has_come(known) && last >= known.get();
+    if (now < ask_at_ || (answer_.valid() && !has_come(answer_))) return false;
+    ask_at_ = now + questions_apart;
+    asked_ = std::make_shared<std::promise<Round>>();
+    answer_ = asked_->get_future().share();
+    for (auto& one : shown_) {
+        if (!one.second.valid()) one.second = answer_;
+    }
+    ask_(asked_);
+    return false;
+}
+
+}  // namespace anel

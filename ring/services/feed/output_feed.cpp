@@ -1,0 +1,254 @@
+#include "ring/services/feed/output_feed.hpp"
+
+#include <fmt/format.h>
+#include <spdlog/spdlog.h>
+
+#include <algorithm>
+#include <atomic>
+#include <thread>
+
+#include "common/try.hpp"
+#include "ring/services/feed/waiting_readers.hpp"
+#include "ring/services/reading/folder_reader.hpp"
+#include "ring/services/reading/round_watch.hpp"
+#include "ring/transport/guard/public_port.hpp"
+#include "ring/transport/mailbox.hpp"
+
+namespace anel {
+namespace {
+
+using std::chrono::milliseconds;
+
+/// A folder that could not be read is tried again after this.
+constexpr milliseconds refresh_again_after{80};
+constexpr milliseconds close_linger{200};
+constexpr std::chrono::seconds open_again_after{1};
+/// An idle feed closes the folder. Otherwise a file that it has open would take space forever after its removal.
+constexpr std::chrono::seconds close_folder_after{1};
+
+/// Ends a batch with the message that reaches `bytes` of text.
+void shorten(ReadBatch& batch, std::size_t bytes) {
+    for (auto round = batch.rounds.begin(); round != batch.rounds.end(); ++round) {
+        if (round->text.size() >= bytes) {
+            *round = round->front(round->messages_before(bytes));
+            batch.next = {batch.next.ledger, round->last(), round->hash};
+            batch.rounds.erase(round + 1, batch.rounds.end());
+            return;
+        }
+        bytes -= round->text.size();
+    }
+}
+
+/// How many bytes for one sender libzmq has not sent yet. Their blobs may outlive the feed.
+using BytesInFlight = std::shared_ptr<std::atomic<std::uint64_t>>;
+
+Blob counted(Bytes bytes, BytesInFlight& in_flight) {
+    if (!in_flight) in_flight = std::make_shared<BytesInFlight::element_type>(0);
+    *in_flight += bytes.size();
+    const std::shared_ptr<const Bytes> owner{new Bytes{std::move(bytes)}, [in_flight](const Bytes* one) {
+                                                 *in_flight -= one->size();
+                                                 delete one;
+                                             }};
+    return Blob{owner, BytesView{*owner}};
+}
+
+class Feeder final : public OutputFeed {
+public:
+    /// Throws zmq::error_t.
+    Feeder(zmq::context_t& context, const FeedOptions& options)
+        : options_{options},
+          reader_{options.folder},
+          ahead_{options.ask_log},
+          port_{context,
+                options.at,
+                {SocketKind::feed_port, limits::feed_frame_bytes_max, options.guard, options.connections,
+                 options.metrics.connections},
+                options.keys},
+          thread_{[this] { run(); }} {}
+    ~Feeder() override {
+        stop_.put({});
+        thread_.join();
+    }
+
+    void clients_are(const ClientKeys& keys) override { news_.put(keys); }
+
+private:
+    void run() {
+        while (wait()) {
+            receive();
+            close_folder_if_idle();
+            if (readers_.waiting() > 0 && options_.now() >= refresh_at_) refresh();
+            answer_due();
+            options_.metrics.waiting = readers_.waiting();
+        }
+        refuse(readers_.refuse_all({ReadFault::shutting_down, "this node is leaving: read from another one"}));
+        port_.finish(close_linger);
+    }
+
+    void close_folder_if_idle() {
+        if (readers_.waiting() > 0) close_at_ = options_.now() + close_folder_after;
+        if (!close_at_ || options_.now() < *close_at_) return;
+        close_at_.reset();
+        reader_.close();
+    }
+
+    /// Waits until there is something to do. If no reader waits for output, only a request wakes this thread.
+    /// @return false: the feed has to stop
+    bool wait() {
+        bool stop = false;
+        bool woken = false;
+        bool news = false;
+        polled_.clear();
+        port_.watch(polled_);
+        polled_.add(news_.descriptor(), news);
+        polled_.add(stop_.descriptor(), stop);
+        auto wakeup = readers_.next_wakeup();
+        if (wakeup && options_.now() < refresh_at_) {
+            wakeup = std::min(*wakeup, refresh_at_);
+        } else if (wakeup && (watch_.descriptor() < 0 || readers_.lacks_capacity())) {
+            wakeup = std::min(*wakeup, options_.now() + RoundWatch::poll_interval);  // nothing would wake this thread
+        } else if (wakeup) {
+            polled_.add(watch_.descriptor(), woken);
+        }
+        if (!wakeup) wakeup = close_at_;
+        std::optional<milliseconds> at_most;
+        if (wakeup) at_most = std::max(milliseconds{0}, std::chrono::ceil<milliseconds>(*wakeup - options_.now()));
+        if (!last_error_.empty() && !at_most) at_most = open_again_after;
+        polled_.wait(at_most);
+        if (news || !last_error_.empty()) take_news();
+        return !stop;
+    }
+
+    void take_news() {
+        for (auto& keys : news_.take()) options_.keys = std::move(keys);
+        const auto open = port_.clients_are(options_.keys);
+        if (!open && open.error().message() != last_error_)
+            spdlog::error("readers cannot be served here: {}", open.error().message());
+        last_error_ = open ? "" : open.error().message();
+    }
+
+    void receive() {
+        while (const auto message = port_.receive()) {
+            const auto& [request, client, address] = *message;
+            if (!request) {
+                ++options_.metrics.malformed;
+                continue;
+            }
+            const auto reader = client != nullptr ? Sender::with_key(client->name) : Sender::at(address);
+            if (auto refused =
+                    readers_.add_request(request->connection, reader, request->frame.bytes(), options_.now())) {
+                refuse({*refused});
+            }
+        }
+    }
+
+    void refresh() {
+        watch_.rearm();
+        if (const auto refreshed = reader_.refresh(); !refreshed) {
+            refresh_at_ = options_.now() + refresh_again_after;
+            return refuse(readers_.refuse_all(refreshed.error()));
+        }
+        options_.metrics.round = reader_.last_round().value;
+        if (reader_.end() != end_) refresh_at_ = options_.now() + RoundWatch::refreshes_apart;
+        end_ = reader_.end();
+    }
+
+    void answer_due() {
+        std::erase_if(in_flight_, [](const auto& one) { return *one.second == 0; });
+        WaitingReaders::BytesOf in_flight;
+        std::size_t used = 0;
+        for (const auto& [sender, bytes] : in_flight_) used += in_flight[sender] = *bytes;
+        const auto capacity = options_.bytes_under_way - std::min(used, options_.bytes_under_way);
+        refuse(readers_.serve_due(end_, capacity, in_flight, options_.now(),
+                                  [this](const auto& one) { return serve(one); }));
+    }
+
+    /// An answer without messages says where the ledger ends. A node that cannot know that refuses instead.
+    ReadResult<void> check_end_is_known() const {
+        const auto why_stale = options_.why_stale();
+        if (why_stale.empty()) return {};
+        return read_failure(ReadFault::unreachable,
+                            fmt::format("this node cannot know whether there are more messages, because {}: read from "
+                                        "another node, or from its folder",
+                                        why_stale));
+    }
+
+    ReadResult<FeedAnswer> answer_to(const FeedRequest& request, const Sender& sender) {
+        if (port_.has_stale_keys()) return read_failure(ReadFault::unreachable, keys_are_stale);
+        if (options_.needs_key && !sender.is_key) {
+            return read_failure(ReadFault::unreadable,
+                                "this feed needs a key, because ANEL_READ_ACCESS is restricted: make one with anel key "
+                                "new, or read from the data folder");
+        }
+        if (const auto* commit = std::get_if<CommitCursor>(&request)) {
+            return ANEL_TRY(
+                reader_.commit_cursor(*commit, {.is_at_feed = true, .key = sender.is_key ? sender.name : ""}));
+        }
+        if (const auto* search = std::get_if<Search>(&request)) {
+            ANEL_TRY(check_end_is_known());
+            return ANEL_TRY(reader_.find(*search));
+        }
+        const auto& [cursor, bytes, asks_files] = std::get<FeedRead>(request);
+        auto batch = ANEL_TRY(reader_.read(cursor, bytes));
+        if (cursor.sequence > batch.end && ahead_.is_lost(cursor, reader_.last_round(), options_.now())) {
+            return tl::unexpected{ends_before(cursor, batch.end)};
+        }
+        if (batch.rounds.empty()) ANEL_TRY(check_end_is_known());
+        shorten(batch, bytes);
+        if (!asks_files) batch.begins_file.reset();
+        if (!batch.rounds.empty()) ++options_.metrics.answers;
+        for (const auto& round : batch.rounds) options_.metrics.bytes += round.text.size();
+        return batch;
+    }
+
+    std::size_t serve(const WaitingReaders::Waiting& reader) {
+        const auto answer = answer_to(reader.request, reader.sender);
+        if (answer) return send(reader.from, encode(*answer), reader.sender);
+        const auto* read = std::get_if<FeedRead>(&reader.request);
+        if (read != nullptr && answer.error().fault == ReadFault::damaged)
+            options_.found_damage(read->cursor.sequence.next());
+        refuse({{reader.from, answer.error()}});
+        return 0;
+    }
+
+    void refuse(const std::vector<Refusal>& refusals) {
+        options_.metrics.refused += refusals.size();
+        for (const auto& [to, why] : refusals) send(to, encode(FeedAnswer{why}));
+    }
+
+    /// Drops the answer if it cannot be queued, because its reader is gone or does not read. Such a reader asks again.
+    /// @return the size of the answer
+    std::size_t send(const Connection& to, Bytes answer, const Sender& sender = {}) {
+        const std::size_t bytes = answer.size();
+        if (!port_.send(to, counted(std::move(answer), in_flight_[sender]))) ++options_.metrics.dropped;
+        return bytes;
+    }
+
+    FeedOptions options_;
+    Mailbox<ClientKeys> news_;
+    FolderReader reader_;
+    CursorsAhead ahead_;
+    WaitingReaders readers_;
+    PublicPort port_;
+    std::string last_error_;  ///< why the port is closed; empty: it is open
+    Mailbox<std::monostate> stop_;
+    RoundWatch watch_{options_.folder};
+    PollSet polled_;
+    Sequence end_;                     ///< as of the last refresh
+    Instant refresh_at_{};             ///< not before
+    std::optional<Instant> close_at_;  ///< none: the folder is closed
+    std::map<Sender, BytesInFlight> in_flight_;
+    std::thread thread_;  ///< last, because it uses all the others
+};
+
+}  // namespace
+
+Result<std::unique_ptr<OutputFeed>> OutputFeed::start(zmq::context_t& context, const FeedOptions& options) {
+    try {
+        return std::make_unique<Feeder>(context, options);
+    } catch (const zmq::error_t& error) {
+        return cannot_listen("feed port " + to_text(options.at), error);
+    }
+}
+
+}  // namespace anel

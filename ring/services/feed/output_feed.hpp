@@ -1,0 +1,56 @@
+// Serves the durable messages to readers over ZeroMQ, on a thread of its own.
+//
+// It needs nothing from the node that it runs in. It reads the data folder as any other reader does (ring/services/reading). So
+// readers do not slow down the ring's thread, and a node that has dropped out of the ring still serves them.
+#pragma once
+
+#include <filesystem>
+#include <functional>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <zmq.hpp>
+
+#include "common/instant.hpp"
+#include "common/result.hpp"
+#include "ring/services/feed/cursors_ahead.hpp"
+#include "ring/services/feed/feed_metrics.hpp"
+#include "ring/services/keys/client_keys.hpp"
+#include "ring/transport/address.hpp"
+#include "ring/transport/guard/guard.hpp"
+
+namespace anel {
+
+struct FeedOptions {
+    std::filesystem::path folder;    ///< the folder of output.txt
+    Endpoint at;                     ///< where to listen, as listening_hosts takes it
+    std::function<Instant()> now;    ///< called on the feed's thread
+    std::size_t connections;         ///< limit of the port
+    std::size_t bytes_under_way;     ///< limit of the output in flight to all readers
+    CursorsAhead::AskLog ask_log{};  ///< empty if the folder is the ledger itself
+    ClientKeys keys;                 ///< until the first call of clients_are()
+    bool needs_key = false;          ///< also while no client has one
+    FeedMetrics& metrics;            ///< must outlive the feed
+    Guard& guard;                    ///< must outlive the feed, too
+    /// Why the folder may lack messages for more than a moment; empty: it does not. Called on the feed's thread.
+    std::function<std::string_view()> why_stale;
+    /// A reader could not be given this message, because the folder is damaged. Called on the feed's thread.
+    std::function<void(Sequence)> found_damage = [](Sequence) {};
+};
+
+class OutputFeed {
+public:
+    /// `address_in_use`.
+    [[nodiscard]] static Result<std::unique_ptr<OutputFeed>> start(zmq::context_t& context, const FeedOptions& options);
+    /// Sets the clients that have keys. Called on any thread.
+    virtual void clients_are(const ClientKeys& keys) = 0;
+    /// Refuses the waiting readers, so that they continue at another node at once.
+    virtual ~OutputFeed() = default;
+    OutputFeed(const OutputFeed&) = delete;
+    OutputFeed& operator=(const OutputFeed&) = delete;
+
+protected:
+    OutputFeed() = default;
+};
+
+}  // namespace anel

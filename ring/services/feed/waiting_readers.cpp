@@ -1,0 +1,70 @@
+#include "ring/services/feed/waiting_readers.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+namespace anel {
+
+std::optional<Refusal> WaitingReaders::add_request(const Connection& from, const Sender& sender, BytesView frame,
+                                                   Instant now) {
+    auto request = decode_feed_request(frame);
+    if (!request) return Refusal{from, {ReadFault::malformed, request.error().message()}};
+    if (auto* read = std::get_if<FeedRead>(&*request))
+        read->bytes = std::min(read->bytes, limits::feed_answer_bytes_max);
+    std::erase_if(waiting_, [&](const Waiting& one) { return one.from == from; });
+    waiting_.push_back({from, sender, *request, now + feed_heartbeat});
+    if (waiting_.size() <= readers_max_) return std::nullopt;
+    std::map<Sender, std::size_t> counts;
+    std::size_t most = 0;
+    for (const auto& one : waiting_) most = std::max(most, ++counts[one.sender]);
+    const auto newest =
+        std::find_if(waiting_.rbegin(), waiting_.rend(), [&](auto& one) { return counts[one.sender] == most; });
+    Refusal refusal{
+        std::move(newest->from),
+        {ReadFault::too_many_readers,
+         fmt::format("{} readers wait here, and no more are allowed: read from another node", readers_max_)}};
+    waiting_.erase(std::next(newest).base());
+    return refusal;
+}
+
+std::vector<Refusal> WaitingReaders::serve_due(Sequence end, std::uint64_t capacity, BytesOf in_flight, Instant now,
+                                               const Serve& serve) {
+    std::vector<Refusal> refused;
+    lacks_capacity_ = false;
+    for (auto& one : std::exchange(waiting_, {})) {
+        auto* read = std::get_if<FeedRead>(&one.request);
+        const bool wants_text = read != nullptr && read->bytes > 0;
+        const bool has_news = wants_text && read->cursor.sequence < end;
+        if (!wants_text || (has_news && read->bytes + in_flight[one.sender] <= capacity)) {
+            const std::uint64_t sent = serve(one);
+            capacity -= std::min(capacity, sent);
+            in_flight[one.sender] += sent;
+        } else if (now < one.until) {
+            lacks_capacity_ = lacks_capacity_ || has_news;
+            waiting_.push_back(std::move(one));
+        } else if (has_news) {
+            refused.push_back({std::move(one.from),
+                               {ReadFault::too_many_readers,
+                                "other readers have not read what was sent to them, and there is no capacity left: "
+                                "read from another node"}});
+        } else {
+            read->bytes = 0;  // the answer only says that this node is alive
+            serve(one);
+        }
+    }
+    return refused;
+}
+
+std::vector<Refusal> WaitingReaders::refuse_all(const ReadError& why) {
+    std::vector<Refusal> refused;
+    for (auto& one : std::exchange(waiting_, {})) refused.push_back({std::move(one.from), why});
+    return refused;
+}
+
+std::optional<Instant> WaitingReaders::next_wakeup() const {
+    if (waiting_.empty()) return std::nullopt;
+    return waiting_.front().until;
+}
+
+}  // namespace anel

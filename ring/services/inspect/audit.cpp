@@ -1,0 +1,353 @@
+#include "ring/services/inspect/audit.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "ring/ledger/check_start.hpp"
+#include "ring/ledger/markers.hpp"
+#include "ring/ledger/output/output_writer.hpp"
+#include "ring/os/errors.hpp"
+#include "ring/services/inspect/audit_output.hpp"
+#include "ring/services/inspect/audit_sessions.hpp"
+
+namespace anel {
+namespace {
+
+/// One pass over the ledger.
+class Auditor {
+public:
+    Auditor(const LedgerView& view, OutputReader& output, AuditScope scope, AuditReport& report)
+        : scope_{scope}, view_{view}, output_{output}, report_{report} {}
+
+    /// `fenced`: the ring has moved on meanwhile, so start again. Any other error is damage that ends the pass.
+    Result<void> run(const Progress& progress) {
+        report_.adopted_bytes = at_.output_end = journal_begin_.offset = view_.file.identity().adopted_bytes;
+        untrimmed_ = ANEL_TRY(find_untrimmed_journal(view_));
+        ANEL_TRY(open_newer_files());
+        check_identities();
+        ANEL_TRY(read_checkpoint());
+        if (scope_ != AuditScope::journal) ANEL_TRY(audit_manifest(view_.folders, output_, report_));
+        // The journal comes first, because a running ring trims it while the older text is read.
+        ANEL_TRY(check_journal());
+        if (scope_ == AuditScope::journal) return {};
+        return audit_older_text(view_, output_, untrimmed_.mark, journal_begin_, progress, report_);
+    }
+
+private:
+    /// The output may have moved to new files since it was opened.
+    Result<void> open_newer_files() {
+        if (untrimmed_.newest.value == 0 || !output_.has_newest()) return {};
+        auto segment = ANEL_TRY(view_.open_segment(untrimmed_.newest, Access::read));
+        if (!segment) return fenced("the newest segment was trimmed meanwhile");
+        return output_.open_up_to(segment->header().output);
+    }
+
+    void check_identities() {
+        const auto& identity = view_.file.identity();
+        report_.is_backup = has_marker(view_.folders, Marker::backup).value_or(false);
+        const bool is_fault = scope_ != AuditScope::all_of_any_copy && !report_.is_backup;
+        if (!same_file(view_.file.present(), identity.file)) {
+            report_.add({.kind = FindingKind::ledger_copied, .is_fault = is_fault, .text = ".anel is a copy"});
+        }
+        if (!output_.has_newest()) return report_.add({.kind = FindingKind::output_missing, .text = "no output.txt"});
+        if (!same_file(output_.identity(), output_of(identity, output_.newest()))) {
+            report_.add({.kind = FindingKind::output_replaced, .is_fault = is_fault, .text = "output.txt is a copy"});
+        }
+        if (!report_.is_restored()) return;
+        // Use the error with which a node would refuse the folder, because it includes the hint.
+        if (const auto same = check_files(view_.folders, view_.file, output_); !same) {
+            report_.findings.front().text = same.error().message();
+        }
+    }
+
+    Result<void> read_checkpoint() {
+        checkpoint_ = ANEL_TRY(newest_checkpoint(view_.files, view_.folders, view_.id()));
+        if (checkpoint_) report_.checkpoint = checkpoint_->mark.round;
+        if (checkpoint_ ? checkpoint_->mark == untrimmed_.mark : !untrimmed_.mark) return {};
+        if (ANEL_TRY(view_.newest_mark()) != untrimmed_.mark) return fenced("another checkpoint was made meanwhile");
+        report_sessions(checkpoint_is_damaged(view_.folders).value().message());
+        return {};
+    }
+
+    Result<void> check_journal() {
+        retained_from_ = ANEL_TRY(output_.begin());
+        SessionAudit sessions{untrimmed_.lowest.value == 1};
+        JournalWalk segments{view_, untrimmed_.lowest};
+        Segment* newest = nullptr;
+        while (untrimmed_.newest.value != 0 && !segments.at_newest()) {
+            newest = ANEL_TRY(segments.next());
+            if (newest->number() == untrimmed_.lowest) ANEL_TRY(begin_with(*newest));
+            ANEL_TRY(check_segment(*newest, segments.at_newest(), sessions));
+        }
+        report_.last_round = at_.round;
+        report_.last_sequence = at_.sequence;
+        report_.output_bytes = at_.output_end;
+        report_.checked_from = report_.exact_from = std::max(journal_begin_.offset, retained_from_);
+        report_.sessions = sessions.sessions();
+        report_.counted_rounds = sessions.counted_rounds();
+        report_.awaits_recovery = newest != nullptr && (newest->from_earlier_boot() || is_torn_.value_or(false));
+        if (untrimmed_.mark && at_.round < untrimmed_.mark->round) {
+            return ledger_damaged(
+                fmt::format("the journal ends with round {}, and a checkpoint has round {}: the "
+                            "files in {}/.anel are from different times",
+                            at_.round.value, untrimmed_.mark->round.value, view_.folders.path.string()),
+                hints::good_copy);
+        }
+        // A single round may have been edited. But if several differ and none matches, a repair must overwrite nothing.
+        if (!has_own_text_ && foreign_rounds_ > 1) {
+            return modified_externally(
+                fmt::format("{}/output.txt has other text where the journal's rounds belong: something was inserted or "
+                            "removed before byte {}, or the file and .anel are from different times",
+                            view_.folders.path.string(), journal_begin_.offset),
+                "put the right file back, or begin a new ledger (reference/restoring.md)");
+        }
+        return check_end(newest);
+    }
+
+    Result<void> begin_with(Segment& lowest) {
+        // Without a checkpoint of this round or a later one, the sessions are unknown.
+        if (lowest.base_round() > report_.checkpoint.value_or(Round{})) return checkpoint_is_damaged(view_.folders);
+        at_ = ANEL_TRY(lowest.position_at(0));
+        at_.output_end = lowest.header().gap_begin;
+        journal_begin_ = {at_.round, at_.sequence, at_.output_end};
+        return {};
+    }
+
+    /// A round is decided before its text is written. So if nothing more was decided after the size was read, text
+    /// after the last round is not the ring's, even if the ring is running.
+    Result<void> check_end(Segment* newest) {
+        const ByteRange after{at_.output_end, ANEL_TRY(output_.size())};
+        if (after.end <= after.begin) return {};
+        const auto text = fmt::format("{} bytes follow the last round", after.end - after.begin);
+        if ((newest != nullptr && newest->from_earlier_boot()) || report_.is_restored()) {
+            report_.add({.kind = FindingKind::trailing,
+                         .is_fault = false,
+                         .bytes = after,
+                         .text = text + ": a power cut or a restore has left them"});
+            return {};
+        }
+        if (newest != nullptr && ANEL_TRY(newest->count_records()) > at_.slots) return {};
+        if (ANEL_TRY(find_untrimmed_journal(view_)).newest !=
+            (newest != nullptr ? newest->number() : SegmentNumber{})) {
+            return {};
+        }
+        // Somebody may have forged such text, so it is a fault until a node has removed it.
+        if (ANEL_TRY(output_.has_torn_round_at(after.begin, view_.file.identity().format))) {
+            report_.awaits_recovery = is_torn_.value_or(true);
+            report_.add(
+                {.kind = FindingKind::trailing,
+                 .bytes = after,
+                 .text = text + ", and no record has them: a disk that failed leaves such text, which was never acked",
+                 .hint = "start a node, which turns them into blanks"});
+            return {};
+        }
+        const auto& folder = view_.folders.path;
+        report_.add({.kind = FindingKind::appended,
+                     .bytes = after,
+                     .text = text + ", and the ring did not write them",
+                     .hint = hints::cut_off(folder, after.begin - output_.newest().base)});
+        return {};
+    }
+
+    [[nodiscard]] bool continues(const SegmentHeader& header) const {
+        return header.base_round == at_.round.value && header.base_sequence == at_.sequence.value &&
+               header.base_hash == at_.hash && header.gap_begin == at_.output_end &&
+               header.base_offset >= header.gap_begin;
+    }
+
+    Result<void> check_segment(Segment& segment, bool newest, SessionAudit& sessions) {
+        ++report_.segments;
+        const auto& header = segment.header();
+        if (!continues(header)) {
+            return modified_externally(
+                fmt::format(".anel/journal/{} does not continue the segment before it", header.number));
+        }
+        auto slots = ANEL_TRY(segment.slots());
+        // The text of these rounds may be in a new file that got its name only after the audit began.
+        if (slots > 0 && output_.has_newest()) ANEL_TRY(output_.open_up_to(header.output));
+        ANEL_TRY(check_filler(header, newest && slots == 0));
+        at_ = ANEL_TRY(segment.position_at(0));
+        records_.forget();
+        ANEL_TRY(compare_checkpoint(sessions));
+        const Round indexed = untrimmed_.mark && scope_ != AuditScope::journal ? untrimmed_.mark->round : Round{};
+        auto index = at_.round < indexed ? ANEL_TRY(IndexReader::open(view_.files, view_.folders, header.output))
+                                         : IndexReader{};
+        for (std::uint64_t slot = 1; slot <= slots; ++slot) {
+            const auto record = ANEL_TRY(segment.read_after(at_, records_));
+            if (!ANEL_TRY(counts(segment, slot, record))) break;
+            at_ = position_after(record.header, at_);
+            if (report_.rounds++ == 0) report_.first_round = at_.round;
+            report_.messages += record.header.count;
+            if (const auto fault =
+                    sessions.take(at_.round, {record.header.first}, record.header.count, record.changes)) {
+                report_sessions(fmt::format("round {}: {}", at_.round.value, *fault));
+            }
+            ANEL_TRY(check_round(segment, record, newest && slot == slots));
+            if (at_.round <= indexed) ANEL_TRY(check_entry(index, header.output, index_entry(record.header, {})));
+            ANEL_TRY(compare_checkpoint(sessions));
+        }
+        return {};
+    }
+
+    /// Whether a record counts. There may be a last record that nobody decided. If a restored output.txt
+    /// has other text in its place, it does not count.
+    Result<bool> counts(const Segment& segment, std::uint64_t slot, const Record& record) {
+        const bool certain = segment.final_slots() || slot <= segment.decided();
+        if (certain || !report_.is_restored() || ANEL_TRY(output_.size()) <= record.header.output_offset) return true;
+        return !ANEL_TRY(difference(record.text, record.header.output_offset));
+    }
+
+    Result<void> check_round(const Segment& segment, const Record& record, bool last) {
+        const auto& header = record.header;
+        if (record.text.empty() || header.output_offset < retained_from_) return {};
+        auto found = ANEL_TRY(difference(record.text, header.output_offset));
+        // The last round may have been decided just now. Its text gets 200 ms to appear.
+        for (int attempt = 0; found && last && !report_.is_restored() && attempt < 20; ++attempt) {
+            env().sleep(std::chrono::milliseconds{10});
+            found = ANEL_TRY(difference(record.text, header.output_offset));
+        }
+        if (found && last && ANEL_TRY(view_.open_segment(segment.number().next(), Access::read))) {
+            return fenced("a grant has decided meanwhile whether the last record counts");
+        }
+        const bool is_foreign = found && ANEL_TRY(contradicts(record.text, header.output_offset));
+        if (!found || at_.output_end <= ANEL_TRY(output_.size())) {
+            has_own_text_ = has_own_text_ || !is_foreign;
+            foreign_rounds_ += is_foreign ? 1 : 0;
+        }
+        if (!found) return {};
+        // A holder that is paused or dead leaves a part of the text. Only a power cut may leave other bytes.
+        is_torn_ = is_torn_.value_or(true) && !is_foreign && at_.round > report_.checkpoint.value_or(Round{});
+        report_.last_round_pending = last && (segment.from_earlier_boot() || !is_foreign);
+        report_.add({.kind = FindingKind::differs,
+                     .is_fault = !report_.last_round_pending,
+                     .file = segment.header().output.number,
+                     .bytes = *found,
+                     .first = {header.first},
+                     .last = at_.sequence,
+                     .first_round = at_.round,
+                     .last_round = at_.round});
+        return {};
+    }
+
+    Result<void> check_filler(const SegmentHeader& header, bool perhaps_unwritten) {
+        if (header.gap_begin == header.base_offset || header.gap_begin < retained_from_) return {};
+        ++report_.filler_lines;
+        report_.filler_bytes += header.base_offset - header.gap_begin;
+        const auto compare = [&](std::string_view part, std::uint64_t offset) -> Result<void> {
+            if (const auto found = ANEL_TRY(difference(part, offset))) {
+                is_torn_ = is_torn_.value_or(true) && offset >= untrimmed_.mark.value_or(CheckpointMark{}).output_end;
+                report_.add({FindingKind::differs, !perhaps_unwritten, header.output.number, *found});
+            }
+            return {};
+        };
+        return for_each_filler(header.gap_begin, header.base_offset, compare);
+    }
+
+    Result<void> check_entry(IndexReader& index, const OutputFile& file, const IndexEntry& wanted) {
+        const auto from_record = [](const IndexEntry& one) {
+            return std::tie(one.first, one.wall_us, one.output_offset, one.hash, one.count, one.text_bytes,
+                            one.text_crc);
+        };
+        const auto entry = ANEL_TRY(index.first_intact(wanted.round, wanted.round));
+        if (entry && from_record(*entry) == from_record(wanted)) return {};
+        report_.add({.kind = FindingKind::index_differs,
+                     .file = file.number,
+                     .first_round = wanted.round,
+                     .last_round = wanted.round});
+        return {};
+    }
+
+    Result<void> compare_checkpoint(SessionAudit& sessions) {
+        if (!checkpoint_ || checkpoint_->mark.round != at_.round || std::exchange(compared_, true)) return {};
+        const auto& mark = checkpoint_->mark;
+        if (mark.hash != at_.hash || mark.sequence != at_.sequence) {
+            return modified_externally(fmt::format("checkpoint {} does not agree with the journal", mark.round.value));
+        }
+        if (auto fault = sessions.compare(checkpoint_->snapshot)) report_sessions(std::move(*fault));
+        return {};
+    }
+
+    /// Only the first fault is reported, because later ones mostly follow from it.
+    void report_sessions(std::string text) {
+        if (!report_.has(FindingKind::sessions)) report_.add({.kind = FindingKind::sessions, .text = std::move(text)});
+    }
+
+    /// Compares the output at `offset` with `text`: the range from the first byte that differs to the last; none: all
+    /// agree, or their file is removed.
+    Result<std::optional<ByteRange>> difference(std::string_view text, std::uint64_t offset) {
+        auto actual = as_text(ANEL_TRY(text_.get(read_, offset, text.size())));
+        if (actual != text) {
+            text_.forget();  // it may have been written since it was read
+            actual = as_text(ANEL_TRY(text_.get(read_, offset, text.size())));
+        }
+        if (actual == text || ANEL_TRY(output_.is_removed(ByteRange{offset, offset + text.size()})))
+            return std::nullopt;
+        const auto first = std::mismatch(actual.begin(), actual.end(), text.begin(), text.end()).second;
+        auto last = text.end();
+        if (actual.size() == text.size()) {
+            last = std::mismatch(actual.rbegin(), actual.rend(), text.rbegin()).second.base();
+        }
+        return ByteRange{offset + static_cast<std::uint64_t>(first - text.begin()),
+                         offset + static_cast<std::uint64_t>(last - text.begin())};
+    }
+
+    /// Whether the output has other bytes where `text` belongs. Missing bytes and zeros do not count: a write that is
+    /// not finished, or a power cut, leaves those.
+    Result<bool> contradicts(std::string_view text, std::uint64_t offset) {
+        return !is_torn_copy(ANEL_TRY(text_.get(read_, offset, text.size())), text);
+    }
+
+    AuditScope scope_;
+    LedgerView view_;
+    OutputReader& output_;
+    AuditReport& report_;
+    UntrimmedJournal untrimmed_;
+    std::optional<Checkpoint> checkpoint_;  ///< the newest whose sessions can be read
+    bool compared_ = false;
+    TextEnd journal_begin_;
+    Position at_;
+    std::uint64_t retained_from_ = 0;  ///< the output before this offset was removed
+    bool has_own_text_ = false;        ///< the text of some round is where it belongs
+    unsigned foreign_rounds_ = 0;      ///< rounds in whose place the output has other text
+    std::optional<bool> is_torn_;      ///< whether all rounds that differ only lack unsynced text; none: none differs
+    ReadAhead records_;
+    ReadAhead text_;
+    ReadAt read_ = [this](std::span<std::byte> into, std::uint64_t at) { return output_.read(into, at); };
+};
+
+AuditReport concluded(AuditReport report, const Result<void>& pass) {
+    if (!pass) {
+        report.failure = pass.error();
+        report.add({.kind = FindingKind::damaged, .text = pass.error().message()});
+    }
+    const auto fault = std::ranges::find_if(report.findings, &AuditFinding::is_fault);
+    if (fault != report.findings.end()) report.difference = fault->line();
+    return report;
+}
+
+}  // namespace
+
+Result<AuditReport> audit(const std::filesystem::path& folder, AuditScope scope, const Progress& progress) {
+    FileSystem files;
+    auto opened = open_to_read(files, folder);
+    if (opened) return audit(opened->view(files), opened->output, scope, progress);
+    const auto code = opened.error().code;
+    if (code == ErrorCode::folder_unusable || code == ErrorCode::unsupported) return forward_error(opened);
+    return concluded({}, forward_error(opened));
+}
+
+Result<AuditReport> audit(const LedgerView& view, OutputReader& output, AuditScope scope, const Progress& progress) {
+    constexpr int attempts = 20;
+    for (int attempt = 0; attempt < attempts; ++attempt) {
+        AuditReport report;
+        const auto pass = Auditor{view, output, scope, report}.run(progress);
+        if (!pass && pass.error().code == ErrorCode::fenced) continue;
+        if (!pass && pass.error().code == ErrorCode::unsupported) return tl::unexpected{pass.error()};
+        const auto explained = explain_findings(view, output, report);
+        return concluded(std::move(report), pass ? explained : pass);
+    }
+    return failure(ErrorCode::io_failed, "the journal changes faster than it can be read", "try again");
+}
+
+}  // namespace anel

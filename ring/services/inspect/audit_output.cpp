@@ -1,0 +1,181 @@
+#include "ring/services/inspect/audit_output.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "common/reading/source.hpp"
+#include "ring/os/errors.hpp"
+
+namespace anel {
+namespace {
+
+/// Checks the old text of one file.
+class FileAudit {
+public:
+    FileAudit(const OutputReader& output, const OutputFile& file, std::uint64_t size, AuditReport& report)
+        : output_{output}, file_{file}, file_end_{file.base + size}, report_{report} {}
+
+    /// @param must_have_sum  false before the first checkpoint, which makes the checksum of adopted text
+    Result<void> check(const TextPart& part, bool must_have_sum) {
+        const auto [begin, end] = part.bytes;
+        const std::uint64_t there = std::clamp(file_end_, begin, end);
+        if (there < end || !part.crc) {
+            if (must_have_sum) add(FindingKind::unchecked, {begin, there}, part);
+            add(FindingKind::lost, {there, end}, part);
+        } else if (ANEL_TRY(crc_of_text(ahead_, read_, part.bytes)) != part.crc &&
+                   !ANEL_TRY(output_.is_removed(file_))) {
+            add(FindingKind::changed, part.bytes, part);
+        }
+        return {};
+    }
+
+private:
+    void add(FindingKind kind, const ByteRange& bytes, const TextPart& part) {
+        if (bytes.begin == bytes.end) return;
+        AuditFinding finding{.kind = kind, .file = file_.number, .bytes = bytes};
+        if (part.entry && part.entry->count > 0) {
+            finding.first = part.entry->first;
+            finding.last = part.entry->last();
+        }
+        report_.add(std::move(finding));
+    }
+
+    const OutputReader& output_;
+    const OutputFile& file_;
+    std::uint64_t file_end_;  ///< as it is now
+    AuditReport& report_;
+    ReadAhead ahead_;
+    /// It stays within the file. Reading the next one would close this one, which may be removed by then.
+    ReadAt read_ = [this](std::span<std::byte> into, std::uint64_t at) {
+        return output_.read(into.first(std::min<std::uint64_t>(into.size(), output_.end_of(file_.number) - at)), at);
+    };
+};
+
+void explain_finding(AuditFinding& finding, const OutputReader& output, const std::filesystem::path& folder) {
+    using enum FindingKind;
+    finding.hint = hints::repair(folder);
+    const auto [begin, end] = finding.bytes;
+    const auto sequences = finding.first.value == 0 ? "" : sequences_text(finding.first, finding.last);
+    if (finding.kind == index_differs || finding.kind == index_lost) {
+        finding.text = fmt::format("{} is damaged or missing (rounds {} to {})", index_name(finding.file),
+                                   finding.first_round.value, finding.last_round.value);
+        finding.hint = "put it back, or " + finding.hint;
+    } else if (finding.kind == differs) {
+        finding.text = sequences.empty() ? fmt::format("byte {} of the output should be blank", begin)
+                                         : fmt::format("{}: byte {} of the output is not what round {} wrote there",
+                                                       sequences, begin, finding.first_round.value);
+    } else {
+        const auto& file = output.manifest().file(finding.file);
+        const auto* what = finding.kind == changed ? "was changed in"
+                           : finding.kind == lost  ? "lacks"
+                                                   : "has no checksum that fits";
+        finding.text = fmt::format("{}{}{} {} its bytes {} to {}", sequences,
+                                   sequences.empty() ? "" : " cannot be read: ", output.name_of(file), what,
+                                   begin - file.base, end - file.base);
+    }
+}
+
+}  // namespace
+
+Result<void> audit_manifest(const Folders& folders, const OutputReader& output, AuditReport& report) {
+    const auto& manifest = output.manifest();
+    const auto names = ANEL_TRY(list_names(folders.data.get(), "the data folder"));
+    for (const auto& name : names) {
+        const auto number = rotated_number(name).value_or(0);
+        if (number == 0 || !ANEL_TRY(output.is_expired(number)) || !status_at(folders.data.get(), name.c_str()))
+            continue;
+        report.add({.kind = FindingKind::file_expired,
+                    .is_fault = false,
+                    .text = name + " was put back after retention had removed it, and is neither checked nor read",
+                    .hint = "read it with zstdcat or cat, or run anel read on the backup that it came from"});
+    }
+    std::optional<std::uint64_t> gone;
+    // The newest first: files that are being removed from the oldest on never look like a gap that way.
+    for (auto next = manifest.end() - 1; next != manifest.begin(); --next) {
+        const auto& file = *std::prev(next);
+        const auto size = ANEL_TRY(output.size_of(file));
+        const auto name = rotated_name(file.number);
+        const std::uint64_t bytes = output.end_of(file.number) - file.base;
+        if (!size) {
+            gone = file.number;
+            report.removed_files += next->number - file.number;
+            report.removed_bytes += bytes;
+            continue;
+        }
+        ++report.files;
+        if (const auto missing = std::exchange(gone, std::nullopt)) {
+            report.add({.kind = FindingKind::file_missing,
+                        .text = rotated_name(*missing) + " is missing between others",
+                        .hint = "put it back, or remove those before it too"});
+            report.removed_files = report.removed_bytes = 0;  // these count only the oldest ones
+        }
+        // It may be shorter after a power cut, before the ring has started again. The check of its text finds that.
+        if (const auto end = ANEL_TRY(output.archive_end(file))) {
+            ++report.archives;
+            report.slow_archives += end->has_table ? 0 : 1;
+            if (*size < bytes || (*size == bytes && end->is_clean)) continue;
+            const auto archive = archive_name(file.number);
+            report.add(
+                {.kind = FindingKind::file_extra,
+                 .text = archive + " has more than the ring wrote, or is damaged after its text",
+                 .hint = fmt::format("put a good copy back, or unpack it (zstd -dc {0} | head -c {1} > {2} && rm {0})",
+                                     archive, bytes, name)});
+        } else if (*size > bytes) {
+            report.add({.kind = FindingKind::file_extra,
+                        .text = fmt::format("{} has {} bytes, the ring wrote {}", name, *size, bytes),
+                        .hint = fmt::format("cut off the rest (truncate -s {} {})", bytes, name)});
+        }
+    }
+    return {};
+}
+
+Result<void> audit_older_text(const LedgerView& view, const OutputReader& output,
+                              const std::optional<CheckpointMark>& mark, const TextEnd& journal_begin,
+                              const Progress& progress, AuditReport& report) {
+    const auto retained_from = ANEL_TRY(output.begin());
+    const auto gaps = mark.value_or(CheckpointMark{}).gaps;
+    for (const auto& file : output.manifest()) {
+        if (file.base < retained_from || file.base > journal_begin.offset) continue;
+        const bool is_newest = file.number == output.newest().number;
+        const bool is_older = output.end_of(file.number) <= journal_begin.offset;
+        const auto end = is_older ? end_before(output.manifest().after(file.number)) : journal_begin;
+        // In this order, because retention removes the index after the text.
+        auto index = ANEL_TRY(IndexReader::open(view.files, view.folders, file));
+        const auto size =
+            is_newest ? std::optional{ANEL_TRY(output.size()) - file.base} : ANEL_TRY(output.size_of(file));
+        if (!size) continue;
+        FileAudit text{output, file, *size, report};
+        const auto check = [&](const TextPart& part) {
+            progress("checking", part.bytes.end - retained_from, journal_begin.offset - retained_from);
+            return text.check(part, mark.has_value());
+        };
+        const auto bad_entry = [&](Round round) {
+            report.add(
+                {.kind = FindingKind::index_lost, .file = file.number, .first_round = round, .last_round = round});
+            return Result<void>{};
+        };
+        ANEL_TRY(walk_index(index, file, {std::min(end.round, journal_begin.round), end.sequence, end.offset}, gaps,
+                            {check, bad_entry}));
+    }
+    if (mark) report.checked_from = retained_from;
+    return {};
+}
+
+Result<void> explain_findings(const LedgerView& view, const OutputReader& output, AuditReport& report) {
+    using enum FindingKind;
+    for (auto& finding : report.findings) {
+        if (finding.file != 0) explain_finding(finding, output, view.folders.path);
+    }
+    if (!report.has(index_differs, index_lost)) return {};
+    // Even the file that `output` knows as output.txt may have been rotated since, and removed with its index.
+    const auto now = ANEL_TRY(OutputReader::open(view.files, view.folders));
+    std::erase_if(report.findings, [&](const AuditFinding& finding) {
+        const bool needs_index =
+            finding.kind == index_differs || finding.kind == index_lost || finding.kind == unchecked;
+        return needs_index && now && now->is_removed(OutputFile{.number = finding.file}).value_or(false);
+    });
+    return {};
+}
+
+}  // namespace anel

@@ -1,0 +1,108 @@
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+
+#include "ring/services/inspect/audit.hpp"
+
+namespace anel {
+
+void AuditReport::add(AuditFinding finding) {
+    auto* last = findings.empty() ? nullptr : &findings.back();
+    const bool is_alike = last != nullptr && finding.file != 0 && last->file == finding.file &&
+                          last->kind == finding.kind && last->is_fault == finding.is_fault;
+    const bool has_bytes = finding.bytes.end != 0;
+    if (!is_alike ||
+        (has_bytes ? last->bytes.end != finding.bytes.begin : last->last_round.next() != finding.first_round)) {
+        return findings.push_back(std::move(finding));
+    }
+    last->bytes.end = finding.bytes.end;
+    if (last->first.value == 0) last->first = finding.first;
+    if (last->first_round.value == 0) last->first_round = finding.first_round;
+    last->last = std::max(last->last, finding.last);
+    last->last_round = std::max(last->last_round, finding.last_round);
+}
+
+std::vector<ByteRange> AuditReport::ranges(FindingKind kind) const {
+    std::vector<ByteRange> all;
+    for (const auto& finding : findings) {
+        if (finding.kind == kind) all.push_back(finding.bytes);
+    }
+    return all;
+}
+
+std::string_view name_of(FindingKind kind) {
+    constexpr std::array names{"ledger_copied", "output_replaced", "output_missing", "file_missing", "file_extra",
+                               "file_expired",  "differs",         "changed",        "unchecked",    "lost",
+                               "appended",      "trailing",        "index_differs",  "index_lost",   "sessions",
+                               "damaged"};
+    static_assert(names.size() == static_cast<std::size_t>(FindingKind::damaged) + 1);
+    return names[static_cast<std::size_t>(kind)];
+}
+
+std::vector<std::string> describe(const AuditReport& report) {
+    constexpr std::size_t faults_max = 20;
+    std::vector<std::string> lines;
+    const auto say = [&lines](std::string line) { lines.push_back(std::move(line)); };
+    if (report.difference) {
+        for (const auto& finding : report.findings) {
+            if (!finding.is_fault || finding.line() == *report.difference) continue;
+            // The error that ended the pass is the last finding, and must not be cut off.
+            if (lines.size() < faults_max || finding.kind == FindingKind::damaged) say(finding.line());
+            else if (lines.size() == faults_max) say("... and more, which --json lists");
+        }
+        say(fmt::format("DIFFERS: {}", *report.difference));
+        return lines;
+    }
+    say(fmt::format("ledger: {} rounds decided, {} messages, {} bytes of output", report.last_round.value,
+                    report.last_sequence.value, report.output_bytes));
+    if (report.rounds > 0) {
+        say(fmt::format("journal: rounds {} to {} ({} messages) in {} segments, checksums, hashes and order read",
+                        report.first_round.value, report.last_round.value, report.messages, report.segments));
+    } else {
+        say(fmt::format("journal: no rounds in {} segments", report.segments));
+    }
+    if (report.checkpoint) {
+        say(fmt::format("checkpoint: after round {}", report.checkpoint->value));
+    }
+    if (report.files > 1 || report.removed_files > 0) {
+        say(fmt::format("files of the output: {}, the newest is output.txt", report.files));
+    }
+    if (report.archives > 0) {
+        const auto slow = fmt::format(", {} without a seek table and slow to search", report.slow_archives);
+        say(fmt::format("archives: {} of these files{}", report.archives, report.slow_archives > 0 ? slow : ""));
+    }
+    if (report.removed_files > 0) {
+        say(fmt::format("removed: the {} oldest, with output from byte 0 to {}", report.removed_files,
+                        report.removed_bytes));
+    }
+    say(fmt::format("exact to the byte: output from byte {} to {}", report.exact_from, report.output_bytes));
+    if (report.checked_from < report.exact_from) {
+        say(fmt::format("by checksums: output from byte {} to {}", report.checked_from, report.exact_from));
+    }
+    if (report.removed_bytes < report.checked_from) {
+        say(fmt::format("not covered: output from byte {} to {}", report.removed_bytes, report.checked_from));
+    }
+    if (report.adopted_bytes > 0) {
+        say(fmt::format("adopted: the first {} bytes were there before this folder's journal began",
+                        report.adopted_bytes));
+    }
+    if (report.filler_lines > 0) {
+        say(fmt::format("blanks: {} lines, {} bytes, left by power cuts", report.filler_lines, report.filler_bytes));
+    }
+    say(fmt::format("sessions: {} in the journal, each in order; messages counted in {} rounds", report.sessions,
+                    report.counted_rounds));
+    if (report.last_round_pending) {
+        say(fmt::format("round {} is decided and not yet in output.txt: the next holder writes it",
+                        report.last_round.value));
+    }
+    for (const auto& finding : report.findings) {
+        using enum FindingKind;
+        if (finding.kind == trailing || finding.kind == file_expired) say(finding.line());
+    }
+    if (report.is_backup) say("backup: before a ring can start on this folder, it needs anel repair --adopt");
+    say("clean: output and ledger agree");
+    return lines;
+}
+
+}  // namespace anel

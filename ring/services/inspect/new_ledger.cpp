@@ -1,0 +1,164 @@
+#include "ring/services/inspect/new_ledger.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "ring/os/durable_file.hpp"
+#include "ring/os/errors.hpp"
+#include "ring/os/privilege.hpp"
+#include "ring/services/inspect/ledger_files.hpp"
+
+namespace anel {
+namespace {
+
+/// Makes the checksums of one file agree with its text as it is now. Each round whose text is changed or lost becomes
+/// one without messages, so that readers find a gap in the sequences and get an error. A sequence never names other
+/// bytes than those that were acked.
+Result<void> accept_text(FileSystem& files, const Folders& fresh, const OutputReader& output, const OutputFile& file,
+                         const TextEnd& end, std::vector<TextSum>& gaps) {
+    const ReadAt read = [&](std::span<std::byte> into, std::uint64_t at) { return output.read(into, at); };
+    ReadAhead ahead;
+    IndexWriter changed;
+    IndexEntry before{.first = file.base_sequence.next(),
+                      .wall_us = file.begun_us,
+                      .output_offset = file.base,
+                      .rising_from = {file.base_round + 1},
+                      .round = {}};
+    const auto accept = [&](const TextPart& part) -> Result<void> {
+        const auto crc = ANEL_TRY(crc_of_text(ahead, read, part.bytes));
+        if (!crc)
+            return modified_externally(fmt::format("{} was shortened while it was repaired", output.name_of(file)));
+        if (part.entry) before = *part.entry;
+        else gaps.push_back({part.bytes, *crc});
+        if (!part.entry || crc == part.crc) return {};
+        before.count = 0;
+        before.text_crc = *crc;
+        changed.add(file, before);
+        return {};
+    };
+    const auto replace_entry = [&](Round round) {
+        before = {.first = before.last().next(),
+                  .wall_us = before.wall_us,
+                  .output_offset = before.output_end(),
+                  .rising_from = before.rising_from,
+                  .round = round};
+        changed.add(file, before);
+        return Result<void>{};
+    };
+    auto index = ANEL_TRY(IndexReader::open(files, fresh, file));
+    ANEL_TRY(walk_index(index, file, end, {}, {accept, replace_entry}));
+    return changed.write(files, fresh);
+}
+
+/// Gives the new ledger its manifest and its index. @return the checksums of its gaps
+Result<std::vector<TextSum>> accept_output(const LedgerView& old, const Folders& fresh, const OutputReader& output,
+                                           const LedgerEnd& end, std::uint64_t output_end) {
+    auto manifest = output.manifest();
+    auto newest = manifest.back();
+    newest.identity = output.identity();
+    manifest.pop_back();
+    manifest.push_back(newest);
+    const auto index = ANEL_TRY(hold_index(old.files, old.folders, output.newest()));
+    ANEL_TRY(copy_text_metadata(old, fresh, manifest, index));
+    ANEL_TRY(end.index.write(old.files, fresh));
+    std::vector<TextSum> gaps;
+    for (const auto& file : manifest) {
+        const auto file_end = file.number < manifest.back().number ? end_before(manifest.after(file.number))
+                                                                   : TextEnd{end.at.round, end.at.sequence, output_end};
+        if (!ANEL_TRY(output.is_removed(file))) {
+            ANEL_TRY(accept_text(old.files, fresh, output, file, file_end, gaps));
+            continue;
+        }
+        // The file may be put back.
+        std::ranges::copy_if(end.gaps, std::back_inserter(gaps), [&](const TextSum& gap) {
+            return gap.bytes.begin >= file.base && gap.bytes.end <= file_end.offset;
+        });
+    }
+    return gaps;
+}
+
+Result<void> make_journal(const LedgerView& old, const Folders& fresh, LedgerId id, const OutputReader& output,
+                          const LedgerEnd& end, std::uint64_t output_end) {
+    auto gaps = ANEL_TRY(accept_output(old, fresh, output, end, output_end));
+    const auto tail = ANEL_TRY(output.tail_hash(output_end));
+    SegmentHeader header;
+    header.ledger = id.value;
+    header.number = end.segment.next().value;
+    header.epoch = end.epoch.value;
+    header.boot = old.boot;
+    header.base_round = end.at.round.value;
+    header.base_sequence = end.at.sequence.value;
+    header.base_wall_us = end.at.wall_us;
+    header.base_hash = end.at.hash;
+    header.gap_begin = header.base_offset = output_end;
+    header.output = output.newest();
+    if (header.output.number > 1) header.output.identity = output.identity();
+    const CheckpointMark mark{{.round = end.at.round,
+                               .sequence = end.at.sequence,
+                               .wall_us = end.at.wall_us,
+                               .segment = {header.number},
+                               .output_end = output_end,
+                               .hash = end.at.hash,
+                               .tail_hash = tail,
+                               .rising_from = end.entry.rising_from},
+                              std::move(gaps)};
+    auto segment = ANEL_TRY(NewFile::create(old.files, fresh.journal.get(), {.kind = "repair", .what = "a segment"}));
+    write_in_place(segment.fd());
+    ANEL_TRY(segment.append({Segment::first_pages(header)}));
+    ANEL_TRY(segment.publish(std::to_string(header.number)));
+    return write_checkpoint(old.files, fresh, id, {.mark = mark, .snapshot = end.sessions});
+}
+
+Result<std::string> free_name(const Folders& folders) {
+    for (int number = 1;; ++number) {
+        std::string name = fmt::format(".anel.old-{}", number);
+        if (!ANEL_TRY(is_named(folders.data.get(), name))) return name;
+    }
+}
+
+Result<void> rename_folder(FileSystem& files, const Folders& folders, const std::string& from, const std::string& to) {
+    if (files.rename(folders.data.get(), from.c_str(), to.c_str()) != 0) {
+        return io_failure(fmt::format("rename {} to {}", from, to), errno);
+    }
+    return fsync_folder(files, folders.data.get(), "the data folder");
+}
+
+}  // namespace
+
+Result<std::string> replace_ledger(const LedgerView& old, const OutputReader& output, const LedgerEnd& end,
+                                   LedgerId id) {
+    const auto size = ANEL_TRY(output.size());
+    auto fresh = ANEL_TRY(open_folder_to_read(old.folders.path));
+    auto aside = ANEL_TRY(free_name(old.folders));
+    ANEL_TRY(void_unfinished_ledger(old.files, old.folders));
+    std::error_code ignored;  // what an interrupted repair left; if it cannot be removed, the next step fails
+    std::filesystem::remove_all(reachable(old.folders.path / unfinished_ledger), ignored);
+    ANEL_TRY(make_inner_folders(old.files, fresh, unfinished_ledger));
+    LedgerIdentity identity = old.file.identity();
+    const auto purpose = id == identity.id ? CopyPurpose::take_over : CopyPurpose::adoption;
+    ANEL_TRY(copy_side_files(old, fresh, purpose, end.at.sequence));
+    if (id != identity.id) {
+        std::shift_right(identity.ancestors.begin(), identity.ancestors.end(), 1);
+        identity.ancestors.front() = {identity.id, end.at.sequence};
+    }
+    identity.id = id;
+    identity.output = output.identity();
+    identity.adopted_bytes = identity.base_offset = size;
+    identity.unnumbered_bytes += end.unnumbered_bytes;
+    if (end.at.round.value > 0) ANEL_TRY(make_journal(old, fresh, identity.id, output, end, size));
+    ANEL_TRY(LedgerFile::create(old.files, fresh, identity));
+    // The program that copied the folder may have synced nothing, but the new ledger says that all of it is durable.
+    if (old.files.sync_all(old.folders.data.get()) != 0) return sync_failure("the data folder", errno);
+    ANEL_TRY(rename_folder(old.files, old.folders, ledger_folder, aside));
+    ANEL_TRY(rename_folder(old.files, old.folders, unfinished_ledger, ledger_folder));
+    return aside;
+}
+
+Result<void> finish_replacement(FileSystem& files, const Folders& folders) {
+    const bool there = ANEL_TRY(is_named(folders.data.get(), ledger_folder));
+    const bool complete = ANEL_TRY(is_named(folders.data.get(), fmt::format("{}/ledger", unfinished_ledger)));
+    return there || !complete ? Result<void>{} : rename_folder(files, folders, unfinished_ledger, ledger_folder);
+}
+
+}  // namespace anel

@@ -1,0 +1,208 @@
+#include "ring/services/inspect/repair.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "common/reading/cursor.hpp"
+#include "ring/core/sessions.hpp"
+#include "ring/ledger/check_start.hpp"
+#include "ring/ledger/file_ledger.hpp"
+#include "ring/ledger/markers.hpp"
+#include "ring/os/errors.hpp"
+#include "ring/os/folder_lock.hpp"
+#include "ring/services/inspect/new_ledger.hpp"
+#include "ring/services/inspect/unpack_archives.hpp"
+
+namespace anel {
+namespace {
+
+/// Acts on the findings of an audit. No node runs meanwhile.
+class Repairer {
+public:
+    Repairer(const LedgerView& view, OutputWriter& output, RepairReport& report)
+        : view_{view}, output_{output}, report_{report} {}
+
+    Result<void> rewrite() {
+        ANEL_TRY(unpack({}));
+        const auto end = ANEL_TRY(write_journal());
+        return report_.has(FindingKind::index_differs) ? end.index.write(view_.files, view_.folders) : Result<void>{};
+    }
+
+    /// @param id  of the new ledger
+    Result<void> adopt(LedgerId id) {
+        using enum FindingKind;
+        std::vector<ByteRange> in_doubt;
+        for (const auto kind : {lost, changed, unchecked})
+            std::ranges::copy(report_.ranges(kind), back_inserter(in_doubt));
+        ANEL_TRY(unpack(in_doubt));
+        // Make the blanks durable before text is written after them: a power cut must not leave a hole that looks like
+        // text.
+        for (const auto& range : report_.ranges(lost)) ANEL_TRY(output_.write_filler(range.begin, range.end));
+        if (report_.has(lost)) ANEL_TRY(output_.make_durable(report_.removed_bytes));
+        auto end = ANEL_TRY(write_journal());
+        end.unnumbered_bytes = ANEL_TRY(end_output());
+        report_.old_ledger = ANEL_TRY(replace_ledger(view_, output_, end, id));
+        return {};
+    }
+
+private:
+    Result<void> unpack(const std::vector<ByteRange>& in_doubt) {
+        report_.archives_put_aside = ANEL_TRY(
+            unpack_archives(view_.files, view_.folders, output_, report_.ranges(FindingKind::differs), in_doubt));
+        return {};
+    }
+
+    /// Writes the text of the journal to the output, durably, and gathers what a new ledger needs to know.
+    Result<LedgerEnd> write_journal() {
+        const auto untrimmed = ANEL_TRY(find_untrimmed_journal(view_));
+        const auto checkpoint = ANEL_TRY(newest_checkpoint(view_.files, view_.folders, view_.id()));
+        SessionTable sessions;
+        if (checkpoint) sessions.reset(checkpoint->snapshot);
+        // An adoption writes all text again: if an earlier write-back failed, the text may be only in the page cache.
+        const auto put = [this](std::string_view text, std::uint64_t offset) {
+            return report_.adopted ? output_.write(text, offset) : output_.write_if_missing(text, offset);
+        };
+        LedgerEnd end;
+        end.segment = untrimmed.newest;
+        end.gaps = untrimmed.mark.value_or(CheckpointMark{}).gaps;
+        for (JournalWalk walk{view_, untrimmed.lowest}; untrimmed.newest.value != 0 && !walk.at_newest();) {
+            Segment& segment = *ANEL_TRY(walk.next());
+            const auto& header = segment.header();
+            // The time may have gone back before here. Assuming so adds just one step to a search by time.
+            if (segment.number() == untrimmed.lowest) end.entry.rising_from = segment.base_round().next();
+            ANEL_TRY(for_each_filler(header.gap_begin, header.base_offset, put));
+            const auto slots = std::min(ANEL_TRY(segment.slots()), report_.last_round.value - header.base_round);
+            ReadAhead ahead;
+            for (end.at = ANEL_TRY(segment.position_at(0)); end.at.slots < slots;) {
+                const auto record = ANEL_TRY(segment.read_after(end.at, ahead));
+                end.at = position_after(record.header, end.at);
+                if (!checkpoint || Round{record.header.round} > checkpoint->mark.round) {
+                    for (const auto& change : record.changes) sessions.change(change);
+                    sessions.forget_ended();
+                }
+                end.entry = index_entry(record.header, end.entry);
+                end.index.add(header.output, end.entry);
+                ANEL_TRY(put(record.text, record.header.output_offset));
+            }
+            end.epoch = segment.epoch();
+        }
+        const auto& entries = sessions.by_idleness();
+        end.sessions = {end.at.round, end.at.sequence, end.at.wall_us, {entries.begin(), entries.end()}};
+        ANEL_TRY(output_.make_durable(report_.removed_bytes));
+        return end;
+    }
+
+    /// Makes output.txt end with a whole line. Text that a power cut left after the last round becomes blanks, because
+    /// it was never acked. All other text stays. @return how many bytes after the last round stay
+    Result<std::uint64_t> end_output() {
+        const auto size = ANEL_TRY(output_.size());
+        if (report_.has(FindingKind::trailing) && !report_.is_restored()) {
+            ANEL_TRY(output_.write_filler(report_.output_bytes, size));
+            return 0;
+        }
+        if (!ANEL_TRY(output_.ends_with_line_feed())) ANEL_TRY(output_.write_filler(size, size + 1));
+        return size - std::min(size, report_.output_bytes);
+    }
+
+    LedgerView view_;
+    OutputWriter& output_;
+    RepairReport& report_;
+};
+
+/// A segment may name a new file that does not have output.txt's name yet. This gives it that name.
+Result<void> finish_rotation(const LedgerView& view, OutputWriter& output, RepairMode mode) {
+    const auto untrimmed = ANEL_TRY(find_untrimmed_journal(view));
+    if (untrimmed.newest.value == 0) return {};
+    const auto newest = ANEL_TRY(view.open_segment(untrimmed.newest, Access::read));
+    if (!newest) return missing_segment(view.folders, untrimmed.newest);
+    // After a restart of the machine the previous file may be torn. The ring writes it again and names the new one.
+    if (newest->from_earlier_boot() && mode != RepairMode::adopt) return {};
+    return output.rename_next(newest->header().output);
+}
+
+Result<RepairReport> find_faults(const LedgerView& view, OutputReader& output, const RepairOptions& options) {
+    RepairReport report{ANEL_TRY(audit(view, output, AuditScope::all, options.progress))};
+    if (report.failure) return tl::unexpected{*report.failure};
+    const bool is_moved = ANEL_TRY(has_marker(view.folders, Marker::moved));
+    report.adopted = options.mode == RepairMode::adopt && (report.needs_adoption() || is_moved);
+    return report;
+}
+
+Result<RepairReport> repair_ledger(const LedgerView& view, const RepairOptions& options) {
+    auto reader = ANEL_TRY(OutputReader::open(view.files, view.folders));
+    if (options.dry_run || (!reader && options.mode != RepairMode::adopt)) {
+        if (!reader) reader = ANEL_TRY(OutputReader::open_without_newest(view.files, view.folders));
+        return find_faults(view, *reader, options);
+    }
+    if (!reader) ANEL_TRY(OutputWriter::create(view.files, view.folders));
+    auto output = ANEL_TRY(OutputWriter::reopen(view.files, view.folders));
+    ANEL_TRY(finish_rotation(view, output, options.mode));
+    auto report = ANEL_TRY(find_faults(view, output, options));
+    if (!reader) report.findings.insert(report.findings.begin(), {.kind = FindingKind::output_missing});
+    Repairer repairer{view, output, report};
+    if (report.adopted) {
+        ANEL_TRY(repairer.adopt(options.keep_id ? view.id() : descendant_of(view.id(), env().random())));
+    } else if (report.may_rewrite() && report.needs_rewrite()) {
+        ANEL_TRY(repairer.rewrite());
+    }
+    return report;
+}
+
+/// Makes the first ledger of a folder whose output.txt has text already.
+Result<RepairReport> adopt_without_ledger(FileSystem& files, Folders& folders, const RepairOptions& options) {
+    const auto output = ANEL_TRY(OutputReader::open(files, folders));
+    const auto size = output ? ANEL_TRY(output->size()) : 0;
+    if (size == 0 || options.mode != RepairMode::adopt) {
+        return unusable(fmt::format("there is no ledger in {}: nothing to repair{}", options.folder.string(),
+                                    size == 0 ? "" : "; with --adopt a new one begins after the text of output.txt"));
+    }
+    ANEL_TRY(check_no_rotated_files(folders));
+    Bytes first(1);
+    ANEL_TRY(output->read(first, 0));
+    LedgerOptions ledger;
+    ledger.format = options.format.value_or(as_text(first) == "{" ? OutputFormat::jsonl : OutputFormat::classic);
+    ledger.settings = options.settings;
+    ledger.adopt = true;
+    if (!options.dry_run) ANEL_TRY(FileLedger::make(files, folders, ledger));
+    RepairReport report{AuditReport{}};
+    report.add({.kind = FindingKind::unchecked, .bytes = {0, size}});
+    report.exact_from = report.output_bytes = size;
+    report.adopted = true;
+    report.first_ledger = ledger.format;
+    return report;
+}
+
+}  // namespace
+
+Result<RepairReport> repair(const RepairOptions& options) {
+    static FileSystem real;
+    FileSystem& files = options.files != nullptr ? *options.files : real;
+    auto folders = ANEL_TRY(options.dry_run ? open_folder_to_read(options.folder)
+                                            : open_data_folder(options.folder, std::nullopt));
+    if (!options.dry_run) {
+        ANEL_TRY(take_folder_lock_alone(folders.data.get(), folders));
+        ANEL_TRY(finish_replacement(files, folders));
+    }
+    const bool inner = ANEL_TRY(open_inner_folders(folders));
+    const bool is_bound = ANEL_TRY(is_bound_to_log(folders));
+    if (is_bound && options.mode == RepairMode::adopt && !options.keep_id) {
+        return unusable(
+            fmt::format("{} belongs to a ring on several machines, and would ack other messages with the same numbers: "
+                        "{}. For a ring of its own, make a copy of it with anel backup, and adopt that",
+                        options.folder.string(), hints::start_on_backup));
+    }
+    const auto file = inner ? ANEL_TRY(LedgerFile::open(files, folders, !options.dry_run)) : std::nullopt;
+    if (!file) {
+        ANEL_TRY(check_no_remains(files, folders));
+        return adopt_without_ledger(files, folders, options);
+    }
+    if (!options.dry_run) ANEL_TRY(take_folder_lock_alone(file->fd(), folders));
+    const auto boot = options.boot ? *options.boot : ANEL_TRY(this_boot());
+    ANEL_TRY(check_inner_folders(folders));
+    auto report = ANEL_TRY(repair_ledger({files, folders, *file, boot}, options));
+    report.is_bound_to_log = is_bound;
+    return report;
+}
+
+}  // namespace anel

@@ -1,0 +1,104 @@
+#include <fmt/format.h>
+
+#include "common/reading/source.hpp"
+#include "ring/ledger/markers.hpp"
+#include "ring/os/errors.hpp"
+#include "ring/services/inspect/repair.hpp"
+
+namespace anel {
+namespace {
+
+/// A finding, and what the repair does about it.
+std::string line_of(const AuditFinding& finding, const RepairReport& report, const RepairOptions& options) {
+    const bool adopts = options.mode == RepairMode::adopt;
+    const bool wrote = !options.dry_run && (adopts || report.may_rewrite());
+    const auto* from_journal = wrote ? "rewritten from the journal" : "the journal has";
+    const auto of_bytes = [&](std::string_view what) {
+        const auto [begin, end] = finding.bytes;
+        return fmt::format("{}: the output from byte {} to {} ({} bytes{})", what, begin, end, end - begin,
+                           finding.first.value == 0 ? "" : ", " + sequences_text(finding.first, finding.last));
+    };
+    switch (finding.kind) {
+        using enum FindingKind;
+        case ledger_copied: return "restored: .anel is a copy, not the one that was made here";
+        case output_replaced: return "restored: output.txt is not the ledger's own file";
+        case output_missing: return "missing: output.txt";
+        case differs: return of_bytes(from_journal);
+        case changed: return of_bytes(adopts ? "changed, accepted as it is" : "changed, older than the journal");
+        case unchecked: return of_bytes(adopts ? "accepted unchecked" : "cannot be checked any more");
+        case lost:
+            if (!adopts) return of_bytes("lost, older than the journal");
+            return of_bytes(options.dry_run ? "lost, would become blanks" : "lost, blanks from now on");
+        case appended: return of_bytes("after the last round, and not the ring's");
+        case trailing:
+            return of_bytes(report.is_restored()
+                                ? "after the last round, kept: clients may send the acked parts of it again"
+                                : "after the last round, never acked: it becomes blanks");
+        case index_differs: return fmt::format("{}: {}", from_journal, finding.text);
+        case index_lost:
+            return (adopts ? "accepted, so readers cannot get these rounds: " : "older than the journal: ") +
+                   finding.text;
+        case file_missing:
+        case file_extra:
+        case file_expired:
+        case sessions:
+        case damaged: break;
+    }
+    return finding.line();
+}
+
+std::string ending(const RepairReport& report, const RepairOptions& options) {
+    if (!report.adopted && report.needs_adoption()) {
+        if (report.is_bound_to_log) {
+            return fmt::format(
+                "CANNOT be restored here, and the folder belongs to a ring on several machines. If its node refuses "
+                "it, {}",
+                hints::start_on_backup);
+        }
+        const std::string accept = fmt::format("anel repair --adopt {}", options.folder.string());
+        if (const auto* appended = report.find(FindingKind::appended)) {
+            return fmt::format(
+                "somebody else wrote after the last round, and the ring does not write over it: {}; or keep it there: "
+                "{}",
+                appended->hint, accept);
+        }
+        using enum FindingKind;
+        if (!report.has(lost, changed, unchecked, index_lost, damaged, sessions)) {
+            return fmt::format(
+                "nothing that this ledger has is lost, but {}. To go on with it: {}",
+                report.has(output_missing) ? "output.txt must be written anew" : "these are not its own files", accept);
+        }
+        return fmt::format(
+            "CANNOT be restored from the journal, which begins at byte {}: put the old bytes back, or accept the file "
+            "as it is: {}",
+            report.exact_from, accept);
+    }
+    if (report.first_ledger) {
+        return fmt::format("{}adopted: a new ledger with output format {} begins after that text",
+                           options.dry_run ? "would be " : "", name_of(*report.first_ledger));
+    }
+    if (report.adopted) {
+        const std::string after =
+            fmt::format("after round {}, sequence {}", report.last_round.value, report.last_sequence.value);
+        if (options.dry_run) return fmt::format("would be adopted: a new ledger would continue {}", after);
+        return fmt::format("adopted: a new ledger continues {}; the old one is in {}, which may be removed", after,
+                           (options.folder / *report.old_ledger).string());
+    }
+    if (report.needs_operator()) return "CANNOT be put right by a repair: do what the lines about rotated files say";
+    if (!report.needs_rewrite()) return "nothing to do";
+    return options.dry_run ? "can be repaired" : "repaired";
+}
+
+}  // namespace
+
+std::vector<std::string> describe(const RepairReport& report, const RepairOptions& options) {
+    std::vector<std::string> lines;
+    for (const auto& finding : report.findings) lines.push_back(line_of(finding, report, options));
+    for (const auto& name : report.archives_put_aside) {
+        lines.push_back(fmt::format("unpacked: a damaged archive; it is kept as {}, which may be removed", name));
+    }
+    lines.push_back(ending(report, options));
+    return lines;
+}
+
+}  // namespace anel

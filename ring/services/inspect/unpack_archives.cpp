@@ -1,0 +1,60 @@
+#include "ring/services/inspect/unpack_archives.hpp"
+
+#include <algorithm>
+#include <cerrno>
+
+#include "ring/os/durable_file.hpp"
+
+namespace anel {
+namespace {
+
+bool overlaps_any(const ByteRange& text, const std::vector<ByteRange>& ranges) {
+    return std::ranges::any_of(ranges, [&](const auto& one) { return one.begin < text.end && text.begin < one.end; });
+}
+
+/// Calls `take` with each frame of text, and its offset in the file. @return whether all could be read
+Result<bool> for_each_frame(const OutputReader& output, const ByteRange& text, const auto& take) {
+    bool is_whole = true;
+    Bytes part;
+    for (std::uint64_t at = text.begin; at < text.end; at += part.size()) {
+        part.assign(std::min<std::uint64_t>(archive_frame_bytes, text.end - at), std::byte{' '});
+        part.back() = std::byte{'\n'};
+        if (ANEL_TRY(output.read(part, at)) < part.size()) is_whole = false;
+        ANEL_TRY(take(part, at - text.begin));
+    }
+    return is_whole;
+}
+
+}  // namespace
+
+Result<std::vector<std::string>> unpack_archives(FileSystem& files, const Folders& folders, OutputReader& output,
+                                                 const std::vector<ByteRange>& to_write,
+                                                 const std::vector<ByteRange>& in_doubt) {
+    const int data = folders.data.get();
+    std::vector<std::string> put_aside;
+    for (const auto& file : output.manifest()) {
+        const ByteRange text{file.base, output.end_of(file.number)};
+        const bool is_written = overlaps_any(text, to_write);
+        if (!(is_written || overlaps_any(text, in_doubt)) || !output.archive_of(file)) continue;
+        const auto only_read = [](BytesView, std::uint64_t) { return Result<void>{}; };
+        if (!is_written && ANEL_TRY(for_each_frame(output, text, only_read))) continue;
+
+        const auto name = rotated_name(file.number);
+        auto plain =
+            ANEL_TRY(NewFile::create_like(*output.archive_of(file), files, data, {.kind = "repair", .what = name}));
+        const auto write_part = [&](BytesView part, std::uint64_t at) {
+            return write_all(files, plain.fd(), {part}, at, "repair.write", name);
+        };
+        ANEL_TRY(for_each_frame(output, text, write_part));
+        ANEL_TRY(plain.replace(name));  // if there is a plain file, it has only a part of the text
+        put_aside.push_back(archive_name(file.number) + ".damaged");
+        if (files.rename(data, archive_name(file.number).c_str(), put_aside.back().c_str()) != 0) {
+            return io_failure("rename " + archive_name(file.number), errno);
+        }
+        ANEL_TRY(fsync_folder(files, data, "the data folder"));
+        output.forget_rotated();
+    }
+    return put_aside;
+}
+
+}  // namespace anel

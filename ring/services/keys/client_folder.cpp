@@ -1,0 +1,102 @@
+#include "ring/services/keys/client_folder.hpp"
+
+#include <spdlog/spdlog.h>
+#include <sys/inotify.h>
+
+#include <algorithm>
+
+#include "common/try.hpp"
+#include "ring/os/privilege.hpp"
+#include "ring/services/keys/key_files.hpp"
+
+namespace anel {
+namespace {
+
+constexpr auto comes_or_goes = IN_CREATE | IN_CLOSE_WRITE | IN_MOVE | IN_DELETE | IN_ATTRIB;
+
+/// The key pair that identifies all nodes to clients with keys. The first process that needs it makes it.
+Result<KeyPair> own_pair(FileSystem& files, const Folders& folders) {
+    auto fresh = new_key_pair();
+    if (!fresh) return fresh;
+    return server_certificate(files, folders, {fresh->shown, fresh->secret, {}}).map([](const Certificate& pair) {
+        return KeyPair{pair.public_key, pair.secret_key};
+    });
+}
+
+Result<std::string> status_key(FileSystem& files, const Folders& folders) {
+    const auto fresh = ANEL_TRY(new_key_pair());
+    return ANEL_TRY(status_certificate(files, folders, {fresh.shown, fresh.secret, {}})).public_key;
+}
+
+}  // namespace
+
+ClientFolder::ClientFolder(std::filesystem::path data) : data_{std::move(data)} {}
+
+ClientKeys ClientFolder::read() {
+    std::vector<std::string> problems;
+    auto keys = scan(problems);
+    if (problems != problems_) {
+        for (const auto& problem : problems) spdlog::warn("{}", problem);
+    }
+    if (problems.empty() && !problems_.empty()) {
+        if (keys.needed) spdlog::info("the keys are in order now; clients that have one: {}", keys.clients.size());
+        else spdlog::info("the ring needs no keys now");
+    }
+    problems_ = std::move(problems);
+    return keys;
+}
+
+ClientKeys ClientFolder::scan(std::vector<std::string>& problems) {
+    const auto anel = reachable(data_ / ledger_folder);
+    watch_.clear();
+    ClientKeys keys;
+    // The clients' folder may be made later, or replaced. Watch first and read second, so that no change is missed.
+    const auto watch = [&](const std::filesystem::path& path, std::uint32_t events) {
+        std::error_code ignored;
+        if (!watch_.add(path, events) && exists(path, ignored)) keys.certain = false;
+    };
+    watch(anel, IN_CREATE | IN_MOVE | IN_DELETE | IN_ATTRIB);
+    watch(anel / server_secret, IN_CLOSE_WRITE);
+    watch(std::filesystem::path{secret_ring_key}.parent_path(), comes_or_goes);
+    watch(anel / status_key_file, IN_CLOSE_WRITE);
+    watch(anel / clients_folder, comes_or_goes);
+    watch(secret_clients_folder, comes_or_goes);
+    // A watch on a folder gets no events for a file that is mounted in it.
+    std::error_code problem;
+    std::filesystem::directory_iterator secret{secret_clients_folder, problem};
+    for (; secret != std::filesystem::directory_iterator{}; secret.increment(problem))
+        watch(*secret, IN_CLOSE_WRITE | IN_ATTRIB);
+    FileSystem files;
+    const auto folders = open_key_folders(data_);
+    const auto key_files = folders ? client_files(*folders) : tl::unexpected{folders.error()};
+    keys.needed = !key_files || !key_files->empty() || keys_are_needed(*folders).value_or(true);
+    if (!key_files) {
+        keys.certain = keys.complete = false;
+        problems.push_back(fmt::format("no client is served, because the keys of clients cannot be listed: {}",
+                                       key_files.error().message()));
+        return keys;
+    }
+    if (!keys.needed) return keys;
+    if (key_files->empty()) problems.emplace_back(nobody_has_a_key);
+    const auto missed = [&](std::string what, const Error& error) {
+        if (error.code == ErrorCode::io_failed) keys.certain = keys.complete = false;
+        problems.push_back(fmt::format("{}: {}", what, error.message()));
+    };
+    if (auto own = own_pair(files, *folders)) keys.own = std::move(*own);
+    else missed("clients with keys cannot be served", own.error());
+    if (auto key = status_key(files, *folders)) keys.status_keys = {*key};
+    else missed("anel status needs the key of a client here", key.error());
+    // With the clients' folder, nodes that were not given the secrets need keys, too.
+    const bool has_secrets = std::ranges::any_of(*key_files, &ClientFile::is_secret);
+    if (has_secrets && !is_named(folders->anel.get(), clients_folder).value_or(true)) {
+        const auto made = make_folder(files, *folders, folders->anel.get(), clients_folder);
+        if (!made) missed("other nodes may serve clients without a key", made.error());
+    }
+    for (const auto& file : *key_files) {
+        if (file.rights) keys.clients[file.key] = {file.name, *file.rights};
+        else missed(fmt::format("client {} is not let in", file.name), file.rights.error());
+    }
+    return keys;
+}
+
+}  // namespace anel

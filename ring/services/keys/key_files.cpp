@@ -1,0 +1,266 @@
+#include "ring/services/keys/key_files.hpp"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <span>
+
+#include "common/random_number.hpp"
+#include "ring/os/privilege.hpp"
+
+namespace anel {
+namespace {
+
+constexpr std::string_view ending = ".key";
+constexpr const char* page_secret = "page.token";
+constexpr std::size_t token_letters = 32;
+
+Result<void> copy_key(FileSystem& files, int from, const Folders& to, int folder, const std::string& name) {
+    const auto text = ANEL_TRY(read_key_file(files, from, name));
+    const RightsFor writing{to.path};
+    if (!text.empty()) ANEL_TRY(write_key_file(files, folder, name, text));
+    return {};
+}
+
+/// If another process is first, its key is used.
+Result<void> write_missing_key(FileSystem& files, int folder, const std::string& name, std::string_view text) {
+    if (!ANEL_TRY(is_named(folder, name))) ANEL_TRY(write_key_file(files, folder, name, text));
+    return {};
+}
+
+std::string new_token() { return fmt::format("{:016x}{:016x}", random_number(), random_number()); }
+
+Result<Descriptor> open_clients(const Folders& folders) {
+    return open_if_there(folders.anel.get(), clients_folder, ".anel/clients");
+}
+
+std::string file_of(const std::string& name) { return fmt::format("{}{}", name, ending); }
+
+/// Refuses metadata with an unknown name, because a misspelt `rights` would restrict nothing.
+Result<void> check_metadata(const Certificate& certificate) {
+    // After the first four come the names that CZMQ's zmakecert writes.
+    constexpr std::array known{"ids",   "rights",       "rate",       "server",      "name",
+                               "email", "organization", "created-by", "date-created"};
+    for (const auto& [name, value] : certificate.metadata) {
+        if (std::ranges::find(known, name) != known.end()) continue;
+        return failure(
+            ErrorCode::malformed,
+            fmt::format("'{}' is unknown in the metadata; allowed: ids, rights, rate, or a line that begins with #",
+                        name));
+    }
+    return {};
+}
+
+Result<Certificate> read_client(const std::filesystem::path& file, bool is_secret) {
+    const auto reached = reachable(file);
+    std::error_code ignored;
+    // Compose mounts each secret by itself, so the container still sees a file that was deleted on the host.
+    if (hard_link_count(reached, ignored) == 0) {
+        return failure(ErrorCode::malformed, fmt::format("{} was deleted or replaced on the host", file.string()));
+    }
+    // A pipe would stop the node that reads it, and no node would notice that the target of a link was deleted. The
+    // secrets of Kubernetes are links, but it changes their folder with each update.
+    const auto kind = is_secret ? status(reached, ignored) : symlink_status(reached, ignored);
+    if (exists(kind) && !is_regular_file(kind)) {
+        return failure(ErrorCode::malformed, fmt::format("{} is not a plain file", file.string()));
+    }
+    return read_stored_certificate(file);
+}
+
+/// Reads the files of these clients in `own_folder`, and then those among the secrets.
+Result<std::vector<ClientFile>> with_secret_clients(const std::filesystem::path& own_folder,
+                                                    const std::vector<std::string>& own) {
+    std::vector<ClientFile> files;
+    std::map<std::string, std::string> first_with;  // the path, by the key
+    const auto add = [&](const std::string& name, const std::filesystem::path& folder, bool is_secret) {
+        auto& file = files.emplace_back(ClientFile{name, folder / file_of(name), is_secret});
+        file.rights = read_client(file.path, is_secret).and_then([&](const Certificate& certificate) {
+            file.key = certificate.public_key;
+            return check_metadata(certificate).and_then([&] { return rights_of(certificate, name); });
+        });
+        if (!file.rights || first_with.emplace(file.key, file.path.string()).second) return;
+        file.rights = failure(ErrorCode::malformed,
+                              fmt::format("{} has the same key as {}", file.path.string(), first_with[file.key]),
+                              "remove one of them");
+    };
+    for (const auto& name : own) add(name, own_folder, false);
+    // `/run/secrets` may be another program's, and closed to this user. That must not close the ring.
+    if (std::error_code ignored; !std::filesystem::exists(secret_clients_folder, ignored)) return files;
+    const auto secrets = ANEL_TRY(key_names_in(AT_FDCWD, secret_clients_folder, secret_clients_folder));
+    for (const auto& name : secrets) add(name, secret_clients_folder, true);
+    return files;
+}
+
+}  // namespace
+
+Result<NewFile> new_key_file(FileSystem& files, int folder, const std::string& name, std::string_view text) {
+    const mode_t mode = name.ends_with(ending) ? 0666 : 0600;
+    auto file = ANEL_TRY(NewFile::create(files, folder, {.kind = "key", .what = name, .mode = mode}));
+    ANEL_TRY(file.append({as_bytes(text)}));
+    return file;
+}
+
+Result<bool> write_key_file(FileSystem& files, int folder, const std::string& name, std::string_view text) {
+    return ANEL_TRY(new_key_file(files, folder, name, text)).publish(name);
+}
+
+Result<std::string> read_key_file(FileSystem& files, int folder, const std::string& name) {
+    const auto fd = ANEL_TRY(open_existing(files, folder, name, O_RDONLY));
+    if (!fd.valid()) return "";
+    std::string text(ANEL_TRY(status_of(fd.get(), name)).bytes, '\0');
+    ANEL_TRY(read_at(fd.get(), std::as_writable_bytes(std::span{text}), 0, name));
+    return text;
+}
+
+Result<Descriptor> open_if_there(int parent, const char* folder, const std::string& what) {
+    const int fd = open_at(parent, folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (fd < 0 && errno != ENOENT) return io_failure("open " + what, errno);
+    return Descriptor{fd};
+}
+
+Result<std::vector<std::string>> key_names_in(int parent, const char* path, const std::string& what) {
+    const auto folder = ANEL_TRY(open_if_there(parent, path, what));
+    if (!folder.valid()) return {};
+    auto names = ANEL_TRY(list_names(folder.get(), what));
+    std::erase_if(names, [](const std::string& file) { return file.starts_with('.') || !file.ends_with(ending); });
+    for (auto& name : names) name.resize(name.size() - ending.size());
+    std::sort(names.begin(), names.end());
+    return names;
+}
+
+Result<Certificate> read_stored_certificate(const std::filesystem::path& file) {
+    constexpr std::size_t bytes_max = 64 * 1024;
+    const Descriptor fd{open_at(AT_FDCWD, file.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC)};
+    if (!fd.valid()) return io_failure("read " + file.string(), errno);
+    std::string text(bytes_max, '\0');
+    text.resize(ANEL_TRY(read_at(fd.get(), std::as_writable_bytes(std::span{text}), 0, file.string())));
+    return parse_certificate(text).map_error([&](Error error) {
+        error.cause = fmt::format("{} is not a key file: {}", file.string(), error.cause);
+        return error;
+    });
+}
+
+Result<Folders> open_key_folders(const std::filesystem::path& data) {
+    auto folders = ANEL_TRY(open_folder_to_read(data));
+    ANEL_TRY(check_not_newer(folders));
+    if (ANEL_TRY(open_inner_folders(folders))) return folders;
+    return unusable(fmt::format("there is no ledger in {}", data.string()));
+}
+
+std::filesystem::path server_secret_path(const Folders& folders) {
+    std::error_code ignored;
+    return std::filesystem::exists(secret_ring_key, ignored) ? std::filesystem::path{secret_ring_key}
+                                                             : folders.path / ledger_folder / server_secret;
+}
+
+Result<Certificate> server_certificate(FileSystem& files, const Folders& folders, const Certificate& fresh) {
+    const auto path = server_secret_path(folders);
+    // If only the secret half is gone, a new pair would lock out every client.
+    if (path != secret_ring_key && !ANEL_TRY(is_named(folders.anel.get(), server_public)))
+        ANEL_TRY(write_missing_key(files, folders.anel.get(), server_secret, text_of(fresh)));
+    auto pair = ANEL_TRY(read_stored_certificate(path));
+    if (pair.secret_key.empty()) {
+        return failure(ErrorCode::malformed, fmt::format("{} has no secret-key", path.string()));
+    }
+    ANEL_TRY(write_missing_key(files, folders.anel.get(), server_public, text_of({.public_key = pair.public_key})));
+    return pair;
+}
+
+Result<Certificate> status_certificate(FileSystem& files, const Folders& folders, const Certificate& fresh) {
+    ANEL_TRY(write_missing_key(files, folders.anel.get(), status_key_file, text_of(fresh)));
+    return read_client(folders.path / ledger_folder / status_key_file, false);
+}
+
+std::optional<Certificate> read_status_certificate(const std::filesystem::path& data) {
+    const auto anel = data / ledger_folder;
+    if (std::error_code ignored; !exists(reachable(anel / clients_folder), ignored)) return std::nullopt;
+    auto own = read_client(anel / status_key_file, false);
+    const auto server = read_client(anel / server_public, false);
+    if (!own || own->secret_key.empty() || !server) return std::nullopt;
+    own->metadata["server"] = server->public_key;
+    return std::move(*own);
+}
+
+Result<std::string> page_token(FileSystem& files, const std::filesystem::path& data) {
+    const auto folders = ANEL_TRY(open_key_folders(data));
+    ANEL_TRY(write_missing_key(files, folders.anel.get(), page_secret, new_token() + "\n"));
+    auto text = ANEL_TRY(read_key_file(files, folders.anel.get(), page_secret));
+    text.resize(std::min(text.find('\n'), text.size()));
+    if (text.size() >= token_letters) return text;
+    return failure(ErrorCode::malformed,
+                   fmt::format("{} is too short", (folders.path / ledger_folder / page_secret).string()),
+                   "remove it, and start the nodes again");
+}
+
+Result<bool> keys_are_needed(const Folders& folders) {
+    if (!ANEL_TRY(open_clients(folders)).valid()) return false;
+    // The nodes' key pair is made with the first key of a client, so it shows that there has been one.
+    return !ANEL_TRY(clients_let_in(folders)).empty() || ANEL_TRY(is_named(folders.anel.get(), server_secret)) ||
+           ANEL_TRY(is_named(folders.anel.get(), server_public));
+}
+
+Result<void> let_everybody_in(FileSystem& files, const Folders& folders) {
+    remove_abandoned(files, ANEL_TRY(open_clients(folders)).get(), "key");
+    if (::unlinkat(folders.anel.get(), clients_folder, AT_REMOVEDIR) != 0)
+        return io_failure("open the ring to everybody by removing .anel/clients", errno);
+    return fsync_folder(files, folders.anel.get(), ".anel");
+}
+
+Result<std::vector<std::string>> clients_let_in(const Folders& folders) {
+    return key_names_in(folders.anel.get(), clients_folder, ".anel/clients");
+}
+
+Result<std::vector<ClientFile>> client_files(const Folders& folders) {
+    return with_secret_clients(folders.path / ledger_folder / clients_folder, ANEL_TRY(clients_let_in(folders)));
+}
+
+Result<std::vector<ClientFile>> secret_client_files() { return with_secret_clients({}, {}); }
+
+Result<bool> let_in(FileSystem& files, const Folders& folders, const std::string& name,
+                    const Certificate& certificate) {
+    const int anel = folders.anel.get();
+    const auto write_into = [&](const std::string& folder_name) -> Result<bool> {
+        const auto folder = ANEL_TRY(make_folder(files, folders, anel, folder_name.c_str()));
+        return write_key_file(files, folder.get(), file_of(name), text_of(certificate));
+    };
+    if (ANEL_TRY(is_named(anel, clients_folder))) return write_into(clients_folder);
+    // The folder closes the ring. So it appears with its first key, or a crash could leave a ring that serves nobody.
+    const auto hidden = fmt::format(".{}.{:016x}", clients_folder, env().random());
+    const auto written = write_into(hidden);
+    if (written && files.rename(anel, hidden.c_str(), clients_folder) == 0) {
+        ANEL_TRY(fsync_folder(files, anel, ".anel"));
+        return true;
+    }
+    std::error_code ignored;
+    std::filesystem::remove_all(reachable(folders.path / ledger_folder / hidden), ignored);
+    return written ? write_into(clients_folder) : written;  // another first key may have been quicker
+}
+
+Result<bool> shut_out(FileSystem& files, const Folders& folders, const std::string& name) {
+    const auto folder = ANEL_TRY(open_clients(folders));
+    if (!folder.valid()) return false;
+    if (files.unlink(folder.get(), file_of(name).c_str()) != 0) {
+        if (errno == ENOENT) return false;
+        return io_failure(fmt::format("remove .anel/clients/{}", file_of(name)), errno);
+    }
+    ANEL_TRY(fsync_folder(files, folder.get(), ".anel/clients"));
+    return true;
+}
+
+Result<void> copy_keys(FileSystem& files, const Folders& from, const Folders& to) {
+    for (const auto* name : {server_secret, server_public, page_secret}) {
+        ANEL_TRY(copy_key(files, from.anel.get(), to, to.anel.get(), name));
+    }
+    const auto names = ANEL_TRY(clients_let_in(from));
+    const auto old = ANEL_TRY(open_clients(from));
+    if (!old.valid()) return {};
+    const auto fresh =
+        ANEL_TRY(with_rights_for(to.path, [&] { return make_folder(files, to, to.anel.get(), clients_folder); }));
+    for (const auto& name : names) ANEL_TRY(copy_key(files, old.get(), to, fresh.get(), file_of(name)));
+    return {};
+}
+
+}  // namespace anel

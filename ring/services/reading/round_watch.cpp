@@ -1,0 +1,28 @@
+#include "ring/services/reading/round_watch.hpp"
+
+#include <poll.h>
+#include <sys/inotify.h>
+
+#include <thread>
+
+#include "ring/os/folder.hpp"
+#include "ring/os/privilege.hpp"
+
+namespace anel {
+
+RoundWatch::RoundWatch(const std::filesystem::path& folder) : file_{folder / ledger_folder / "ledger"} {}
+
+void RoundWatch::rearm() {
+    watch_.clear();
+    is_armed_ = watch_.add(reachable(file_), IN_ACCESS);  // each time, because a restore or a repair replaces the file
+    armed_at_ = std::chrono::steady_clock::now();
+}
+
+void RoundWatch::wait(std::chrono::milliseconds most) const {
+    if (most.count() == 0) return;
+    std::this_thread::sleep_until(armed_at_ + refreshes_apart);
+    pollfd events{descriptor(), POLLIN, 0};
+    ::poll(&events, 1, static_cast<int>((is_armed_ ? most : std::min(most, poll_interval)).count()));
+}
+
+}  // namespace anel

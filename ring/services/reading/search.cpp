@@ -1,0 +1,59 @@
+#include "ring/services/reading/search.hpp"
+
+#include <algorithm>
+
+namespace anel {
+
+Result<Round> first_round_that(DurableRounds& rounds, Round from, Round to,
+                               const std::function<bool(const IndexEntry&)>& is_reached) {
+    for (Round end = to.next(); from < end;) {
+        const Round middle{from.value + (end.value - from.value) / 2};
+        const auto entry = ANEL_TRY(rounds.first_intact(middle, {end.value - 1}));
+        if (!entry || is_reached(*entry)) end = middle;
+        else from = entry->round.next();
+    }
+    return from;
+}
+
+Result<Sequence> sequence_before(DurableRounds& rounds, Round round) {
+    const Round before{round.value - 1};
+    const auto entry = before.value > 0 ? ANEL_TRY(rounds.first_intact(before, before)) : std::nullopt;
+    return entry ? entry->last() : rounds.file_of(round).base_sequence;
+}
+
+// Times go back only if a clock was wrong by minutes (time_of_round). Each range between two such steps is searched
+// alone, the newest first. For example, rounds 1 to 6 have the hours 9, 10, 23, 11, 12, 13. Round 6 says that times
+// rise from round 4 on, and round 3 that they rise from the start. "From 10 to 12" finds rounds 4 and 5, and then round
+// 2.
+Result<std::optional<SequenceRange>> find_by_time(DurableRounds& rounds, const Search& search) {
+    const auto is_not_early = [&](const IndexEntry& entry) { return !search.is_early(entry.wall_us); };
+    const auto is_late = [&](const IndexEntry& entry) { return search.is_late(entry.wall_us); };
+    std::optional<SequenceRange> found;
+    for (Round to = rounds.last_round(); to.value > 0;) {
+        const auto top = ANEL_TRY(rounds.first_intact(to, to));
+        const Round from = std::clamp(top ? top->rising_from : Round{}, Round{1}, to);
+        const Round begin = ANEL_TRY(first_round_that(rounds, from, to, is_not_early));
+        const Round end = ANEL_TRY(first_round_that(rounds, from, to, is_late));
+        const auto after = ANEL_TRY(rounds.first_intact(end, rounds.last_round()));
+        const Sequence first = ANEL_TRY(sequence_before(rounds, begin)).next();
+        const Sequence last = after ? Sequence{after->first.value - 1} : rounds.last_sequence();
+        if (first <= last) found = SequenceRange{first, found ? found->last : last};
+        to = Round{from.value - 1};
+    }
+    return found;
+}
+
+Result<std::optional<Round>> first_round_out_of_order(DurableRounds& rounds) {
+    std::optional<IndexEntry> before;
+    Round went_back_after;  // 0: the time never did
+    while (const auto entry =
+               ANEL_TRY(rounds.first_intact(before ? before->round.next() : Round{1}, rounds.last_round()))) {
+        if (before && entry->wall_us < before->wall_us) went_back_after = before->round;
+        const bool hides_step = went_back_after.value != 0 && entry->rising_from <= went_back_after;
+        if (hides_step || (before && entry->first <= before->last())) return entry->round;
+        before = entry;
+    }
+    return std::nullopt;
+}
+
+}  // namespace anel

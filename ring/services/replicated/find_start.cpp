@@ -1,0 +1,132 @@
+#include "ring/services/replicated/find_start.hpp"
+
+#include <fmt/format.h>
+
+#include "common/try.hpp"
+#include "ring/services/reading/durable_rounds.hpp"
+
+namespace anel {
+namespace {
+
+constexpr std::chrono::milliseconds ask_again_after{20};
+
+/// The last round before an anchor, whose hash it has.
+Round round_before(const LogEntry& anchor) {
+    return {anchor.round.value - (anchor.kind == LogEntry::Kind::part ? 1U : 0U)};
+}
+
+/// The rounds of a copy, as readers see them.
+class CopyRounds {
+public:
+    explicit CopyRounds(const std::filesystem::path& folder) {
+        auto opened = open_to_read(files_, folder);
+        if (opened && !rounds_.emplace(files_, std::move(*opened)).refresh()) rounds_.reset();
+    }
+    /// The last sequence up to this round, if the copy is certain to have the round with this hash.
+    [[nodiscard]] std::optional<Sequence> sequence_at(Round round, std::uint64_t hash) {
+        if (round.value == 0) return Sequence{};
+        if (!rounds_) return std::nullopt;
+        const auto entry = rounds_->first_intact(round, round).value_or(std::nullopt);
+        if (!entry || entry->hash != hash) return std::nullopt;
+        return entry->last();
+    }
+
+private:
+    FileSystem files_;
+    std::optional<DurableRounds> rounds_;  ///< none: they cannot be read
+};
+
+/// Up to which sequence the log is certain to have the messages of the copy.
+Result<Sequence> last_shared(LogSearch& search, ReplicatedLog::Range range, const LogStart& start,
+                             const CopyEnd& copy) {
+    CopyRounds own{copy.folder};
+    const auto sequence_at = [&](const LogEntry& entry) { return own.sequence_at(round_before(entry), entry.hash); };
+    const auto anchor =
+        ANEL_TRY(search.last_anchor(range, [&](const LogEntry& entry) { return sequence_at(entry).has_value(); }));
+    if (!anchor) return own.sequence_at(start.round, start.hash).value_or(Sequence{});
+    if (anchor->entry.kind == LogEntry::Kind::part && ANEL_TRY(search.last_part(*anchor, range.last))) {
+        if (const auto whole = own.sequence_at(anchor->entry.round, anchor->entry.writer)) return *whole;
+    }
+    return sequence_at(anchor->entry).value_or(Sequence{});
+}
+
+/// A folder may be given up only if it is proved that all its messages are in the log.
+std::string hint_for_copy(const CopyEnd& copy, Sequence shared) {
+    if (shared >= copy.at.sequence) {
+        return "it has no message of its own, so move it aside, and start on a backup of another machine's folder";
+    }
+    const auto from = shared.value == 0 ? std::string{} : fmt::format(" --sequence {}..", shared.next().value);
+    return fmt::format(
+        "keep this node's folder, which may have the last copy of acked messages; anel read {}{} shows those that the "
+        "log may lack. reference/machines.md, \"A folder that does not fit\", says how to go on",
+        copy.folder.string(), from);
+}
+
+/// How the log differs from a copy that it does not contain.
+Result<std::string> difference(LogSearch& search, ReplicatedLog::Range range, const LogStart& start, Round last) {
+    const auto newest = ANEL_TRY(search.last_anchor(range, [](const LogEntry&) { return true; }));
+    if (!newest && range.first == 1 && last <= start.round) {
+        return fmt::format("the replicated log begins after round {} of another folder", start.round.value);
+    }
+    const Round end = newest ? newest->entry.round : start.round;
+    if (end < last && (newest || range.first == 1)) {
+        return fmt::format("the replicated log ends with round {}", end.value);
+    }
+    const auto reaches_back = [&](const LogEntry& entry) { return round_before(entry) <= last; };
+    const bool reaches = ANEL_TRY(search.last_anchor(range, reaches_back)).has_value();
+    return std::string{reaches ? "the replicated log has other ones" : "the log does not reach back that far"};
+}
+
+Result<StartInLog> find_start_in(LogSearch& search, ReplicatedLog::Range range, const LogStart& start,
+                                 const CopyEnd& copy) {
+    const auto is_end = [&](Round round, std::uint64_t hash) { return round == copy.at.round && hash == copy.at.hash; };
+    const auto anchor = ANEL_TRY(search.last_anchor(range, [&](const LogEntry& entry) {
+        return round_before(entry) < copy.at.round || is_end(round_before(entry), entry.hash);
+    }));
+    if (anchor) {
+        const auto& found = anchor->entry;
+        if (is_end(round_before(found), found.hash)) {
+            return StartInLog{anchor->position - 1, found.epoch, found.granted, found.after};
+        }
+        if (found.kind == LogEntry::Kind::part && is_end(found.round, found.writer)) {
+            if (const auto last = ANEL_TRY(search.last_part(*anchor, range.last))) {
+                return StartInLog{last->position, found.epoch, found.granted, link_to(last->position, last->bytes)};
+            }
+        }
+    } else if (range.first == 1 && is_end(start.round, start.hash)) {
+        return StartInLog{};
+    }
+    const auto why = ANEL_TRY(difference(search, range, start, copy.at.round));
+    const auto shared = ANEL_TRY(last_shared(search, range, start, copy));
+    return unusable(fmt::format("this node's folder has {} rounds, and {}", copy.at.round.value, why),
+                    hint_for_copy(copy, shared));
+}
+
+}  // namespace
+
+Result<StartInLog> find_start(ReplicatedLog& log, const LogStart& start, const CopyEnd& copy) {
+    // Only an append shows where the log really ends: a server that is cut off may not know.
+    std::optional<std::uint64_t> end;
+    while (!(end = log.append(encode(LogEntry{})))) env().sleep(ask_again_after);
+    LogSearch search{log, LogSearch::Node::starts};
+    const auto first = ANEL_TRY(search.range()).first;
+    return find_start_in(search, {first, *end - 1}, start, copy);
+}
+
+Error explain_other_log(ReplicatedLog& log, const LogStart& start, const CopyEnd& copy) {
+    if (const auto there = log.ledger(); there && *there != start.id) {
+        return {ErrorCode::folder_unusable,
+                fmt::format("the servers have lost the log of ledger {:016x}, and another ledger, {:016x}, has its "
+                            "name now: {}",
+                            start.id.value, there->value, keep_this_folder)};
+    }
+    const std::string lost = "the replicated log has lost entries that this node has read; ";
+    LogSearch search{log, LogSearch::Node::runs};
+    const auto found =
+        search.range().and_then([&](ReplicatedLog::Range range) { return find_start_in(search, range, start, copy); });
+    if (found) return {ErrorCode::unreachable, lost + "it still has all rounds of this node's folder: start it again"};
+    const bool is_explained = found.error().code == ErrorCode::folder_unusable;
+    return {ErrorCode::folder_unusable, lost + (is_explained ? found.error().message() : hint_for_copy(copy, {}))};
+}
+
+}  // namespace anel

@@ -1,0 +1,292 @@
+#include "ring/services/replicated/key_sync.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <spdlog/spdlog.h>
+
+#include <algorithm>
+#include <functional>
+#include <utility>
+
+#include "common/random_number.hpp"
+#include "common/try.hpp"
+#include "ring/ledger/journal/segment.hpp"
+
+namespace anel {
+namespace {
+
+// While the keys hold, they are read and written this many times.
+constexpr int key_reads_per_hold = 60;
+constexpr int key_writes_per_hold = 6;
+/// New keys leave this many bytes free in the value, for the lines of the nodes.
+constexpr std::size_t holders_bytes = 32 * 1024;
+constexpr std::chrono::seconds start_quietly_for{2};
+
+/// The public half of a pair that the folder has, or gets now.
+template <class Find>
+Result<std::string> public_key_by(Find find, FileSystem& files, const Folders& folders) {
+    const auto fresh = ANEL_TRY(new_key_pair());
+    return ANEL_TRY(find(files, folders, Certificate{fresh.shown, fresh.secret, {}})).public_key;
+}
+
+/// The number of a folder's line. A node that starts again there replaces its line, so nobody waits for the old one.
+/// No other node has that number: not one with the same id, and not one on a copy of the folder or of the whole disk.
+Result<std::uint64_t> index_of(const Folders& folders) {
+    const auto boot = ANEL_TRY(this_boot());
+    const auto status = ANEL_TRY(status_of(folders.data.get(), "the data folder"));
+    const auto identity = ANEL_TRY(identity_of(folders.data.get(), "the data folder"));
+    return std::hash<std::string>{}(fmt::format("{} {} {} {}", std::string_view{boot.data(), boot.size()},
+                                                status.device, identity.inode, identity.created_ns));
+}
+
+/// Whether `error` differs from the last one. It becomes the last one.
+bool is_new_error(std::string& last, const std::string& error) { return std::exchange(last, error) != error; }
+
+}  // namespace
+
+KeySync::KeySync(SharedValue& value, Options options, Folders folders)
+    : value_{value},
+      options_{std::move(options)},
+      folders_{std::move(folders)},
+      warn_at_{Clock::now() + start_quietly_for} {
+    served_.until = Clock::time_point{};
+}
+
+Result<std::unique_ptr<KeySync>> KeySync::start(SharedValue& value, Options options) {
+    auto folders = ANEL_TRY(open_key_folders(options.folder));
+    std::unique_ptr<KeySync> made{new KeySync{value, std::move(options), std::move(folders)}};
+    made->index_ = ANEL_TRY(index_of(made->folders_));
+    ANEL_TRY(made->read_folder());
+    auto pause = made->turn();
+    for (; made->renew_at_ == Clock::time_point{}; pause = made->turn()) std::this_thread::sleep_for(pause);
+    made->started_ = true;
+    made->thread_ = std::thread{[&self = *made, pause]() mutable {
+        std::unique_lock lock{self.mutex_};
+        while (!self.moved_.wait_for(lock, pause, [&] { return self.stopped_; })) {
+            lock.unlock();
+            pause = self.turn();
+            lock.lock();
+        }
+    }};
+    return made;
+}
+
+KeySync::~KeySync() {
+    if (!thread_.joinable()) return;
+    {
+        const std::lock_guard lock{mutex_};
+        stopped_ = true;
+    }
+    moved_.notify_all();
+    thread_.join();
+    if (engine_answers_) leave();
+}
+
+ClientKeys KeySync::read() {
+    static_cast<void>(news_.take());
+    const std::lock_guard lock{mutex_};
+    taken_ = true;
+    moved_.notify_all();
+    return served_;
+}
+
+Result<void> KeySync::read_folder() {
+    if (const auto there = ANEL_TRY(read_shared_keys(folders_))) {
+        stored_ = *there;
+        known_ = there->set;
+        return {};
+    }
+    if (!ANEL_TRY(keys_are_needed(folders_))) return {};
+    const auto shown = read_certificate(folders_.path / ledger_folder / server_public);
+    const auto server = shown ? shown->public_key : ANEL_TRY(public_key_by(server_certificate, files_, folders_));
+    brought_.entries[server] = {std::string{closing_entry}, server};
+    const auto clients = ANEL_TRY(client_files(folders_));
+    for (const auto& file : clients) {
+        if (file.is_secret) continue;
+        const auto entry = file.rights.map([&](const auto& rights) { return entry_of(file.name, server, rights); });
+        if (entry && is_well_formed(file.key, *entry)) {
+            brought_.entries.emplace(file.key, *entry);
+            continue;
+        }
+        return unusable(
+            fmt::format("{} cannot become a key of the ring", file.path.string()),
+            fmt::format("correct or remove it ({})",
+                        entry ? "its name or ids are none that anel key new takes" : entry.error().message()));
+    }
+    return {};
+}
+
+std::chrono::milliseconds KeySync::turn() {
+    const auto every = options_.hold / key_reads_per_hold;
+    const auto done = cycle();
+    engine_answers_ = done.has_value();
+    if (!done) {
+        if (Clock::now() > warn_at_ && is_new_error(engine_error_, done.error().message()))
+            spdlog::warn("no client is served until this node knows the ring's present keys: {}", engine_error_);
+        return every / 4;
+    }
+    if (!*done) return std::chrono::milliseconds{1 + random_number() % 20};
+    if (is_new_error(engine_error_, "")) spdlog::info("this node knows the ring's present keys");
+    return every;
+}
+
+Result<bool> KeySync::cycle() {
+    const auto begun = Clock::now();
+    const auto seen = ANEL_TRY(value_.read());
+    const auto before = seen.position == 0 ? SharedKeys{} : ANEL_TRY(parse_shared_keys(seen.text));
+    auto after = before;
+    after.set.merge(known_);
+    const bool went_back = after.set != before.set;
+    // Only a ring that has never had keys takes those of a folder. An old backup must not add any.
+    if (after.set == KeySet{}) after.set.merge(brought_);
+    known_ = after.set;
+    if (known_ != stored_.set) store({stored_.version, known_, stored_.nodes}, {});
+
+    const auto changes = key_changes(folders_).value_or(std::map<std::string, KeySet>{});
+    const auto secrets = secret_client_files().value_or(std::vector<ClientFile>{});
+    add_changes(after, changes, secrets);
+    // A start also raises the version, which all nodes must confirm. So dead nodes lose their lines even if the keys
+    // never change.
+    if (after.set != before.set || !started_) ++after.version;
+    after.nodes[index_] = own_line(after);
+    drop_silent_nodes(after);
+    if (!hand_over(after, secrets)) return false;
+
+    const bool writes = after != before || !changes.empty() || begun >= renew_at_;
+    if (writes) {
+        if (!ANEL_TRY(value_.replace(seen.position, to_text(after)))) return false;
+        if (went_back) spdlog::warn("the servers had older keys than this folder, and have the newer ones again now");
+        known_ = after.set;
+        renew_at_ = begun + options_.hold / key_writes_per_hold;
+        hold_until(begun + options_.hold);
+    }
+    if (writes || after != stored_) store(after, changes);
+    return true;
+}
+
+void KeySync::add_changes(SharedKeys& keys, const std::map<std::string, KeySet>& changes,
+                          const std::vector<ClientFile>& secrets) {
+    for (const auto& [name, change] : changes) {
+        auto with_it = keys;
+        with_it.set.merge(change);
+        if (change.entries.empty() || to_text(with_it).size() + holders_bytes <= value_.bytes_max())
+            keys = std::move(with_it);
+        else spdlog::error("a new key is refused: the servers take no more than {} bytes of keys", value_.bytes_max());
+    }
+    if (secrets.empty() || keys.set.is_closed()) return;
+    // Keys among the secrets stay with their machine, but they close the whole ring.
+    const auto server = public_key_by(server_certificate, files_, folders_);
+    if (const auto fresh = new_key_pair(); fresh && server)
+        keys.set.entries[fresh->shown] = {std::string{closing_entry}, *server};
+}
+
+/// A node that writes reports the newest version. So one that has lagged for as long as keys hold has not
+/// written for that long, and serves nobody. The extra tenth is for clocks that run at different speeds.
+void KeySync::drop_silent_nodes(SharedKeys& keys) {
+    const auto now = Clock::now();
+    std::map<std::uint64_t, Lagging> still;
+    for (const auto& [index, holder] : keys.nodes) {
+        if (holder.version == keys.version) continue;
+        const auto last = lagging_.find(index);
+        const bool is_same = last != lagging_.end() && last->second.version == holder.version;
+        still[index] = is_same ? last->second : Lagging{holder.version, now};
+    }
+    lagging_ = std::move(still);
+    for (const auto& [index, lag] : lagging_) {
+        if (now > lag.since + options_.hold + options_.hold / 10) keys.nodes.erase(index);
+    }
+}
+
+KeyHolder KeySync::own_line(const SharedKeys& keys) {
+    KeyHolder own{options_.self.value, keys.version};
+    if (pair_ && pair_->shown != keys.set.server()) pair_.reset();
+    if (keys.set.is_closed()) {
+        own.status_key = public_key_by(status_certificate, files_, folders_).value_or("");
+        auto pair = read_ring_pair(folders_, keys.set.server());
+        // As on one folder, a node whose file cannot be read any more goes on with the pair that it has.
+        if (pair) pair_ = std::move(*pair);
+        else if (pair.error().code == ErrorCode::bad_configuration) pair_.reset();
+        if (!pair_) own.warning = pair.error().message();
+    }
+    if (is_new_error(pair_error_, own.warning)) {
+        if (own.warning.empty()) spdlog::info("this node serves clients again");
+        else spdlog::error("this node serves nobody: {}", own.warning);
+    }
+    return own;
+}
+
+bool KeySync::hand_over(const SharedKeys& keys, const std::vector<ClientFile>& secrets) {
+    ClientKeys next;
+    next.needed = keys.set.is_closed() || !secrets.empty();
+    next.own = pair_;
+    next.complete = pair_.has_value();  // without it, clients are told to try again
+    std::vector<std::string> secret_keys;
+    for (const auto& file : secrets) {
+        secret_keys.push_back(file.rights ? file.key : "");
+        if (file.rights && !keys.set.removed.contains(file.key)) next.clients[file.key] = {file.name, *file.rights};
+    }
+    if (started_ && keys == handed_ && secret_keys == handed_secrets_) return true;
+    for (const auto& [key, entry] : keys.set.entries) {
+        const auto rights = rights_of(certificate_of(key, entry), entry.name);
+        if (rights && entry.name != closing_entry) next.clients[key] = {entry.name, *rights};
+    }
+    if (!pair_) next.clients.clear();
+    for (const auto& [index, holder] : keys.nodes) {
+        if (!holder.status_key.empty()) next.status_keys.insert(holder.status_key);
+        if (!holder.warning.empty()) next.warnings[holder.node] = warning_of(holder);
+    }
+    handed_ = keys;
+    handed_secrets_ = std::move(secret_keys);
+    std::unique_lock lock{mutex_};
+    next.until = served_.until;
+    served_ = std::move(next);
+    taken_ = !started_;
+    news_.put({});
+    moved_.wait(lock, [this] { return taken_ || stopped_; });
+    return taken_;
+}
+
+void KeySync::hold_until(Clock::time_point until) {
+    warn_at_ = until;
+    const std::lock_guard lock{mutex_};
+    served_.until = until;
+    news_.put({});
+}
+
+void KeySync::store(const SharedKeys& keys, const std::map<std::string, KeySet>& changes) {
+    const auto stored = [&]() -> Result<void> {
+        // This file comes first: without it, the next start would take files of a ring for the folder's own.
+        ANEL_TRY(write_shared_keys(files_, folders_, keys));
+        const auto changed = ANEL_TRY(show_keys(files_, folders_, keys.set));
+        if (!changed.empty() && keys.set == stored_.set) {
+            spdlog::warn("the files of {} in .anel/clients were put back: on several machines, use anel key",
+                         fmt::join(changed, ", "));
+        } else if (!changed.empty()) {
+            spdlog::info("the ring has changed the keys of {}", fmt::join(changed, ", "));
+        }
+        stored_ = keys;
+        for (const auto& [name, change] : changes) ANEL_TRY(remove_key_change(files_, folders_, name));
+        return {};
+    }();
+    std::optional<Error> warning;
+    if (!stored) {
+        warning = Error{stored.error().code,
+                        fmt::format("{} takes no changes of the keys ({}), but this node serves by the newest ones",
+                                    folders_.path.string(), stored.error().message()),
+                        "free some space there, or fix what is named; until then run anel key on another machine"};
+    }
+    options_.warnings->set("keys in the folder", warning);
+}
+
+/// If this fails, the next change of the keys waits for as long as they hold.
+void KeySync::leave() {
+    constexpr int tries_max = 10;
+    for (int tries = 0; tries < tries_max; ++tries) {
+        const auto seen = value_.read();
+        auto keys = seen.and_then([](const SharedValue::Seen& one) { return parse_shared_keys(one.text); });
+        if (!keys || keys->nodes.erase(index_) == 0) return;
+        if (value_.replace(seen->position, to_text(*keys)).value_or(true)) return;
+    }
+}
+
+}  // namespace anel

@@ -1,0 +1,160 @@
+#include "ring/services/replicated/local_copy.hpp"
+
+#include <fmt/format.h>
+
+#include "common/try.hpp"
+#include "ring/ledger/check_start.hpp"
+#include "ring/os/errors.hpp"
+#include "ring/os/privilege.hpp"
+#include "ring/services/inspect/repair.hpp"
+#include "ring/services/reading/opened_ledger.hpp"
+
+namespace anel {
+namespace {
+
+RepairOptions taking_over(const std::filesystem::path& folder, std::optional<BootId> boot) {
+    RepairOptions options;
+    options.folder = folder;
+    options.mode = RepairMode::adopt;
+    options.keep_id = true;
+    options.boot = boot;
+    return options;
+}
+
+}  // namespace
+
+Error with_hint_for_replica(Error error) {
+    if (!error.hint.for_replica.empty()) error.hint = Hint{error.hint.for_replica};
+    return error;
+}
+
+Result<std::optional<LedgerId>> LocalCopy::id_of(const std::filesystem::path& folder) {
+    FileSystem files;
+    auto folders = ANEL_TRY(open_folder_to_read(folder));
+    ANEL_TRY(check_not_closed(folders));
+    const bool inner = ANEL_TRY(open_inner_folders(folders));
+    const auto file = inner ? ANEL_TRY(LedgerFile::open(files, folders, false)) : std::nullopt;
+    if (file) return file->identity().id;
+    // The node of an empty folder may begin a log. One that was killed while it took over a copy must not.
+    ANEL_TRY(check_no_remains(files, folders));
+    return std::nullopt;
+}
+
+Result<std::unique_ptr<LocalCopy>> LocalCopy::open(Options options) {
+    std::unique_ptr<LocalCopy> copy{new LocalCopy{std::move(options)}};
+    ANEL_TRY(copy->start());
+    return copy;
+}
+
+Result<bool> LocalCopy::is_whole_copy(const std::filesystem::path& folder, std::optional<BootId> boot) {
+    auto options = taking_over(folder, boot);
+    options.dry_run = true;
+    auto found = repair(options);
+    if (!found && found.error().code == ErrorCode::io_failed) return forward_error(found);  // it may be whole
+    return found && found->is_whole_copy();
+}
+
+/// A ledger of files refuses a copied folder, because the rings on both folders would continue with the same numbers.
+/// Here the log decides for all copies.
+Result<bool> LocalCopy::take_over() const {
+    if (!ANEL_TRY(is_whole_copy(options_.folder, options_.boot))) return false;
+    // The marker comes first: without it, the folder would have the right to continue the ledger alone.
+    FileSystem files;
+    const auto opened = ANEL_TRY(open_to_read(files, options_.folder));
+    ANEL_TRY(put_marker(files, opened.folders, Marker::replica));
+    const auto taken = ANEL_TRY(repair(taking_over(options_.folder, options_.boot)));
+    if (!taken.old_ledger) return false;
+    std::error_code ignored;  // it says the same as the new one
+    std::filesystem::remove_all(reachable(options_.folder / *taken.old_ledger), ignored);
+    return true;
+}
+
+Result<void> LocalCopy::start() {
+    LedgerOptions options;
+    options.folder = options_.folder;
+    options.format = options_.format;
+    options.settings = options_.settings;
+    options.copy_of = options_.id;
+    options.sync_took = options_.sync_took;
+    options.boot = options_.boot;
+    const bool is_new = !id_of(options_.folder).value_or(options_.id).has_value();
+    auto ledger = FileLedger::open(options);
+    if (!ledger && ledger.error().code == ErrorCode::modified_externally && ANEL_TRY(take_over())) {
+        ledger = FileLedger::open(options);
+    }
+    ledger_ = ANEL_TRY(std::move(ledger));
+    lock_ = ANEL_TRY(RegisterFiles::open(options_.folder));
+    if (auto taken = lock_->take_id(NodeId{0}); !taken) {
+        if (taken.error().code != ErrorCode::id_taken) return forward_error(taken);
+        return unusable(
+            fmt::format("another living node writes {}: each node of a replicated ledger needs a folder of its "
+                        "own",
+                        options_.folder.string()));
+    }
+    if (is_new) ANEL_TRY(bind_to_log());
+    auto history = ANEL_TRY(ledger_->read(Round{}));
+    if (history.snapshot) sessions_.reset(*history.snapshot);
+    for (const auto& round : history.rounds) {
+        for (const auto& change : round.changes) sessions_.change(change);
+    }
+    sessions_.forget_ended();
+    segment_ = history.tip.segment;
+    if (ANEL_TRY(ledger_->ends_with_empty_segment())) {
+        FileSystem files;  // the process that made the segment may have ended before its name was durable
+        ANEL_TRY(fsync_folder(files, folders().journal.get(), ".anel/journal"));
+    } else {
+        segment_ = ANEL_TRY(ledger_->grant(history.tip.epoch)).segment;
+    }
+    end_ = ANEL_TRY(ledger_->end());
+    if (history.has_many_segments) checkpoint();
+    return {};
+}
+
+Result<std::optional<LogStart>> LocalCopy::start_of_new_log() const {
+    if (!ANEL_TRY(has_marker(folders(), Marker::founder))) return std::nullopt;
+    return LogStart{options_.id, round(), end_.position.hash};
+}
+
+Result<void> LocalCopy::bind_to_log() const {
+    FileSystem files;
+    ANEL_TRY(put_marker(files, ledger_->folders(), Marker::replica));
+    ANEL_TRY(remove_marker(files, ledger_->folders(), Marker::founder));
+    return remove_marker(files, ledger_->folders(), Marker::newcomer);
+}
+
+Result<void> LocalCopy::write(LoggedRound next) {
+    // The previous run of this node may have begun the file and not written the round.
+    const bool begins_file = next.begins_file && end_.fill.bytes > 0;
+    if (begins_file || segment_bytes_ >= 2 * options_.checkpoint_bytes) {
+        const auto new_output = begins_file ? std::optional{next.header.wall_us} : std::nullopt;
+        segment_ = ANEL_TRY(ledger_->rotate(segment_, round(), new_output));
+        segment_bytes_ = 0;
+    }
+    for (const auto& change : next.record.changes) sessions_.change(change);
+    sessions_.forget_ended();
+    ANEL_TRY(ledger_->commit(segment_, std::move(next.record)));
+    unsynced_bytes_ += next.header.length;
+    segment_bytes_ += next.header.length;
+    checkpoint_bytes_ += next.header.length;
+    ++checkpoint_rounds_;
+    end_ = ANEL_TRY(ledger_->end());
+    if (begins_file || checkpoint_bytes_ >= options_.checkpoint_bytes ||
+        checkpoint_rounds_ >= options_.checkpoint_rounds) {
+        checkpoint();
+    }
+    return {};
+}
+
+void LocalCopy::checkpoint() {
+    checkpoint_bytes_ = checkpoint_rounds_ = 0;
+    const auto& entries = sessions_.by_idleness();
+    sync();
+    ledger_->checkpoint({round(), end_.position.sequence, end_.position.wall_us, {entries.begin(), entries.end()}});
+}
+
+void LocalCopy::sync() {
+    ledger_->sync(segment_, round(), false);
+    unsynced_bytes_ = 0;
+}
+
+}  // namespace anel

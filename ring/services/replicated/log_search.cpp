@@ -1,0 +1,127 @@
+#include "ring/services/replicated/log_search.hpp"
+
+#include <fmt/format.h>
+
+#include "common/try.hpp"
+#include "ring/os/env.hpp"
+
+namespace anel {
+namespace {
+
+constexpr std::chrono::milliseconds search_again_after{20};
+/// For an entry that the engine says it has: a minute. While NATS elects the leader of its metadata, which takes seconds,
+/// it may tell its range and yet give out no entry (seen with nats-server 2.15.1).
+constexpr int read_tries = 3000;
+/// For an entry after the end: a second. The log has probably been put back.
+constexpr int read_tries_after_end = 50;
+/// After this many entries in a row, the next ones are not asked for one by one.
+constexpr std::uint64_t long_row = 16;
+
+}  // namespace
+
+Result<void> check_placed(const ReplicatedLog::Entry& entry) {
+    if (!entry.misplaced) return {};
+    return failure(
+        ErrorCode::folder_unusable,
+        fmt::format("the servers' replicas differ: one has stored an append at position {} that it should "
+                    "have refused, as happens in an upgrade from nats-server 2.10. Keep all folders, stop "
+                    "all nodes, finish the upgrade, run anel migrate on the folder with the most rounds, and "
+                    "take a new name in ANEL_LEDGER (reference/machines.md, \"Upgrading the servers\")",
+                    entry.position));
+}
+
+Result<ReplicatedLog::Range> LogSearch::range() {
+    while (true) {
+        if (const auto answer = log_.range()) return *answer;
+        if (node_ == Node::runs) return failure(ErrorCode::unreachable, "the replicated log does not answer");
+        env().sleep(search_again_after);
+    }
+}
+
+MaybeFound LogSearch::decode_at(std::uint64_t position, std::optional<ReplicatedLog::Entry> read) {
+    const auto unreadable = [&](ErrorCode code) {
+        return failure(code, fmt::format("position {} of the replicated log cannot be read", position));
+    };
+    for (int tries = 0; !read || read->position != position; ++tries) {
+        const auto there = ANEL_TRY(range());
+        if (position < there.first) return std::nullopt;
+        const int tries_max = position <= there.last ? read_tries : read_tries_after_end;
+        if (tries >= tries_max || node_ == Node::runs) return unreadable(ErrorCode::unreachable);
+        if (tries > 0) env().sleep(search_again_after);
+        read = log_.read(position);
+    }
+    ANEL_TRY(check_placed(*read));
+    const auto entry = decode_log_entry(read->bytes.bytes());
+    if (!entry) return unreadable(ErrorCode::ledger_damaged);
+    return FoundEntry{position, *entry, std::move(read->bytes)};
+}
+
+MaybeFound LogSearch::find_entry(std::uint64_t position, std::uint64_t end, const Wanted& wanted) {
+    const auto subscribe_at = position + long_row;
+    for (bool is_subscribed = false; position < end; ++position) {
+        if (position == subscribe_at && node_ == Node::starts) {
+            log_.subscribe_from(position);
+            is_subscribed = true;
+        }
+        auto read = is_subscribed ? log_.next(std::chrono::seconds{1}) : log_.read(position);
+        if (!read || read->position != position) is_subscribed = false;  // it would stay out of step
+        auto found = ANEL_TRY(decode_at(position, std::move(read)));
+        if (found && ANEL_TRY(wanted(*found))) return found;
+    }
+    return std::nullopt;
+}
+
+Result<bool> LogSearch::is_continued(const LogLink& link, std::uint64_t end) {
+    const auto continues = [&](const FoundEntry& found) { return found.entry.continues(link); };
+    return ANEL_TRY(find_entry(link.position + 1, end, continues)).has_value();
+}
+
+Result<bool> LogSearch::counts(const FoundEntry& found) {
+    const auto& link = found.entry.after;
+    if (link.position >= found.position) return false;
+    if (link.position > 0) {
+        const auto named = ANEL_TRY(decode_at(link.position, log_.read(link.position)));
+        if (named && link_to(named->position, named->bytes) != link) return false;
+    }
+    return !ANEL_TRY(is_continued(link, found.position));
+}
+
+Result<bool> LogSearch::holds(const LogLink& link, std::uint64_t position) {
+    if (link.position > 0) {
+        const auto named = ANEL_TRY(decode_at(link.position, log_.read(link.position)));
+        if (named && link_to(named->position, named->bytes) != link) return false;
+    }
+    return !ANEL_TRY(is_continued(link, position + 1));
+}
+
+MaybeFound LogSearch::last_anchor(ReplicatedLog::Range within, const std::function<bool(const LogEntry&)>& is_known) {
+    const auto is_anchor = [&](const FoundEntry& found) -> Result<bool> {
+        if (!found.entry.is_anchor()) return false;
+        return counts(found);
+    };
+    std::optional<FoundEntry> known;
+    for (std::uint64_t low = within.first, high = within.last + 1; low < high;) {
+        const auto middle = low + (high - low) / 2;
+        auto anchor = ANEL_TRY(find_entry(middle, high, is_anchor));
+        if (anchor && is_known(anchor->entry)) {
+            low = anchor->position + 1;
+            known = std::move(anchor);
+        } else {
+            high = middle;
+        }
+    }
+    return known;
+}
+
+MaybeFound LogSearch::last_part(const FoundEntry& anchor, std::uint64_t last) {
+    auto link = anchor.entry.after;
+    auto ending = ANEL_TRY(find_entry(anchor.position, last + 1, [&](const FoundEntry& found) {
+        if (!found.entry.continues(link)) return false;
+        link = link_to(found.position, found.bytes);
+        return found.entry.kind == LogEntry::Kind::grant || found.entry.part + 1 == found.entry.parts;
+    }));
+    if (ending && ending->entry.kind == LogEntry::Kind::grant) return std::nullopt;
+    return ending;
+}
+
+}  // namespace anel

@@ -1,0 +1,156 @@
+#include "ring/services/replicated/nats/nats_check.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <cstdio>
+#include <map>
+#include <set>
+
+#include "common/try.hpp"
+#include "ring/services/replicated/nats/nats.hpp"
+#include "ring/transport/address.hpp"
+
+namespace anel {
+namespace {
+
+constexpr std::pair<int, int> version_least{2, 14};
+constexpr auto unless = "or add the option unchecked to ANEL_LEDGER to go without that";
+
+/// The port is 4222 if there is none.
+std::optional<Endpoint> endpoint_of(std::string_view server) {
+    const auto endpoint = parse_endpoint(without_login(server));
+    return endpoint ? endpoint : parse_endpoint(fmt::format("{}:4222", without_login(server)));
+}
+
+/// What the pages of some servers say.
+struct PagesRead {
+    std::map<std::string, ServerFacts> by_name;
+    std::set<std::string> asked;      ///< host:port
+    std::vector<std::string> silent;  ///< a page, and what is wrong with it
+
+    void add(NatsPages& pages, const std::vector<std::string>& servers) {
+        std::vector<Endpoint> endpoints;
+        for (const auto& server : servers) {
+            const auto endpoint = endpoint_of(server);
+            if (endpoint && asked.insert(to_text(*endpoint)).second) endpoints.push_back(*endpoint);
+        }
+        for (const auto& facts : pages.ask(endpoints)) {
+            if (facts) by_name.emplace(facts->name, *facts);
+            else silent.push_back(facts.error().message());
+        }
+    }
+    /// Asks the other servers of the cluster, which the pages read so far have listed.
+    void add_others(NatsPages& pages) {
+        std::vector<std::string> others;
+        for (const auto& one : by_name)
+            others.insert(others.end(), one.second.cluster.begin(), one.second.cluster.end());
+        add(pages, others);
+    }
+};
+
+Error unsafe(std::string cause, std::string hint) {
+    return {ErrorCode::bad_configuration, std::move(cause), std::move(hint)};
+}
+
+/// Why an ack of this server cannot be trusted; none: it can.
+std::optional<Error> fault_of(const ServerFacts& server) {
+    std::pair<int, int> number{};
+    std::sscanf(server.version.c_str(), "%d.%d", &number.first, &number.second);
+    if (number < version_least) {
+        return unsafe(fmt::format("the server {} runs nats-server {}", server.name, server.version),
+                      fmt::format("use {}.{} or newer (reference/machines.md, \"Upgrading the servers\"), {}",
+                                  version_least.first, version_least.second, unless));
+    }
+    if (server.syncs_always) return {};
+    return unsafe(
+        fmt::format("the server {} does not sync each write, so a power cut may take acked messages", server.name),
+        fmt::format("set sync_interval: always in its jetstream block and start it again, {}", unless));
+}
+
+std::optional<Error> lack_of_copies(const EngineAddress& address, const std::optional<StreamFacts>& stream) {
+    if ((stream ? stream->replicas : replicas_for(address)) >= nats_servers_least) return {};
+    if (!stream) {
+        return unsafe("the ledger would be on one disk",
+                      fmt::format("name {} servers at least, {}", nats_servers_least, unless));
+    }
+    return unsafe(fmt::format("the stream {} has too few replicas, {}", stream_of(address), stream->replicas),
+                  fmt::format("it needs at least {}", nats_servers_least));
+}
+
+std::string lack_of_space(const PagesRead& read, const EngineAddress& address) {
+    const auto with_space = static_cast<std::size_t>(std::ranges::count_if(
+        read.by_name, [](const auto& server) { return server.second.free_bytes >= nats_log_bytes; }));
+    if (with_space == read.by_name.size() || with_space + read.silent.size() >= replicas_for(address)) return {};
+    return fmt::format("{} of {} servers have storage left for a new ledger; {}", with_space, read.by_name.size(),
+                       how_to_free_space);
+}
+
+}  // namespace
+
+ServersVerdict judge_servers(NatsPages& pages, const EngineAddress& address, const std::optional<StreamFacts>& stream) {
+    PagesRead read;
+    read.add(pages, address.servers);
+    std::set<std::string> that_matter;
+    std::vector<std::string> unknown;
+    if (stream && !stream->copies.empty()) {
+        for (const auto& copy : stream->copies) that_matter.insert(copy.server);
+    } else {
+        for (const auto& one : read.by_name) that_matter.insert(one.first);
+        if (!read.silent.empty()) unknown.emplace_back("some of ANEL_LEDGER");
+    }
+    const auto is_known = [&](const std::string& name) { return read.by_name.contains(name); };
+    if (!stream || !std::ranges::all_of(that_matter, is_known)) read.add_others(pages);
+
+    ServersVerdict verdict;
+    verdict.none_says = std::ranges::none_of(that_matter, is_known);
+    for (const auto& name : that_matter) {
+        if (!is_known(name)) unknown.push_back(name);
+        else if (!verdict.unsafe) verdict.unsafe = fault_of(read.by_name.at(name));
+    }
+    if (!verdict.unsafe) verdict.unsafe = lack_of_copies(address, stream);
+    if (!stream) verdict.no_space = lack_of_space(read, address);
+    if (unknown.empty()) return verdict;
+    if (read.silent.empty()) read.silent.emplace_back("ANEL_LEDGER does not name them");
+    verdict.unknown = fmt::format("no monitoring page says whether these servers sync each write: {} ({})",
+                                  fmt::join(unknown, ", "), fmt::join(read.silent, "; "));
+    if (verdict.none_says) {
+        verdict.unknown +=
+            fmt::format(": let them have it 4000 ports above the port for clients (http: 8222), {}", unless);
+    }
+    return verdict;
+}
+
+Result<void> check_hosts(const EngineAddress& address) {
+    if (std::ranges::all_of(address.servers, [](const auto& server) { return endpoint_of(server).has_value(); }))
+        return {};
+    const auto all = hide_passwords(fmt::format("{}", fmt::join(address.servers, ",")));
+    return wrong_ledger(fmt::format("{}: each server must be host:port", all));
+}
+
+Result<void> check_connection(NatsConnection& connection, const EngineAddress& address) {
+    constexpr std::size_t payload_bytes_least = 64 * 1024;
+    ANEL_TRY(connection.wait_until_tried());
+    // None of these changes anything: no node can read `{}`, and the servers refuse it as a request.
+    const auto stream = stream_of(address);
+    ANEL_TRY(connection.try_subjects(
+        {register_subject_of(address), "$JS.API.STREAM.INFO." + stream, "$JS.API.STREAM.MSG.GET." + stream,
+         "$JS.API.CONSUMER.CREATE." + stream, "$JS.FC." + stream + ".none.none",
+         "$JS.API.STREAM.MSG.GET." + keys_stream_of(address)},
+        {register_subject_of(address), new_inbox(), new_inbox() + ".*"}));
+    if (connection.payload_bytes_max() >= payload_bytes_least) return {};
+    return wrong_ledger(fmt::format("the servers' max_payload is {} bytes; allowed: {} or more",
+                                    connection.payload_bytes_max(), payload_bytes_least));
+}
+
+Result<std::optional<StreamFacts>> ask_for_stream(NatsConnection& connection, const EngineAddress& address) {
+    const auto answer = connection.ask("STREAM.INFO." + stream_of(address));
+    if (answer && answer->error_code == JetStreamAnswer::no_such_stream) return std::nullopt;
+    if (answer && answer->is_refusal()) return tl::unexpected{refusal_in(*answer)};
+    if (auto stream = answer ? stream_facts_of(*answer) : std::nullopt; stream && stream->has_leader) return stream;
+    return failure(ErrorCode::unreachable,
+                   "JetStream does not answer: the servers elect a leader, or most of them are down, or it is off");
+}
+
+}  // namespace anel

@@ -1,0 +1,123 @@
+#include "ring/services/replicated/nats/nats_consumer.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "common/lines.hpp"
+
+namespace anel {
+namespace {
+
+constexpr std::chrono::milliseconds heartbeat_every{400};
+constexpr auto consumer_silent_max = 3 * heartbeat_every;
+/// A consumer on a server that is behind sends heartbeats, too. So in a quiet stream the leader is asked this often.
+constexpr std::chrono::seconds compare_every{2};
+constexpr std::chrono::seconds removed_after{5};
+
+/// Empty if the message has no such header.
+std::string header_of(natsMsg* message, const char* name) {
+    const char* value = nullptr;
+    return natsMsgHeader_Get(message, name, &value) == NATS_OK ? value : "";
+}
+
+}  // namespace
+
+NatsConsumer::NatsConsumer(NatsConnection& connection, std::string stream)
+    : connection_{connection}, stream_{std::move(stream)} {}
+
+/// `there_` stays. If a request takes so long that the caller subscribes again after each, no consumer lives to send
+/// anything, and only single reads make progress.
+void NatsConsumer::subscribe_from(std::uint64_t position) {
+    next_ = position;
+    renew();
+}
+
+void NatsConsumer::renew() {
+    opening_ = connection_.openings();
+    consumer_.emplace(connection_, new_inbox());
+    deliveries_ = 0;
+    works_ = false;
+    heard_ = compared_ = Clock::now();
+    const nlohmann::json config{{"deliver_subject", consumer_->subject()},
+                                {"deliver_policy", "by_start_sequence"},
+                                {"opt_start_seq", next_},
+                                {"ack_policy", "none"},
+                                {"max_deliver", 1},
+                                {"flow_control", true},
+                                {"idle_heartbeat", std::chrono::nanoseconds{heartbeat_every}.count()},
+                                {"inactive_threshold", std::chrono::nanoseconds{removed_after}.count()},
+                                {"num_replicas", 1},
+                                {"mem_storage", true}};
+    consumer_->publish({.subject = "$JS.API.CONSUMER.CREATE." + stream_,
+                        .text = nlohmann::json{{"stream_name", stream_}, {"config", config}}.dump(),
+                        .reply_to = consumer_->subject()});
+}
+
+std::optional<ReplicatedLog::Entry> NatsConsumer::next(std::chrono::milliseconds timeout, ReplicatedLog& log) {
+    if (!consumer_ || opening_ != connection_.openings()) renew();
+    // A new consumer needs the leader of the whole cluster, which is elected apart from that of the stream, and may be
+    // put on a server that has just died. Acks need not wait for that: the stream's leader gives out single entries.
+    const bool reads_itself = !works_ && next_ <= there_;
+    const auto until = Clock::now() + (reads_itself ? Clock::duration{} : timeout);
+    while (true) {
+        const auto left = std::chrono::ceil<std::chrono::milliseconds>(until - Clock::now());
+        auto message = consumer_->next(std::max(left, std::chrono::milliseconds{0}));
+        if (!message) break;
+        if (auto entry = take(std::move(message))) return entry;
+    }
+    if (reads_itself) {
+        if (is_silent()) renew();
+        auto entry = log.read(next_);
+        if (entry) ++next_;
+        else there_ = 0;
+        return entry;
+    }
+    check_consumer(log);
+    return std::nullopt;
+}
+
+std::optional<ReplicatedLog::Entry> NatsConsumer::take(NatsMessage message) {
+    const char* reply = natsMsg_GetReply(message.get());
+    const std::string_view reply_to = reply == nullptr ? "" : reply;
+    const auto delivery = parse_delivery(reply_to);
+    if (!delivery && !text_of(message.get()).empty()) {
+        connection_.report_refusal(parse_answer(text_of(message.get())));  // to the request that made the consumer
+        return std::nullopt;
+    }
+    works_ = true;
+    heard_ = Clock::now();
+    if (!delivery) {
+        // The consumer sends more only when it hears that all before this message was read.
+        const auto asks = reply_to.empty() ? header_of(message.get(), "Nats-Consumer-Stalled") : std::string{reply_to};
+        if (!asks.empty()) consumer_->publish({.subject = asks});
+        if (parse_number(header_of(message.get(), "Nats-Last-Consumer")).value_or(0) > deliveries_) renew();
+        return std::nullopt;
+    }
+    if (delivery->number != ++deliveries_) {
+        renew();  // one was lost on its way
+        return std::nullopt;
+    }
+    if (delivery->position < next_) return std::nullopt;
+    compared_ = heard_;
+    next_ = delivery->position + 1;
+    const auto bytes = as_bytes(text_of(message.get()));
+    const bool misplaced = is_misplaced(delivery->position, header_of(message.get(), expected_header));
+    return ReplicatedLog::Entry{
+        delivery->position, {std::shared_ptr<natsMsg>{message.release(), natsMsg_Destroy}, bytes}, misplaced};
+}
+
+bool NatsConsumer::is_silent() const {
+    return Clock::now() - heard_ > consumer_silent_max + 2 * connection_.extra_time();
+}
+
+void NatsConsumer::check_consumer(ReplicatedLog& log) {
+    if (is_silent()) renew();
+    if (works_ && Clock::now() - compared_ < compare_every) return;
+    const auto range = log.range();
+    compared_ = Clock::now();
+    if (!range || range->last < next_) return;
+    there_ = range->last;
+    if (works_) renew();
+}
+
+}  // namespace anel

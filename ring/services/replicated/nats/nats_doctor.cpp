@@ -1,0 +1,81 @@
+// What `anel doctor` asks the servers of NATS: all that a starting node asks, without making or changing anything.
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <limits>
+#include <thread>
+
+#include "common/try.hpp"
+#include "ring/services/replicated/nats/nats.hpp"
+#include "ring/services/replicated/nats/nats_check.hpp"
+#include "ring/services/replicated/nats/nats_login.hpp"
+
+namespace anel {
+namespace {
+
+/// A node tries again with longer timeouts. This program asks once.
+constexpr std::chrono::seconds doctor_timeout{5};
+
+/// A node may have to change to any server of the address. @return a line for each one that would refuse it
+Result<std::vector<std::string>> refused_logins(const EngineAddress& address) {
+    const auto options = ANEL_TRY(nats_options_for(address));
+    std::vector<std::string> lines;
+    for (const auto& server : address.servers) {
+        if (const auto handle = log_in(options.get(), server, doctor_timeout); !handle)
+            lines.push_back(handle.error().message());
+    }
+    return lines;
+}
+
+/// Waits as long as an election may take.
+Result<std::optional<StreamFacts>> wait_for_stream(NatsConnection& connection, const EngineAddress& address) {
+    for (const auto until = std::chrono::steady_clock::now() + std::chrono::seconds{10};;) {
+        auto stream = ask_for_stream(connection, address);
+        if (stream || std::chrono::steady_clock::now() > until) return stream;
+        std::this_thread::sleep_for(std::chrono::milliseconds{200});
+    }
+}
+
+/// Appends after a position that no log reaches. The servers refuse that, but they name other reasons first.
+Result<void> try_append(NatsConnection& connection, const EngineAddress& address, const StreamFacts& stream) {
+    const auto about = ANEL_TRY(description_of(stream, address));
+    const auto never = std::to_string(std::numeric_limits<std::int64_t>::max());
+    const auto answer =
+        connection.request({.subject = log_subject_of(address, about.start.id), .headers = {{expected_header, never}}});
+    if (answer && answer->is_refusal()) return tl::unexpected{refusal_in(*answer)};
+    return connection.try_subjects({}, {});
+}
+
+/// Whether this account could make the stream and write to it.
+Result<void> try_new_stream(NatsConnection& connection, const EngineAddress& address) {
+    ANEL_TRY(connection.try_subjects({"$JS.API.STREAM.CREATE." + stream_of(address), log_subject_of(address, {})}, {}));
+    ANEL_TRY(connection.try_subjects({"$JS.API.STREAM.CREATE." + keys_stream_of(address)}, {}));
+    const auto account = connection.ask("INFO");
+    const auto free_bytes = account ? free_space_of_account(*account, replicas_for(address)) : std::nullopt;
+    if (!free_bytes || *free_bytes >= nats_log_bytes) return {};
+    return failure(ErrorCode::unreachable, fmt::format("the account has storage left for {} MiB on each server; {}",
+                                                       *free_bytes / 1024 / 1024, how_to_free_space));
+}
+
+}  // namespace
+
+Result<ServersFound> check_nats_servers(const EngineAddress& address) {
+    ANEL_TRY(check_hosts(address));
+    NatsConnection connection{address, std::make_shared<Warnings>(), doctor_timeout};
+    ANEL_TRY(check_connection(connection, address));
+    auto warnings = ANEL_TRY(refused_logins(address));
+    const auto stream = ANEL_TRY(wait_for_stream(connection, address));
+    NatsPages pages{address.ca, connection};
+    const auto verdict = judge_servers(pages, address, stream);
+    if (!address.unchecked && verdict.unsafe) return wrong_ledger(verdict.unsafe->cause, verdict.unsafe->hint);
+    if (!address.unchecked && verdict.none_says) return failure(ErrorCode::unreachable, verdict.unknown);
+    if (!verdict.no_space.empty()) return failure(ErrorCode::unreachable, verdict.no_space);
+    ANEL_TRY(stream ? try_append(connection, address, *stream) : try_new_stream(connection, address));
+    if (verdict.unsafe) warnings.push_back(verdict.unsafe->message());
+    if (!verdict.unknown.empty()) warnings.push_back(verdict.unknown);
+    ServersFound found{fmt::format("{}", fmt::join(warnings, ". ")), std::nullopt};
+    if (stream) found.ledger = ANEL_TRY(description_of(*stream, address)).start.id;
+    return found;
+}
+
+}  // namespace anel

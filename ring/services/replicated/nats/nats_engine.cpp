@@ -1,0 +1,172 @@
+// Connects to NATS, and finds or makes the stream of a ledger.
+#include <fmt/format.h>
+#include <spdlog/spdlog.h>
+
+#include <functional>
+#include <thread>
+#include <utility>
+
+#include "common/try.hpp"
+#include "ring/services/replicated/nats/nats.hpp"
+#include "ring/services/replicated/nats/nats_check.hpp"
+#include "ring/services/replicated/nats/nats_copies.hpp"
+#include "ring/services/replicated/nats/nats_log.hpp"
+#include "ring/services/replicated/nats/nats_register.hpp"
+#include "ring/services/replicated/nats/nats_value.hpp"
+#include "ring/services/replicated/nats/nats_watch.hpp"
+
+namespace anel {
+namespace {
+
+using namespace std::chrono_literals;
+using Clock = std::chrono::steady_clock;
+
+/// Servers that start together need some seconds to elect a leader.
+constexpr auto engine_timeout = 60s;
+constexpr auto ask_every = 200ms;
+/// A start that is held up for longer says why.
+constexpr auto quiet_for = 3s;
+/// The servers must say this many times in a row that a stream does not exist. One that has just started may not know
+/// it yet.
+constexpr int denials_to_believe = 25;
+
+/// Calls `attempt` until it works, or fails with another error than `unreachable`, or the time is over. A refusal is
+/// tried again, too: it may be a mistake of a moment, and a node that ends as misconfigured is not started again.
+template <class Attempt>
+auto keep_trying(Warnings& warnings, Attempt attempt) {
+    for (const auto began = Clock::now();; std::this_thread::sleep_for(ask_every)) {
+        auto result = attempt();
+        if (result || result.error().code != ErrorCode::unreachable) return result;
+        if (Clock::now() > began + quiet_for) warnings.report(result.error());
+        if (Clock::now() < began + engine_timeout) continue;
+        result.error().cause.insert(0, "ledger (ANEL_LEDGER): gave up after a minute: ");
+        return result;
+    }
+}
+
+/// All but the log has a second connection: the register must be heard while the log sends megabytes.
+struct SecondConnection {
+    std::shared_ptr<NatsConnection> connection;
+    std::unique_ptr<NatsRegister> nodes;
+
+    /// May be called again. The errors are those of NatsConnection::wait_until_tried().
+    Result<void> open(const EngineAddress& address, const std::shared_ptr<Warnings>& warnings) {
+        if (!connection) connection = std::make_shared<NatsConnection>(address, warnings);
+        ANEL_TRY(connection->wait_until_tried());
+        if (!nodes) nodes = std::make_unique<NatsRegister>(connection, register_subject_of(address));
+        return {};
+    }
+};
+
+/// A node signs on only when it has found its stream. So if one is alive and there is no stream, the servers have lost
+/// it.
+Result<void> check_no_node_lives(NatsRegister& nodes, const EngineAddress& address) {
+    if (!nodes.hears_any_node()) return {};
+    return failure(
+        ErrorCode::unreachable,
+        fmt::format("the servers have no ledger {}, but nodes of it still run, so this one begins no new one",
+                    address.name),
+        "see reference/machines.md, \"If the servers lose the log\"");
+}
+
+/// Polls for the stream until it is there and can be trusted.
+class StreamSearch {
+public:
+    /// @param new_log  if there is no stream, one is made with this description; none: the stream must exist
+    /// @param may_make  is asked before that
+    StreamSearch(NatsConnection& connection, const EngineAddress& address, std::optional<StreamDescription> new_log,
+                 std::function<Result<void>()> may_make)
+        : connection_{connection},
+          address_{address},
+          new_log_{new_log},
+          may_make_{std::move(may_make)},
+          pages_{address.ca, connection} {}
+
+    Result<StreamDescription> refresh() {
+        const auto denials = std::exchange(denials_, 0);
+        ANEL_TRY(check_connection(connection_, address_));
+        const auto stream = ANEL_TRY(ask_for_stream(connection_, address_));
+        if (!stream && !new_log_) return denied(denials + 1);
+        if (!address_.unchecked) {
+            const auto verdict = judge_servers(pages_, address_, stream);
+            if (verdict.unsafe) return wrong_ledger(verdict.unsafe->cause, verdict.unsafe->hint);
+            if (verdict.none_says) return failure(ErrorCode::unreachable, verdict.unknown);
+        }
+        if (stream) return description_of(*stream, address_);
+        ANEL_TRY(may_make_());
+        return make_stream();
+    }
+
+private:
+    tl::unexpected<Error> denied(int denials) {
+        denials_ = denials;
+        const auto text = fmt::format("the servers have no ledger {}", address_.name);
+        if (denials < denials_to_believe) return failure(ErrorCode::unreachable, text);
+        return failure(ErrorCode::log_missing,
+                       fmt::format("ledger (ANEL_LEDGER): {}, and this node's folder belongs to one", text),
+                       fmt::format("check the name. If it is right, {}", keep_this_folder));
+    }
+
+    /// Another node may be quicker. The next poll shows whose stream it is, and on which servers.
+    tl::unexpected<Error> make_stream() {
+        const nlohmann::json config{{"name", stream_of(address_)},
+                                    {"description", to_text(*new_log_)},
+                                    {"subjects", nlohmann::json::array({log_subject_of(address_, new_log_->start.id)})},
+                                    {"storage", "file"},
+                                    {"num_replicas", replicas_for(address_)},
+                                    {"max_bytes", nats_log_bytes},
+                                    {"discard", "old"},
+                                    {"deny_delete", true},
+                                    {"deny_purge", true}};
+        const auto answer = connection_.ask("STREAM.CREATE." + stream_of(address_), config, 2s);
+        if (answer && answer->is_refusal()) return tl::unexpected{refusal_in(*answer)};
+        const auto permitted = connection_.try_subjects({"$JS.API.STREAM.CREATE." + stream_of(address_)}, {});
+        if (!permitted) return tl::unexpected{permitted.error()};
+        return failure(ErrorCode::unreachable, "the servers have not made the ledger's stream yet");
+    }
+
+    NatsConnection& connection_;
+    const EngineAddress& address_;
+    std::optional<StreamDescription> new_log_;
+    std::function<Result<void>()> may_make_;
+    NatsPages pages_;
+    int denials_ = 0;  ///< in a row
+};
+
+}  // namespace
+
+Result<Engine> open_nats(const EngineAddress& address, const std::optional<LogStart>& new_log, OutputFormat format) {
+    ANEL_TRY(check_hosts(address));
+    Engine engine;
+    engine.warnings =
+        std::make_shared<Warnings>([](const std::string& text) { spdlog::warn("ledger (ANEL_LEDGER): {}", text); },
+                                   [](const std::string& text) { spdlog::info("no longer true: {}", text); });
+    auto for_log = std::make_unique<NatsConnection>(address, engine.warnings);
+    SecondConnection other;
+    const auto open_second = [&] { return other.open(address, engine.warnings); };
+    const auto may_make = [&] {
+        return open_second().and_then([&] { return check_no_node_lives(*other.nodes, address); });
+    };
+    const auto described = new_log ? std::optional{StreamDescription{*new_log, format}} : std::nullopt;
+    StreamSearch search{*for_log, address, described, may_make};
+    const auto about = ANEL_TRY(keep_trying(*engine.warnings, [&] { return search.refresh(); }));
+    engine.format = about.format;
+    engine.start = about.start;
+    ANEL_TRY(keep_trying(*engine.warnings, open_second));
+    const auto second = other.connection;
+    engine.warnings->end_reported();
+    other.nodes->belong_to(about.start.id);
+    engine.nodes = std::move(other.nodes);
+    engine.log =
+        std::make_unique<NatsLog>(std::move(for_log), stream_of(address), log_subject_of(address, about.start.id));
+    engine.keys = std::make_unique<NatsValue>(second, address, about.start.id, "");
+    engine.rotation = std::make_unique<NatsValue>(second, address, about.start.id, "-rotation");
+    engine.watch = std::make_shared<NatsWatch>(second, address);
+    engine.ask_copies = [second, what = "STREAM.INFO." + stream_of(address)] {
+        const auto info = second->ask(what, nlohmann::json::object(), 1s);
+        return info ? copies_of(info->body) : std::nullopt;
+    };
+    return engine;
+}
+
+}  // namespace anel

@@ -1,0 +1,107 @@
+#include "ring/services/replicated/nats/nats_log.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+namespace anel {
+namespace {
+
+using namespace std::chrono_literals;
+using Clock = std::chrono::steady_clock;
+
+/// An append that has no answer after this long counts as unknown. An engine that elects a leader takes longer.
+constexpr std::chrono::milliseconds usual_append_timeout{1000};
+/// An entry may have a megabyte.
+constexpr std::chrono::milliseconds read_timeout{5000};
+/// The headers of an append need less, with the longest name.
+constexpr std::size_t header_bytes_max = 256;
+
+}  // namespace
+
+NatsLog::NatsLog(std::unique_ptr<NatsConnection> connection, std::string name, std::string subject)
+    : connection_{std::move(connection)},
+      name_{std::move(name)},
+      subject_{std::move(subject)},
+      inbox_{new_inbox()},
+      answers_{*connection_, inbox_ + ".*"},
+      consumer_{*connection_, name_},
+      append_timeout_{usual_append_timeout} {}
+
+std::size_t NatsLog::entry_bytes_max() const {
+    return std::max(connection_->payload_bytes_max(), header_bytes_max) - header_bytes_max;
+}
+
+NatsLog::ReplyTo NatsLog::send(const Blob& entry, std::optional<std::uint64_t> position) {
+    NatsOutgoing message{
+        subject_, entry.text(), fmt::format("{}.{}", inbox_, ++calls_), {{"Nats-Expected-Stream", name_}}};
+    if (position) message.headers.emplace_back(expected_header, std::to_string(*position));
+    if (!answers_.publish(message)) return std::nullopt;
+    return std::move(message.reply_to);
+}
+
+std::optional<std::uint64_t> NatsLog::wait_for_ack(const ReplyTo& reply_to) {
+    if (!reply_to) return std::nullopt;
+    const auto began = Clock::now();
+    for (const auto until = began + std::max(append_timeout_.get(), usual_append_timeout + connection_->extra_time());
+         ;) {
+        const auto left = std::chrono::ceil<std::chrono::milliseconds>(until - Clock::now());
+        const auto came = left > 0ms ? answers_.next(left) : nullptr;
+        if (!came) {
+            append_timeout_.unanswered(Clock::now() - began);
+            return std::nullopt;
+        }
+        const auto answer = parse_answer(text_of(came.get()));
+        connection_->report_refusal(answer);
+        const std::string_view subject = natsMsg_GetSubject(came.get());
+        if (subject == *reply_to) {
+            const auto position = position_of(answer);
+            if (position) append_timeout_.answered(Clock::now() - began);  // a refusal needs no sync, so it is quick
+            return position;
+        }
+        // A refusal comes at once, before the acks of earlier appends. Answers to those that were given up are dropped.
+        for (auto& later : begun_) {
+            if (later.reply_to == subject) later.reply_to.reset();
+        }
+    }
+}
+
+void NatsLog::begin_append(const Blob& entry, std::uint64_t position) {
+    begun_.push_back({send(entry, position), position + 1});
+}
+
+std::size_t NatsLog::finish_appends() {
+    std::size_t there = 0;
+    while (there < begun_.size() && wait_for_ack(begun_[there].reply_to) == begun_[there].position) ++there;
+    begun_.clear();
+    return there;
+}
+
+std::optional<std::uint64_t> NatsLog::append(const Blob& entry) { return wait_for_ack(send(entry, std::nullopt)); }
+
+std::optional<ReplicatedLog::Range> NatsLog::range() {
+    const auto answer = connection_->ask("STREAM.INFO." + name_);
+    const auto stream = answer ? stream_facts_of(*answer) : std::nullopt;
+    // Without a leader any server answers, and it may be behind.
+    return stream && stream->has_leader ? std::optional{stream->range} : std::nullopt;
+}
+
+std::optional<LedgerId> NatsLog::ledger() {
+    const auto answer = connection_->ask("STREAM.INFO." + name_);
+    const auto stream = answer ? stream_facts_of(*answer) : std::nullopt;
+    const auto about = stream && stream->has_leader ? parse_description(stream->description) : std::nullopt;
+    return about ? std::optional{about->start.id} : std::nullopt;
+}
+
+std::optional<ReplicatedLog::Entry> NatsLog::read(std::uint64_t position) {
+    const auto get = [&](std::chrono::milliseconds timeout) {
+        return connection_->ask("STREAM.MSG.GET." + name_, {{"seq", position}}, timeout);
+    };
+    auto answer = get(NatsConnection::usual_timeout);
+    // Waiting longer helps only if there is a leader. Otherwise it would make the pause outlast the election.
+    if (!answer && range()) answer = get(read_timeout);
+    auto entry = answer ? entry_of(*answer) : std::nullopt;
+    return entry && entry->position == position ? entry : std::nullopt;
+}
+
+}  // namespace anel

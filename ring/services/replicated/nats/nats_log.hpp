@@ -1,0 +1,54 @@
+// A replicated log as a stream of NATS JetStream.
+//
+// Each append says at which sequence number it expects the stream to end (the header Nats-Expected-Last-Sequence), and
+// the server refuses it elsewhere. No append has a message id: the server would compare that before the number, and
+// call an entry with other bytes a duplicate (seen with nats-server 2.10.27 and 2.15.1).
+#pragma once
+
+#include "ring/services/replicated/nats/nats_connection.hpp"
+#include "ring/services/replicated/nats/nats_consumer.hpp"
+#include "ring/services/replicated/replicated_log.hpp"
+
+namespace anel {
+
+class NatsLog final : public ReplicatedLog {
+public:
+    NatsLog(std::unique_ptr<NatsConnection> connection, std::string name, std::string subject);
+
+    [[nodiscard]] std::size_t entry_bytes_max() const override;
+    [[nodiscard]] std::uint64_t connections() const override { return connection_->openings(); }
+    void begin_append(const Blob& entry, std::uint64_t position) override;
+    [[nodiscard]] std::size_t finish_appends() override;
+    [[nodiscard]] std::optional<std::uint64_t> append(const Blob& entry) override;
+    [[nodiscard]] std::optional<Range> range() override;
+    [[nodiscard]] std::optional<LedgerId> ledger() override;
+    [[nodiscard]] std::optional<Entry> read(std::uint64_t position) override;
+    void subscribe_from(std::uint64_t position) override { consumer_.subscribe_from(position); }
+    [[nodiscard]] std::optional<Entry> next(std::chrono::milliseconds timeout) override {
+        return consumer_.next(timeout, *this);
+    }
+
+private:
+    /// The subject where the answer to an append comes; none: none will come any more.
+    using ReplyTo = std::optional<std::string>;
+    struct Begun {
+        ReplyTo reply_to;
+        std::uint64_t position = 0;  ///< that the entry is to have
+    };
+    /// Sends an entry to be appended right after `position`; none: anywhere.
+    [[nodiscard]] ReplyTo send(const Blob& entry, std::optional<std::uint64_t> position);
+    /// @return the position of the entry, if it is acked
+    [[nodiscard]] std::optional<std::uint64_t> wait_for_ack(const ReplyTo& reply_to);
+
+    std::unique_ptr<NatsConnection> connection_;
+    std::string name_;
+    std::string subject_;
+    std::string inbox_;  ///< the answers to appends come to subjects below this one
+    NatsSubscriber answers_;
+    std::uint64_t calls_ = 0;
+    std::vector<Begun> begun_;
+    NatsConsumer consumer_;
+    GrowingTimeout append_timeout_;
+};
+
+}  // namespace anel

@@ -1,0 +1,151 @@
+#include "ring/services/replicated/nats/nats_login.hpp"
+
+#include <fmt/format.h>
+#include <openssl/evp.h>
+
+#include <boost/crc.hpp>
+#include <cerrno>
+#include <cstring>
+#include <fstream>
+#include <optional>
+#include <vector>
+
+#include "common/try.hpp"
+
+namespace anel {
+namespace {
+
+constexpr std::string_view base32_letters = "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567";
+using Octets = std::vector<unsigned char>;
+
+/// The same bits in groups of another width. Those that are left over are dropped.
+Octets regroup(const Octets& groups, unsigned from_bits, unsigned to_bits) {
+    Octets result;
+    unsigned value = 0;
+    unsigned bits = 0;
+    for (const auto group : groups) {
+        value = (value << from_bits | group) & 0xffffU;
+        for (bits += from_bits; bits >= to_bits; bits -= to_bits) {
+            result.push_back(static_cast<unsigned char>(value >> (bits - to_bits) & ((1U << to_bits) - 1)));
+        }
+    }
+    return result;
+}
+
+/// The public nkey of a user. libnats needs it beside the seed, and cannot compute it. Both are base32 of a prefix, 32
+/// bytes of Ed25519, and a checksum. None: the word is not the seed of a user.
+std::optional<std::string> public_nkey_of(std::string_view seed) {
+    constexpr std::size_t seed_letters = 58;
+    constexpr unsigned char user_prefix = 20 << 3;  // the letter U
+    std::size_t key_bytes = 32;
+    if (seed.size() != seed_letters || !seed.starts_with("SU")) return std::nullopt;
+    Octets digits;
+    for (const auto letter : seed) digits.push_back(static_cast<unsigned char>(base32_letters.find(letter)));
+    const std::unique_ptr<EVP_PKEY, NatsDelete<EVP_PKEY_free>> pair{
+        EVP_PKEY_new_raw_private_key(EVP_PKEY_ED25519, nullptr, regroup(digits, 5, 8).data() + 2, key_bytes)};
+    Octets key(1 + key_bytes, user_prefix);
+    if (!pair || EVP_PKEY_get_raw_public_key(pair.get(), key.data() + 1, &key_bytes) != 1) return std::nullopt;
+    boost::crc_optimal<16, 0x1021> crc;
+    crc.process_bytes(key.data(), key.size());
+    key.push_back(static_cast<unsigned char>(crc.checksum() & 0xff));
+    key.push_back(static_cast<unsigned char>(crc.checksum() >> 8));
+    std::string text;
+    for (const auto digit : regroup(key, 8, 5)) text += base32_letters[digit];
+    return text;
+}
+
+/// The library's text for the last error of this thread, without the source location: "(conn.c:12): words".
+std::string last_words(natsStatus status) {
+    const char* said = nats_GetLastError(nullptr);
+    std::string_view words = said == nullptr ? natsStatus_GetText(status) : said;
+    if (const auto end = words.find("): "); words.starts_with('(') && end != words.npos) words.remove_prefix(end + 3);
+    return std::string{words};
+}
+
+tl::unexpected<Error> unusable_file(const std::string& text) { return failure(ErrorCode::bad_configuration, text); }
+
+Result<void> check_loaded(natsStatus status) {
+    if (status == NATS_OK) return {};
+    return unusable_file(
+        fmt::format("{}; allowed: files in PEM format, and a key without a password", last_words(status)));
+}
+
+/// The file is given to the library only if it has what is expected: any other text would be sent as a JWT.
+Result<void> set_credentials(natsOptions* options, const std::string& path) {
+    std::ifstream file{path};
+    bool has_jwt = false;
+    std::optional<std::string> nkey;
+    for (std::string word; !nkey && file >> word;) {
+        has_jwt = has_jwt || word.starts_with("JWT---");
+        nkey = public_nkey_of(word);
+    }
+    if (!nkey)
+        return unusable_file(fmt::format("{} has no seed; allowed: a .creds file, or a user's nkey (SU...)", path));
+    return check_loaded(has_jwt ? natsOptions_SetUserCredentialsFromFiles(options, path.c_str(), nullptr)
+                                : natsOptions_SetNKeyFromSeed(options, nkey->c_str(), path.c_str()));
+}
+
+}  // namespace
+
+Result<NatsOptions> nats_options_for(const EngineAddress& address) {
+    for (const auto& path : {address.ca, address.cert, address.key, address.creds}) {
+        if (!path.empty() && !std::ifstream{path}) {
+            return unusable_file(fmt::format("{} cannot be read: {}", path, std::strerror(errno)));
+        }
+    }
+    natsOptions* made = nullptr;
+    ANEL_TRY(check_loaded(natsOptions_Create(&made)));
+    NatsOptions options{made};
+    natsOptions_SetName(made, "anel");
+    natsOptions_SetAllowReconnect(made, false);
+    natsOptions_SetSendAsap(made, true);
+    // The library does not look at the scheme. Without this, it uses TLS only if the server demands it.
+    if (address.scheme == "tls" || !address.ca.empty() || !address.cert.empty()) {
+        ANEL_TRY(check_loaded(natsOptions_SetSecure(made, true)));
+    }
+    if (!address.ca.empty()) ANEL_TRY(check_loaded(natsOptions_LoadCATrustedCertificates(made, address.ca.c_str())));
+    if (!address.cert.empty()) {
+        const auto& key = address.key.empty() ? address.cert : address.key;
+        ANEL_TRY(check_loaded(natsOptions_LoadCertificatesChain(made, address.cert.c_str(), key.c_str())));
+    }
+    if (!address.creds.empty()) ANEL_TRY(set_credentials(made, address.creds));
+    return options;
+}
+
+Result<NatsHandle> log_in(natsOptions* options, const std::string& server, std::chrono::milliseconds timeout) {
+    natsOptions_SetTimeout(options, timeout.count());
+    // A server that is frozen or cut off is left after two timeouts, also if a write to it hangs.
+    natsOptions_SetPingInterval(options, timeout.count());
+    natsOptions_SetMaxPingsOut(options, 1);
+    natsOptions_SetWriteDeadline(options, 2 * timeout.count());
+    natsConnection* made = nullptr;
+    const auto deadline = std::chrono::steady_clock::now() + timeout * 9 / 10;
+    auto status = natsOptions_SetURL(options, server.c_str());
+    if (status == NATS_OK) status = natsConnection_Connect(&made, options);
+    NatsHandle handle{made};
+    if (status == NATS_OK) return handle;
+    // The library reports a timeout in the middle of a login as it does a broken login.
+    const bool is_late = std::chrono::steady_clock::now() >= deadline;
+    const auto words = last_words(status);
+    if (is_late && words.ends_with("got ''")) return NatsHandle{};
+    const auto refused = [&](std::string_view hint) {
+        return failure(ErrorCode::unreachable,
+                       fmt::format("no connection to {}: \"{}\"; {}", without_login(server), words, hint));
+    };
+    if (status == NATS_CONNECTION_AUTH_FAILED) return refused("check the password, token or creds= in ANEL_LEDGER");
+    if (status == NATS_SECURE_CONNECTION_WANTED) return refused("ANEL_LEDGER demands TLS, and this server has none");
+    if (status == NATS_SSL_ERROR) {
+        return refused("check ca=, cert= and key= in ANEL_LEDGER, and that the server's certificate has this name");
+    }
+    // With TLS 1.3 a client hears only after the handshake that its certificate is refused. libnats 3.4 drops the
+    // reason, and reports an empty answer. With OpenSSL 3.0, libnats 3.10 reports a closed connection.
+    const bool is_closed_with_tls = status == NATS_CONNECTION_CLOSED && server.starts_with("tls://");
+    if (words.starts_with("SSL_") || words.ends_with("got ''") || is_closed_with_tls) {
+        return refused(
+            "the login was broken off; if the server wants a certificate, check cert= and key= in ANEL_LEDGER");
+    }
+    if (status == NATS_ERR || status == NATS_PROTOCOL_ERROR) return refused("the server's log may say more");
+    return NatsHandle{};
+}
+
+}  // namespace anel

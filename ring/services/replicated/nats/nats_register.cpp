@@ -1,0 +1,182 @@
+#include "ring/services/replicated/nats/nats_register.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "common/limits.hpp"
+#include "common/random_number.hpp"
+#include "ring/services/replicated/nats/nats_text.hpp"
+
+namespace anel {
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr auto tell_every = 500ms;
+constexpr auto news_within = 25ms;
+constexpr auto silent_max = 2s;
+/// All living nodes are heard within this time.
+constexpr auto listen_first = 700ms;
+/// Nodes that claim the same id at once hear of each other within this time.
+constexpr auto claim_settles = 200ms;
+
+}  // namespace
+
+NatsRegister::NatsRegister(std::shared_ptr<NatsConnection> connection, std::string subject)
+    : connection_{std::move(connection)}, subscriber_{*connection_, std::move(subject)}, number_{random_number()} {
+    thread_ = std::jthread{[this](const std::stop_token& stop) { run(stop); }};
+}
+
+void NatsRegister::run(const std::stop_token& stop) {
+    auto told_at = Clock::time_point{};
+    std::unique_lock lock{mutex_};
+    while (!stop.stop_requested()) {
+        const auto now = Clock::now();
+        if (self_ && (has_news_ || now >= told_at + tell_every)) {
+            has_news_ = false;
+            told_at = now;
+            lock.unlock();
+            tell("lives");
+            lock.lock();
+        }
+        if (std::exchange(beats_now_, false) && self_) {
+            lock.unlock();
+            tell("beats");
+            lock.lock();
+        }
+        lock.unlock();
+        const auto came = subscriber_.next(news_within);
+        lock.lock();
+        if (came) take(text_of(came.get()));
+    }
+    lock.unlock();
+    tell("leaves");
+}
+
+void NatsRegister::tell(std::string_view what) {
+    std::string text;
+    {
+        const std::lock_guard lock{mutex_};
+        if (!self_) return;
+        text = to_text(Announcement{std::string{what}, *self_, number_, own_, ledger_.value_or(LedgerId{})});
+    }
+    connection_->publish({.subject = subscriber_.subject(), .text = text});
+}
+
+void NatsRegister::take(std::string_view text) {
+    const auto told = parse_announcement(text);
+    if (!told) return;
+    const auto& [what, node, number, registration, ledger] = *told;
+    if (ledger_ && ledger != *ledger_) return;
+    heard_something_.notify_all();
+    if (what == "beats") {
+        ++beats_;
+    } else if (number == number_) {
+        claimed_ = claimed_ || node == self_;
+    } else if (node == self_) {
+        lost_ = lost_ || (what == "lives" && number < number_);
+        has_news_ = true;  // if this node keeps the id, the other one should hear so
+        changes_.put({});  // if not, the next sign_on() fails
+    } else if (what == "leaves") {
+        heard_.erase(node);
+        changes_.put({});
+    } else {
+        // The return of a node that counted as dead is news, too: it may have formed a ring of its own meanwhile.
+        const bool is_news = !is_taken(node) || heard_.at(node).node != registration;
+        heard_[node] = {registration, Clock::now(), ledger};
+        if (is_news) changes_.put({});
+    }
+}
+
+bool NatsRegister::is_taken(NodeId node) const {
+    const auto known = heard_.find(node);
+    return known != heard_.end() && Clock::now() < known->second.at + silent_max;
+}
+
+void NatsRegister::listen(std::unique_lock<std::mutex>& lock, Clock::duration time) {
+    for (const auto until = Clock::now() + time + connection_->extra_time(); Clock::now() < until;)
+        heard_something_.wait_until(lock, until);
+}
+
+void NatsRegister::hear_all(std::unique_lock<std::mutex>& lock) {
+    const auto present = connection_->openings();
+    if (std::exchange(heard_all_on_, present) != present) listen(lock, listen_first);
+}
+
+bool NatsRegister::hears_any_node() {
+    std::unique_lock lock{mutex_};
+    hear_all(lock);
+    return std::ranges::any_of(heard_, [this](const auto& one) { return is_taken(one.first); });
+}
+
+void NatsRegister::belong_to(LedgerId ledger) {
+    const std::lock_guard lock{mutex_};
+    ledger_ = ledger;
+    std::erase_if(heard_, [&](const auto& one) { return one.second.ledger != ledger; });
+}
+
+Result<NodeId> NatsRegister::take_id(std::optional<NodeId> wanted) {
+    std::unique_lock lock{mutex_};
+    number_ = number_ >> 1U | (wanted ? 0 : std::uint64_t{1} << 63U);
+    hear_all(lock);
+    while (true) {
+        NodeId node = wanted.value_or(NodeId{0});
+        while (!wanted && node.value < limits::nodes_max && is_taken(node)) node = node.next();
+        // The node that had the wanted id may have died a moment ago.
+        for (const auto until = Clock::now() + silent_max; wanted && is_taken(node) && Clock::now() < until;) {
+            listen(lock, claim_settles);
+        }
+        if (node.value == limits::nodes_max || is_taken(node)) {
+            return failure(ErrorCode::id_taken, fmt::format("id = {}: a living node has it", node.value),
+                           "choose another id, or leave it out to get the lowest free one");
+        }
+        self_ = node;
+        has_news_ = true;
+        claimed_ = lost_ = false;
+        heard_something_.wait(lock, [this] { return claimed_ || lost_; });
+        listen(lock, claim_settles);
+        if (!lost_) return node;
+        self_.reset();
+        listen(lock, claim_settles);  // and hears which node has it
+    }
+}
+
+Result<void> NatsRegister::sign_on(const Registration& own) {
+    const std::lock_guard lock{mutex_};
+    if (!self_) return {};  // it has signed off
+    if (lost_)
+        return failure(ErrorCode::id_taken, fmt::format("id = {}: another living node has it, too", self_->value));
+    has_news_ = has_news_ || !(own_ == own);
+    own_ = own;
+    return {};
+}
+
+void NatsRegister::sign_off() {
+    tell("leaves");
+    const std::lock_guard lock{mutex_};
+    self_.reset();
+}
+
+const Registrations& NatsRegister::refresh() {
+    const std::lock_guard lock{mutex_};
+    known_.clear();
+    for (const auto& [node, heard] : heard_) {
+        if (is_taken(node) && heard.node.nodes != "-") known_.emplace(node, heard.node);
+    }
+    if (self_ && !own_.nodes.empty()) known_.emplace(*self_, own_);
+    return known_;
+}
+
+void NatsRegister::beat() {
+    const std::lock_guard lock{mutex_};
+    beats_now_ = true;
+}
+
+std::uint64_t NatsRegister::beats() const {
+    const std::lock_guard lock{mutex_};
+    return beats_;
+}
+
+}  // namespace anel

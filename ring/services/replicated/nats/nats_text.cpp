@@ -1,0 +1,213 @@
+#include "ring/services/replicated/nats/nats_text.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <array>
+#include <sstream>
+
+#include "common/base64.hpp"
+#include "common/format_version.hpp"
+#include "common/limits.hpp"
+#include "common/lines.hpp"
+#include "ring/services/replicated/log_entry.hpp"
+#include "ring/services/replicated/nats/nats.hpp"
+
+namespace anel {
+namespace {
+
+/// Null if there is no such member.
+const nlohmann::json& member(const nlohmann::json& object, const char* name) {
+    static const nlohmann::json none;
+    return object.contains(name) ? object[name] : none;
+}
+
+/// 0 if there is no such number, or it is negative.
+std::uint64_t number_in(const nlohmann::json& object, const char* name) {
+    const auto& value = member(object, name);
+    return value.is_number_unsigned() ? value.get<std::uint64_t>() : 0;
+}
+
+/// Empty if there is no such text.
+std::string text_in(const nlohmann::json& object, const char* name) {
+    const auto& value = member(object, name);
+    return value.is_string() ? value.get<std::string>() : std::string{};
+}
+
+/// Empty if there is no such header.
+std::string_view header_in(std::string_view headers, std::string_view name) {
+    const auto start = fmt::format("\r\n{}: ", name);
+    const auto at = headers.find(start);
+    if (at == headers.npos) return {};
+    headers.remove_prefix(at + start.size());
+    return headers.substr(0, headers.find('\r'));
+}
+
+/// What is left of a limit.
+std::uint64_t left_of(std::uint64_t limit, std::uint64_t taken) { return limit - std::min(limit, taken); }
+
+}  // namespace
+
+std::string to_text(const StreamDescription& about) {
+    return fmt::format("anel ledger {:016x} {} after round {} {:016x} layout {}", about.start.id.value,
+                       name_of(about.format), about.start.round.value, about.start.hash, entry_format);
+}
+
+std::optional<StreamDescription> parse_description(std::string_view text) {
+    std::istringstream words{std::string{text}};
+    StreamDescription about;
+    std::string anel, ledger, format, after, round, layout;
+    unsigned version = 0;
+    words >> anel >> ledger >> std::hex >> about.start.id.value >> format >> after >> round >> std::dec >>
+        about.start.round.value >> std::hex >> about.start.hash >> layout >> std::dec >> version;
+    if (!words || anel != "anel" || version != entry_format) return std::nullopt;
+    if (format == "jsonl") about.format = OutputFormat::jsonl;
+    return about;
+}
+
+std::string to_text(const Announcement& told) {
+    const auto word = [](const std::string& text) { return text.empty() ? "-" : text; };
+    return fmt::format("{} {} {:016x} {:016x} {} {} {} {:016x} {} {}", told.what, told.id.value, told.number,
+                       told.node.incarnation.value, word(told.node.nodes), word(told.node.clients), word(told.node.key),
+                       told.ledger.value, word(told.node.version),
+                       word(fmt::to_string(fmt::join(told.node.protocols, ","))));
+}
+
+std::optional<Announcement> parse_announcement(std::string_view text) {
+    std::istringstream words{std::string{text}};
+    Announcement told;
+    std::string protocols;
+    words >> told.what >> told.id.value >> std::hex >> told.number >> told.node.incarnation.value >> told.node.nodes >>
+        told.node.clients >> told.node.key >> told.ledger.value >> told.node.version >> protocols;
+    told.node.protocols = parse_numbers(protocols);
+    if (!words || told.id.value >= limits::nodes_max) return std::nullopt;
+    return told;
+}
+
+JetStreamAnswer parse_answer(std::string_view text) {
+    JetStreamAnswer answer;
+    answer.body = nlohmann::json::parse(text, nullptr, false);
+    if (!answer.body.contains("error")) return answer;
+    answer.error_code = number_in(answer.body["error"], "err_code");
+    answer.error = text_in(answer.body["error"], "description");
+    if (answer.error.empty()) answer.error = "error";
+    return answer;
+}
+
+bool JetStreamAnswer::is_refusal() const {
+    constexpr std::array<std::uint64_t, 8> ordinary{
+        10008,           // the cluster has no leader
+        10009,           // this server is not the leader
+        10037,           // no such entry
+        10058,           // another node has made the stream
+        no_such_stream,  // whoever asked knows what that means
+        10071,           // the log ends elsewhere
+        10118,           // the servers of the stream are away
+        10164,           // the log ends elsewhere, or soon will
+    };
+    return !error.empty() && std::ranges::find(ordinary, error_code) == ordinary.end();
+}
+
+Error refusal_in(const JetStreamAnswer& answer) {
+    // NATS has no code of its own for a full disk, so its words choose the hint. Nothing else depends on them.
+    const auto says = [&](std::string_view word) { return answer.error.find(word) != std::string::npos; };
+    const bool is_full = says("storage") || says("resource") || says("space");
+    return {ErrorCode::unreachable, fmt::format("the servers say \"{}\"", answer.error),
+            is_full ? how_to_free_space : ""};
+}
+
+std::optional<std::uint64_t> position_of(const JetStreamAnswer& ack) {
+    if (!ack.error.empty() || (ack.body.contains("duplicate") && ack.body["duplicate"] != false)) return std::nullopt;
+    const auto position = number_in(ack.body, "seq");
+    return position == 0 ? std::nullopt : std::optional{position};
+}
+
+std::optional<StreamFacts> stream_facts_of(const JetStreamAnswer& info) {
+    const auto& config = member(info.body, "config");
+    const auto& state = member(info.body, "state");
+    const auto& cluster = member(info.body, "cluster");
+    if (!info.error.empty() || !config.is_object() || !state.is_object()) return std::nullopt;
+    StreamFacts stream;
+    stream.description = text_in(config, "description");
+    stream.replicas = number_in(config, "num_replicas");
+    stream.range = {std::max<std::uint64_t>(number_in(state, "first_seq"), 1), number_in(state, "last_seq")};
+    const auto leader = text_in(cluster, "leader");
+    stream.has_leader = !leader.empty() || stream.replicas == 1;
+    if (!leader.empty()) stream.copies.push_back({leader, true});
+    for (const auto& other : member(cluster, "replicas")) {
+        stream.copies.push_back({text_in(other, "name"), member(other, "current") == true});
+    }
+    return stream;
+}
+
+Result<StreamDescription> description_of(const StreamFacts& stream, const EngineAddress& address) {
+    if (const auto about = parse_description(stream.description)) return *about;
+    const auto what = "the stream " + stream_of(address);
+    // In every layout the description begins and ends alike.
+    const std::string_view text = stream.description;
+    const auto layout =
+        text.starts_with("anel ledger ") ? parse_number(text.substr(text.rfind(' ') + 1)) : std::nullopt;
+    if (layout > entry_format) return newer_format(what, *layout, entry_format);
+    return wrong_ledger(what + " is not of this version of Anel", "choose another name");
+}
+
+bool is_misplaced(std::uint64_t position, std::string_view expected) {
+    const auto after = parse_number(expected);
+    return after && *after + 1 != position;
+}
+
+std::optional<ReplicatedLog::Entry> entry_of(const JetStreamAnswer& got) {
+    const auto& message = member(got.body, "message");
+    std::string bytes;
+    std::string headers;
+    if (!got.error.empty() || !message.is_object() || !append_from_base64(bytes, text_in(message, "data")) ||
+        !append_from_base64(headers, text_in(message, "hdrs"))) {
+        return std::nullopt;
+    }
+    const auto position = number_in(message, "seq");
+    return ReplicatedLog::Entry{position, Blob::copy(bytes),
+                                is_misplaced(position, header_in(headers, expected_header))};
+}
+
+std::optional<std::uint64_t> free_space_of_account(const JetStreamAnswer& info, std::uint64_t replicas) {
+    // An account has limits for each number of copies, or one limit in which each copy counts.
+    const auto& tier = member(member(info.body, "tiers"), fmt::format("R{}", replicas).c_str());
+    const auto& account = tier.is_null() ? info.body : tier;
+    const auto limit = number_in(member(account, "limits"), "max_storage");
+    if (limit == 0) return std::nullopt;
+    return left_of(limit, number_in(account, "reserved_storage")) / (tier.is_null() ? replicas : 1);
+}
+
+std::optional<Delivery> parse_delivery(std::string_view reply_to) {
+    // $JS.ACK.stream.consumer.tries.position.number.time.left; a longer form has two more words before the stream.
+    if (!reply_to.starts_with("$JS.ACK.")) return std::nullopt;
+    const int words_before = std::ranges::count(reply_to, '.') > 8 ? 7 : 5;
+    for (int word = 0; word < words_before; ++word) take_until('.', reply_to);
+    const auto position = parse_number(take_until('.', reply_to));
+    const auto number = parse_number(take_until('.', reply_to));
+    if (!position || !number) return std::nullopt;
+    return Delivery{*position, *number};
+}
+
+bool has_jetstream(std::string_view jsz) {
+    return !text_in(member(nlohmann::json::parse(jsz, nullptr, false), "config"), "store_dir").empty();
+}
+
+std::optional<ServerFacts> parse_server_facts(std::string_view varz, std::string_view jsz) {
+    const auto server = nlohmann::json::parse(varz, nullptr, false);
+    const auto jetstream = nlohmann::json::parse(jsz, nullptr, false);
+    const auto& config = member(jetstream, "config");
+    ServerFacts facts{text_in(server, "server_name"),
+                      text_in(server, "version"),
+                      member(config, "sync_always") == true,
+                      left_of(number_in(config, "max_storage"), number_in(jetstream, "reserved_storage")),
+                      {}};
+    if (facts.version.empty() || !has_jetstream(jsz)) return std::nullopt;
+    for (const auto& other : member(server, "connect_urls")) {
+        if (other.is_string()) facts.cluster.push_back(other.get<std::string>());
+    }
+    return facts;
+}
+
+}  // namespace anel

@@ -1,0 +1,68 @@
+#include "ring/services/replicated/nats/nats_value.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "ring/services/replicated/nats/nats.hpp"
+
+namespace anel {
+namespace {
+
+constexpr std::size_t value_bytes_max = 1024 * 1024;
+constexpr std::size_t value_stream_bytes = 4 * value_bytes_max;
+constexpr std::chrono::seconds value_timeout{1};
+// The servers' numbers for errors.
+constexpr std::uint64_t no_value_yet = 10037;
+constexpr std::uint64_t value_has_moved = 10071;
+constexpr std::uint64_t value_is_moving = 10164;
+
+}  // namespace
+
+NatsValue::NatsValue(std::shared_ptr<NatsConnection> connection, const EngineAddress& address, LedgerId ledger,
+                     std::string_view suffix)
+    : connection_{std::move(connection)},
+      stream_{keys_stream_of(address)},
+      subjects_{fmt::format("anel.{}.keys.*", address.name)},
+      subject_{fmt::format("anel.{}.keys.{:016x}{}", address.name, ledger.value, suffix)},
+      replicas_{replicas_for(address)} {}
+
+tl::unexpected<Error> NatsValue::failed(const std::optional<JetStreamAnswer>& answer) const {
+    const auto why = answer && !answer->error.empty() ? refusal_in(*answer).message() : "the servers do not answer";
+    return failure(ErrorCode::unreachable, fmt::format("stream {}: {}", stream_, why));
+}
+
+Result<SharedValue::Seen> NatsValue::read() {
+    const auto get = [&] {
+        return connection_->ask("STREAM.MSG.GET." + stream_, {{"last_by_subj", subject_}}, value_timeout);
+    };
+    auto answer = get();
+    if (answer && answer->error_code == JetStreamAnswer::no_such_stream) {
+        const nlohmann::json config{{"name", stream_},           {"subjects", nlohmann::json::array({subjects_})},
+                                    {"storage", "file"},         {"num_replicas", replicas_},
+                                    {"max_msgs_per_subject", 1}, {"max_bytes", value_stream_bytes},
+                                    {"discard", "old"}};
+        answer = connection_->ask("STREAM.CREATE." + stream_, config, value_timeout);
+        if (answer && answer->error.empty()) answer = get();
+    }
+    if (answer && answer->error_code == no_value_yet) return Seen{};
+    const auto entry = answer ? entry_of(*answer) : std::nullopt;
+    if (!entry) return failed(answer);
+    return Seen{entry->position, std::string{entry->bytes.text()}};
+}
+
+Result<bool> NatsValue::replace(std::uint64_t position, const std::string& text) {
+    const auto answer =
+        connection_->request({.subject = subject_,
+                              .text = text,
+                              .headers = {{"Nats-Expected-Last-Subject-Sequence", std::to_string(position)}}},
+                             2 * value_timeout);
+    if (answer && position_of(*answer)) return true;
+    if (answer && (answer->error_code == value_has_moved || answer->error_code == value_is_moving)) return false;
+    return failed(answer);
+}
+
+std::size_t NatsValue::bytes_max() { return std::min(connection_->payload_bytes_max(), value_bytes_max); }
+
+}  // namespace anel

@@ -1,0 +1,47 @@
+#include "ring/services/replicated/nats/nats_watch.hpp"
+
+#include <fmt/format.h>
+#include <spdlog/spdlog.h>
+
+#include <condition_variable>
+#include <mutex>
+#include <utility>
+
+#include "ring/services/replicated/nats/nats.hpp"
+
+namespace anel {
+
+NatsWatch::NatsWatch(std::shared_ptr<NatsConnection> connection, EngineAddress address)
+    : connection_{std::move(connection)},
+      address_{std::move(address)},
+      pages_{address_.ca, *connection_},
+      thread_{[this](const std::stop_token& stop) { run(stop); }} {}
+
+void NatsWatch::run(const std::stop_token& stop) {
+    constexpr std::chrono::seconds pause{4};
+    std::mutex mutex;
+    std::unique_lock lock{mutex};
+    std::condition_variable_any never;
+    do {
+        refresh();
+        static_cast<void>(connection_->warnings().all());  // logs the warnings that have ended, even if nobody asks
+    } while (!never.wait_for(lock, stop, pause, [&] { return stop.stop_requested(); }));
+}
+
+void NatsWatch::refresh() {
+    auto& warnings = connection_->warnings();
+    const auto stream = ask_for_stream(*connection_, address_);
+    if (!stream) return;  // the warnings stay as they are
+    const Error missing{ErrorCode::log_missing,
+                        fmt::format("the servers say that there is no stream {}", stream_of(address_)),
+                        fmt::format("if that lasts, {}", keep_this_folder)};
+    warnings.set("stream", *stream ? std::nullopt : std::optional{missing});
+    if (!*stream || address_.unchecked) return;
+    const auto verdict = judge_servers(pages_, address_, *stream);
+    if (!verdict.none_says) warnings.set("settings", verdict.unsafe);
+    if (std::exchange(all_said_, verdict.unknown.empty()) && !all_said_) {
+        spdlog::warn("ledger (ANEL_LEDGER): {}", verdict.unknown);
+    }
+}
+
+}  // namespace anel

@@ -1,0 +1,18 @@
+// Takes the place of all files that need libnats in a program that was built without it.
+#include "ring/services/replicated/nats/nats.hpp"
+
+namespace anel {
+namespace {
+
+constexpr auto built_without =
+    "this program was built without NATS; build it where libnats-dev and libssl-dev are installed";
+
+}  // namespace
+
+Result<ServersFound> check_nats_servers(const EngineAddress&) { return wrong_ledger(built_without); }
+
+Result<Engine> open_nats(const EngineAddress&, const std::optional<LogStart>&, OutputFormat) {
+    return wrong_ledger(built_without);
+}
+
+}  // namespace anel

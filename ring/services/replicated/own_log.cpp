@@ -1,0 +1,58 @@
+#include "ring/services/replicated/own_log.hpp"
+
+#include <fmt/format.h>
+#include <spdlog/spdlog.h>
+
+#include "common/random_number.hpp"
+#include "common/try.hpp"
+
+namespace anel {
+
+Result<std::optional<Mismatch>> mismatch_of(const Folders& folders, LedgerId own, const std::string& name,
+                                            std::optional<LedgerId> on_servers) {
+    const auto folder = folders.path.string();
+    if (on_servers == own) return std::nullopt;
+    if (on_servers) {
+        return Mismatch{fmt::format(
+            "{0} is a copy of another ledger ({1:016x}, {2} has {3:016x}): check the name in ANEL_LEDGER. "
+            "If it is right, give the node another folder, and keep this one: it may have the last copy of "
+            "acked messages, which anel read {0} shows (reference/machines.md, \"A folder that does not fit\"). "
+            "But if that ledger was begun by mistake, on servers that had lost this one, "
+            "see \"If the servers lose the log\" there",
+            folder, own.value, name, on_servers->value)};
+    }
+    if (ANEL_TRY(has_marker(folders, Marker::founder))) return std::nullopt;
+    if (!ANEL_TRY(has_marker(folders, Marker::replica))) {
+        return Mismatch{
+            fmt::format("{0} has a ring of its own, and the servers have no ledger {1}: leave ANEL_LEDGER out, or move "
+                        "the ring to them with anel migrate {0} COPY..., and start the nodes on the copies",
+                        folder, name)};
+    }
+    if (ANEL_TRY(has_marker(folders, Marker::newcomer))) {
+        return Mismatch{
+            fmt::format("the servers have no ledger {} yet, so a node here waits: check the name, and start "
+                        "the node on the first copy that anel migrate has made, which begins it",
+                        name),
+            true};
+    }
+    return Mismatch{
+        fmt::format("the servers have no ledger {}, and {} belongs to one: check the name. If it is right, {}", name,
+                    folder, keep_this_folder),
+        false, ErrorCode::bad_configuration};
+}
+
+Result<Engine> open_own_log(const EngineAddress& address, const LocalCopy* copy, OutputFormat format) {
+    if (copy == nullptr) return open_engine(address, LogStart{LedgerId{random_number()}, {}, 0}, format);
+    const auto start = ANEL_TRY(copy->start_of_new_log());
+    while (true) {
+        auto engine = open_engine(address, start, copy->format());
+        if (!engine && engine.error().code != ErrorCode::log_missing) return engine;
+        const auto on_servers = engine ? std::optional{engine->start.id} : std::nullopt;
+        const auto mismatch = ANEL_TRY(mismatch_of(copy->folders(), copy->id(), address.name, on_servers));
+        if (!mismatch) return engine;
+        if (!mismatch->passes) return failure(mismatch->code, mismatch->text);
+        spdlog::warn("ledger (ANEL_LEDGER): {}", mismatch->text);
+    }
+}
+
+}  // namespace anel

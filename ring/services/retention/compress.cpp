@@ -1,0 +1,256 @@
+#include "ring/services/retention/compress.hpp"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <chrono>
+#include <set>
+
+#include "ring/ledger/journal/text_sums.hpp"
+#include "ring/ledger/output/archive.hpp"
+#include "ring/ledger/output/output_writer.hpp"
+#include "ring/os/durable_file.hpp"
+#include "ring/os/errors.hpp"
+#include "ring/os/fail_points.hpp"
+#include "ring/os/file_lock.hpp"
+#include "ring/services/reading/opened_ledger.hpp"
+#include "ring/services/retention/disk_space.hpp"
+#include "ring/services/retention/free_in_steps.hpp"
+
+namespace anel {
+namespace {
+
+/// A file that failed waits this many times as long as the attempt took, and at least `put_off_min`.
+constexpr int put_off_factor = 50;
+constexpr std::chrono::seconds put_off_min{2};
+
+/// One attempt to compress one file. Its steps fail with `fenced` if there is nothing to do here any more.
+class Compression {
+public:
+    Compression(FileSystem& files, const OpenedLedger& ledger, std::uint64_t number, const std::function<bool()>& go_on)
+        : files_{files},
+          folders_{ledger.folders},
+          data_{ledger.folders.data.get()},
+          go_on_{go_on},
+          file_{ledger.output.manifest().file(number)},
+          end_{end_before(ledger.output.manifest().after(number))},
+          gaps_{ledger.mark->gaps},
+          bytes_{end_.offset - file_.base},
+          plain_name_{rotated_name(number)},
+          archive_name_{archive_name(number)} {}
+
+    /// @param waits_for_others  see free_in_steps()
+    Result<void> run(bool& waits_for_others) {
+        ANEL_TRY(take_plain());
+        ANEL_TRY(check_other_archive());
+        archive_.emplace(
+            ANEL_TRY(NewFile::create_like(plain_.get(), files_, data_, {.kind = "archive", .what = archive_name_})));
+        ANEL_TRY(write_archive());
+        ANEL_TRY(check_text());
+        ANEL_TRY(name_archive());
+        return remove_plain(waits_for_others);
+    }
+
+private:
+    /// Opens the plain file and locks it, so that the other nodes do not do the same work.
+    Result<void> take_plain() {
+        const auto status = status_at(data_, plain_name_.c_str());
+        if (!status || !status->is_regular) return fenced("it is gone");
+        // Only a descriptor that may write can free the file in steps. A file of another user has to do without.
+        auto found = open_existing(files_, data_, plain_name_, O_RDWR | O_NOFOLLOW);
+        if (!found) found = open_existing(files_, data_, plain_name_, O_RDONLY | O_NOFOLLOW);
+        plain_ = ANEL_TRY(std::move(found));
+        const int fd = plain_.get();
+        if (!plain_.valid()) return fenced("it is gone");
+        // A reader's lock must not stop us. Then several nodes may do the work, and each archive is as good as the others.
+        if (lock_range(fd, LockKind::exclusive, compression_byte) != Lock::taken &&
+            is_write_locked(fd, compression_byte)) {
+            return fenced("another process has it");
+        }
+        return check_named(plain_.get(), plain_name_);
+    }
+
+    /// An archive may be there already: after a crash, or because somebody runs `zstd` or `unzstd`.
+    Result<void> check_other_archive() {
+        const auto other = ANEL_TRY(open_existing(files_, data_, archive_name_, O_RDONLY | O_NONBLOCK));
+        if (!other.valid()) return {};
+        // `unzstd --rm` is about to remove the archive, so the file that it has made must stay.
+        const auto plain_created = ANEL_TRY(identity_of(plain_.get(), plain_name_)).created_ns;
+        if (plain_created > ANEL_TRY(identity_of(other.get(), archive_name_)).created_ns)
+            return fenced("it was unpacked");
+        // A `zstd` that is interrupted removes whatever has the name of its archive, so that must not be ours.
+        auto reader = ANEL_TRY(ArchiveReader::open(other.get(), archive_name_, bytes_));
+        if (ANEL_TRY(reader.is_complete(other.get()))) return {};
+        return modified_externally(fmt::format("{} is in the way, and is not complete", path_of(archive_name_)),
+                                   "remove it");
+    }
+
+    Result<void> write_archive() {
+        if (const auto size = ANEL_TRY(status_of(plain_.get(), plain_name_)).bytes; size != bytes_) {
+            return is_damaged(fmt::format("it has {} bytes, the ring wrote {}", size, bytes_));
+        }
+        ArchiveEncoder encoder;
+        Bytes part;
+        for (std::uint64_t at = 0; at < bytes_; at += archive_frame_bytes) {
+            ANEL_TRY(check_wanted());
+            part.resize(std::min<std::uint64_t>(archive_frame_bytes, bytes_ - at));
+            ANEL_TRY(read_at(plain_.get(), part, at, plain_name_));
+            const auto frame = ANEL_TRY(encoder.frame(part));
+            ANEL_TRY(append(frame));
+        }
+        return append(encoder.table());
+    }
+
+    Result<void> append(BytesView bytes) {
+        // The ring needs the disk more than we do.
+        if (written_ + 2 * bytes.size() > disk_space_at(data_).available) {
+            return failure(ErrorCode::disk_full, "its archive would take more than half of the free space",
+                           "free some space");
+        }
+        ANEL_TRY(archive_->append({bytes}));
+        written_ += bytes.size();
+        // If the last sync had to write everything, the syncs of the journal would wait for it.
+        if (written_ - written_back_ >= OutputWriter::write_back_bytes) {
+            files_.start_write_back(archive_->fd(), static_cast<off_t>(written_back_),
+                                    static_cast<off_t>(written_ - written_back_));
+            written_back_ = written_;
+        }
+        return {};
+    }
+
+    /// Unpacks the archive, and compares it with the checksums that the ledger made from its records.
+    Result<void> check_text() {
+        auto index = ANEL_TRY(IndexReader::open(files_, folders_, file_));
+        auto reader = ANEL_TRY(ArchiveReader::open(archive_->fd(), archive_name_, bytes_));
+        const ReadAt read = [&](std::span<std::byte> into, std::uint64_t at) -> Result<std::size_t> {
+            ANEL_TRY(check_wanted());
+            return reader.read(archive_->fd(), into, at - file_.base);
+        };
+        const auto no_sum = [this](Round) -> Result<void> { return is_damaged(".anel lacks checksums of its text"); };
+        ReadAhead ahead;
+        const auto compare = [&](const TextPart& part) -> Result<void> {
+            if (!part.crc) return no_sum({});
+            const auto crc = ANEL_TRY(crc_of_text(ahead, read, part.bytes));
+            if (!crc) return io_failure("read back " + archive_name_, EIO);
+            return crc == part.crc ? Result<void>{} : is_damaged("its text is not what the ring wrote");
+        };
+        return walk_index(index, file_, end_, gaps_, {compare, no_sum});
+    }
+
+    /// For example, this process is frozen before the rename, and retention removes the plain file. It removes the
+    /// hidden name, too, so the rename fails, and the file does not come back.
+    Result<void> name_archive() {
+        const auto hidden = temporary_archive_name(file_.number);
+        files_.unlink(data_, hidden.c_str());  // a crash may have left it
+        if (!ANEL_TRY(archive_->publish(hidden))) return fenced("another process has it");
+        // Check for another archive again, because compression takes a while.
+        auto named = check_other_archive().and_then([this] { return check_named(plain_.get(), plain_name_); });
+        fail_points::pass("archive.before_rename");
+        if (named && files_.rename(data_, hidden.c_str(), archive_name_.c_str()) != 0) {
+            named = errno == ENOENT ? fenced("it is gone") : io_failure("name " + archive_name_, errno);
+        }
+        if (!named) files_.unlink(data_, hidden.c_str());
+        return named;
+    }
+
+    Result<void> remove_plain(bool& waits_for_others) {
+        fail_points::pass("archive.named");
+        ANEL_TRY(fsync_folder(files_, data_, "the data folder"));
+        // Somebody who saw both may have removed the archive, or removed both and put a plain file back.
+        ANEL_TRY(check_named(archive_->fd(), archive_name_));
+        ANEL_TRY(check_named(plain_.get(), plain_name_));
+        if (files_.unlink(data_, plain_name_.c_str()) != 0 && errno != ENOENT) {
+            return io_failure("remove " + plain_name_, errno);
+        }
+        ANEL_TRY(fsync_folder(files_, data_, "the data folder"));
+        if (bytes_ <= free_step_bytes) return {};
+        const auto pause = [this] {
+            env().sleep(std::chrono::milliseconds{10});
+            return go_on_();
+        };
+        free_in_steps(files_, std::move(plain_), pause, waits_for_others);
+        return {};
+    }
+
+    /// Checks that the work is to go on.
+    Result<void> check_wanted() {
+        if (!go_on_()) return fenced("the caller ends");
+        return check_named(plain_.get(), plain_name_);  // a removed file takes space for as long as it is open
+    }
+
+    Result<void> check_named(int fd, const std::string& name) const {
+        const auto status = ANEL_TRY(status_of(fd, name));
+        return status_if_same(data_, name.c_str(), status.inode) ? Result<void>{} : fenced("it is gone");
+    }
+
+    [[nodiscard]] std::string path_of(const std::string& name) const { return (folders_.path / name).string(); }
+    [[nodiscard]] tl::unexpected<Error> is_damaged(std::string_view how) const {
+        return modified_externally(fmt::format("{}; anel verify {} says more", how, folders_.path.string()));
+    }
+
+    FileSystem& files_;
+    const Folders& folders_;
+    int data_;
+    const std::function<bool()>& go_on_;
+    OutputFile file_;
+    TextEnd end_;
+    const std::vector<TextSum>& gaps_;
+    std::uint64_t bytes_;  ///< of its text
+    std::string plain_name_;
+    std::string archive_name_;
+    Descriptor plain_;
+    std::optional<NewFile> archive_;
+    std::uint64_t written_ = 0;
+    std::uint64_t written_back_ = 0;
+};
+
+/// The numbers of the plain rotated files, the newest first. On the way it removes the hidden archives of all others,
+/// so a frozen node does not bring back what somebody has removed with `rm`.
+Result<std::set<std::uint64_t, std::greater<>>> list_plain_files(FileSystem& files, int data) {
+    const auto names = ANEL_TRY(list_names(data, "the data folder"));
+    std::set<std::uint64_t, std::greater<>> plain;
+    for (const auto& name : names) {
+        const auto number = rotated_number(name);
+        if (number > 0U && name == rotated_name(*number)) plain.insert(*number);
+    }
+    for (const auto& name : names) {
+        const auto hidden = waiting_file(name);
+        if (hidden && name == temporary_archive_name(hidden->number) && !plain.contains(hidden->number)) {
+            files.unlink(data, name.c_str());
+        }
+    }
+    return plain;
+}
+
+}  // namespace
+
+Result<CompressReport> compress_rotated(FileSystem& files, const std::filesystem::path& folder, PutOff& put_off,
+                                        const std::function<bool()>& go_on) {
+    const auto folders = ANEL_TRY(open_folder_to_read(folder));
+    const auto plain = ANEL_TRY(list_plain_files(files, folders.data.get()));
+    std::erase_if(put_off, [&](const auto& one) { return !plain.contains(one.first) || one.second <= env().now(); });
+    CompressReport report;
+    if (plain.size() == put_off.size()) return report;
+    const auto ledger = ANEL_TRY(open_to_read(files, folder));
+    const auto& manifest = ledger.output.manifest();
+    bool waits_for_others = true;
+    for (const auto number : plain) {
+        const bool is_due = number < manifest.back().number && !ANEL_TRY(ledger.output.is_expired(number)) &&
+                            ledger.mark && ledger.mark->segment.value >= manifest.after(number).segment;
+        if (!is_due || put_off.contains(number) || !go_on()) continue;
+        const auto begun = env().now();
+        const auto done = Compression{files, ledger, number, go_on}.run(waits_for_others);
+        if (done) report.archived.push_back(number);
+        if (done || done.error().code == ErrorCode::fenced) continue;
+        if (!status_at(folders.data.get(), rotated_name(number).c_str())) continue;  // and its checksums with it
+        const auto now = env().now();
+        put_off[number] = now + std::max<Env::Time::duration>(put_off_min, (now - begun) * put_off_factor);
+        report.failed[number] = {done.error().code,
+                                 fmt::format("{} is not compressed: {}", rotated_name(number), done.error().message())};
+    }
+    return report;
+}
+
+}  // namespace anel

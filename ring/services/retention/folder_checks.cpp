@@ -1,0 +1,59 @@
+#include "ring/services/retention/folder_checks.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "ring/services/reading/folder_reader.hpp"
+
+namespace anel {
+namespace {
+
+constexpr std::size_t damaged_messages_max = 16;
+
+bool is_signer(const ReaderName& reader) { return reader.name.starts_with("signer"); }
+
+bool has_cursor(const std::map<std::string, Sequence>& cursors, const ReaderName& reader) {
+    const auto found = cursors.find(reader.name);
+    return found != cursors.end() && found->second == reader.committed_to;
+}
+
+}  // namespace
+
+void FolderChecks::run(const std::vector<ReaderName>& readers, Sequence damaged) {
+    if (damaged.value != 0 && damage_.size() < damaged_messages_max) damage_.try_emplace(damaged);
+    if (damage_.empty() && std::ranges::none_of(readers, is_signer)) return;
+    FolderReader messages{folder_};
+    if (!messages.refresh()) return;
+
+    const auto before = std::exchange(behind_, {});
+    stopped_.clear();
+    for (const auto& reader : readers) {
+        if (!is_signer(reader) || reader.committed_to >= messages.end()) continue;
+        behind_.emplace(reader.name, reader.committed_to);
+        if (has_cursor(before, reader)) stopped_.emplace(reader.name, reader.committed_to);
+    }
+
+    for (auto& [sequence, why] : damage_) {
+        const auto read = messages.read({.sequence = {sequence.value - 1}}, 1);
+        why = !read && read.error().fault == ReadFault::damaged ? read.error().text : "";
+    }
+    std::erase_if(damage_, [](const auto& one) { return one.second.empty(); });
+}
+
+std::vector<std::string> FolderChecks::warnings(const std::vector<ReaderName>& readers) const {
+    std::vector<std::string> lines;
+    for (const auto& reader : readers) {
+        if (!has_cursor(stopped_, reader)) continue;
+        lines.push_back(fmt::format(
+            "the reader {} has stopped or is slow, so messages after {} are not signed yet: start anel sign "
+            "again. If it is to sign only now and then, as with a long --interval-ms, give it a name that does "
+            "not begin with signer, and remove this one",
+            reader.name, reader.committed_to.value));
+    }
+    if (!damage_.empty()) lines.push_back("a reader has met damage: " + damage_.begin()->second);
+    return lines;
+}
+
+}  // namespace anel

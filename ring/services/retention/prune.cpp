@@ -1,0 +1,289 @@
+#include "ring/services/retention/prune.hpp"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <map>
+
+#include "ring/ledger/journal/round_index.hpp"
+#include "ring/ledger/markers.hpp"
+#include "ring/services/reading/folder_reader.hpp"
+#include "ring/services/reading/opened_ledger.hpp"
+#include "ring/services/retention/disk_space.hpp"
+#include "ring/services/retention/free_in_steps.hpp"
+
+namespace anel {
+namespace {
+
+/// The reader that is furthest behind, if it has not handled this message.
+std::optional<ReaderName> slowest_before(const std::vector<ReaderName>& readers, Sequence last) {
+    const auto slowest = std::ranges::min_element(readers, {}, &ReaderName::committed_to);
+    return slowest != readers.end() && slowest->committed_to < last ? std::optional{*slowest} : std::nullopt;
+}
+
+/// Rounds up to whole blocks. A quiet ring with short periods has files of a line or two, and those fill a disk, too.
+std::uint64_t in_blocks(std::uint64_t bytes) {
+    constexpr std::uint64_t disk_block_bytes = 4096;
+    return (bytes + disk_block_bytes - 1) / disk_block_bytes * disk_block_bytes;
+}
+
+std::string permission_text(std::uint64_t file, std::uint64_t limit) { return fmt::format("{} {}\n", file, limit); }
+
+class Pruner {
+public:
+    Pruner(FileSystem& files, const OpenedLedger& ledger, const OutputSettings& stored, const PruneOptions& options)
+        : files_{files},
+          folders_{ledger.folders},
+          output_{ledger.output},
+          manifest_{ledger.output.manifest()},
+          unnumbered_bytes_{ledger.file.identity().unnumbered_bytes},
+          checkpoint_{ledger.mark ? ledger.mark->round : Round{}},
+          stored_{stored},
+          options_{options},
+          limits_{options.limits.any() ? options.limits : stored.retention},
+          old_files_{count_old_files(manifest_, limits_.days, options.now_us)},
+          disk_{disk_space_at(ledger.folders.data.get())} {}
+
+    Result<PruneReport> run() {
+        using Obstacle = PruneReport::Obstacle;
+        const auto rotated = ANEL_TRY(measure());
+        const auto readers = ANEL_TRY(list_readers(files_, folders_));
+        for (const auto& [number, file] : rotated) {
+            const auto& next = manifest_.after(number);
+            const bool is_checkpointed = checkpoint_.value > next.base_round;
+            report_.slowest = slowest_before(readers, next.base_sequence);
+            const bool is_ready = is_due(number) && is_checkpointed && !report_.slowest;
+            const bool is_spared = is_ready && ANEL_TRY(must_spare(number, file));
+            if (is_ready && !is_spared && !options_.dry_run) {
+                // We list the readers again, with a sync: one may just have been made, and after a power cut a cursor
+                // that was not synced could fall back into this file.
+                report_.slowest = slowest_before(ANEL_TRY(list_durable_readers(files_, folders_)), next.base_sequence);
+                // Removing many files takes a while, and the operator may raise a limit meanwhile.
+                must_stop_ = must_stop_ || ANEL_TRY(read_settings(files_, folders_)) != stored_;
+            }
+            if (!is_ready || is_spared || report_.slowest || must_stop_) {
+                report_.oldest = number;
+                if (!is_due(number) && exceeds(report_.retained_bytes)) report_.obstacle = Obstacle::compression;
+                if (is_due(number) && !is_checkpointed) report_.obstacle = Obstacle::checkpoint;
+                if (is_due(number) && report_.slowest) report_.obstacle = Obstacle::reader;
+                if (is_spared) report_.obstacle = Obstacle::oversized;
+                return report_;
+            }
+            if (options_.dry_run ? file.has_text : ANEL_TRY(remove(number))) {
+                report_.removed.push_back(
+                    {number, file.bytes, manifest_.file(number).base_sequence.next(), next.base_sequence});
+            }
+            count_as_removed(file);
+        }
+        if (exceeds(report_.retained_bytes)) report_.obstacle = Obstacle::not_rotated;
+        return report_;
+    }
+
+    /// @param end, last_round  of the ledger
+    Result<DueText> count_due(Sequence end, Round last_round) {
+        DueText due;
+        const auto add = [&](const OutputFile& file, Sequence last, std::uint64_t text_end) {
+            due.last_file = file.number;
+            due.messages += last.value - std::min(last, file.base_sequence).value;
+            due.unnumbered_bytes += std::min(unnumbered_bytes_, text_end) - std::min(unnumbered_bytes_, file.base);
+        };
+        const auto rotated = ANEL_TRY(measure());
+        // Only checkpoints write the index, so that of output.txt will grow.
+        const auto& newest = manifest_.back();
+        const auto rounds = last_round.value - std::min(last_round.value, newest.base_round);
+        const auto index = in_blocks(rounds * sizeof(IndexEntry));
+        report_.retained_bytes += index - std::min(index, bytes_of_file(index_name(newest.number)).value_or(0));
+        for (const auto& [number, file] : rotated) {
+            if (!is_due(number)) return due;
+            const auto& next = manifest_.after(number);
+            if (file.has_text) add(manifest_.file(number), next.base_sequence, next.base);
+            count_as_removed(file);
+        }
+        if (exceeds(report_.retained_bytes)) add(newest, end, UINT64_MAX);
+        return due;
+    }
+
+private:
+    /// A rotated file of which the text or the index is there.
+    struct Rotated {
+        std::uint64_t bytes = 0;         ///< of both
+        std::uint64_t compressible = 0;  ///< how many of these may go when it becomes an archive
+        bool has_text = false;
+    };
+
+    [[nodiscard]] bool exceeds(std::uint64_t bytes) const { return limits_.bytes != 0 && bytes > limits_.bytes; }
+    /// @param number  of the oldest file that is left
+    [[nodiscard]] bool is_due(std::uint64_t number) const {
+        return number <= old_files_ || exceeds(report_.retained_bytes - (disk_.has_room() ? compressible_ : 0));
+    }
+    /// Whether a file that is due stays because it is oversized. @param number  of the oldest file that is left
+    Result<bool> must_spare(std::uint64_t number, const Rotated& file) const {
+        if (options_.limits.any() || number <= old_files_ || !file.has_text) return false;
+        const auto compressible_after = disk_.has_room() ? compressible_ - file.compressible : 0;
+        if (file.bytes <= limits_.bytes / 2 || exceeds(report_.retained_bytes - file.bytes - compressible_after)) {
+            return false;
+        }
+        const auto& begin = manifest_.file(number);
+        const auto& next = manifest_.after(number);
+        // The operator may have chosen files of this size. But a replica's rotation may come from another machine's limit.
+        const bool is_as_chosen = next.base - begin.base <= stored_.rotation_in_force().bytes;
+        if (is_as_chosen && !ANEL_TRY(has_marker(folders_, Marker::replica))) return false;
+        // A round is never split. So one that is alone in its file may be of any size, whatever the rotation was.
+        const auto last = ANEL_TRY(last_with_messages(files_, folders_, begin, next));
+        if (last && last->output_offset == begin.base) return false;
+        return !ANEL_TRY(marker_says(files_, folders_, Marker::may_remove, permission_text(number, limits_.bytes)));
+    }
+    void count_as_removed(const Rotated& file) {
+        report_.retained_bytes -= file.bytes;
+        compressible_ -= file.compressible;
+        disk_.available += file.bytes;
+    }
+
+    [[nodiscard]] std::optional<std::uint64_t> bytes_of_file(const std::string& name) const {
+        const auto status = status_at(folders_.data.get(), name.c_str());
+        return status ? std::optional{in_blocks(status->bytes)} : std::nullopt;
+    }
+
+    Result<Rotated> measure(std::uint64_t number) const {
+        const auto index = bytes_of_file(index_name(number)).value_or(0);
+        // An archive gets its name before the plain file goes, so one of the two is seen. Only one counts.
+        const auto plain = bytes_of_file(rotated_name(number));
+        const auto archive = bytes_of_file(archive_name(number));
+        // What the operator has put back after retention had removed it is no longer ours.
+        if ((!plain && !archive) || ANEL_TRY(output_.is_expired(number))) return Rotated{.bytes = index};
+        const auto text = plain ? *plain : *archive;
+        const bool waits = stored_.compress != Compress::off && !options_.not_compressible.contains(number);
+        return Rotated{text + index, waits ? text - std::min(text, archive.value_or(0)) : 0, true};
+    }
+
+    /// Sets `retained_bytes` and `compressible_`. @return the files by their numbers
+    Result<std::map<std::uint64_t, Rotated>> measure() {
+        const std::uint64_t newest = manifest_.back().number;
+        auto numbers = ANEL_TRY(list_indexed(files_, folders_));
+        const auto names = ANEL_TRY(list_names(folders_.data.get(), "the data folder"));
+        for (const auto& name : names) numbers.push_back(rotated_number(name).value_or(0));
+        std::map<std::uint64_t, Rotated> rotated;
+        for (const auto number : numbers) {
+            if (number == 0 || number >= newest || rotated.contains(number)) continue;
+            const auto file = ANEL_TRY(measure(number));
+            if (!file.has_text && !bytes_of_file(index_name(number))) continue;
+            rotated[number] = file;
+            report_.retained_bytes += file.bytes;
+            compressible_ += file.compressible;
+        }
+        const auto text = bytes_of_file(output_name).value_or(0);
+        report_.retained_bytes += text + bytes_of_file(index_name(newest)).value_or(0);
+        // With a new limit comes a smaller rotation. Then output.txt becomes an archive when the nodes use that.
+        const bool is_overdue = stored_.rotation.bytes != 0 && text > in_blocks(stored_.rotation.bytes);
+        if (is_overdue && stored_.compress != Compress::off) compressible_ += text;
+        return rotated;
+    }
+
+    /// The text goes first, and durably. So a reader that opens a file's index and then finds its text has both.
+    /// @return false: the text was gone already
+    Result<bool> remove(std::uint64_t number) {
+        const int data = folders_.data.get();
+        std::vector<Descriptor> removed;
+        // The plain file goes first, then the temporary archive, then the archive. So a paused compressor has nothing
+        // left to rename.
+        for (const auto& name : {rotated_name(number), temporary_archive_name(number), archive_name(number)}) {
+            auto file = open_to_free(name);
+            if (files_.unlink(data, name.c_str()) == 0) removed.push_back(std::move(file));
+            else if (errno != ENOENT) return io_failure("remove " + name, errno);
+        }
+        if (files_.fsync(data) != 0) return io_failure("sync the data folder", errno);
+        for (auto& file : removed) free_gradually(std::move(file));
+        auto index = open_to_free(index_name(number));
+        // A delayed checkpoint may have made this index again after the file's entry in the manifest was trimmed.
+        const auto gone = manifest_.is_trimmed(number) ? OutputFile{.number = number} : manifest_.file(number);
+        auto dropped = drop_index(files_, folders_, gone, manifest_.after(number));
+        if (dropped) free_gradually(std::move(index));
+        if (dropped) dropped = trim_manifest(files_, folders_.anel.get(), number);
+        // On a full disk removing the next file may free the space that this needs. The next call finds the index
+        // again.
+        if (!dropped && dropped.error().code != ErrorCode::disk_full) return forward_error(dropped);
+        return !removed.empty();
+    }
+
+    /// Opens a large file, so that it can be shrunk in steps after the unlink. Invalid: the unlink is to free it all.
+    Descriptor open_to_free(const std::string& name) {
+        if (!options_.pause || bytes_of_file(name).value_or(0) <= free_step_bytes) return {};
+        auto fd = open_existing(files_, folders_.data.get(), name, O_RDWR | O_NOFOLLOW);
+        return fd ? std::move(*fd) : Descriptor{};
+    }
+
+    void free_gradually(Descriptor file) {
+        must_stop_ = must_stop_ || !free_in_steps(files_, std::move(file), options_.pause, waits_for_others_);
+    }
+
+    FileSystem& files_;
+    const Folders& folders_;
+    const OutputReader& output_;
+    const Manifest& manifest_;
+    std::uint64_t unnumbered_bytes_;
+    Round checkpoint_;
+    OutputSettings stored_;
+    const PruneOptions& options_;
+    RetentionLimits limits_;
+    std::uint64_t old_files_;
+    DiskSpace disk_;
+    std::uint64_t compressible_ = 0;  ///< of `retained_bytes`
+    PruneReport report_;
+    bool must_stop_ = false;
+    bool waits_for_others_ = true;
+};
+
+}  // namespace
+
+std::uint64_t count_old_files(const Manifest& manifest, std::uint64_t days, WallTime now_us) {
+    constexpr auto day_us = static_cast<WallTime>(seconds_of_day) * 1'000'000;
+    // The age of each time at which a later file began. An earlier time stays only if it is older, so the nearest later
+    // time is the best next step.
+    std::map<WallTime, WallTime> ages{{now_us, 0}};
+    for (auto next = manifest.end() - 1; next != manifest.begin() && days != 0; --next) {
+        const auto later = ages.lower_bound(next->begun_us);
+        if (later == ages.end()) continue;
+        const WallTime age = later->second + std::min(later->first - next->begun_us, day_us);
+        if (age >= static_cast<WallTime>(days) * day_us) return next->number - 1;
+        while (later != ages.begin() && std::prev(later)->second <= age) ages.erase(std::prev(later));
+        ages.emplace(next->begun_us, age);
+    }
+    return 0;
+}
+
+std::string PruneReport::held_text() const {
+    return fmt::format(
+        "the reader {0} has not read {1} yet, so that file and all later ones stay: let it catch up, or "
+        "run anel reader remove {0}",
+        slowest->name, rotated_name(oldest));
+}
+
+std::string PruneReport::oversized_text(std::uint64_t limit) const {
+    return fmt::format(
+        "{} grew before the limit's rotation was in force, and has recent messages, so it stays until newer files fill "
+        "the limit: to remove it now, run anel prune --retention-bytes {}",
+        rotated_name(oldest), limit);
+}
+
+Result<void> allow_removal(FileSystem& files, const Folders& folders, std::uint64_t file, std::uint64_t limit) {
+    ANEL_TRY(remove_marker(files, folders, Marker::may_remove));
+    return put_marker(files, folders, Marker::may_remove, permission_text(file, limit));
+}
+
+Result<PruneReport> prune(FileSystem& files, const std::filesystem::path& folder, const PruneOptions& options) {
+    const auto ledger = ANEL_TRY(open_to_read(files, folder));
+    return Pruner{files, ledger, ANEL_TRY(read_settings(files, ledger.folders)), options}.run();
+}
+
+Result<DueText> count_due(FileSystem& files, const std::filesystem::path& folder, RetentionLimits limits,
+                          WallTime now_us) {
+    const auto ledger = ANEL_TRY(open_to_read(files, folder));
+    FolderReader reader{folder};
+    if (const auto read = reader.refresh(); !read) return failure(ErrorCode::io_failed, read.error().text);
+    const PruneOptions options{.limits = limits, .now_us = now_us};
+    return Pruner{files, ledger, {}, options}.count_due(reader.end(), reader.last_round());
+}
+
+}  // namespace anel

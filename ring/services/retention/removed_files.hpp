@@ -1,0 +1,28 @@
+// A removed file takes space for as long as any process has it open, so a reader can undo the work of retention.
+#pragma once
+
+#include <map>
+#include <optional>
+
+#include "common/file_watch.hpp"
+#include "ring/os/files.hpp"
+
+namespace anel {
+
+/// The real file system, which also keeps track of the rotated files that it removes.
+class RemovedFiles final : public FileSystem {
+public:
+    int unlink(int folder, const char* name) override;
+    /// The size of the files that were removed before this time, and that are still open somewhere.
+    [[nodiscard]] std::uint64_t bytes_held(Env::Time removed_before);
+
+private:
+    struct Removed {
+        std::uint64_t bytes = 0;
+        Env::Time at{};
+    };
+    std::optional<FileWatch> watch_;  ///< made for the first file, because a user may have only few
+    std::map<int, Removed> held_;     ///< by the number of its watch
+};
+
+}  // namespace anel

@@ -1,0 +1,158 @@
+#include "ring/services/retention/retention_thread.hpp"
+
+#include <fcntl.h>
+#include <spdlog/spdlog.h>
+#include <sys/resource.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <functional>
+#include <utility>
+
+namespace anel {
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr auto rest_min = 50ms;
+constexpr auto rest_max = 1000ms;
+constexpr auto check_every = 5s;
+/// Nodes close a removed file within a second.
+constexpr auto closed_within = 5s;
+constexpr std::string_view held_back = "retention is held back: ";
+/// Low, but a machine that is always busy must still free disk space.
+constexpr int retention_niceness = 10;
+
+}  // namespace
+
+RetentionThread::RetentionThread(std::filesystem::path folder, CheckSettings check_settings)
+    : folder_{std::move(folder)}, check_settings_{std::move(check_settings)}, checks_{folder_} {
+    // The first status must already have the settings. The first scan reports an error.
+    if (Seen seen; inspect(seen)) publish(std::move(seen));
+    thread_ = std::jthread{std::bind_front(&RetentionThread::run, this)};
+}
+
+RetentionThread::Seen RetentionThread::seen() const {
+    const std::lock_guard lock{mutex_};
+    return seen_;
+}
+
+void RetentionThread::run(const std::stop_token& stop) {
+    const auto self = static_cast<id_t>(::gettid());  // on Linux each thread has its own priority
+    ::setpriority(PRIO_PROCESS, self, std::max(retention_niceness, ::getpriority(PRIO_PROCESS, self)));
+    do {
+        tend(stop);
+        if (settings_.compress != Compress::off) make_archives(stop);
+    } while (rest(settings_.retention.bytes != 0 ? rest_min : rest_max, stop));
+}
+
+bool RetentionThread::rest(std::chrono::milliseconds time, const std::stop_token& stop) {
+    std::unique_lock lock{mutex_};
+    stopped_.wait_for(lock, stop, time, [] { return false; });
+    return !stop.stop_requested();
+}
+
+void RetentionThread::tend(const std::stop_token& stop) {
+    // A ring can write hundreds of megabytes between two regular scans.
+    const auto output = status_at(AT_FDCWD, (folder_ / "output.txt").c_str()).value_or(FileStatus{});
+    const auto limit = settings_.retention.bytes;
+    const bool has_grown =
+        output.inode != output_.inode || output.bytes < output_.bytes || output.bytes - output_.bytes > limit / 32;
+    const auto begun = Clock::now();
+    if (!(has_grown && limit != 0) && begun < poll_at_) return;
+    output_ = output;
+    Seen seen;
+    const auto report = inspect(seen).and_then([&] { return scan(seen, stop); });
+    if (!report) seen.warnings.push_back("retention does not work: " + report.error().message());
+    // An obstacle is usually gone a moment later.
+    poll_after_ = has_grown ? rest_min : std::min<Clock::duration>(2 * poll_after_, rest_max);
+    if (report && report->obstacle == PruneReport::Obstacle::none) poll_after_ = rest_max;
+    poll_at_ = begun + poll_after_;
+    publish(std::move(seen));
+}
+
+Result<void> RetentionThread::inspect(Seen& seen) {
+    auto folders = ANEL_TRY(open_folder_to_read(folder_));
+    seen.disk = disk_space_at(folders.data.get());
+    if (!ANEL_TRY(open_inner_folders(folders))) return {};
+    settings_ = {};
+    settings_ = seen.settings = ANEL_TRY(read_settings(files_, folders));
+    seen.readers = ANEL_TRY(list_readers(files_, folders));
+    if (Clock::now() >= check_at_) {
+        checks_.run(seen.readers, {damaged_.exchange(0)});
+        check_at_ = Clock::now() + check_every;
+    }
+    const bool compresses = settings_.compress != Compress::off;
+    std::erase_if(not_compressed_, [&](const auto& one) {
+        return !compresses || !status_at(folders.data.get(), rotated_name(one.first).c_str());
+    });
+
+    seen.warnings = check_settings_(settings_);
+    std::ranges::move(checks_.warnings(seen.readers), std::back_inserter(seen.warnings));
+    if (compresses && !compress_error_.empty()) seen.warnings.push_back(compress_error_);
+    if (!not_compressed_.empty()) seen.warnings.push_back(not_compressed_.begin()->second);
+    // An honest reader has one file open, which is an eighth of the limit.
+    const auto held = files_.bytes_held(Clock::now() - closed_within);
+    if (settings_.retention.bytes != 0 && held > settings_.retention.bytes / 2) {
+        seen.warnings.push_back(fmt::format(
+            "a program keeps removed files of {} open, and they take more than half as much space as retention allows: "
+            "find it with lsof +L1, and end it",
+            folder_.string()));
+    }
+    if (seen.disk.is_low()) {
+        seen.warnings.push_back(fmt::format(
+            "the disk of {} has less than {} MiB left: free some space, or limit the output with anel settings",
+            folder_.string(), (seen.disk.reserve() + (1U << 20U) - 1) >> 20U));
+    }
+    return {};
+}
+
+Result<PruneReport> RetentionThread::scan(Seen& seen, const std::stop_token& stop) {
+    // Also without limits, because a reader may hold back `anel prune`.
+    if (!settings_.retention.any() && seen.readers.empty()) return PruneReport{};
+    const auto now = std::chrono::floor<std::chrono::microseconds>(std::chrono::system_clock::now().time_since_epoch());
+    PruneOptions options{.now_us = now.count(), .pause = [&] { return rest(10ms, stop); }};
+    for (const auto& [file, why] : not_compressed_) options.not_compressible.insert(file);
+    auto report = ANEL_TRY(prune(files_, folder_, options));
+    for (const auto& file : report.removed) {
+        spdlog::info("retention has removed {}, up to sequence {}", rotated_name(file.number), file.last.value);
+    }
+    if (report.slowest) seen.held = report.held_text();
+    const bool is_oversized = report.obstacle == PruneReport::Obstacle::oversized;
+    if (is_oversized) seen.held = report.oversized_text(settings_.retention.bytes);
+    if (is_oversized || report.obstacle == PruneReport::Obstacle::reader) {
+        seen.warnings.push_back(std::string{held_back} + seen.held);
+    }
+    return report;
+}
+
+void RetentionThread::publish(Seen seen) {
+    for (const auto& line : seen.warnings) {
+        if (std::ranges::find(seen_.warnings, line) != seen_.warnings.end()) continue;
+        // A slow reader holds back one file after the other.
+        if (line.starts_with(held_back) && Clock::now() < log_held_at_) continue;
+        if (line.starts_with(held_back)) log_held_at_ = Clock::now() + 1min;
+        spdlog::warn("{}", line);
+    }
+    const std::lock_guard lock{mutex_};
+    std::swap(seen_, seen);
+}
+
+void RetentionThread::make_archives(const std::stop_token& stop) {
+    if (Clock::now() < compress_at_) return;
+    compress_at_ = Clock::now() + rest_max / 2;
+    const auto report = compress_rotated(files_, folder_, put_off_, [&] {
+        tend(stop);
+        return !stop.stop_requested() && settings_.compress != Compress::off;
+    });
+    compress_error_ = report ? "" : "no file is compressed: " + report.error().message();
+    if (!report) return;
+    for (const auto& [file, error] : report->failed) {
+        // The status names only the oldest such file, and that is logged with it.
+        const bool is_new = std::exchange(not_compressed_[file], error.message()) != error.message();
+        if (is_new && file != not_compressed_.begin()->first) spdlog::warn("{}", error.message());
+    }
+    for (const auto file : report->archived) spdlog::info("{} has become {}", rotated_name(file), archive_name(file));
+}
+
+}  // namespace anel

@@ -1,0 +1,83 @@
+// The thread of a node that tends its folder as the ledger's settings say: it applies retention, makes archives, and
+// watches the named readers and the free space. No ack waits for it.
+//
+// Every node of a folder has one, so a frozen node stops nothing.
+#pragma once
+
+#include <atomic>
+#include <chrono>
+#include <condition_variable>
+#include <filesystem>
+#include <map>
+#include <mutex>
+#include <optional>
+#include <stop_token>
+#include <string>
+#include <thread>
+#include <vector>
+
+#include "ring/services/retention/compress.hpp"
+#include "ring/services/retention/disk_space.hpp"
+#include "ring/services/retention/folder_checks.hpp"
+#include "ring/services/retention/prune.hpp"
+#include "ring/services/retention/removed_files.hpp"
+
+namespace anel {
+
+class RetentionThread {
+public:
+    /// As of the last scan, which is about a second ago at most.
+    struct Seen {
+        OutputSettings settings;
+        DiskSpace disk;
+        std::vector<ReaderName> readers;
+        std::string held;                   ///< names the reader or oversized file that holds retention back, if any
+        std::vector<std::string> warnings;  ///< each with a hint
+    };
+    /// The node's own warnings about the ledger's settings. It is called on this thread, too.
+    using CheckSettings = std::function<std::vector<std::string>(const OutputSettings&)>;
+
+    RetentionThread(std::filesystem::path folder, CheckSettings check_settings);
+
+    // Any thread may call these.
+    [[nodiscard]] Seen seen() const;
+    /// A reader could not read this message. There is a warning for as long as that stays so.
+    void check_again(Sequence damaged) { damaged_ = damaged.value; }
+
+private:
+    using Clock = std::chrono::steady_clock;
+    void run(const std::stop_token& stop);
+    /// Scans if a scan is due, or if output.txt has grown much.
+    void tend(const std::stop_token& stop);
+    /// Fills in all that needs no scan of the output.
+    [[nodiscard]] Result<void> inspect(Seen& seen);
+    [[nodiscard]] Result<PruneReport> scan(Seen& seen, const std::stop_token& stop);
+    /// Logs the warnings that are new, and lets other threads see it.
+    void publish(Seen seen);
+    /// Compresses the files that are due, if it is time to check for some. Retention goes on meanwhile.
+    void make_archives(const std::stop_token& stop);
+    /// @return false: the thread has to end
+    bool rest(std::chrono::milliseconds time, const std::stop_token& stop);
+
+    std::filesystem::path folder_;
+    CheckSettings check_settings_;
+    OutputSettings settings_;  ///< at the last scan; the defaults if they could not be read
+    FolderChecks checks_;
+    Clock::time_point check_at_{};
+    std::atomic<std::uint64_t> damaged_ = 0;  ///< from check_again(); 0: none
+    PutOff put_off_;
+    Clock::time_point compress_at_{};
+    std::map<std::uint64_t, std::string> not_compressed_;  ///< why each such file stays plain, by its number
+    std::string compress_error_;  ///< why the last call could compress nothing at all; empty: it could
+    RemovedFiles files_;
+    FileStatus output_;  ///< output.txt at the last scan
+    Clock::time_point poll_at_{};
+    Clock::duration poll_after_{};
+    Clock::time_point log_held_at_{};
+    mutable std::mutex mutex_;  ///< guards `seen_`
+    std::condition_variable_any stopped_;
+    Seen seen_;
+    std::jthread thread_;  ///< last, because it uses all the others
+};
+
+}  // namespace anel

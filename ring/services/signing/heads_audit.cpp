@@ -1,0 +1,355 @@
+#include "ring/services/signing/heads_audit.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <chrono>
+#include <functional>
+
+#include "common/utc_time.hpp"
+#include "ring/os/env.hpp"
+#include "ring/os/privilege.hpp"
+#include "ring/services/reading/folder_reader.hpp"
+#include "ring/services/signing/heads_folder.hpp"
+#include "ring/services/signing/stray_text.hpp"
+
+namespace anel::signing {
+namespace {
+
+struct HeadFile {
+    std::filesystem::path path;
+    Head head;
+};
+
+/// Reports the heads that contradict a later one, as far as that shows without their messages.
+/// @param found  the smallest first
+void compare_heads(const std::vector<HeadFile>& found, HeadsReport& report) {
+    const HeadFile* later = nullptr;
+    std::optional<Tree> tree;  // of `later`
+    for (auto one = found.rbegin(); one != found.rend(); ++one) {
+        const auto report_roots = [&](const HeadFile& other) {
+            report.refused.push_back(fmt::format("{} and {} have two roots for the same {} messages",
+                                                 one->path.string(), other.path.string(), one->head.size));
+        };
+        auto own = read_tree(one->path, one->head);
+        const auto front = tree ? tree->front(one->head.size) : std::nullopt;
+        if (one != found.rbegin() && std::prev(one)->head.size == one->head.size) {
+            if (std::prev(one)->head.root != one->head.root) report_roots(*std::prev(one));
+        } else if (front && front->root() != one->head.root) {
+            report_roots(*later);
+        } else if (own && tree && own->contradicts(*tree)) {
+            report.refused.push_back(fmt::format("{} and {} are heads of two histories, as their frontiers show",
+                                                 one->path.string(), later->path.string()));
+        }
+        if (own) {
+            tree = std::move(own);
+            later = &*one;
+        }
+    }
+}
+
+/// The heads that the key has signed, the smallest first. All other files go into the report.
+Result<std::vector<HeadFile>> read_heads(const std::filesystem::path& heads, const PublicKey& key,
+                                         HeadsReport& report) {
+    std::vector<HeadFile> found;
+    // A signer may be at work. If its newest head is read first, the list has all that it stored before that one.
+    const auto newest = read_head(heads / newest_head_name, &key);
+    const auto paths = ANEL_TRY(list_heads(heads));
+    for (const auto& path : paths) {
+        auto head = newest && path == heads / newest_head_name ? newest : read_head(path, &key);
+        if (!head) {
+            report.refused.push_back(head.error().message());
+        } else if (!found.empty() && head->origin != found.front().head.origin) {
+            report.refused.push_back(fmt::format("{} and {} are heads of two trees: the signer has begun anew",
+                                                 found.front().path.string(), path.string()));
+        } else {
+            found.push_back({path, std::move(*head)});
+        }
+    }
+    std::ranges::stable_sort(found, {}, [](const HeadFile& file) { return file.head.size; });
+    compare_heads(found, report);
+    if (paths.empty()) report.refused.push_back(fmt::format("{} has no head", heads.string()));
+    if (!found.empty()) report.newest = found.back().head;
+    report.heads = found.size();
+    return found;
+}
+
+/// Whether the file is named as a permanent head, in the folder of a month. Any other was added to be checked.
+bool is_signers_own(const std::filesystem::path& path) {
+    const auto month = path.parent_path().filename().string();
+    return last_by_name(path) && month.size() == 7 && month.find_first_not_of("0123456789") == 4 && month[4] == '-';
+}
+
+/// Goes once through the messages, from each head to the next.
+class HeadsAuditor {
+public:
+    HeadsAuditor(FolderReader& reader, const Bounds& bounds, HeadsReport& report, const Progress& progress)
+        : reader_{reader}, bounds_{bounds}, report_{report}, progress_{progress} {}
+
+    void run(const std::vector<HeadFile>& heads) {
+        const Sequence first = newest().origin.first;
+        judged_ = {std::max(first, bounds_.oldest).value - 1};
+        name_the_ends();
+        if (judged_ < first) tree_.emplace();
+        text_begin_ = reader_.output().begin().value_or(0);
+        if (bounds_.oldest >= first && bounds_.unnumbered_bytes == 0) accounted_ = text_begin_;
+        for (const auto& file : heads) {
+            if (file.head.last() > bounds_.end) return report_cut();
+            if (file.head.last() >= judged_) judge(file);
+            else if (!is_signers_own(file.path)) report_.unchecked.push_back(file.path.string());
+        }
+        if (!accounted_ || judged_ != bounds_.end) return;
+        const std::uint64_t text_end = reader_.output().size().value_or(0);
+        if (!is_filler(*accounted_, text_end).value_or(false)) report_.bytes_after = text_end - *accounted_;
+    }
+
+private:
+    [[nodiscard]] const Head& newest() const { return *report_.newest; }
+
+    void name_the_ends() {
+        const auto name = [&](std::uint64_t first, std::uint64_t last, const char* why) {
+            if (first <= last) report_.unvouched.push_back({{first}, {last}, why});
+        };
+        name(1, bounds_.oldest.value - 1, "removed from the folder");
+        name(bounds_.oldest.value, std::min(newest().origin.first.value - 1, bounds_.end.value), "older than the tree");
+        name(std::max(newest().last().next(), bounds_.oldest).value, bounds_.end.value, "newer than the newest head");
+    }
+
+    void report_cut() {
+        report_.differing.push_back(
+            {std::min(judged_, bounds_.end).next(), newest().last(),
+             fmt::format("cut off: the ledger ends with {}, but {} was signed{}{}", bounds_.end.value,
+                         newest().last().value,
+                         bounds_.is_copy ? "; this is one machine's copy, and others may have more" : "", stranger())});
+    }
+
+    [[nodiscard]] const char* stranger() const {
+        return are_related(bounds_.ledger, newest().origin.ledger) ? "" : "; the heads were made for another ledger";
+    }
+
+    /// Judges the messages that this head covers and the one before does not.
+    void judge(const HeadFile& file) {
+        const SequenceRange range{judged_.next(), file.head.last()};
+        const bool has_messages = range.first <= range.last;
+        if (const auto checked = has_messages ? check(file.head) : ReadResult<void>{}; !checked) {
+            report_.differing.push_back({range.first, range.last, checked.error().text});
+            tree_.reset();
+            accounted_.reset();
+        } else if (has_messages && !report_.vouched.empty() && report_.vouched.back().last == judged_) {
+            report_.vouched.back().last = range.last;
+        } else if (has_messages) {
+            report_.vouched.push_back(range);
+        }
+        judged_ = range.last;
+        if (!tree_) tree_ = read_tree(file.path, file.head);
+    }
+
+    ReadResult<void> check(const Head& head) {
+        if (!tree_) {
+            return differs(fmt::format("cannot be checked without {:020}{} and its {}; put them back", judged_.value,
+                                       head_extension, frontier_extension));
+        }
+        constexpr std::uint64_t usual_message_bytes = 128;
+        constexpr std::uint64_t messages_at_once = 2048;
+        for (Sequence at = judged_; at < head.last();) {
+            progress_("hashing", at.value - (bounds_.oldest.value - 1), bounds_.end.value - (bounds_.oldest.value - 1));
+            const auto bytes = usual_message_bytes * std::min(messages_at_once, head.last().value - at.value);
+            const auto batch = ANEL_TRY(reader_.read({.sequence = at}, bytes));
+            if (batch.rounds.empty() || batch.rounds.front().first != at.next()) return differs("cannot be read");
+            at = ANEL_TRY(take(batch, head.last()));
+        }
+        if (tree_->root() == head.root) return {};
+        return differs(fmt::format("a message was changed, removed or inserted{}", stranger()));
+    }
+
+    /// Adds the messages of a batch to the tree, up to `last`. @return the last one that it has added
+    ReadResult<Sequence> take(const ReadBatch& batch, Sequence last) {
+        const auto& front = batch.rounds.front();
+        const auto entry = ANEL_TRY(reader_.round_of(front.first));
+        if (!entry) return differs("cannot be read");
+        text_.clear();
+        Sequence taken;
+        for (const auto& whole : batch.rounds) {
+            if (whole.first > last) break;
+            const auto round = whole.front(last.value - whole.first.value + 1);
+            ANEL_TRY(add_leaves(round));
+            text_ += round.text;
+            taken = round.last();
+        }
+        ANEL_TRY(account_for(entry->output_end() - front.text.size(), front.first));
+        return taken;
+    }
+
+    /// Readers take the number and the time of a round from `.anel`, so these must be what its signed lines say.
+    ReadResult<void> add_leaves(const RoundText& round) {
+        const bool is_jsonl = round.text.starts_with('{');
+        report_.has_unsigned_times = report_.has_unsigned_times || !is_jsonl;
+        const auto time = is_jsonl ? utc_text(round.wall_us) : "";
+        const auto stamp = is_jsonl ? fmt::format(R"("round":{},"time":"{}")", round.round.value, time) : "";
+        bool agrees = true;
+        ANEL_TRY(for_each_leaf(round, [&](Sequence, std::string_view leaf) {
+            tree_->add(leaf_hash(leaf));
+            agrees = agrees && leaf.substr(leaf.find(',') + 1).starts_with(stamp);
+        }));
+        if (agrees) return {};
+        return differs(
+            fmt::format("readers are told that sequence {} is of round {} at {}, but its line says otherwise",
+                        round.first.value, round.round.value, time));
+    }
+
+    /// Checks that the files have `text_` at this offset, and only blanks between the last text and that. The reader
+    /// goes by the index and the journal, so a forger could give it the signed messages while `cat` shows other text.
+    ReadResult<void> account_for(std::uint64_t offset, Sequence first) {
+        if (!accounted_ && first == bounds_.oldest) report_.bytes_before = offset - std::min(offset, text_begin_);
+        const std::uint64_t at = accounted_.value_or(offset);
+        if (at > offset || !ANEL_TRY(is_filler(at, offset))) {
+            return differs(
+                fmt::format("before sequence {} the output has text that is no signed message, at or after "
+                            "its byte {}",
+                            first.value, at));
+        }
+        if (ANEL_TRY(bytes_at(offset, text_.size())) != text_) {
+            return differs(
+                "the journal has them, but the output has other text or none; if the ring has just crashed, "
+                "start it and ask again");
+        }
+        accounted_ = offset + text_.size();
+        return {};
+    }
+
+    /// Whether the output has only whole lines of blanks between these offsets, as a power cut leaves them.
+    Result<bool> is_filler(std::uint64_t begin, std::uint64_t end) {
+        constexpr std::uint64_t gap_bytes_at_once = 64 * 1024;
+        while (begin < end) {
+            const auto gap = ANEL_TRY(bytes_at(begin, std::min(gap_bytes_at_once, end - begin)));
+            if (gap.empty() || gap.find_first_not_of(" \n") != gap.npos) return false;
+            begin += gap.size();
+            if (begin == end) return gap.back() == '\n';
+        }
+        return true;
+    }
+
+    /// Valid until the next call.
+    Result<std::string_view> bytes_at(std::uint64_t offset, std::size_t count) {
+        bytes_.resize(count);
+        const auto got = ANEL_TRY(reader_.output().read(bytes_, offset));
+        return as_text(bytes_).substr(0, got);
+    }
+
+    static tl::unexpected<ReadError> differs(std::string why) {
+        return read_failure(ReadFault::damaged, std::move(why));
+    }
+
+    FolderReader& reader_;
+    const Bounds& bounds_;
+    HeadsReport& report_;
+    const Progress& progress_;
+    Sequence judged_;                         ///< the report has all messages up to this one
+    std::optional<Tree> tree_;                ///< of those messages, as they were signed; none: it is not known
+    std::optional<std::uint64_t> accounted_;  ///< the offset at which their text ends; none: it is not known
+    std::uint64_t text_begin_ = 0;            ///< the offset of the oldest file
+    std::string text_;
+    Bytes bytes_;
+};
+
+/// Gives one machine's copy two seconds to reach `last`, because the signer may have read that from another machine.
+ReadResult<Bounds> bounds_up_to(FolderReader& reader, Sequence last) {
+    auto bounds = reader.find({});
+    for (int refresh = 0; refresh < 20 && bounds && bounds->is_copy && bounds->end < last; ++refresh) {
+        env().sleep(std::chrono::milliseconds{100});
+        bounds = reader.find({});
+    }
+    return bounds;
+}
+
+/// @param of_heads  what read_heads() has reported
+ReadResult<HeadsReport> audit_messages(FolderReader& reader, const std::vector<HeadFile>& heads,
+                                       const HeadsReport& of_heads, const Progress& progress) {
+    auto bounds = ANEL_TRY(bounds_up_to(reader, heads.back().head.last()));
+    for (int attempt = 1;; ++attempt) {
+        auto report = of_heads;
+        HeadsAuditor{reader, bounds, report, progress}.run(heads);
+        if (report.differing.empty() || attempt == attempts_max) return report;
+        // Retention may have removed a file before its turn. Then the audit begins again, at the next one.
+        const auto now = reader.find({});
+        if (!now || now->oldest <= std::max(bounds.oldest, report.differing.front().first)) return report;
+        bounds = *now;
+    }
+}
+
+}  // namespace
+
+std::string SequenceRange::text() const {
+    const auto range = sequences_text(first, last);
+    if (why.starts_with(range + " ")) return why;  // a reader's error names its sequences itself
+    return why.empty() ? range : range + ": " + why;
+}
+
+std::optional<std::string> HeadsReport::difference() const {
+    if (!refused.empty()) return refused.front();
+    if (!differing.empty()) return differing.front().text();
+    if (!strays.empty()) return strays.front();
+    if (vouched.empty()) return "the folder has none of the messages that these heads cover";
+    return std::nullopt;
+}
+
+Result<HeadsReport> audit_heads(const std::filesystem::path& folder, const std::filesystem::path& heads,
+                                const PublicKey& key, const Progress& progress) {
+    HeadsReport of_heads;
+    // The heads are read first, so the ledger has all that they cover.
+    const auto files = ANEL_TRY(as_caller([&] { return read_heads(heads, key, of_heads); }));
+    if (files.empty()) return of_heads;
+    FolderReader reader{folder};
+    auto report = audit_messages(reader, files, of_heads, progress);
+    if (!report) {
+        const bool has_no_ledger = report.error().fault == ReadFault::no_ledger;
+        of_heads.differing.push_back(
+            {of_heads.newest->origin.first, of_heads.newest->last(),
+             fmt::format(
+                 "cannot be checked: {}{}", report.error().text,
+                 has_no_ledger ? "; an audit needs the whole folder, with .anel, as anel backup copies it" : "")});
+        return of_heads;
+    }
+    const auto strays = find_stray_text(folder, reader);
+    report->strays = strays ? *strays : std::vector<std::string>{strays.error().text};
+    if (const auto round = strays ? ANEL_TRY(reader.first_round_out_of_order()) : std::nullopt) {
+        report->strays.push_back(fmt::format(
+            ".anel has round {} out of order, so a search by time may pass over signed messages", round->value));
+    }
+    return std::move(*report);
+}
+
+std::vector<std::string> describe(const HeadsReport& report) {
+    constexpr std::size_t lines_max = 20;
+    std::vector<std::string> lines;
+    const auto list = [&](const char* label, const auto& all, const auto& text_of) {
+        for (std::size_t at = 0; at < std::min(all.size(), lines_max); ++at) {
+            lines.push_back(fmt::format("{}: {}", label, std::invoke(text_of, all[at])));
+        }
+        if (all.size() > lines_max) lines.push_back(fmt::format("{}: {} more", label, all.size() - lines_max));
+    };
+    if (report.newest) {
+        lines.push_back(fmt::format("heads: {} of the tree {}, the newest ends with sequence {}", report.heads,
+                                    report.newest->origin.text(), report.newest->last().value));
+    }
+    list("as signed", report.vouched, &SequenceRange::text);
+    list("not vouched for", report.unvouched, &SequenceRange::text);
+    if (report.bytes_before > 0) {
+        lines.push_back(fmt::format("not vouched for: {} bytes of text before the first message", report.bytes_before));
+    }
+    if (report.bytes_after > 0) {
+        lines.push_back(fmt::format("not vouched for: {} bytes of text after sequence {}", report.bytes_after,
+                                    report.newest->last().value));
+    }
+    if (report.has_unsigned_times) {
+        lines.emplace_back(
+            "not vouched for: the times that --since and exports go by, because lines of classic have none");
+    }
+    list("not checked, because its messages are removed", report.unchecked, std::identity{});
+    list("NOT AS SIGNED", report.differing, &SequenceRange::text);
+    list("NOT AS SIGNED", report.strays, std::identity{});
+    list("BAD HEAD", report.refused, std::identity{});
+    return lines;
+}
+
+}  // namespace anel::signing

@@ -1,0 +1,100 @@
+#include "ring/services/signing/tree.hpp"
+
+#include <openssl/evp.h>
+
+#include <algorithm>
+#include <bit>
+#include <memory>
+
+#include "common/assert.hpp"
+
+namespace anel::signing {
+
+Hash sha256(std::initializer_list<std::string_view> parts) {
+    // Fetching the algorithm and making a context take longer than hashing a message, so both are cached.
+    static const EVP_MD* const algorithm = EVP_MD_fetch(nullptr, "SHA256", nullptr);
+    thread_local const std::unique_ptr<EVP_MD_CTX, void (*)(EVP_MD_CTX*)> context{EVP_MD_CTX_new(), EVP_MD_CTX_free};
+    ANEL_ASSERT(algorithm != nullptr && context != nullptr);
+    Hash hash{};
+    bool is_done = EVP_DigestInit_ex2(context.get(), algorithm, nullptr) == 1;
+    for (const auto part : parts) is_done = is_done && EVP_DigestUpdate(context.get(), part.data(), part.size()) == 1;
+    is_done = is_done && EVP_DigestFinal_ex(context.get(), hash.data(), nullptr) == 1;
+    ANEL_ASSERT(is_done);
+    return hash;
+}
+
+Hash leaf_hash(std::string_view leaf) { return sha256({std::string_view{"\0", 1}, leaf}); }
+
+Hash node_hash(const Hash& left, const Hash& right) {
+    std::array<unsigned char, 1 + 2 * sizeof(Hash)> bytes{1};
+    std::copy(right.begin(), right.end(), std::copy(left.begin(), left.end(), bytes.begin() + 1));
+    return sha256({std::string_view{reinterpret_cast<const char*>(bytes.data()), bytes.size()}});
+}
+
+std::optional<Tree> Tree::with_frontier(std::uint64_t size, std::vector<Hash> frontier) {
+    if (frontier.size() != static_cast<std::size_t>(std::popcount(size))) return std::nullopt;
+    Tree tree;
+    tree.size_ = size;
+    tree.frontier_ = std::move(frontier);
+    return tree;
+}
+
+void Tree::add(Hash leaf) {
+    // Subtrees of equal size join, as digits carry in a binary addition.
+    for (std::uint64_t full = size_++; full % 2 == 1; full /= 2) {
+        leaf = node_hash(frontier_.back(), leaf);
+        frontier_.pop_back();
+    }
+    frontier_.push_back(leaf);
+}
+
+Hash Tree::root() const {
+    if (frontier_.empty()) return sha256({});
+    Hash hash = frontier_.back();
+    for (auto left = frontier_.rbegin() + 1; left != frontier_.rend(); ++left) hash = node_hash(*left, hash);
+    return hash;
+}
+
+std::optional<Tree> Tree::front(std::uint64_t leaves) const {
+    if (leaves == 0 || size_ >> std::countr_zero(leaves) != leaves >> std::countr_zero(leaves)) return std::nullopt;
+    return with_frontier(leaves, {frontier_.begin(), frontier_.begin() + std::popcount(leaves)});
+}
+
+bool Tree::contradicts(const Tree& other) const {
+    // They share the subtrees of the bits above the highest one in which their sizes differ.
+    const auto below = std::bit_width(size_ ^ other.size_);
+    const auto shared = below < 64 ? std::popcount(size_ >> below) : 0;
+    return !std::equal(frontier_.begin(), frontier_.begin() + shared, other.frontier_.begin());
+}
+
+void PathFinder::add(const Hash& leaf) {
+    if (size_ < index_) left_.add(leaf);
+    // The highest bit in which two indexes differ is the height at which their ways to the root meet.
+    if (size_ > index_) right_.at(static_cast<std::size_t>(63 - std::countl_zero(size_ ^ index_))).add(leaf);
+    ++size_;
+}
+
+std::vector<Hash> PathFinder::path() const {
+    ANEL_ASSERT(left_.size() == index_ && size_ > index_);
+    std::vector<Hash> siblings;
+    auto left = left_.frontier().rbegin();
+    for (std::size_t height = 0; height < right_.size(); ++height) {
+        if ((index_ >> height) % 2 == 1) siblings.push_back(*left++);
+        else if (right_[height].size() > 0) siblings.push_back(right_[height].root());
+    }
+    return siblings;
+}
+
+std::optional<Hash> root_by_path(Hash leaf, std::uint64_t index, std::uint64_t size, const std::vector<Hash>& path) {
+    if (index >= size) return std::nullopt;
+    auto sibling = path.begin();
+    for (std::uint64_t last = size - 1; last > 0; index /= 2, last /= 2) {
+        if (index == last && index % 2 == 0) continue;  // nothing is to the right of it at this height
+        if (sibling == path.end()) return std::nullopt;
+        leaf = index % 2 == 1 ? node_hash(*sibling, leaf) : node_hash(leaf, *sibling);
+        ++sibling;
+    }
+    return sibling == path.end() ? std::optional{leaf} : std::nullopt;
+}
+
+}  // namespace anel::signing

@@ -1,0 +1,114 @@
+#include "ring/services/status/cluster_health.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+namespace anel {
+namespace {
+
+/// While rounds are written, the slowest copy always lacks a few entries.
+constexpr std::uint64_t lag_under_load = 100;
+/// A ring that forms again on a busy machine may need some seconds.
+constexpr unsigned polls_to_blame_links = 3 * ClusterHealth::polls_before_warning;
+
+}  // namespace
+
+void ClusterHealth::saw(const std::optional<LogCopies>& copies) {
+    // A leader that is cut off still answers for a few seconds, so we count its majority ourselves.
+    const auto heard = copies ? 1 + std::ranges::count(copies->replicas, false, &LogCopies::Replica::is_away) : 0;
+    if (!copies || std::cmp_less_equal(2 * heard, copies->wanted)) {
+        failed_polls_ = std::min(failed_polls_ + 1, polls_before_warning);
+        return;
+    }
+    failed_polls_ = 0;
+    const auto usual_lag = copies->last == last_.last ? 0 : lag_under_load;
+    auto before = std::exchange(polls_behind_, {});
+    for (const auto& replica : copies->replicas) {
+        if (replica.is_away || replica.lack > usual_lag) polls_behind_[replica.server] = before[replica.server] + 1;
+    }
+    last_ = *copies;
+}
+
+void ClusterHealth::saw(const std::map<NodeId, NodeOutsideView>& outsiders, const std::string& own_address,
+                        bool lacks_ring) {
+    auto before = std::exchange(polls_unreached_, {});
+    bool all_talk = !outsiders.empty();
+    for (const auto& [node, outsider] : outsiders) {
+        if (!outsider.answers) polls_unreached_[node] = before[node] + 1;
+        all_talk = all_talk && outsider.answers && outsider.reaches_us;
+    }
+    polls_without_links_ = lacks_ring && all_talk && reaches_quorum() ? polls_without_links_ + 1 : 0;
+    outsiders_ = outsiders;
+    own_address_ = own_address;
+}
+
+bool ClusterHealth::is_out_of_sync(const LogCopies::Replica& replica) const {
+    const auto polls = polls_behind_.find(replica.server);
+    return polls != polls_behind_.end() && polls->second >= polls_before_warning;
+}
+
+std::size_t ClusterHealth::copies() const {
+    if (!reaches_quorum() || last_.wanted == 0) return 0;
+    const auto current =
+        std::ranges::count_if(last_.replicas, [this](const auto& one) { return !is_out_of_sync(one); });
+    return 1 + static_cast<std::size_t>(current);
+}
+
+std::set<NodeId> ClusterHealth::unreached() const {
+    std::set<NodeId> nodes;
+    for (const auto& [node, polls] : polls_unreached_) {
+        if (polls >= polls_before_warning) nodes.insert(node);
+    }
+    return nodes;
+}
+
+std::vector<std::string> ClusterHealth::warnings() const {
+    if (!reaches_quorum()) {
+        return {
+            "this machine reaches no majority of the servers (ANEL_LEDGER): start those that are down, and check the "
+            "network between it and them"};
+    }
+    std::vector<std::string> lines;
+    add_copy_warnings(lines);
+    add_node_warnings(lines);
+    return lines;
+}
+
+void ClusterHealth::add_copy_warnings(std::vector<std::string>& lines) const {
+    const auto count = fmt::format("only {} of {} copies of the log are up to date, so stop no other server", copies(),
+                                   copies_wanted());
+    for (const auto& replica : last_.replicas) {
+        if (!is_out_of_sync(replica)) continue;
+        lines.push_back(
+            fmt::format("{}. The server {} is {}. If its disk was full, free some space and restart that server", count,
+                        replica.server,
+                        replica.is_away ? "away: start it, or check its network" : "behind: wait while it catches up"));
+    }
+    if (last_.replicas.size() + 1 < last_.wanted) {
+        lines.push_back(count + ". A server was removed from the cluster: add one that has free space for the log");
+    }
+}
+
+void ClusterHealth::add_node_warnings(std::vector<std::string>& lines) const {
+    constexpr auto hint =
+        "set ANEL_ADVERTISE to an address that the other machines reach, leave ANEL_BIND out or set it to that "
+        "address, and restart the node. If the address is right, open its CLUSTER_PORT in the firewall. A machine that "
+        "is overloaded looks the same: then take load off it";
+    for (const auto node : unreached()) {
+        lines.push_back(fmt::format("node {} runs, but cannot be reached at {}, which it announces. On its machine, {}",
+                                    node.value, outsiders_.at(node).address, hint));
+    }
+    if (std::ranges::any_of(outsiders_, [](const auto& one) { return !one.second.reaches_us; })) {
+        lines.push_back(
+            fmt::format("other nodes cannot reach this one at {}, which it announces. Here, {}", own_address_, hint));
+    }
+    if (polls_without_links_ >= polls_to_blame_links) {
+        lines.emplace_back(
+            "the other nodes answer, but no ring forms with this one. If there is a firewall, set ANEL_LINK_PORTS on "
+            "all nodes and open those ports; if the machines are far apart, raise ANEL_TOKEN_TIMEOUT_MS");
+    }
+}
+
+}  // namespace anel

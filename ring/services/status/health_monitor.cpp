@@ -1,0 +1,80 @@
+#include "ring/services/status/health_monitor.hpp"
+
+#include <spdlog/spdlog.h>
+
+#include <algorithm>
+#include <chrono>
+#include <future>
+
+#include "ring/core/version.hpp"
+#include "ring/transport/metrics_asker.hpp"
+
+namespace anel {
+namespace {
+
+constexpr std::chrono::seconds poll_period{1};
+constexpr std::chrono::milliseconds outsider_timeout_min{800};
+constexpr std::chrono::milliseconds stop_noticed_within{20};
+
+/// Whether another node's metrics say that it cannot reach this one.
+bool names_unreached(const std::string& metrics, NodeId self) {
+    const auto document = nlohmann::json::parse(metrics, nullptr, false);
+    const nlohmann::json::json_pointer pointer{"/status/unreached"};
+    if (!document.contains(pointer)) return false;
+    const auto& nodes = document[pointer];
+    return std::find(nodes.begin(), nodes.end(), nlohmann::json(self.value)) != nodes.end();
+}
+
+}  // namespace
+
+HealthMonitor::HealthMonitor(Parts parts)
+    : parts_{std::move(parts)}, thread_{[this](const std::stop_token& stop) { run(stop); }} {}
+
+void HealthMonitor::run(const std::stop_token& stop) {
+    std::mutex mutex;
+    std::unique_lock lock{mutex};
+    std::condition_variable_any never;
+    while (!stop.stop_requested()) {
+        const auto next_poll = std::chrono::steady_clock::now() + poll_period;
+        const auto before = health_.warnings();
+        health_.saw(parts_.ask_copies());
+        if (const auto report = ask_loop(stop)) ask_outsiders(*report);
+        parts_.shown.set(health_);
+        const auto warnings = health_.warnings();
+        for (const auto& line : warnings) {
+            if (std::ranges::find(before, line) == before.end()) spdlog::warn("{}", line);
+        }
+        if (warnings.empty() && !before.empty()) spdlog::info("the warnings about servers or other nodes are over");
+        never.wait_until(lock, stop, next_poll, [] { return false; });
+    }
+}
+
+std::optional<Report> HealthMonitor::ask_loop(const std::stop_token& stop) const {
+    ReportRequest request;
+    auto report = request.get_future();
+    parts_.report_requests.put(std::move(request));
+    while (!stop.stop_requested()) {
+        if (report.wait_for(stop_noticed_within) == std::future_status::ready) return report.get();
+    }
+    return std::nullopt;
+}
+
+void HealthMonitor::ask_outsiders(const Report& report) {
+    const auto own = report.living.find(parts_.self);
+    // A node that has left the register is unknown to the others.
+    if (own == report.living.end()) return health_.saw({}, {}, false);
+    const auto& view = report.node.view;
+    auto others = report.living;
+    std::erase_if(others, [&](const auto& one) {
+        if (!can_talk_to(one.second)) return true;  // the loop warns of it, and the network is not to blame
+        return one.first == parts_.self || (report.node.phase == Phase::operational && view && view->find(one.first));
+    });
+    std::map<NodeId, ClusterHealth::NodeOutsideView> outsiders;
+    const auto timeout = metrics_timeout(outsider_timeout_min, report.node.overdue_after);
+    for (const auto& [node, metrics] : ask_metrics(parts_.context, parts_.key, others, timeout)) {
+        outsiders[node] = {others.at(node).nodes, !metrics.empty(), !names_unreached(metrics, parts_.self)};
+    }
+    health_.saw(outsiders, own->second.nodes, report.node.readiness == Readiness::no_ring);
+}
+
+}  // namespace anel

@@ -1,0 +1,86 @@
+#include "ring/services/status/status_page.hpp"
+
+#include <fmt/format.h>
+
+#include "common/try.hpp"
+#include "ring/os/clock.hpp"
+#include "ring/services/keys/key_files.hpp"
+#include "ring/services/status/page.hpp"
+#include "ring/transport/metrics_asker.hpp"
+
+namespace anel {
+namespace {
+
+/// A little less than the page waits between two requests.
+constexpr std::chrono::milliseconds picture_lasts{400};
+/// A node that does not answer in this time is shown as silent. A health check may have to wait this long, too.
+constexpr std::chrono::milliseconds answer_timeout_min{400};
+constexpr std::chrono::seconds report_timeout{2};
+constexpr std::size_t lines_shown = 15;
+
+}  // namespace
+
+StatusPage::StatusPage(const ProcessInfo& process, Mailbox<ReportRequest>& requests, zmq::context_t& context,
+                       KeyPair key)
+    : process_{process},
+      requests_{requests},
+      context_{context},
+      key_{std::move(key)},
+      ring_{process.settings.node.self, process.settings.nodes_expected} {}
+
+Result<void> StatusPage::start(RefusalLog& refusals) {
+    const auto& settings = process_.settings;
+    FileSystem files;
+    const auto token = ANEL_TRY(page_token(files, settings.data));
+    const auto local = settings.read_access == ReadAccess::open ? LocalAccess::all : LocalAccess::metrics;
+    http_ = ANEL_TRY(HttpServer::start(
+        listening_hosts(settings.http_bind), settings.http_port, token, refusals,
+        [this](std::string_view path) { return answer(path); }, local));
+    return {};
+}
+
+std::optional<Report> StatusPage::ask_loop() {
+    // While the loop hangs, only the first request waits for it.
+    if (overdue_.valid() && overdue_.wait_for(std::chrono::seconds{0}) != std::future_status::ready)
+        return std::nullopt;
+    ReportRequest request;
+    auto report = request.get_future();
+    requests_.put(std::move(request));
+    if (report.wait_for(report_timeout) == std::future_status::ready) return report.get();
+    overdue_ = std::move(report);
+    return std::nullopt;
+}
+
+HttpAnswer StatusPage::answer(std::string_view path) {
+    if (path == "/") return {200, "text/html; charset=utf-8", std::string{page::html}};
+    if (path == "/page.js") return {200, "text/javascript; charset=utf-8", std::string{page::script}};
+    if (path == "/page.css") return {200, "text/css; charset=utf-8", std::string{page::style}};
+
+    // Everything else needs an answer from the main loop, so a health check notices a loop that hangs.
+    const auto report = ask_loop();
+    if (!report) return plain_answer(503, "the node does not answer");
+    if (path == "/status") return {200, "application/json", status_json(*report, process_) + "\n"};
+    if (path == "/metrics") return {200, "text/plain; version=0.0.4; charset=utf-8", metrics_text(*report, process_)};
+    if (path == "/picture") return {200, "application/json", picture(*report) + "\n"};
+    const auto state = state_of(report->node);
+    const auto why = refuses_because(report->node.readiness);
+    if (path == "/readyz" && why) return plain_answer(503, fmt::format("{}: {}", state, *why));
+    if (path == "/readyz" || path == "/healthz") return plain_answer(200, state);
+    return plain_answer(404, "not found; the paths are /, /status, /metrics, /healthz, /readyz and /picture");
+}
+
+const std::string& StatusPage::picture(const Report& own) {
+    if (steady_now() < picture_until_) return picture_;
+    const auto& settings = process_.settings;
+    const auto asked_at = moment_now();
+    auto others = own.living;
+    others.erase(settings.node.self);
+    auto documents =
+        ask_metrics(context_, key_, others, metrics_timeout(answer_timeout_min, settings.node.timing.token_timeout));
+    documents[settings.node.self] = metrics_json(own, process_);
+    picture_ = ring_.draw(documents, read_output_tail(settings.data + "/output.txt", lines_shown), asked_at);
+    picture_until_ = steady_now() + picture_lasts;
+    return picture_;
+}
+
+}  // namespace anel

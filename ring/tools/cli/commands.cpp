@@ -1,0 +1,119 @@
+#include "ring/tools/cli/commands.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <signal.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <csignal>
+#include <cstdlib>
+#include <thread>
+
+#include "anel/options.hpp"
+#include "common/escape.hpp"
+#include "common/try.hpp"
+#include "ring/os/privilege.hpp"
+
+namespace anel::command {
+namespace {
+
+volatile std::sig_atomic_t signal_seen = 0;
+
+void remember(int) { signal_seen = 1; }
+
+void set_handler(int flags) {
+    struct sigaction action {};
+    action.sa_handler = remember;
+    action.sa_flags = flags;
+    sigemptyset(&action.sa_mask);
+    sigaction(SIGINT, &action, nullptr);
+    sigaction(SIGTERM, &action, nullptr);
+}
+
+}  // namespace
+
+std::string variable(const char* name) {
+    const char* value = std::getenv(name);
+    return value == nullptr ? "" : value;
+}
+
+void add_nodes_option(Command& command, std::string& nodes) {
+    constexpr auto help =
+        "Comma-separated list of host:port; host:5000..5004 means five ports (default: the nodes of this machine)";
+    command.add("--nodes", &nodes, help, "LIST").variable = "ANEL_NODES";
+}
+
+Result<std::vector<std::string>> nodes_of(const std::string& option, const std::string& folder) {
+    auto list = option;
+    if (list.empty()) {
+        // A client uses the data folder only to find the nodes.
+        const bool is_client = !is_in_data_folder();
+        if (!is_in_nodes_container()) ANEL_TRY(enter_data_folder(folder));
+        list = fmt::format("{}", fmt::join(default_nodes(folder), ","));
+        if (is_client) leave_data_folder();
+    }
+    auto nodes = client::parse_nodes(list);
+    if (!nodes) return failure(ErrorCode::bad_configuration, "--nodes: " + nodes.error().text);
+    return std::move(*nodes);
+}
+
+void add_key_option(Command& command, std::string& key_file) {
+    command.add("--key", &key_file, "This client's key file from anel key new", "FILE").variable = "ANEL_KEY";
+}
+
+void add_folder_argument(Command& command, std::string& folder) {
+    command.add("folder", &folder, fmt::format("The data folder ({})", default_folder_help), "FOLDER");
+}
+
+void add_timeout_option(Command& command, double& seconds, const std::string& help) {
+    command.add("--timeout", &seconds, help, "SECONDS").show_default = true;
+}
+
+Result<int> timeout_ms_of(double seconds) {
+    if (seconds >= 0.001 && seconds <= 86400) return static_cast<int>(seconds * 1000);
+    return failure(ErrorCode::bad_configuration, fmt::format("--timeout {}: allowed: 0.001 to 86400 seconds", seconds));
+}
+
+std::string printable(std::string_view text) {
+    std::string line;
+    // Backslashes stay, because parts of the text may be escaped already.
+    for (auto at = text.find('\\'); at != text.npos; at = text.find('\\')) {
+        append_escaped(line, text.substr(0, at));
+        line += '\\';
+        text.remove_prefix(at + 1);
+    }
+    append_escaped(line, text);
+    return line;
+}
+
+int fail(const char* command, const std::string& text, int exit_code) {
+    // Some errors of anel send have their advice in a second line.
+    const auto advice = text.rfind("\nwhat to do: ");
+    fmt::print(stderr, "anel {}: {}\n", command, printable(text.substr(0, advice)));
+    if (advice != text.npos) fmt::print(stderr, "{}\n", printable(text.substr(advice + 1)));
+    return exit_code;
+}
+
+int fail(const char* command, const Error& error) {
+    const bool usage = error.code == ErrorCode::bad_configuration || error.code == ErrorCode::folder_unusable;
+    return fail(command, error.message(), usage ? exit_usage : exit_incomplete);
+}
+
+bool signalled() { return signal_seen != 0; }
+
+void catch_signals() { set_handler(0); }
+
+void catch_signals_while_printing() { set_handler(::isatty(STDOUT_FILENO) == 1 ? SA_RESTART : 0); }
+
+void sleep_for(std::chrono::duration<double> time) {
+    using std::chrono::steady_clock;
+    // It sleeps in slices, because a signal does not end the sleep of a thread.
+    constexpr std::chrono::duration<double> slice = std::chrono::milliseconds{50};
+    const auto until = steady_clock::now() + time;
+    for (auto left = time; left.count() > 0 && !signalled(); left = until - steady_clock::now()) {
+        std::this_thread::sleep_for(std::min(left, slice));
+    }
+}
+
+}  // namespace anel::command

@@ -1,0 +1,77 @@
+// The subcommands of `anel`, and what they have in common.
+#pragma once
+
+#include <chrono>
+#include <memory>
+#include <string>
+
+#include "common/result.hpp"
+#include "ring/tools/cli/command_line.hpp"
+#include "ring/tools/cli/this_machine.hpp"
+
+namespace anel::command {
+
+// Exit codes that all commands have (docs/reference/exit-codes.md). The others are defined with their command.
+inline constexpr int exit_success = 0;
+inline constexpr int exit_incomplete = 1;
+inline constexpr int exit_usage = 2;
+
+/// In the order of --help.
+[[nodiscard]] std::vector<Command> all_commands();
+Command send_command();
+Command read_command();
+Command watch_command();
+Command status_command();
+Command up_command();
+Command demo_command();
+Command completion_command();
+Command export_command();
+Command mirror_command();
+Command verify_command();
+Command sign_command();
+Command prove_command();
+Command repair_command();
+Command reset_command();
+Command backup_command();
+Command rotate_command();
+Command settings_command();
+Command prune_command();
+Command migrate_command();
+Command doctor_command();
+Command key_command();
+Command reader_command();
+
+/// Adds `--nodes`. Its default is ANEL_NODES, or else it stays empty.
+void add_nodes_option(Command& command, std::string& nodes);
+/// The addresses of `--nodes`; without it, default_nodes() of this folder. `bad_configuration`.
+[[nodiscard]] Result<std::vector<std::string>> nodes_of(const std::string& option,
+                                                        const std::string& folder = default_data_folder());
+/// Adds `--key`. Its default is ANEL_KEY.
+void add_key_option(Command& command, std::string& key_file);
+/// Adds the data folder as an optional argument. No command takes it as an option.
+void add_folder_argument(Command& command, std::string& folder);
+/// Adds `--timeout`, in seconds. Its default is the current value of `seconds`.
+void add_timeout_option(Command& command, double& seconds, const std::string& help);
+/// Converts a `--timeout` to whole milliseconds. `bad_configuration`: it is not from 0.001 to 86400 seconds.
+[[nodiscard]] Result<int> timeout_ms_of(double seconds);
+/// The value of an environment variable; empty if it is not set.
+[[nodiscard]] std::string variable(const char* name);
+
+/// Escapes what a terminal or a log would not show as it is. A message may contain file names that others have chosen.
+[[nodiscard]] std::string printable(std::string_view text);
+/// Prints "anel COMMAND: text" to standard error, and returns `exit_code`.
+int fail(const char* command, const std::string& text, int exit_code);
+/// The same, with the exit code that fits the error: usage for a bad argument or folder, else incomplete.
+int fail(const char* command, const Error& error);
+
+/// Whether SIGINT or SIGTERM has come since catch_signals().
+[[nodiscard]] bool signalled();
+/// A signal also ends a blocked call with EINTR, such as a write to a pipe that nobody reads.
+void catch_signals();
+/// For a command that prints until Ctrl-C. If its output is a terminal, interrupted calls are restarted: a write to a
+/// terminal fails on a signal even if it would not block.
+void catch_signals_while_printing();
+/// Sleeps for this long, or until signalled() is true.
+void sleep_for(std::chrono::duration<double> time);
+
+}  // namespace anel::command

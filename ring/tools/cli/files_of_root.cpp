@@ -1,0 +1,104 @@
+#include "ring/tools/cli/files_of_root.hpp"
+
+#include <fcntl.h>
+#include <pwd.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <fstream>
+#include <functional>
+
+#include "ring/os/folder.hpp"
+#include "ring/os/privilege.hpp"
+#include "ring/tools/cli/this_machine.hpp"
+
+namespace anel::command {
+namespace {
+
+constexpr auto package_user = "anel";
+
+/// @param may_give  whether that gives the new owner nothing but the ring's own files
+using Visit = std::function<void(int file, const struct stat& owner, bool may_give)>;
+
+bool is_closed_to_others(const struct stat& folder) {
+    return folder.st_uid == 0 && (folder.st_mode & (folder.st_gid == 0 ? S_IWOTH : S_IWOTH | S_IWGRP)) == 0;
+}
+
+/// Without this setting, anybody can link to /etc/passwd, and remove that link just before we count the file's names.
+bool are_hard_links_protected() {
+    int value = 1;
+    std::ifstream{"/proc/sys/fs/protected_hardlinks"} >> value;
+    return value != 0;
+}
+
+Descriptor open_entry(int folder, const std::string& name) {
+    return Descriptor{::openat(folder, name.c_str(), O_PATH | O_NOFOLLOW | O_CLOEXEC)};
+}
+
+struct Visitor {
+    struct stat owner {};
+    const Visit& visit;
+    bool trusts_name_count = are_hard_links_protected();
+
+    /// A folder comes after its files, so its new owner cannot change it while we are in there.
+    /// @param is_restored  root has put it there as a part of a ledger
+    void walk(int file, const struct stat& parent, bool is_restored) const {
+        struct stat status {};
+        if (::fstat(file, &status) != 0) return;
+        const bool is_folder = S_ISDIR(status.st_mode);
+        const mode_t open_to_all = is_folder ? S_IROTH | S_IXOTH : S_IROTH;
+        const bool may_give = is_restored || (status.st_mode & open_to_all) == open_to_all;
+        if (is_folder && (status.st_uid != 0 || may_give)) {
+            for (const auto& name : list_names(file, "a folder").value_or(std::vector<std::string>{}))
+                walk(open_entry(file, name).get(), status, is_restored && is_closed_to_others(status));
+        }
+        if (status.st_uid != 0 || !(is_folder || (S_ISREG(status.st_mode) && status.st_nlink == 1))) return;
+        visit(file, owner, may_give && (is_folder || trusts_name_count || is_closed_to_others(parent)));
+    }
+};
+
+void visit_files_of_root(const std::filesystem::path& folder, const Visit& visit) {
+    const auto folders = open_folder_to_read(folder);
+    struct stat top {};
+    if (!folders || ::fstat(folders->data.get(), &top) != 0 || !check_not_newer(*folders)) return;
+    const AsCaller caller;  // from here on only folders are read
+    const int data = folders->data.get();
+    Visitor visitor{top, visit};
+    if (top.st_uid == 0) {  // as a backup is that root has moved into the package's place
+        const auto* user = package_nodes_of(folder).empty() ? nullptr : ::getpwnam(package_user);
+        if (user == nullptr) return;
+        visitor.owner.st_uid = user->pw_uid;
+        visitor.owner.st_gid = user->pw_gid;
+    }
+    for (const auto& name : list_names(data, folder.native()).value_or(std::vector<std::string>{})) {
+        if (!is_name_of_ring(name)) continue;
+        // The folder's owner can give any entry a name of the ring. No node needs an old ledger, so that stays as it is.
+        if (name.starts_with(".anel.old") && !is_closed_to_others(top)) continue;
+        const auto entry = open_entry(data, name);
+        visitor.walk(entry.get(), top, is_closed_to_others(top) || is_ledger_of_root(entry.get()));
+    }
+    if (top.st_uid == 0) visit(data, visitor.owner, true);
+}
+
+}  // namespace
+
+FilesOfRoot count_files_of_root(const std::filesystem::path& folder) {
+    FilesOfRoot files;
+    visit_files_of_root(folder, [&](int, const struct stat&, bool may_give) {
+        ++files.count;
+        if (!may_give) ++files.kept;
+    });
+    return files;
+}
+
+std::size_t give_files_of_root(const std::filesystem::path& folder) {
+    if (::geteuid() != 0) return 0;
+    std::size_t count = 0;
+    visit_files_of_root(folder, [&](int file, const struct stat& owner, bool may_give) {
+        if (may_give && ::fchownat(file, "", owner.st_uid, owner.st_gid, AT_EMPTY_PATH) == 0) ++count;
+    });
+    leave_data_folder();  // it may have another owner now
+    return count;
+}
+
+}  // namespace anel::command

@@ -1,0 +1,28 @@
+// Nothing is added to a folder that `anel migrate` has closed, so the commands that read one say so.
+#pragma once
+
+#include <fmt/format.h>
+
+#include <filesystem>
+#include <string>
+
+#include "ring/ledger/markers.hpp"
+#include "ring/os/privilege.hpp"
+
+namespace anel::command {
+
+[[nodiscard]] inline bool was_moved(const std::filesystem::path& folder) {
+    std::error_code ignored;
+    return std::filesystem::exists(reachable(folder / ledger_folder / name_of(Marker::moved)), ignored);
+}
+
+[[nodiscard]] inline std::string moved_text(const std::filesystem::path& folder) {
+    return fmt::format("the ledger in {} was moved by anel migrate, and ends here: later messages are in its copies",
+                       folder.string());
+}
+
+inline void warn_if_moved(const char* command, const std::filesystem::path& folder) {
+    if (was_moved(folder)) fmt::print(stderr, "anel {}: {}\n", command, moved_text(folder));
+}
+
+}  // namespace anel::command

@@ -1,0 +1,52 @@
+#include <fmt/format.h>
+#include <sys/stat.h>
+#include <sys/timex.h>
+
+#include <cstdlib>
+
+#include "ring/os/privilege.hpp"
+#include "ring/tools/doctor/checks.hpp"
+
+namespace anel::command::doctor {
+namespace {
+
+constexpr const char* this_machine = "this machine";
+/// A larger jump between two readings is a step: a daemon that slews the clock moves it far less in a second or two.
+constexpr std::int64_t step_us = 100'000;
+/// A file may seem this much newer than the clock says, because file systems use the time of the kernel's last tick.
+constexpr std::int64_t behind_us = 1'000'000;
+
+bool synchronised() {
+    timex state{};
+    return ::adjtimex(&state) != TIME_ERROR;
+}
+
+/// When output.txt of this data folder was last written, in microseconds since 1970. None: there is no such file.
+std::optional<std::int64_t> last_written_us(const std::string& folder) {
+    struct stat status {};
+    if (::stat(reachable(folder + "/output.txt").c_str(), &status) != 0) return std::nullopt;
+    return std::int64_t{status.st_mtim.tv_sec} * 1'000'000 + status.st_mtim.tv_nsec / 1000;
+}
+
+}  // namespace
+
+Finding check_clock(const Moment& before, const Moment& after, const std::string& folder) {
+    const auto step = (after.wall_us - before.wall_us) - (after.steady - before.steady).count();
+    if (std::abs(step) > step_us) {
+        return {Level::warn, "clock", this_machine,
+                fmt::format("jumped by {} ms while this command ran: something sets it in steps; let a single service "
+                            "adjust it gradually (timedatectl)",
+                            step / 1000)};
+    }
+    const auto written_us = last_written_us(folder);
+    if (written_us && *written_us - after.wall_us > behind_us) {
+        return {Level::warn, "clock", this_machine,
+                fmt::format("is {} s behind the last change of output.txt: it was set back; no promise depends on it, "
+                            "but the timestamps of plain text and the ages of sessions do: set it (timedatectl)",
+                            (*written_us - after.wall_us) / 1'000'000)};
+    }
+    return {Level::ok, "clock", this_machine,
+            synchronised() ? "steady, synchronised" : "steady; not synchronised, but no promise depends on that"};
+}
+
+}  // namespace anel::command::doctor

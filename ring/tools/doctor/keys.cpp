@@ -1,0 +1,65 @@
+#include <fmt/format.h>
+#include <sys/stat.h>
+
+#include "ring/os/privilege.hpp"
+#include "ring/services/keys/shared_key_files.hpp"
+#include "ring/tools/doctor/checks.hpp"
+
+namespace anel::command::doctor {
+namespace {
+
+/// A secret of the platform belongs to root, and a node reads it through its group.
+void check_who_reads(const std::filesystem::path& path, Findings& findings) {
+    struct stat status {};
+    const bool is_mounted = path == secret_ring_key;
+    if (::stat(reachable(path).c_str(), &status) != 0 || (status.st_mode & (is_mounted ? 0007U : 0077U)) == 0) return;
+    const auto hint = is_mounted ? "mount it with mode 0440 (defaultMode), and the node's group (fsGroup)"
+                                 : fmt::format("chmod 600 {}", path.string());
+    findings.push_back({Level::warn, "secret key", path.string(),
+                        fmt::format("it has mode {:04o}, so others than the node can get at it: {}. If they may have "
+                                    "read it, replace it (SECURITY.md)",
+                                    status.st_mode & 07777U, hint)});
+}
+
+void check_shared_keys(const Folders& folders, const SharedKeys& keys, Findings& findings) {
+    const auto data = folders.path.string();
+    const auto pair = keys.set.is_closed() ? read_ring_pair(folders, keys.set.server()) : KeyPair{};
+    // The local node reports what other nodes lack, because it knows which of them are alive.
+    if (!pair) {
+        findings.push_back(
+            {Level::fail, "secret key", data, "a node that starts here would serve nobody: " + pair.error().message()});
+    }
+    if (const auto changes = key_changes(folders); changes && !changes->empty()) {
+        findings.push_back({Level::warn, "client keys", data,
+                            fmt::format("{} changes by anel key have not reached the ring: they will when the node of "
+                                        "this folder runs and reaches the servers",
+                                        changes->size())});
+    }
+}
+
+}  // namespace
+
+Findings check_secret_key(const std::string& data) {
+    const auto folders = open_key_folders(data);
+    if (!folders) return {};  // the check of the volume says why
+    Findings findings;
+    const auto own = folders->path / ledger_folder / server_secret;
+    check_who_reads(own, findings);
+    check_who_reads(secret_ring_key, findings);
+    const auto shared = read_shared_keys(*folders);
+    std::error_code ignored;
+    if (!shared) {
+        findings.push_back({Level::fail, "client keys", data, shared.error().message()});
+    } else if (*shared) {
+        check_shared_keys(*folders, **shared, findings);
+    } else if (keys_are_needed(*folders).value_or(false) &&
+               exists(reachable(own.parent_path() / server_public), ignored) &&
+               !exists(reachable(server_secret_path(*folders)), ignored)) {
+        findings.push_back(
+            {Level::fail, "secret key", data,
+             fmt::format(".anel/{} is missing, so a node that starts serves nobody: put it back", server_secret)});
+    }
+    return findings;
+}
+
+}  // namespace anel::command::doctor

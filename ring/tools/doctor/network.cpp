@@ -1,0 +1,248 @@
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <netdb.h>
+#include <sys/socket.h>
+#include <sys/time.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstring>
+
+#include "common/descriptor.hpp"
+#include "common/lines.hpp"
+#include "ring/core/version.hpp"
+#include "ring/ledger/journal/ledger_file.hpp"
+#include "ring/ledger/markers.hpp"
+#include "ring/node/settings/own_address.hpp"
+#include "ring/os/privilege.hpp"
+#include "ring/services/keys/key_files.hpp"
+#include "ring/services/replicated/own_log.hpp"
+#include "ring/tools/cli/listening.hpp"
+#include "ring/tools/doctor/checks.hpp"
+#include "ring/tools/doctor/running.hpp"
+#include "ring/tools/status/ask_nodes.hpp"
+#include "ring/transport/address.hpp"
+
+namespace anel::command::doctor {
+namespace {
+
+/// Why this machine cannot connect there; empty: it can. It sends nothing, because a cluster port only listens to
+/// nodes.
+std::string connecting_problem(const std::string& numeric_address, int timeout_ms) {
+    const auto endpoint = parse_endpoint(numeric_address);
+    addrinfo hints{};
+    hints.ai_socktype = SOCK_STREAM;
+    hints.ai_flags = AI_NUMERICHOST | AI_NUMERICSERV;
+    addrinfo* at = nullptr;
+    if (!endpoint || getaddrinfo(endpoint->host.c_str(), std::to_string(endpoint->port).c_str(), &hints, &at) != 0) {
+        return "no address";
+    }
+    const Descriptor socket{::socket(at->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0)};
+    const timeval timeout{timeout_ms / 1000, timeout_ms % 1000 * 1000};
+    (void)::setsockopt(socket.get(), SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof timeout);
+    const bool connected = ::connect(socket.get(), at->ai_addr, at->ai_addrlen) == 0;
+    const auto problem = connected ? "" : errno == EINPROGRESS ? "no answer" : std::strerror(errno);
+    freeaddrinfo(at);
+    return problem;
+}
+
+/// @param is_elsewhere  the node has another folder, so it may not accept this folder's status key
+Finding judge_living(const std::string& what, const Registration& at, const NodeAnswer& answer, bool is_elsewhere,
+                     int timeout_ms) {
+    if (const auto problem = connecting_problem(at.nodes, timeout_ms); !problem.empty()) {
+        return {Level::fail, what, at.nodes,
+                problem +
+                    ": it is running, but this machine cannot reach its cluster port (firewall, ANEL_BIND, "
+                    "ANEL_ADVERTISE)"};
+    }
+    if (!answer.status && is_elsewhere) return {Level::ok, what, at.nodes, "can be reached"};
+    if (!answer.status && answer.cause != NodeAnswer::Cause::silence)
+        return {Level::fail, what, at.clients, answer.problem};
+    if (!answer.status) {
+        return {Level::fail, what, at.clients,
+                "it is running, but does not answer there: it is paused, or very busy, or lacks the ring's secret key"};
+    }
+    if (const auto why = field_of(*answer.status, "refuses_because"); why != "-") {
+        return {Level::warn, what, at.nodes,
+                fmt::format("{}, takes no messages: {}", field_of(*answer.status, "state"), why)};
+    }
+    return {Level::ok, what, at.nodes,
+            fmt::format("{}, version {}", field_of(*answer.status, "state"), field_of(*answer.status, "version"))};
+}
+
+/// Checks that as many nodes run on this data folder as should.
+/// @param expected  the highest number that this program or a running node was given
+Finding judge_number(const Settings& settings, std::size_t running, std::size_t expected) {
+    if (::faccessat(AT_FDCWD, reachable(settings.data + "/.anel/nodes").c_str(), R_OK, AT_EACCESS) != 0 &&
+        errno != ENOENT) {
+        return {Level::warn, "nodes", settings.data, "only a user who may read there can see them; try anel status"};
+    }
+    if (expected == 0) {
+        return {Level::ok, "nodes", settings.data,
+                fmt::format("{} running; set ANEL_NODES_EXPECTED to be told when one is missing", running)};
+    }
+    const auto text = fmt::format("{} of {} running", running, expected);
+    if (running >= expected) return {Level::ok, "nodes", settings.data, text};
+    return {Level::warn, "nodes", settings.data,
+            text + (settings.ledger.empty() ? ": start the others; if they end at once, their log says why; if they "
+                                              "run, they have another data folder"
+                                            : ": start the others; if they run, run anel doctor on their machines")};
+}
+
+Finding judge_client_port(const NodeAnswer& answer) {
+    if (!answer.status) {
+        return {
+            Level::warn, "clients", answer.address,
+            answer.problem +
+                (answer.cause != NodeAnswer::Cause::key ? ": start the node, or correct --nodes (ANEL_NODES)" : "")};
+    }
+    const bool serves = is_serving(answer);
+    return {
+        serves ? Level::ok : Level::warn, "clients", answer.address,
+        fmt::format("node {} {}", field_of(*answer.status, "node"),
+                    serves ? "takes messages"
+                           : fmt::format("takes no messages now: {}", field_of(*answer.status, "refuses_because")))};
+}
+
+/// Checks that the nodes and this program are of the same build.
+Finding judge_versions(const std::vector<NodeAnswer>& answers) {
+    const auto versions = versions_of(answers);
+    if (versions.empty()) return {Level::ok, "versions", "all nodes", version_text()};
+    return {Level::warn, "versions", "all nodes", versions + "; finish the upgrade"};
+}
+
+/// The smallest sufficient number of link ports. It is more than a ring uses at one time, because old links are
+/// closed a little later.
+constexpr unsigned link_ports_min = 8;
+
+/// The address by which others know this node. It matters only where `bind` does not say where the node listens.
+Result<std::string> own_host_of(const Settings& settings) {
+    return settings.advertise.empty() ? "127.0.0.1" : resolve_host(settings.advertise);
+}
+
+/// Reports which clients are served. None: there is no ledger yet, or its folders cannot be read, which another check
+/// reports.
+std::optional<Finding> judge_keys(const std::string& data, const std::string& listens_at) {
+    auto folders = open_folder_to_read(data);
+    if (!folders || !open_inner_folders(*folders).value_or(false)) return std::nullopt;
+    const auto clients = client_files(*folders);
+    if (!clients) return Finding{Level::warn, "client keys", data, "no client is served: " + clients.error().message()};
+    const auto usable = std::ranges::count_if(*clients, [](const auto& file) { return file.rights.has_value(); });
+    if (usable < std::ssize(*clients)) {
+        return Finding{Level::warn, "client keys", data,
+                       fmt::format("only {} of {} can be used; anel key list says why", usable, clients->size())};
+    }
+    if (usable > 0) {
+        return Finding{Level::ok, "client keys", data,
+                       fmt::format("only clients with a key are served; keys: {}", clients->size())};
+    }
+    if (keys_are_needed(*folders).value_or(true)) return Finding{Level::warn, "client keys", data, nobody_has_a_key};
+    const bool reached_by_others = listens_on_network(listens_at);
+    return Finding{reached_by_others ? Level::warn : Level::ok, "client keys", data,
+                   reached_by_others ? "none: anyone who can reach the client port may push; anel key new makes a key"
+                                     : "none are needed: only this machine reaches the client port"};
+}
+
+/// Checks this node's own ports: each is free, or a node of the same ring has it.
+/// @param running  names the node that has them if it runs already
+Findings check_ports(const Settings& settings, const std::optional<std::string>& running) {
+    const auto host = own_host_of(settings);
+    if (!host) {
+        return {{Level::fail, "own name", settings.advertise,
+                 host.error().message() + ": correct ANEL_ADVERTISE, or make the name resolvable"}};
+    }
+    Findings findings;
+    if (const auto fits = check_advertise(settings, *host); !fits) {
+        findings.push_back({Level::fail, "own name", settings.advertise, fits.error().message()});
+    }
+    const auto check = [&](const std::string& what, const std::string& at, std::uint16_t port) {
+        if (port == 0) return;  // the node takes a free one
+        const auto where = to_text({at, port});
+        const auto problem = listening_problem(at, port);
+        if (problem.empty()) {
+            findings.push_back({Level::ok, what, where, "free"});
+        } else if (running) {
+            findings.push_back({Level::ok, what, where, *running + " runs and uses it"});
+        } else {
+            findings.push_back(
+                {Level::fail, what, where,
+                 fmt::format("{}: stop the program that uses it (ss -ltnp shows which), or choose another port",
+                             problem)});
+        }
+    };
+    const auto listens_at = bind_host_of(settings, *host);
+    check("client port", listens_at, settings.port);
+    check("cluster port", listens_at, settings.cluster_port);
+    check("http port", settings.http_bind, settings.http_port);
+    check("feed port", listens_at, settings.feed_port);
+    if (auto keys = judge_keys(settings.data, listens_at)) findings.push_back(std::move(*keys));
+    const auto& links = settings.link_ports;
+    if (links.first != 0 && links.last - links.first + 1U < link_ports_min) {
+        findings.push_back(
+            {Level::warn, "link ports", fmt::format("{}-{}", links.first, links.last),
+             fmt::format("fewer than {}: old links stay open for a moment; widen ANEL_LINK_PORTS", link_ports_min)});
+    }
+    return findings;
+}
+
+/// None also if the folder cannot be read, which another check reports.
+std::optional<Mismatch> mismatch_in(const std::string& data, const std::string& name,
+                                    std::optional<LedgerId> on_servers) {
+    FileSystem files;
+    auto folders = open_folder_to_read(data);
+    if (!folders || !open_inner_folders(*folders).value_or(false)) return std::nullopt;
+    const auto file = LedgerFile::open(files, *folders, false);
+    if (!file || !*file) return std::nullopt;
+    return mismatch_of(*folders, (*file)->identity().id, name, on_servers).value_or(std::nullopt);
+}
+
+}  // namespace
+
+Findings check_network(const std::vector<Settings>& nodes, const std::vector<std::string>& clients,
+                       const StatusAccess& access, int timeout_ms) {
+    const auto& settings = nodes.front();
+    const auto running = ask_running(settings, timeout_ms);
+    const auto& living = running.living;
+    // On several machines, only the node itself knows its id and the other nodes.
+    const bool knows_all = settings.ledger.empty() || running.told_by_own;
+    const auto name = [&](NodeId node) { return knows_all ? fmt::format("node {}", node.value) : "this node"; };
+    auto findings = check_ports(settings, running.own ? std::optional{name(*running.own)} : std::nullopt);
+    for (const auto& other : std::span{nodes}.subspan(1)) {
+        const bool runs = other.id && living.contains(*other.id);
+        for (auto& one : check_ports(other, runs ? std::optional{name(*other.id)} : std::nullopt)) {
+            if (one.what.ends_with(" port")) findings.push_back(std::move(one));
+        }
+    }
+    std::uint64_t expected = settings.nodes_expected;
+    for (std::size_t index = 0; const auto& [node, at] : living) {
+        const auto& answer = running.answers[index++];
+        findings.push_back(
+            judge_living(name(node), at, answer, running.told_by_own && node != running.own, timeout_ms));
+        repeat_warnings(answer, findings);
+        if (!answer.status) continue;
+        expected = std::max(expected, parse_number(field_of(*answer.status, "nodes_expected")).value_or(0));
+    }
+    if (knows_all) findings.push_back(judge_number(settings, living.size(), expected));
+    if (!living.empty()) findings.push_back(judge_versions(running.answers));
+    for (const auto& answer : ask_all(clients, timeout_ms, access)) {
+        findings.push_back(judge_client_port(answer));
+        repeat_warnings(answer, findings);
+    }
+    return findings;
+}
+
+Finding check_ledger(const std::string& address, const std::string& data) {
+    const auto engine = *parse_engine_address(address);
+    const auto where = hide_passwords(address);
+    const auto found = as_caller([&] { return check_servers(engine); });  // it reads the files of the login
+    if (!found) return {Level::fail, "ledger", where, found.error().message()};
+    if (const auto mismatch = mismatch_in(data, engine.name, found->ledger)) {
+        return {mismatch->passes ? Level::warn : Level::fail, "ledger", where,
+                mismatch->text + (found->warnings.empty() ? "" : ". ") + found->warnings};
+    }
+    if (!found->warnings.empty()) return {Level::warn, "ledger", where, found->warnings};
+    return {Level::ok, "ledger", where, "the servers take this node, are new enough, and sync what they ack"};
+}
+
+}  // namespace anel::command::doctor

@@ -1,0 +1,159 @@
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <sys/vfs.h>
+
+#include <cerrno>
+#include <cstring>
+
+#include "ring/ledger/check_start.hpp"
+#include "ring/ledger/register_files.hpp"
+#include "ring/os/durable_file.hpp"
+#include "ring/os/folder_errors.hpp"
+#include "ring/os/power_cut_risk.hpp"
+#include "ring/services/inspect/audit.hpp"
+#include "ring/services/reading/opened_ledger.hpp"
+#include "ring/services/replicated/local_copy.hpp"
+#include "ring/tools/doctor/checks.hpp"
+
+namespace anel::command::doctor {
+namespace {
+
+constexpr std::uint64_t mib = 1024 * 1024;
+/// With less free space than this a node may refuse to start: an epoch needs a few KiB, and a checkpoint a few files.
+constexpr std::uint64_t free_bytes_min = 1 * mib;
+constexpr std::uint64_t free_files_min = 16;
+/// With free space for fewer segments, the disk soon fills: a node reserves some ahead, and trims a segment only when a
+/// checkpoint covers it.
+constexpr std::uint64_t free_segments_min = 4;
+
+/// From linux/magic.h. File systems that a ledger cannot use are named by the ledger's own check.
+std::string file_system_named(long magic) {
+    switch (static_cast<std::uint64_t>(magic) & 0xffffffffU) {
+        case 0xef53: return "ext4";
+        case 0x58465342: return "xfs";
+        case 0x9123683e: return "btrfs";
+        case 0x01021994: return "tmpfs";
+        case 0x794c7630: return "overlayfs";
+        case 0x2fc12fc1: return "zfs";
+        case 0xf2f52010: return "f2fs";
+        default: return fmt::format("file system {:#x}", static_cast<std::uint64_t>(magic) & 0xffffffffU);
+    }
+}
+
+Finding kind_of(const std::string& folder, const Folders& folders) {
+    struct statfs system {};
+    struct stat status {};
+    if (::fstatfs(folders.data.get(), &system) != 0 || ::fstat(folders.data.get(), &status) != 0) {
+        return {Level::fail, "volume", folder, fmt::format("cannot be examined: {}", std::strerror(errno))};
+    }
+    const auto kind = file_system_named(static_cast<long>(system.f_type));
+    const auto owner = fmt::format("{}, owner uid {}, mode {:o}", kind, status.st_uid, status.st_mode & 07777U);
+    return {Level::ok, "volume", folder, owner};
+}
+
+Finding free_space_of(const std::string& folder, FileSystem& files, const Folders& folders, const Settings& settings) {
+    struct statvfs mount {};
+    if (::fstatvfs(folders.data.get(), &mount) != 0) {
+        return {Level::fail, "space", folder, fmt::format("cannot be examined: {}", std::strerror(errno))};
+    }
+    // A quota may be used up although there is free space.
+    if (try_free_space(files, folders.data.get(), free_bytes_min) == EDQUOT) {
+        return {Level::fail, "space", folder, explain(folders, {}, EDQUOT).message()};
+    }
+    const std::uint64_t bytes = mount.f_bavail * mount.f_frsize;
+    const auto free = fmt::format("{} MiB free", bytes / mib);
+    if (bytes < free_bytes_min) {
+        return {Level::fail, "space", folder, free + ": free some space; a node may refuse to start"};
+    }
+    // Some file systems (btrfs) make files as long as there is free space, and report 0.
+    if (mount.f_files != 0 && mount.f_favail < free_files_min) {
+        return {Level::fail, "space", folder,
+                fmt::format("only {} more files can be made: remove some", mount.f_favail)};
+    }
+    if (bytes < free_segments_min * settings.node.segment_bytes) {
+        return {Level::warn, "space", folder,
+                fmt::format("{}, less than {} segments of the journal (ANEL_SEGMENT_BYTES): free some space soon", free,
+                            free_segments_min)};
+    }
+    return {Level::ok, "space", folder, free};
+}
+
+/// Tests the features of the file system that a ledger needs.
+Finding trial_in(const std::string& folder, FileSystem& files, const Folders& folders) {
+    Folders beside{.path = folders.path, .data = {}, .anel = {}, .journal = {}, .checkpoint = {}};
+    beside.anel = Descriptor{::openat(folders.data.get(), ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
+    if (const auto fit = try_file_system(files, beside); !fit) {
+        return {Level::fail, "file system", folder, fit.error().message()};
+    }
+    return {Level::ok, "file system", folder, "supports links, reserving space, shared maps and syncs"};
+}
+
+Finding without_ledger(const std::string& folder, FileSystem& files, const Folders& folders) {
+    const auto output = OutputReader::open(files, folders);
+    const auto size = output && *output ? (*output)->size() : Result<std::uint64_t>{0};
+    if (!output || !size) return {Level::fail, "ledger", folder, (output ? size.error() : output.error()).message()};
+    if (*size > 0) {
+        return {Level::fail, "ledger", folder,
+                fmt::format("none, and {} has {} bytes: if .anel was removed, put it back; otherwise move the file "
+                            "away, or continue after it with anel repair --adopt {}",
+                            output_name, *size, folder)};
+    }
+    return {Level::ok, "ledger", folder, "none yet; the first node makes it"};
+}
+
+Finding ledger_in(const std::string& folder, FileSystem& files, const Settings& settings) {
+    const auto failed = [&](const Error& error) -> Finding {
+        return {Level::fail, "ledger", folder,
+                (settings.ledger.empty() ? error : with_hint_for_replica(error)).message()};
+    };
+    auto opened = open_to_read(files, folder);
+    if (!opened) return failed(opened.error());
+    // A node that runs on a replica has ANEL_LEDGER, even if this program has not.
+    const bool lacks_log = settings.ledger.empty() && !RegisterFiles::has_node(folder);
+    for (const auto& checked : {lacks_log ? check_is_no_replica(opened->folders) : Result<void>{},
+                                check_start(opened->folders, opened->file, opened->mark, opened->output)}) {
+        if (checked) continue;
+        if (!settings.ledger.empty() && checked.error().code == ErrorCode::modified_externally &&
+            LocalCopy::is_whole_copy(folder).value_or(false)) {
+            return {Level::ok, "ledger", folder, "a copy; the node takes it over when it starts"};
+        }
+        return failed(checked.error());
+    }
+    const auto report = audit(opened->view(files), opened->output, AuditScope::journal);
+    if (!report) return failed(report.error());
+    for (const auto& finding : report->findings) {
+        // The first grant repairs what the page cache has lost.
+        const bool is_recovered = report->awaits_recovery && finding.kind == FindingKind::differs;
+        if (finding.is_fault && !is_recovered) return failed({ErrorCode::modified_externally, finding.line()});
+    }
+    return {Level::ok, "ledger", folder, "untouched, as far as the journal goes back (anel verify reads all of it)"};
+}
+
+}  // namespace
+
+Finding check_file_system(const std::string& folder) {
+    FileSystem files;
+    const auto folders = open_data_folder(folder, std::nullopt);
+    return folders ? trial_in(folder, files, *folders)
+                   : Finding{Level::fail, "volume", folder, folders.error().message()};
+}
+
+Findings check_volume(const Settings& settings) {
+    FileSystem files;
+    const auto& folder = settings.data;
+    auto folders = open_data_folder(folder, std::nullopt);
+    if (!folders) return {{Level::fail, "volume", folder, folders.error().message()}};
+    Findings findings{kind_of(folder, *folders), free_space_of(folder, files, *folders, settings),
+                      trial_in(folder, files, *folders)};
+    if (const auto risk = power_cut_risk(folder); !risk.empty())
+        findings.push_back({Level::warn, "power cut", folder, risk});
+    const auto inner = open_inner_folders(*folders);
+    if (!inner) findings.push_back({Level::fail, "ledger", folder, inner.error().message()});
+    else if (!*inner) findings.push_back(without_ledger(folder, files, *folders));
+    else findings.push_back(ledger_in(folder, files, settings));
+    return findings;
+}
+
+}  // namespace anel::command::doctor

@@ -1,0 +1,241 @@
+// `anel export`: turns rotated files of the output into files for other programs.
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <sys/inotify.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <set>
+#include <utility>
+
+#include "common/file_watch.hpp"
+#include "common/reading/named_reader.hpp"
+#include "ring/os/privilege.hpp"
+#include "ring/services/reading/folder_reader.hpp"
+#include "ring/tools/cli/commands.hpp"
+#include "ring/tools/cli/moved_folder.hpp"
+#include "ring/tools/cli/print_json.hpp"
+#include "ring/tools/cli/progress_line.hpp"
+#include "ring/tools/export/export_folder.hpp"
+
+namespace anel::command {
+namespace {
+
+/// Some file systems do not report changes, so the folder is checked again after this time.
+constexpr std::chrono::milliseconds check_interval{2000};
+
+struct ExportFlags {
+    std::string folder;
+    std::string target;
+    std::string format = "jsonl";
+    std::string reader;
+    bool follow = false;
+    bool json = false;
+    [[nodiscard]] RowFormat row_format() const { return format == "csv" ? RowFormat::csv : RowFormat::json; }
+};
+
+class Exporter {
+public:
+    Exporter(const ExportFlags& flags, const ExportFolder& target)
+        : flags_{flags}, target_{target}, reader_{flags.folder} {}
+
+    /// Exports the rotated files that were not exported yet, in order. It stops at the first failure.
+    ReadResult<void> export_rotated() {
+        bounds_ = ANEL_TRY(reader_.find({}));
+        manifest_ = reader_.manifest();
+        while (manifest_.back().base_round > reader_.last_round().value) manifest_.pop_back();  // begun since find()
+        const std::uint64_t exported = ANEL_TRY(target_.newest());
+        if (exported != checked_) ANEL_TRY(check_target(exported));
+        checked_ = exported;
+        is_new_target_ = exported == 0;
+        ANEL_TRY(commit_cursor());
+        for (std::uint64_t file = 1; file < manifest_.back().number && !(signalled() && flags_.follow); ++file) {
+            if (target_.has(file)) continue;
+            // A removed file is no error if it was removed before the first export, or after its own export.
+            const bool is_due = checked_ > 0 && file > checked_;
+            if (!is_due && is_away(file)) continue;
+            const auto added = target_.add(file, rows_of(file));
+            progress_.clear();
+            if (!added && !is_due && is_away(file)) continue;  // it was removed meanwhile
+            if (!added) return with_way_on(added.error(), file);
+            checked_ = std::max(checked_, file);
+            ANEL_TRY(commit_cursor());
+            const auto name = target_.path_of(file).filename().string();
+            const auto rows = manifest_.after(file).base_sequence.value - manifest_.file(file).base_sequence.value;
+            if (flags_.json) print_json_line({{"file", name}, {"rows", rows}});
+            else fmt::print("{}: {} rows\n", name, rows);
+            std::fflush(stdout);
+        }
+        return {};
+    }
+
+    void say_what_is_left() const {
+        if (is_new_target_ && bounds_.oldest.value > 1) {
+            fmt::print(stderr, "anel export: left out, because their files were removed: {}\n",
+                       sequences_text({1}, {bounds_.oldest.value - 1}));
+        }
+        const Sequence first = manifest_.back().base_sequence.next();
+        if (first <= bounds_.end) {
+            fmt::print(stderr, "anel export: left in output.txt until that is rotated (anel rotate): {}\n",
+                       sequences_text(first, bounds_.end));
+        }
+        if (bounds_.unnumbered_bytes > 0) {
+            fmt::print(stderr, "anel export: left out: {} bytes that anel repair --adopt accepted, without sequences\n",
+                       bounds_.unnumbered_bytes);
+        }
+    }
+
+private:
+    /// With --reader, commits the cursor after the newest exported file, so retention removes no later one.
+    ReadResult<void> commit_cursor() {
+        if (flags_.reader.empty()) return {};
+        const Sequence last = manifest_.file(std::min(checked_ + 1, manifest_.back().number)).base_sequence;
+        const bool may_make = !std::exchange(has_name_, true);
+        ANEL_TRY(reader_.commit_cursor({flags_.reader, Cursor{bounds_.ledger, last}, may_make}));
+        return {};
+    }
+
+    /// Whether a file is removed. One that is being copied back counts as removed until it has all its bytes.
+    [[nodiscard]] bool is_away(std::uint64_t file) {
+        if (manifest_.is_trimmed(file) || reader_.output().is_expired(file).value_or(false)) return true;
+        const std::filesystem::path folder{flags_.folder};
+        const std::uint64_t bytes = manifest_.after(file).base - manifest_.file(file).base;
+        const auto status = status_at(AT_FDCWD, (folder / rotated_name(file)).c_str());
+        if (status) return seen_removed_.contains(file) && status->bytes < bytes;
+        if (errno != ENOENT) return false;  // reading it will tell why
+        const Descriptor archive{open_at(AT_FDCWD, (folder / archive_name(file)).c_str(), O_RDONLY | O_NONBLOCK)};
+        if (archive.valid()) {
+            const auto is_complete = [&](ArchiveReader reader) { return reader.is_complete(archive.get()); };
+            return seen_removed_.contains(file) &&
+                   !ArchiveReader::open(archive.get(), archive_name(file), bytes).and_then(is_complete).value_or(true);
+        }
+        if (errno != ENOENT) return false;
+        seen_removed_.insert(file);
+        return true;
+    }
+
+    /// Checks that the last row of the target belongs to this history of this ledger. The index tells that, even if the
+    /// text was removed by hand.
+    /// @param file  the newest one of the target
+    ReadResult<void> check_target(std::uint64_t file) {
+        const auto has_no_rows = [&] {
+            return file < manifest_.back().number &&
+                   manifest_.after(file).base_sequence == manifest_.file(file).base_sequence;
+        };
+        while (file > 0 && (target_.is_empty(file) || has_no_rows())) --file;
+        if (file == 0 || manifest_.is_trimmed(file)) return {};
+        const auto name = target_.path_of(file).string();
+        if (file < manifest_.back().number) {
+            const Sequence last = manifest_.after(file).base_sequence;
+            const auto entry = ANEL_TRY(reader_.round_of(last));
+            if (!entry && is_away(file)) return {};  // retention has removed the index, too
+            if (!entry) {
+                return read_failure(ReadFault::damaged,
+                                    fmt::format("{} cannot be checked, because {} lacks sequence {}. To go on, put the "
+                                                "index back, or name a new folder",
+                                                name, index_name(file), last.value));
+            }
+            const auto begin = row_begin(flags_.row_format(), last, entry->round, entry->wall_us);
+            if (ANEL_TRY(target_.has_line(file, begin))) return {};
+        }
+        const auto first = manifest_.file(std::min(file, manifest_.back().number)).base_sequence.next();
+        return read_failure(ReadFault::other_history,
+                            fmt::format("{} has rows that {} does not have, from sequence {} on or earlier: it is from "
+                                        "another ring, or a backup was restored since. To go on, name a new folder",
+                                        name, flags_.folder, first.value));
+    }
+
+    [[nodiscard]] RowMaker rows_of(std::uint64_t file) {
+        return [this, file](const std::function<Result<void>(std::string_view)>& take) -> ReadResult<void> {
+            constexpr std::size_t batch_bytes = 256 * 1024;
+            const Sequence before = manifest_.file(file).base_sequence;
+            const Sequence last = manifest_.after(file).base_sequence;
+            const auto name = rotated_name(file);
+            RowWriter writer{flags_.row_format()};
+            if (flags_.row_format() == RowFormat::csv) ANEL_TRY(take(csv_head(bounds_.format)));
+            std::string rows;
+            for (Cursor cursor{bounds_.ledger, before}; cursor.sequence < last;) {
+                if (signalled()) return read_failure(ReadFault::shutting_down, "stopped before the end of " + name);
+                const auto batch = ANEL_TRY(reader_.read(cursor, batch_bytes));  // never from two files
+                rows.clear();
+                for (const auto& round : batch.rounds) ANEL_TRY(writer.append(rows, round));
+                ANEL_TRY(take(rows));
+                cursor = batch.next;
+                progress_.show(name, cursor.sequence.value - before.value, last.value - before.value);
+            }
+            return {};
+        };
+    }
+
+    [[nodiscard]] tl::unexpected<ReadError> with_way_on(ReadError error, std::uint64_t file) const {
+        if (error.resume.value != 0) {
+            error.text += fmt::format(". To go on without {}, make an empty file {}", rotated_name(file),
+                                      target_.path_of(file).string());
+        }
+        return tl::unexpected{std::move(error)};
+    }
+
+    const ExportFlags& flags_;
+    const ExportFolder& target_;
+    FolderReader reader_;
+    Bounds bounds_;
+    Manifest manifest_;          ///< the last file is not rotated yet
+    std::uint64_t checked_ = 0;  ///< the newest exported file, which is known to fit the output
+    std::set<std::uint64_t> seen_removed_;
+    bool is_new_target_ = false;
+    bool has_name_ = false;
+    ProgressLine progress_{"export"};
+};
+
+int run(const ExportFlags& flags) {
+    catch_signals();
+    if (const auto good = check_reader_name(flags.reader); !good && !flags.reader.empty()) {
+        return fail("export", "--reader: " + good.error().message(), exit_usage);
+    }
+    if (const auto folder = open_folder_to_read(flags.folder); !folder) return fail("export", folder.error());
+    warn_if_moved("export", flags.folder);
+    FileWatch arrivals;
+    arrivals.add(reachable(flags.folder), IN_CREATE | IN_MOVED_TO);
+    const auto target = ExportFolder::open(flags.target, flags.row_format());
+    if (!target) return fail("export", target.error());
+    for (Exporter exporter{flags, *target};; arrivals.wait(check_interval)) {
+        const auto done = exporter.export_rotated();
+        const auto fault = done ? std::nullopt : std::optional{done.error().fault};
+        // The ring may start later than an export with --follow.
+        if (flags.follow && (done || fault == ReadFault::no_ledger || fault == ReadFault::shutting_down)) {
+            if (signalled()) return exit_success;
+            continue;
+        }
+        if (!done)
+            return fail("export", done.error().text, fault == ReadFault::no_ledger ? exit_usage : exit_incomplete);
+        exporter.say_what_is_left();
+        return exit_success;
+    }
+}
+
+}  // namespace
+
+Command export_command() {
+    auto flags = std::make_shared<ExportFlags>();
+    Command command{"export", "Turn rotated files of the output into JSON lines or CSV",
+                    [flags] { return run(*flags); }};
+    command.add("folder", &flags->folder, "The data folder", "FOLDER").required = true;
+    command.add("target", &flags->target, "Folder for the new files; it is made if it is missing", "TARGET").required =
+        true;
+    auto& format = command.add("--format", &flags->format, "Format of the new files");
+    format.show_default = true;
+    format.one_of = {"jsonl", "csv"};
+    command.add("--follow", &flags->follow, "Keep exporting files as they are rotated, until stopped");
+    command.add("--reader", &flags->reader, "Be a named reader, so that retention waits; it writes to FOLDER", "NAME");
+    command.add("--json", &flags->json, "Print one JSON object for each exported file");
+    command.footer =
+        "The rotated files are output.NNNNNN.txt, or their archives. Each becomes one file in TARGET, with the rows\n"
+        "of anel read --json, which gets its name only when it is complete and durable. Files that TARGET has are\n"
+        "left alone.\n"
+        "Exit code: 0 exported, 1 messages are removed or damaged, TARGET has rows of another history, or it was\n"
+        "stopped early without --follow, 2 usage, or there is no ledger.\n\n"
+        "Example:\n  anel export shared_data /srv/rows --format csv --follow";
+    return command;
+}
+
+}  // namespace anel::command

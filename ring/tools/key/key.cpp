@@ -1,0 +1,310 @@
+// `anel key`: creates, lists and revokes the keys of clients.
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstdio>
+#include <cstring>
+#include <optional>
+#include <set>
+
+#include "common/try.hpp"
+#include "ring/ledger/check_start.hpp"
+#include "ring/os/durable_file.hpp"
+#include "ring/os/privilege.hpp"
+#include "ring/tools/cli/commands.hpp"
+#include "ring/tools/cli/print_json.hpp"
+#include "ring/tools/key/key.hpp"
+
+namespace anel::command {
+namespace {
+
+struct KeyOptions {
+    std::string action;
+    std::string name;
+    std::string data;  ///< empty: none was named
+    std::string ids;
+    std::string rights;
+    std::string rate;
+    std::string out;
+    bool open = false;
+    bool json = false;
+};
+
+auto refusal(std::string cause, Hint hint = {}) {
+    return failure(ErrorCode::bad_configuration, std::move(cause), std::move(hint));
+}
+
+/// A name becomes the name of a file.
+Result<void> check_client_name(const std::string& name) {
+    if (is_client_name(name)) return {};
+    return refusal(fmt::format("'{}' is not a valid client name", name),
+                   "use 1 to 40 letters, digits, '.', '_' and '-'");
+}
+
+/// The certificate of a new client, with both halves.
+Result<Certificate> make_certificate(const KeyOptions& options) {
+    ANEL_TRY(check_client_name(options.name));
+    if ((options.ids + options.rights).find_first_of("\"\r\n") != std::string::npos)
+        return refusal("--ids and --rights must not contain quotes or line ends");
+    auto pair = ANEL_TRY(new_key_pair());
+    Certificate made{pair.shown, pair.secret, {}};
+    made.metadata["ids"] = options.ids.empty() ? fmt::format("{0}, {0}/*", options.name) : options.ids;
+    if (!options.rights.empty()) made.metadata["rights"] = options.rights;
+    if (!options.rate.empty()) made.metadata["rate"] = options.rate;
+    const auto rights = rights_of(made, options.name);
+    if (!rights) return refusal("--" + rights.error().message());
+    return made;
+}
+
+/// Makes the file that the client needs, durably: once the ring is closed, it is the only way in.
+Result<void> write_for_client(FileSystem& files, const std::string& path, const Certificate& certificate) {
+    const AsCaller caller;
+    if (const std::filesystem::path file{path}; file.has_parent_path()) ANEL_TRY(add_target_folder(file.parent_path()));
+    const auto made = create_file(files, path, text_of(certificate), 0600);
+    if (made.value_or(false)) return {};
+    const auto why = made ? io_failure("make " + path, EEXIST).value().message() : made.error().message();
+    return refusal(why + "; name another file with --out, or print the key with --out -");
+}
+
+/// The keys of the folder's ring, if that is on several machines.
+Result<std::optional<KeySet>> ring_keys_of(const Folders& folders) {
+    if (auto shared = ANEL_TRY(read_shared_keys(folders))) return std::move(shared->set);
+    if (!ANEL_TRY(is_replica(folders))) return std::nullopt;
+    return refusal(
+        fmt::format("{} belongs to a ring on several machines, whose keys it has not got yet", folders.path.string()),
+        "start its node");
+}
+
+/// @param to  where the command prints its result
+void tell_holders(std::FILE* to, const SharedKeys& keys) {
+    std::set<std::uint64_t> nodes;
+    for (const auto& [index, holder] : keys.nodes) {
+        nodes.insert(holder.node);
+        if (!holder.warning.empty()) fmt::print(stderr, "warning: {}\n", warning_of(holder));
+    }
+    fmt::print(to, "Done on all machines: nodes {} have it, and any other gets it before it serves.\n",
+               fmt::join(nodes, ", "));
+}
+
+auto name_is_taken(const std::string& name) {
+    return refusal(fmt::format("{} has a key already", name),
+                   fmt::format("choose another name, or revoke that key with anel key remove {}", name));
+}
+
+/// @param ring  the keys so far   @return the ring's keys with the new one
+Result<SharedKeys> let_into_ring(FileSystem& files, const Folders& folders, const KeySet& ring, const std::string& name,
+                                 const Certificate& certificate) {
+    if (!ring.key_of(name).empty()) return name_is_taken(name);
+    const auto& server = certificate.metadata.at("server");
+    KeySet change;
+    change.entries[certificate.public_key] = entry_of(name, server, ANEL_TRY(rights_of(certificate, name)));
+    const auto closing = ANEL_TRY(new_key_pair());
+    change.entries[closing.shown] = {std::string{closing_entry}, server};
+    auto keys = ANEL_TRY(change_ring_keys(files, folders, change));
+    if (keys.set.entries.contains(certificate.public_key)) return keys;
+    if (!keys.set.key_of(name).empty()) return name_is_taken(name);
+    return refusal(keys.set.is_closed() && keys.set.server() != server
+                       ? "another machine has made the ring's first key meanwhile: run the command again"
+                       : "the ring has not taken the key; the log of this machine's node says why");
+}
+
+Result<std::string> server_key_of(FileSystem& files, const Folders& folders, const std::optional<KeySet>& ring) {
+    if (ring && ring->is_closed()) return ring->server();
+    const auto fresh = ANEL_TRY(new_key_pair());
+    auto server = server_certificate(files, folders, {fresh.shown, fresh.secret, {}});
+    if (server) return server->public_key;
+    if (ring) server.error().hint = "run the command on a machine that has the ring's secret key";
+    return forward_error(server);
+}
+
+Result<int> make_key(FileSystem& files, const KeyOptions& options) {
+    auto certificate = ANEL_TRY(make_certificate(options));
+    const Certificate shown{certificate.public_key, {}, certificate.metadata};
+    auto folders = ANEL_TRY(open_data_folder(options.data, std::nullopt));
+    folders.anel = ANEL_TRY(make_folder(files, folders, folders.data.get(), ledger_folder));
+    auto ring = ANEL_TRY(ring_keys_of(folders));
+    if (ring) ring = ANEL_TRY(with_waiting_changes(folders, *ring));
+    certificate.metadata["server"] = ANEL_TRY(server_key_of(files, folders, ring));
+    const bool is_first = ring ? !ring->is_closed() : ANEL_TRY(client_files(folders)).empty();
+
+    const auto path = options.out.empty() ? options.name + ".key_secret" : options.out;
+    const bool prints = path == "-";
+    if (!prints) ANEL_TRY(write_for_client(files, path, certificate));
+    const auto into_folder = [&](bool is_new) -> Result<SharedKeys> {
+        if (!is_new) return name_is_taken(options.name);
+        return SharedKeys{};
+    };
+    const auto added = ring ? let_into_ring(files, folders, *ring, options.name, certificate)
+                            : let_in(files, folders, options.name, shown).and_then(into_folder);
+    if (!added && added.error().code != ErrorCode::unreachable) {
+        const AsCaller caller;
+        if (!prints) ::unlink(reachable(path).c_str());
+        return tl::unexpected{added.error()};
+    }
+    if (prints) fmt::print("{}", text_of(certificate));
+    else fmt::print("{}: give this file to the client, which passes it with --key or ANEL_KEY\n", path);
+    if (!added) return tl::unexpected{added.error()};
+    std::FILE* to = prints ? stderr : stdout;
+    if (is_first) fmt::print(to, "This is the first key: from now on the ring serves only clients with a key.\n");
+    if (ring) tell_holders(to, *added);
+    if (!is_named(folders.anel.get(), "ledger").value_or(true)) {
+        fmt::print(to,
+                   "There is no ledger in {} yet. The key will apply to the ring that starts there, unless that is "
+                   "one on several machines that has had keys.\n",
+                   options.data);
+    }
+    return exit_success;
+}
+
+Result<int> list_keys(const Folders& folders, const KeyOptions& options) {
+    const auto files = ANEL_TRY(client_files(folders));
+    int exit_code = exit_success;
+    auto list = nlohmann::json::array();
+    for (const auto& file : files) {
+        const auto& name = file.name;
+        if (!file.rights) {
+            exit_code =
+                fail("key", fmt::format("{} is not let in: {}", name, file.rights.error().message()), exit_incomplete);
+            continue;
+        }
+        const auto& [ids, push, read, rate] = *file.rights;
+        const auto* may = !push ? "read" : read ? "push, read" : "push";
+        const auto limit = rate == 0 ? "" : fmt::format("; {} bytes per second at each node", rate);
+        if (!options.json) fmt::print("{}: may {} as {}{}\n", name, may, fmt::join(ids, ", "), limit);
+        list.push_back({{"name", name}, {"ids", ids}, {"push", push}, {"read", read}, {"rate", rate}});
+    }
+    if (const auto waiting = key_changes(folders); waiting && !waiting->empty()) {
+        exit_code =
+            fail("key", fmt::format("{} changes have not reached the ring yet", waiting->size()), exit_incomplete);
+    }
+    if (options.json) print_json({{"keys", list}});
+    else if (files.empty())
+        fmt::print("{}\n", keys_are_needed(folders).value_or(true) ? nobody_has_a_key
+                                                                   : "no client has a key: the ring serves everybody");
+    return exit_code;
+}
+
+auto is_the_last(const std::string& name) {
+    return refusal(fmt::format("{} has the last key, and without any the ring serves everybody", name),
+                   "make another one first, or pass --open");
+}
+
+auto has_no_key(const std::string& name) {
+    return refusal(fmt::format("{} has no key; anel key list lists the clients that have one", name));
+}
+
+/// @param ring  as the folder's node has last seen it, so a removal that still waits can be asked for again
+Result<int> remove_from_ring(FileSystem& files, const Folders& folders, const KeySet& ring, const KeyOptions& options) {
+    auto left = ANEL_TRY(with_waiting_changes(folders, ring));
+    KeySet change{.removed = {ring.key_of(options.name), left.key_of(options.name)}};
+    change.removed.erase("");
+    if (change.removed.empty() || options.name == closing_entry) return has_no_key(options.name);
+    left.merge(change);
+    const auto closing = left.key_of(closing_entry);
+    if (left.entries.size() == left.entries.count(closing) && ANEL_TRY(secret_client_files()).empty()) {
+        if (!options.open) return is_the_last(options.name);
+        if (!closing.empty()) change.removed.insert(closing);
+    }
+    const auto keys = ANEL_TRY(change_ring_keys(files, folders, change));
+    tell_holders(stdout, keys);
+    return exit_success;
+}
+
+Result<int> remove_key(FileSystem& files, const Folders& folders, const KeyOptions& options) {
+    const auto all = ANEL_TRY(client_files(folders));
+    // A file that was put there by hand may have any name, and its key has to be revocable, too.
+    if (std::ranges::count(all, options.name, &ClientFile::name) == 0) ANEL_TRY(check_client_name(options.name));
+    for (const auto& file : all) {
+        if (!file.is_secret || file.name != options.name || !file.rights) continue;
+        return refusal(fmt::format("{} is a secret: empty the file that it is made from", file.path.string()));
+    }
+    if (const auto ring = ANEL_TRY(ring_keys_of(folders))) return remove_from_ring(files, folders, *ring, options);
+    const bool is_last = all.size() == 1 && all.front().name == options.name && !all.front().is_secret;
+    if (is_last && !options.open) return is_the_last(options.name);
+    const bool removed = ANEL_TRY(shut_out(files, folders, options.name));
+    if (!removed) return has_no_key(options.name);
+    if (is_last) ANEL_TRY(let_everybody_in(files, folders));
+    const auto gone = std::ranges::find(all, options.name, &ClientFile::name);
+    const auto left = ANEL_TRY(client_files(folders));
+    for (const auto& file : left) {
+        if (!file.rights || gone == all.end() || file.key != gone->key) continue;
+        return fail("key",
+                    fmt::format("{} is still let in, because {} has the same key: remove that, too", options.name,
+                                file.path.string()),
+                    exit_incomplete);
+    }
+    return exit_success;
+}
+
+/// @return the exit code
+Result<int> do_action(KeyOptions options) {
+    FileSystem files;
+    if (options.action == "list" && options.data.empty()) std::swap(options.name, options.data);  // list has no name
+    if (options.data.empty()) {
+        options.data = default_data_folder();
+        // A key that was made in the wrong folder would seem to close a ring that stays open.
+        if (std::error_code ignored; options.data == "." && !std::filesystem::exists(ledger_folder, ignored))
+            return refusal("this folder has no ledger",
+                           "name the ring's data folder after the other arguments, or in ANEL_DATA");
+    }
+    if ((options.action == "list") != options.name.empty()) {
+        return refusal("new and remove take the NAME of a client, and list takes none");
+    }
+    if (options.json && options.action != "list") return refusal("--json is only for anel key list");
+    if (options.action == "new") return make_key(files, options);
+    const auto folders = ANEL_TRY(open_key_folders(options.data));
+    return options.action == "list" ? list_keys(folders, options) : remove_key(files, folders, options);
+}
+
+int run(const KeyOptions& options) {
+    const auto exit_code = do_action(options);
+    return exit_code ? *exit_code : fail("key", exit_code.error());
+}
+
+}  // namespace
+
+std::vector<std::string> clients_in(const std::filesystem::path& data) {
+    return open_key_folders(data).and_then(clients_let_in).value_or(std::vector<std::string>{});
+}
+
+void print_restored_keys(const std::filesystem::path& data) {
+    const auto folders = open_key_folders(data);
+    if (!folders) return;
+    fmt::print("The copy has the keys of the time when it was made. Repeat each anel key new and remove since then:\n");
+    if (const auto listed = list_keys(*folders, {}); !listed) fail("key", listed.error());
+}
+
+Command key_command() {
+    auto options = std::make_shared<KeyOptions>();
+    Command command{"key", "Create, list and revoke the keys of clients", [options] { return run(*options); }};
+    auto& action = command.add("action", &options->action, "What to do");
+    action.required = true;
+    action.one_of = {"new", "list", "remove"};
+    command.add("name", &options->name, "new, remove: the client: letters, digits, '.', '_' and '-'", "NAME");
+    add_folder_argument(command, options->data);
+    command.add("--ids", &options->ids,
+                "new: comma-separated client ids that it may use; a * may end one after a / (default: NAME, NAME/*)",
+                "LIST");
+    command.add("--rights", &options->rights, "new: push (messages), read (the output), or both (the default)", "LIST");
+    command.add("--rate", &options->rate, "new: bytes per second that it may push at each node (default: no limit)",
+                "BYTES");
+    command.add("--out", &options->out, "new: the file for the client, or - to print it (default: NAME.key_secret)",
+                "FILE");
+    command.add("--open", &options->open, "remove: allow removing the last key, after which the ring serves everybody");
+    command.add("--json", &options->json, "list: print JSON");
+    command.footer =
+        "Once any client has a key, nodes serve only clients with a key. Nodes need no restart.\n"
+        "`new` writes NAME.key_secret into the current folder; that file is all the client needs.\n"
+        "On several machines, run it on any one whose node runs. It waits until no node serves by older keys.\n"
+        "Exit code: 0 done, 1 not done yet, a file cannot be used or a removed key has a copy,\n"
+        "2 usage (nothing was done).\n\n"
+        "Example:\n  anel key new alice shared_data\n"
+        "  anel send --key alice.key_secret \"hello, ring\"";
+    return command;
+}
+
+}  // namespace anel::command

@@ -1,0 +1,102 @@
+// How `anel key` changes the keys of a ring on several machines: through the node of its folder, which has the
+// connection to the servers.
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <chrono>
+#include <cstdio>
+#include <set>
+#include <thread>
+#include <utility>
+
+#include "ring/ledger/register_files.hpp"
+#include "ring/tools/key/key.hpp"
+
+namespace anel::command {
+namespace {
+
+/// Servers may need 19 s to elect a leader.
+constexpr std::chrono::seconds servers_timeout{25};
+constexpr std::chrono::seconds key_waits_quietly{3};
+constexpr std::chrono::milliseconds key_poll_interval{20};
+
+/// Calls `awaited` until it returns an empty text, and prints that text once if the wait is long.
+/// @return what is still awaited
+template <class Awaited>
+Result<std::string> wait_for_keys(std::chrono::seconds timeout, Awaited awaited) {
+    const auto begun = std::chrono::steady_clock::now();
+    for (bool told = false;; std::this_thread::sleep_for(key_poll_interval)) {
+        auto what = ANEL_TRY(awaited());
+        const auto waited = std::chrono::steady_clock::now() - begun;
+        if (what.empty() || waited > timeout) return what;
+        if (waited > key_waits_quietly && !std::exchange(told, true))
+            fmt::print(stderr, "anel key: waiting for {}\n", what);
+    }
+}
+
+Result<void> wait_until_passed_on(const Folders& folders, const std::string& name) {
+    const auto folder = folders.path.string();
+    if (!RegisterFiles::has_node(folders.path)) {
+        return failure(ErrorCode::unreachable,
+                       fmt::format("no node runs on {}. It passes the change on when it starts; if that is too late, "
+                                   "run the command on a machine whose node runs",
+                                   folder));
+    }
+    const auto left = ANEL_TRY(wait_for_keys(servers_timeout, [&] {
+        return key_changes(folders).map(
+            [&](const auto& changes) { return std::string{changes.contains(name) ? "the servers" : ""}; });
+    }));
+    if (left.empty()) return {};
+    return failure(ErrorCode::unreachable,
+                   fmt::format("the node of {} has not reached the servers. It passes the change on when it does; if "
+                               "only this machine is cut off, run the command on another one",
+                               folder));
+}
+
+Result<SharedKeys> wait_for_all_nodes(const Folders& folders) {
+    const auto read = [&] {
+        return read_shared_keys(folders).map([](auto got) { return got.value_or(SharedKeys{}); });
+    };
+    auto keys = ANEL_TRY(read());
+    const auto version = keys.version;
+    std::set<std::uint64_t> behind;
+    const auto refresh = [&]() -> Result<std::string> {
+        keys = ANEL_TRY(read());
+        behind.clear();
+        for (const auto& [index, holder] : keys.nodes) {
+            if (holder.version < version) behind.insert(holder.node);
+        }
+        if (behind.empty()) return "";
+        return fmt::format("node {}; a node that is dead or cut off serves nobody after {} s", fmt::join(behind, ", "),
+                           keys_hold_for.count());
+    };
+    if (ANEL_TRY(wait_for_keys(keys_hold_for + servers_timeout, refresh)).empty()) return keys;
+    return failure(ErrorCode::unreachable,
+                   fmt::format("the servers have the change, but this machine has not heard that node {} has it, too",
+                               fmt::join(behind, ", ")),
+                   "see anel status");
+}
+
+}  // namespace
+
+Result<KeySet> with_waiting_changes(const Folders& folders, KeySet set) {
+    const auto changes = ANEL_TRY(key_changes(folders));
+    for (const auto& [name, change] : changes) set.merge(change);
+    return set;
+}
+
+Result<SharedKeys> change_ring_keys(FileSystem& files, const Folders& folders, const KeySet& change) {
+    const auto name = add_key_change(files, folders, change);
+    if (!name) {
+        return failure(name.error().code,
+                       fmt::format("{} cannot take the change ({})", folders.path.string(), name.error().message()),
+                       "run the command on another machine");
+    }
+    return wait_until_passed_on(folders, *name)
+        .and_then([&] { return wait_for_all_nodes(folders); })
+        .map_error([](const Error& error) {
+            return Error{ErrorCode::unreachable, "not done yet: " + error.message()};
+        });
+}
+
+}  // namespace anel::command

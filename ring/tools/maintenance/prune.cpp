@@ -1,0 +1,148 @@
+// `anel prune`: retention by hand.
+#include "ring/services/retention/prune.hpp"
+
+#include <fmt/format.h>
+
+#include <chrono>
+
+#include "common/reading/source.hpp"
+#include "ring/node/settings/ledger_settings.hpp"
+#include "ring/os/clock.hpp"
+#include "ring/os/folder_lock.hpp"
+#include "ring/services/reading/folder_reader.hpp"
+#include "ring/tools/cli/commands.hpp"
+#include "ring/tools/cli/print_json.hpp"
+
+namespace anel::command {
+namespace {
+
+struct PruneFlags {
+    std::string folder = default_data_folder();
+    std::string bytes;
+    std::string days;
+    bool dry_run = false;
+    bool json = false;
+
+    [[nodiscard]] bool has_limits() const { return !bytes.empty() || !days.empty(); }
+};
+
+/// The ledger's limits count only if no flag is given: otherwise its other limit would remove more than the flag asks for.
+Result<RetentionLimits> retention_limits_of(const PruneFlags& flags) {
+    Values given;
+    if (!flags.bytes.empty()) given["retention_bytes"] = flags.bytes;
+    if (!flags.days.empty()) given["retention_days"] = flags.days;
+    auto settings = ANEL_TRY(with_values({}, {"flag", given}));
+    if (given.empty()) {
+        FileSystem files;
+        const auto ledger = ANEL_TRY(open_to_read(files, flags.folder));
+        settings = ANEL_TRY(read_settings(files, ledger.folders));
+    }
+    if (settings.retention.any()) return settings.retention;
+    return failure(ErrorCode::bad_configuration, "no limit is set", "give --retention-bytes or --retention-days");
+}
+
+Result<PruneReport> prune_by_hand(const PruneFlags& flags, RetentionLimits limits) {
+    using namespace std::chrono_literals;
+    const PruneOptions options{.limits = limits, .now_us = moment_now().wall_us, .dry_run = flags.dry_run, .pause = [] {
+                                   sleep_for(10ms);
+                                   return true;
+                               }};
+    const auto locked = ANEL_TRY(open_folder_to_read(flags.folder));
+    ANEL_TRY(share_folder_lock(locked.data.get(), locked));
+    FileSystem files;
+    // A file that was rotated just now, by `anel rotate` for example, gets its checkpoint a moment later.
+    const PruneOptions trial{.limits = options.limits, .now_us = options.now_us, .dry_run = true};
+    for (const auto until = steady_now() + 2s; steady_now() < until; sleep_for(20ms)) {
+        if (ANEL_TRY(prune(files, flags.folder, trial)).obstacle != PruneReport::Obstacle::checkpoint) break;
+    }
+    return prune(files, flags.folder, options);
+}
+
+/// Empty: the folder is within its limits.
+std::string obstacle_text(const PruneReport& report, RetentionLimits limits) {
+    switch (report.obstacle) {
+        case PruneReport::Obstacle::none: break;
+        case PruneReport::Obstacle::reader: return report.held_text();
+        case PruneReport::Obstacle::oversized: return report.oversized_text(limits.bytes);
+        case PruneReport::Obstacle::checkpoint:
+            return fmt::format(
+                "{} stays until a checkpoint has passed it: run this again when the ring has rotated "
+                "the next file",
+                rotated_name(report.oldest));
+        case PruneReport::Obstacle::compression:
+            return "files wait to be compressed, and may fit then: run this again when a node has done that, or see in "
+                   "anel status why it cannot";
+        case PruneReport::Obstacle::not_rotated:
+            return "output.txt alone is beyond the limit, and only rotated files are removed: run anel rotate, and "
+                   "then this again";
+    }
+    return {};
+}
+
+/// The age of the oldest message that stays, in whole days; 0: there is none, or it cannot be read.
+std::uint64_t oldest_age_days(const std::string& folder, const PruneReport& report) {
+    FolderReader reader{folder};
+    const auto bounds = reader.find({});
+    if (!bounds) return 0;
+    const auto first =
+        report.removed.empty() ? bounds->oldest : std::max(bounds->oldest, report.removed.back().last.next());
+    const auto round = reader.round_of(first).value_or(std::nullopt);
+    const auto age_s = round ? std::max<WallTime>(0, moment_now().wall_us - round->wall_us) / 1'000'000 : 0;
+    return static_cast<std::uint64_t>(age_s) / seconds_of_day;
+}
+
+int run_prune(const PruneFlags& flags) {
+    const auto limits = retention_limits_of(flags);
+    if (!limits) return fail("prune", limits.error());
+    const auto report = prune_by_hand(flags, flags.has_limits() ? *limits : RetentionLimits{});
+    if (!report) return fail("prune", report.error());
+    const auto obstacle = obstacle_text(*report, *limits);
+    const auto age = oldest_age_days(flags.folder, *report);
+    auto removed = nlohmann::json::array();
+    for (const auto& [number, bytes, first, last] : report->removed) {
+        const auto name = rotated_name(number);
+        removed.push_back(
+            {{"file", name}, {"bytes", bytes}, {"first_sequence", first.value}, {"last_sequence", last.value}});
+        if (flags.json) continue;
+        fmt::print("{} {}: {} bytes, {}\n", flags.dry_run ? "would remove" : "removed", name, bytes,
+                   first <= last ? sequences_text(first, last) : "no messages");
+    }
+    if (flags.json) {
+        print_json({{"removed", removed},
+                    {"retained_bytes", report->retained_bytes},
+                    {"oldest_age_days", age},
+                    {"within_limits", obstacle.empty()}});
+    } else {
+        fmt::print("{} bytes {} retained\n", report->retained_bytes, flags.dry_run ? "would be" : "are");
+    }
+    if (obstacle.empty() && limits->days != 0 && age > 2 * limits->days) {
+        fmt::print(
+            stderr,
+            "anel prune: the oldest message that stays is {} days old, not {}: only whole files go, and the time "
+            "from one file to the next counts as a day at most. For a new file each day, run anel settings "
+            "--output-seconds 1d\n",
+            age, limits->days);
+    }
+    return obstacle.empty() ? exit_success : fail("prune", obstacle, exit_incomplete);
+}
+
+}  // namespace
+
+Command prune_command() {
+    auto flags = std::make_shared<PruneFlags>();
+    Command command{"prune", "Remove the oldest rotated files of the output", [flags] { return run_prune(*flags); }};
+    add_folder_argument(command, flags->folder);
+    command.add("--retention-bytes", &flags->bytes, "Retain at most this much output and index, such as 20G", "BYTES");
+    command.add("--retention-days", &flags->days, "Retain the files of the last N days that have messages", "N");
+    command.add("--dry-run", &flags->dry_run, "Only say what would be removed");
+    command.add("--json", &flags->json, "Print the report as JSON");
+    command.footer =
+        "The ring may be running. Only whole rotated files are removed, and none that a named reader has not read.\n"
+        "If neither limit is given, those of the ledger count (anel settings).\n"
+        "Exit code: 0 the folder is within the limits, 1 it is not, because of a reader for example, or a file cannot\n"
+        "be removed, 2 usage, or there is no ledger.\n\n"
+        "Example:\n  anel prune shared_data --retention-days 30 --dry-run";
+    return command;
+}
+
+}  // namespace anel::command

@@ -1,0 +1,82 @@
+// `anel reader`: shows and removes the named readers of a data folder.
+#include "ring/services/reading/reader_names.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "common/reading/named_reader.hpp"
+#include "ring/services/reading/durable_rounds.hpp"
+#include "ring/tools/cli/commands.hpp"
+#include "ring/tools/cli/print_json.hpp"
+
+namespace anel::command {
+namespace {
+
+struct ReaderFlags {
+    std::string action;
+    std::string name;
+    std::string data;
+    bool json = false;
+};
+
+Result<void> print_readers(FileSystem& files, OpenedLedger opened, const ReaderFlags& flags) {
+    const auto readers = ANEL_TRY(list_readers(files, opened.folders));
+    DurableRounds rounds{files, std::move(opened)};
+    ANEL_TRY(rounds.refresh());
+    auto list = nlohmann::json::array();
+    std::size_t width = 6;
+    for (const auto& reader : readers) width = std::max(width, reader.name.size());
+    constexpr std::string_view row = "{:<{}}  {:>12}  {:>12}  {}\n";
+    if (!flags.json) fmt::print(row, "READER", width, "SEQUENCE", "BEHIND", "KEY");
+    for (const auto& reader : readers) {
+        const auto& [name, committed_to, key] = reader;
+        const auto behind = reader.behind(rounds.last_sequence());
+        list.push_back({{"name", name}, {"sequence", committed_to.value}, {"behind", behind}, {"key", nullptr}});
+        if (!key.empty()) list.back()["key"] = key;
+        if (!flags.json) fmt::print(row, name, width, committed_to.value, behind, key.empty() ? "-" : key);
+    }
+    if (flags.json) print_json({{"readers", list}});
+    return {};
+}
+
+Result<void> do_reader_action(ReaderFlags flags) {
+    if (flags.action == "list" && flags.data.empty()) std::swap(flags.name, flags.data);  // list has no name
+    if (flags.data.empty()) flags.data = default_data_folder();
+    if ((flags.action == "list") != flags.name.empty()) {
+        return failure(ErrorCode::bad_configuration, "remove takes the NAME of a reader, and list takes none");
+    }
+    if (flags.json && flags.action != "list")
+        return failure(ErrorCode::bad_configuration, "--json is only for anel reader list");
+    FileSystem files;
+    auto opened = ANEL_TRY(open_to_read(files, flags.data));
+    if (flags.action == "list") return print_readers(files, std::move(opened), flags);
+    if (check_reader_name(flags.name) && ANEL_TRY(remove_reader(files, opened.folders, flags.name))) return {};
+    return failure(
+        ErrorCode::bad_configuration,
+        fmt::format("{} has no reader '{}'; anel reader list shows those that it has", flags.data, flags.name));
+}
+
+}  // namespace
+
+Command reader_command() {
+    auto flags = std::make_shared<ReaderFlags>();
+    Command command{"reader", "List and remove the named readers of a data folder", [flags] {
+                        const auto done = do_reader_action(*flags);
+                        return done ? exit_success : fail("reader", done.error());
+                    }};
+    auto& action = command.add("action", &flags->action, "What to do");
+    action.required = true;
+    action.one_of = {"list", "remove"};
+    command.add("name", &flags->name, "remove: the reader", "NAME");
+    add_folder_argument(command, flags->data);
+    command.add("--json", &flags->json, "list: print JSON");
+    command.footer =
+        "anel read and anel watch make a name with --reader. SEQUENCE is the last message that it has handled, and\n"
+        "retention removes no later one. After remove it may; a reader that still runs under that name is refused.\n"
+        "Exit code: 0 done, 1 a file cannot be read or removed, 2 usage, or there is no such reader or ledger.\n\n"
+        "Example:\n  anel reader list shared_data";
+    return command;
+}
+
+}  // namespace anel::command

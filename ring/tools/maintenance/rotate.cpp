@@ -1,0 +1,62 @@
+// `anel rotate`: rotates output.txt now. It begins and ends a session under a client id that is reserved for this.
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "anel/client.hpp"
+#include "common/client_protocol.hpp"
+#include "common/random_number.hpp"
+#include "ring/tools/cli/commands.hpp"
+
+namespace anel::command {
+namespace {
+
+struct RotateOptions {
+    std::string nodes;
+    std::string key_file;
+    double timeout_s = 30;
+};
+
+int run(const RotateOptions& options) {
+    auto nodes = nodes_of(options.nodes);
+    if (!nodes) return fail("rotate", nodes.error());
+    client::Options wanted{.nodes = std::move(*nodes),
+                           .client_id = fmt::format("{}{:016x}", rotate_prefix, random_number())};
+    if (!options.key_file.empty()) wanted.key_file = options.key_file;
+    const auto started = client::Client::start(std::move(wanted));
+    if (!started) return fail("rotate", started.error().text, exit_usage);
+    // A client says bye only after its welcome, and that comes when the round of its hello is durable.
+    const std::chrono::duration<double> timeout{std::clamp(options.timeout_s, 0.0, 1e9)};
+    if ((*started)->close(std::chrono::ceil<std::chrono::milliseconds>(timeout), client::OnClose::end_session)) {
+        return exit_success;
+    }
+    const auto error =
+        (*started)->last_error().value_or(client::ClientError{client::Code::timeout, "no answer in time"});
+    const auto why = to_text(error);
+    if (error.code == client::Code::wrong_name || (error.code == client::Code::handshake && options.key_file.empty())) {
+        return fail("rotate",
+                    fmt::format("{}. Rotating needs a key for the client ids {}*: make one with anel key new rotate, "
+                                "and pass it with --key",
+                                why, rotate_prefix),
+                    exit_incomplete);
+    }
+    return fail("rotate", fmt::format("{}; output.txt may not be rotated", why), exit_incomplete);
+}
+
+}  // namespace
+
+Command rotate_command() {
+    auto options = std::make_shared<RotateOptions>();
+    Command command{"rotate", "Rotate output.txt now, and continue in a new file", [options] { return run(*options); }};
+    add_nodes_option(command, options->nodes);
+    add_key_option(command, options->key_file);
+    add_timeout_option(command, options->timeout_s, "Give up after waiting this long for the ring");
+    command.footer =
+        "Afterwards every message that was acked before is in a rotated file, such as output.000001.txt.\n"
+        "An empty output.txt stays as it is. If clients need keys, use the one from: anel key new rotate\n\n"
+        "Exit code: 0 done and durable, 1 refused, or no answer in time (it is safe to run it again), 2 usage.\n\n"
+        "Example:\n  anel rotate && anel export shared_data rows";
+    return command;
+}
+
+}  // namespace anel::command

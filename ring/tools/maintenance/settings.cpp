@@ -1,0 +1,150 @@
+// `anel settings`: shows and changes how a ledger rotates, retains and compresses its output.
+#include <fmt/format.h>
+
+#include "ring/ledger/check_start.hpp"
+#include "ring/ledger/markers.hpp"
+#include "ring/ledger/register_files.hpp"
+#include "ring/node/settings/ledger_settings.hpp"
+#include "ring/os/clock.hpp"
+#include "ring/os/folder_lock.hpp"
+#include "ring/services/reading/opened_ledger.hpp"
+#include "ring/services/retention/prune.hpp"
+#include "ring/services/status/settings_json.hpp"
+#include "ring/tools/cli/commands.hpp"
+#include "ring/tools/cli/print_json.hpp"
+
+namespace anel::command {
+namespace {
+
+struct SettingsFlags {
+    std::string folder = default_data_folder();
+    Values values;
+    bool yes = false;
+    bool json = false;
+};
+
+/// What the command has found and done.
+struct SettingsChange {
+    OutputFormat format = OutputFormat::classic;
+    OutputSettings before{};
+    OutputSettings after{};  ///< the same, if nothing was stored
+    DueText due{};           ///< what the new limits remove at most; nothing if they are no lower
+    bool is_replica = false;
+    bool has_old_node = false;  ///< one of release 1.0 runs on the folder
+    std::string needs_yes{};    ///< why nothing was stored; empty: it was, or there was nothing to store
+
+    [[nodiscard]] bool changes_rotation() const { return after.rotation_in_force() != before.rotation_in_force(); }
+    [[nodiscard]] bool needs_restart() const { return changes_rotation() && (is_replica || has_old_node); }
+};
+
+bool is_lower(std::uint64_t limit, std::uint64_t before) { return limit != 0 && (before == 0 || limit < before); }
+
+/// Whether the new settings may remove what the old ones retain.
+bool retains_less(const OutputSettings& wanted, const OutputSettings& old) {
+    const bool stops_compressing = old.compress != Compress::off && wanted.compress == Compress::off;
+    return is_lower(wanted.retention.bytes, old.retention.bytes) ||
+           is_lower(wanted.retention.days, old.retention.days) || (stops_compressing && wanted.retention.bytes != 0);
+}
+
+std::string text_of(const DueText& due) {
+    const auto adopted = fmt::format(" and {} bytes of adopted text", due.unnumbered_bytes);
+    return fmt::format("up to {} messages{}", due.messages, due.unnumbered_bytes > 0 ? adopted : "");
+}
+
+/// Why a change needs --yes; empty: it does not.
+std::string risk_of(const SettingsChange& change, const OutputSettings& wanted) {
+    if (change.due.any()) {
+        return fmt::format("these limits would remove {} now: if that is what you want, add --yes",
+                           text_of(change.due));
+    }
+    if (!change.has_old_node || !is_lower(wanted.retention.bytes, change.before.retention.bytes)) return {};
+    return "a node of release 1.0 is running, which may let output.txt outgrow this limit and then remove all of it: "
+           "upgrade or stop that node first, or add --yes and restart it at once";
+}
+
+Result<SettingsChange> change_settings(const SettingsFlags& flags) {
+    FileSystem files;
+    const auto ledger = ANEL_TRY(open_to_read(files, flags.folder));
+    const auto& folders = ledger.folders;
+    Descriptor lock;
+    if (!flags.values.empty()) {
+        ANEL_TRY(share_folder_lock(folders.data.get(), folders));
+        lock = ANEL_TRY(lock_settings(files, folders));
+    }
+    SettingsChange change{.format = ledger.file.identity().format, .is_replica = ANEL_TRY(is_replica(folders))};
+    change.has_old_node = RegisterFiles::has_node_of_1_0(flags.folder);
+    change.after = change.before = ANEL_TRY(read_settings(files, folders));
+    const auto wanted = ANEL_TRY(with_values(change.before, {"flag", flags.values}));
+    if (retains_less(wanted, change.before)) {
+        change.due = ANEL_TRY(count_due(files, flags.folder, wanted.retention, moment_now().wall_us));
+    }
+    if (!flags.yes) change.needs_yes = risk_of(change, wanted);
+    if (wanted == change.before || !change.needs_yes.empty()) return change;
+    change.after = wanted;
+    if (change.due.any() && wanted.retention.bytes != 0) {
+        ANEL_TRY(allow_removal(files, folders, change.due.last_file, wanted.retention.bytes));
+    }
+    if (change.is_replica && change.changes_rotation()) ANEL_TRY(put_marker(files, folders, Marker::new_rotation));
+    ANEL_TRY(replace_settings(files, folders, wanted));
+    return change;
+}
+
+void print_change(const SettingsChange& change) {
+    const bool is_changed = change.after != change.before;
+    if (is_changed) fmt::print("before: {}\n", summary_of(change.format, change.before));
+    fmt::print("output: {}\n", summary_of(change.format, change.after));
+    if (!is_changed) return;
+    if (change.due.any()) fmt::print("retention removes {} now\n", text_of(change.due));
+    if (const auto limit = change.after.retention.bytes; limit != 0 && change.after.rotation.bytes > limit / 2) {
+        fmt::print("only whole files go, so far less than the limit may stay: lower --output-bytes\n");
+    }
+    if (change.is_replica) fmt::print("retention and compression hold for this machine's folder only\n");
+    if (!change.needs_restart()) return;
+    fmt::print("restart the nodes one by one, {}so that they use the new rotation\n",
+               change.is_replica ? "the one of this folder first, " : "");
+}
+
+int run(const SettingsFlags& flags) {
+    const auto change = change_settings(flags);
+    if (!change) return fail("settings", change.error());
+    if (flags.json) {
+        auto json = settings_json<nlohmann::json>(change->format, change->after);
+        json["changed"] = change->after != change->before;
+        json["messages_due"] = change->due.messages;
+        json["adopted_bytes_due"] = change->due.unnumbered_bytes;
+        json["needs_restart"] = change->needs_restart();
+        print_json(json);
+    } else {
+        print_change(*change);
+    }
+    if (change->needs_yes.empty()) return exit_success;
+    return fail("settings", "nothing was changed, because " + change->needs_yes, exit_incomplete);
+}
+
+}  // namespace
+
+Command settings_command() {
+    auto flags = std::make_shared<SettingsFlags>();
+    Command command{"settings", "Show or change how the output is rotated, retained and compressed",
+                    [flags] { return run(*flags); }};
+    add_folder_argument(command, flags->folder);
+    for (const auto& setting : setting_table()) {
+        if (setting.scope != Setting::Scope::ledger) continue;
+        const std::function<void(const std::string&)> take = [flags, &setting](const std::string& value) {
+            flags->values[setting.name] = value;
+        };
+        command.add(flag_of(setting.name), take, fmt::format("{}: {}", setting.help, setting.allowed), "VALUE");
+    }
+    command.add("--yes", &flags->yes, "Change the limits even if messages are removed at once");
+    command.add("--json", &flags->json, "Print the settings in force as JSON");
+    command.footer =
+        "The ledger stores these settings, and all nodes go by them. Running nodes follow them within seconds.\n"
+        "On several machines a new rotation needs their restart. The format never changes.\n"
+        "Exit code: 0 shown or changed, 1 not changed: it needs --yes, or the file cannot be written, 2 usage, or "
+        "there\n"
+        "is no ledger.\n\n"
+        "Example:\n  anel settings shared_data --retention-bytes 20G --retention-days 30d --compress zstd";
+    return command;
+}
+
+}  // namespace anel::command

@@ -1,0 +1,139 @@
+// `anel verify`: audits the whole ledger against the output, and both against signed heads; or checks a proof.
+#include <fmt/format.h>
+
+#include <filesystem>
+
+#include "ring/os/privilege.hpp"
+#include "ring/services/inspect/audit.hpp"
+#include "ring/tools/cli/commands.hpp"
+#include "ring/tools/cli/moved_folder.hpp"
+#include "ring/tools/cli/progress_line.hpp"
+#include "ring/tools/cli/report_json.hpp"
+#include "ring/tools/signing/verify_signed.hpp"
+
+namespace anel::command {
+namespace {
+
+constexpr int exit_differs = 1;
+
+struct VerifyFlags {
+    std::string folder;
+    std::optional<std::string> public_key;  ///< an empty one, from a variable that is not set, must not pass for none
+    std::string heads;
+    std::string proof;
+    std::optional<std::string> from;
+    bool journal = false;
+    bool quiet = false;
+    bool json = false;
+};
+
+nlohmann::json report_as_json(const AuditReport& report) {
+    return {{"clean", !report.difference},
+            {"difference", json_of(report.difference)},
+            {"findings", json_of(report.findings)},
+            {"last_round", report.last_round.value},
+            {"last_sequence", report.last_sequence.value},
+            {"output_bytes", report.output_bytes},
+            {"files", report.files},
+            {"archives", report.archives},
+            {"archives_without_seek_table", report.slow_archives},
+            {"removed_files", report.removed_files},
+            {"removed_bytes", report.removed_bytes},
+            {"exact_from", report.exact_from},
+            {"checked_from", report.checked_from},
+            {"adopted_bytes", report.adopted_bytes},
+            {"segments", report.segments},
+            {"rounds", report.rounds},
+            {"messages", report.messages},
+            {"first_round", report.first_round.value},
+            {"checkpoint", json_of(report.checkpoint)},
+            {"filler_lines", report.filler_lines},
+            {"filler_bytes", report.filler_bytes},
+            {"sessions", report.sessions},
+            {"counted_rounds", report.counted_rounds},
+            {"backup", report.is_backup},
+            {"last_round_pending", report.last_round_pending}};
+}
+
+/// @param key  none: only the ledger's own checksums are checked
+int verify_folder(const VerifyFlags& flags, const std::optional<signing::PublicKey>& key) {
+    const auto folder = flags.folder.empty() ? default_data_folder() : flags.folder;
+    if (const auto entered = enter_data_folder(folder); !entered) return fail("verify", entered.error());
+    const auto scope = flags.journal ? AuditScope::journal : key ? AuditScope::all_of_any_copy : AuditScope::all;
+    auto report = audit(folder, scope, ProgressLine{"verify"}.callback());
+    // The heads say that there was a ledger, so a folder without one has lost all that they cover.
+    if (std::error_code ignored; key && !report && report.error().code == ErrorCode::folder_unusable &&
+                                 std::filesystem::is_directory(reachable(folder), ignored)) {
+        AuditReport lost;
+        lost.add({.text = report.error().message()});
+        lost.difference = report.error().message();
+        report = std::move(lost);
+    }
+    if (!report) return fail("verify", report.error().message(), exit_usage);
+    std::optional<signing::HeadsReport> of_heads;
+    if (key) {
+        auto audited = signing::audit_heads(folder, flags.heads, *key, ProgressLine{"verify"}.callback());
+        if (!audited) return fail("verify", "--heads " + audited.error().message(), exit_usage);
+        of_heads = std::move(*audited);
+        if (const auto difference = of_heads->difference()) report->difference = difference;
+    }
+    if (flags.json) {
+        auto json = report_as_json(*report);
+        if (of_heads) json["heads"] = heads_as_json(*of_heads);
+        print_json(json);
+    } else if (!flags.quiet) {
+        auto lines = describe(*report);
+        const auto more = of_heads ? signing::describe(*of_heads) : std::vector<std::string>{};
+        lines.insert(lines.end() - 1, more.begin(), more.end());  // the verdict stays the last line
+        for (const auto& line : lines) fmt::print("{}\n", line);
+    }
+    warn_if_moved("verify", folder);
+    if (report->difference) return fail("verify", *report->difference, exit_differs);
+    return exit_success;
+}
+
+int run(const VerifyFlags& flags) {
+    if (!flags.public_key) return verify_folder(flags, std::nullopt);
+    const auto key = public_key_from(*flags.public_key);
+    if (!key) return fail("verify", key.error());
+    if (!flags.heads.empty()) return verify_folder(flags, *key);
+    if (flags.proof.empty()) return fail("verify", "--public-key needs --heads or --proof", exit_usage);
+    const auto output = flags.json ? ProofOutput::json : flags.quiet ? ProofOutput::nothing : ProofOutput::text;
+    return flags.from ? verify_consistency(flags.proof, *flags.from, *key, output)
+                      : verify_proof(flags.proof, *key, output);
+}
+
+}  // namespace
+
+Command verify_command() {
+    auto flags = std::make_shared<VerifyFlags>();
+    Command command{"verify", "Audit the whole ledger against the output", [flags] { return run(*flags); }};
+    add_folder_argument(command, flags->folder);
+    command.add("--journal", &flags->journal, "Check only the part of the output that the journal still has");
+    command.add("--quiet", &flags->quiet, "Print only differences");
+    command.add("--json", &flags->json, "Print the report as JSON").excludes = {"--quiet"};
+    const std::function<void(const std::string&)> take_key = [flags](const std::string& key) {
+        flags->public_key = key;
+    };
+    command.add("--public-key", take_key, "The signer's public key, or a file with it", "KEY|FILE");
+    auto& heads =
+        command.add("--heads", &flags->heads, "Also check the messages against these heads of anel sign", "DIR");
+    heads.needs = "--public-key";
+    heads.excludes = {"--journal"};
+    auto& proof =
+        command.add("--proof", &flags->proof, "Only check this proof of anel prove, and print its message", "FILE");
+    proof.needs = "--public-key";
+    proof.excludes = {"folder", "--journal", "--heads"};
+    const std::function<void(const std::string&)> take_head = [flags](const std::string& head) { flags->from = head; };
+    command.add("--from", take_head, "The older head, for a proof of anel prove --from", "HEAD").needs = "--proof";
+    command.footer =
+        "It only reads, so the ring may be running. Checksums find accidents; only signed heads find forgeries.\n"
+        "Exit code: 0 everything matches, 1 something differs, 2 there is nothing to audit.\n\n"
+        "Examples:\n  anel verify shared_data\n"
+        "  anel verify shared_data --heads heads --public-key signing.key.pub\n"
+        "  anel verify --proof 42.tlog-proof --public-key signing.key.pub\n"
+        "  anel verify --proof since-held.proof --from held.head --public-key signing.key.pub";
+    return command;
+}
+
+}  // namespace anel::command

@@ -1,0 +1,61 @@
+// `anel mirror`: keeps a copy of the output in another folder.
+#include <fmt/format.h>
+
+#include "ring/tools/cli/commands.hpp"
+#include "ring/tools/mirror/mirror.hpp"
+
+namespace anel::command {
+namespace {
+
+constexpr std::chrono::milliseconds mirror_interval{100};
+/// The ring may start a little later than its mirror. We do not warn about that at first.
+constexpr int quiet_updates_max = 100;
+
+struct MirrorFlags {
+    std::string folder;
+    std::string target;
+};
+
+int run_mirror(const MirrorFlags& flags) {
+    catch_signals();
+    const auto warn = [](const std::string& text) { fmt::print(stderr, "anel mirror: {}\n", text); };
+    if (const auto usable = open_folder_to_read(flags.folder).and_then(check_not_newer); !usable)
+        return fail("mirror", usable.error());
+    const auto mirror = Mirror::open(flags.folder, flags.target, warn);
+    if (!mirror) return fail("mirror", mirror.error());
+    std::string last_error;
+    for (int updates = 1;; ++updates) {
+        const bool is_last = signalled();  // one more update after the signal brings the last acked messages
+        const auto done = (*mirror)->update();
+        if (is_last && done.value_or(false)) return exit_success;
+        if (is_last) return fail("mirror", done ? "stopped before the end" : done.error().text, exit_incomplete);
+        if (!done) {
+            if (const auto usable = (*mirror)->check_target(); !usable) return fail("mirror", usable.error());
+        }
+        const bool is_early = !done && done.error().fault == ReadFault::no_ledger && updates <= quiet_updates_max;
+        const auto error = done || is_early ? "" : done.error().text;
+        if (error != std::exchange(last_error, error) && !error.empty()) warn(error + "; still trying");
+        sleep_for(done.value_or(true) ? mirror_interval : mirror_interval / 20);
+    }
+}
+
+}  // namespace
+
+Command mirror_command() {
+    auto flags = std::make_shared<MirrorFlags>();
+    Command command{"mirror", "Keep a copy of the output in a folder that cannot hold a ledger",
+                    [flags] { return run_mirror(*flags); }};
+    command.add("folder", &flags->folder, "The data folder; it is only read", "FOLDER").required = true;
+    command.add("target", &flags->target, "Folder for the copy; it is made if it is missing", "TARGET").required = true;
+    command.footer =
+        "Runs until it is stopped, and may be killed at any moment. TARGET gets the files of the output, byte for "
+        "byte,\n"
+        "under the same names and never compressed, and loses those that retention removes. It has only text, so it "
+        "is\n"
+        "no backup. Text in TARGET that is not this ledger's is moved to TARGET/earlier.N.\n"
+        "Exit code: 0 stopped with everything copied, 1 stopped before that, 2 usage, or TARGET cannot be used.\n\n"
+        "Example:\n  anel mirror /var/lib/anel /mnt/share/anel";
+    return command;
+}
+
+}  // namespace anel::command

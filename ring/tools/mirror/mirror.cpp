@@ -1,0 +1,251 @@
+#include "ring/tools/mirror/mirror.hpp"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <cstring>
+
+#include <cstdio>
+#include "common/format_version.hpp"
+#include "common/lines.hpp"
+#include "ring/os/durable_file.hpp"
+#include "ring/os/file_lock.hpp"
+#include "ring/os/privilege.hpp"
+
+namespace anel::command {
+namespace {
+
+constexpr TextFormat state_format{"mirror", 1};
+constexpr std::uint64_t chunk_bytes = 1024 * 1024;
+constexpr std::uint64_t update_bytes_max = 64 * chunk_bytes;
+/// A start compares about this much at most.
+constexpr std::uint64_t unsaved_bytes_max = 4 * chunk_bytes;
+
+tl::unexpected<Error> refuse_target(const std::filesystem::path& target, std::string_view why) {
+    return failure(ErrorCode::bad_configuration, fmt::format("{}: {}", target.string(), why));
+}
+
+}  // namespace
+
+Mirror::Mirror(const std::filesystem::path& folder, std::filesystem::path target, Descriptor locked, Warn warn)
+    : reader_{folder}, path_{std::move(target)}, target_{std::move(locked)}, warn_{std::move(warn)} {}
+
+Result<std::unique_ptr<Mirror>> Mirror::open(const std::filesystem::path& folder, const std::filesystem::path& target,
+                                             Warn warn) {
+    ANEL_TRY(add_target_folder(target));
+    const AsCaller caller;
+    if (const auto error = make_durable_folder(target)) return refuse_target(target, error.message());
+    Descriptor locked{open_at(AT_FDCWD, target.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
+    if (!locked.valid() || ::faccessat(locked.get(), ".", W_OK, AT_EACCESS) != 0) {
+        return refuse_target(target, fmt::format("uid {} cannot write there: {}", ::geteuid(), std::strerror(errno)));
+    }
+    if (std::error_code ignored; std::filesystem::equivalent(folder, target, ignored)) {
+        return refuse_target(target, "it is the data folder itself; name another folder for the copy");
+    }
+    std::unique_ptr<Mirror> mirror{new Mirror{folder, target, std::move(locked), std::move(warn)}};
+    ANEL_TRY(mirror->check_target());
+    if (lock_file(mirror->target_.get(), LockKind::exclusive) == Lock::busy) {
+        return refuse_target(target, "another anel mirror is using this folder");
+    }
+    mirror->state_ = ANEL_TRY(mirror->load());
+    return mirror;
+}
+
+Result<void> Mirror::check_target() const {
+    const AsCaller caller;
+    const auto own = ANEL_TRY(status_of(target_.get(), path_.native()));
+    if (!status_if_same(AT_FDCWD, path_.c_str(), own.inode)) return refuse_target(path_, "it was removed or replaced");
+    if (!ANEL_TRY(is_named(target_.get(), fmt::format("{}/ledger", ledger_folder)))) return {};
+    return refuse_target(path_, "it has a ledger of its own; name another folder for the copy");
+}
+
+Result<std::optional<Mirror::State>> Mirror::load() {
+    const Descriptor file{open_at(target_.get(), mirror_state_name, O_RDONLY | O_NONBLOCK | O_CLOEXEC)};
+    std::array<std::byte, 128> bytes{};
+    auto text = as_text(bytes).substr(0, read_at(file.get(), bytes, 0, mirror_state_name).value_or(0));
+    if (!ANEL_TRY(state_format.take_first_line(text, (path_ / mirror_state_name).string()))) return std::nullopt;
+    const auto cursor = parse_cursor(take_until(' ', text));
+    const auto number = parse_number(take_until(' ', text));
+    const auto right = parse_number(take_until('\n', text));
+    if (!cursor || number.value_or(0) == 0 || !right) return std::nullopt;
+    saved_bytes_ = *right;
+    return State{*cursor, *number, *right};
+}
+
+Result<void> Mirror::save() {
+    const AsCaller caller;
+    if (state_ && state_->bytes > 0) ANEL_TRY(sync(output_name));
+    const auto text = state_ ? fmt::format("{} {} {}\n", to_text(state_->cursor), state_->file, state_->bytes) : "";
+    ANEL_TRY(replace_file(files_, path_ / mirror_state_name, state_format.first_line() + text));
+    saved_bytes_ = state_ ? state_->bytes : 0;
+    return {};
+}
+
+Result<void> Mirror::sync(const std::string& name) {
+    const AsCaller caller;
+    const Descriptor file{open_at(target_.get(), name.c_str(), O_RDONLY | O_CLOEXEC)};
+    if (file.valid() && files_.fsync(file.get()) == 0) return {};
+    return io_failure("sync " + (path_ / name).string(), errno);
+}
+
+ReadResult<bool> Mirror::update() {
+    ANEL_TRY(check_target());
+    const auto bounds = ANEL_TRY(reader_.find({}));
+    const auto text_end = ANEL_TRY(reader_.text_end());
+    if (!text_end) return read_failure(ReadFault::no_ledger, "no node has recovered the output yet");
+    ANEL_TRY(reader_.make_durable_here());  // after a power cut the copy must not be longer than the folder's text
+    if (!ANEL_TRY(has_same_history())) ANEL_TRY(set_aside("is not a copy of this ledger"));
+    const auto cursor = ANEL_TRY(reader_.read({bounds.ledger, reader_.end()}, 0)).next;
+    const auto oldest = ANEL_TRY(reader_.output().oldest()).number;
+    if (!state_) {
+        state_ = {cursor, oldest, 0};
+        ANEL_TRY(save().map_error([&](Error error) { return state_.reset(), error; }));
+    }
+    state_->cursor = cursor;
+    ANEL_TRY(remove_before(oldest));
+    budget_ = update_bytes_max;
+    const auto copied = ANEL_TRY(copy_files(*text_end));
+    if (copied == Copied::differs) ANEL_TRY(set_aside("differs from the ledger's"));
+    else if (state_->bytes >= saved_bytes_ + unsaved_bytes_max) ANEL_TRY(save());
+    return copied == Copied::all;
+}
+
+ReadResult<bool> Mirror::has_same_history() {
+    if (!state_ || state_->file > reader_.manifest().back().number) return false;
+    const auto checked = reader_.read(state_->cursor, 0);
+    if (!checked && !is_final(checked.error().fault)) return tl::unexpected{checked.error()};
+    return checked.has_value();
+}
+
+Result<void> Mirror::set_aside(std::string_view why) {
+    const AsCaller caller;
+    state_.reset();
+    oldest_ = complete_ = 0;
+    ANEL_TRY(save());  // first, or a start after a kill would trust the files that are left
+    auto names = ANEL_TRY(list_names(target_.get(), path_.native()));
+    std::erase_if(names, [&](const std::string& name) {
+        if (name != output_name) return !rotated_number(name);
+        const auto status = status_at(target_.get(), output_name);
+        return status && status->is_regular && status->bytes == 0;
+    });
+    if (names.empty()) return {};
+    std::string aside;
+    for (int number = 1; aside.empty() || ANEL_TRY(is_named(target_.get(), aside)); ++number) {
+        aside = fmt::format("earlier.{}", number);
+    }
+    if (const auto error = make_durable_folder(reachable(path_ / aside)))
+        return io_failure("make " + aside, error.value());
+    const Descriptor into{open_at(target_.get(), aside.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
+    if (!into.valid()) return io_failure("open " + (path_ / aside).string(), errno);
+    for (const auto& name : names) {
+        if (::renameat(target_.get(), name.c_str(), into.get(), name.c_str()) != 0) {
+            return io_failure(fmt::format("move {} to {}", name, (path_ / aside).string()), errno);
+        }
+    }
+    warn_(fmt::format("the text in {} {}; it is in {} now, and the copy begins anew", path_.string(), why,
+                      (path_ / aside).string()));
+    return sync(aside).and_then([&] { return sync("."); });
+}
+
+Result<Mirror::Copied> Mirror::copy_files(std::uint64_t end) {
+    // Somebody may have removed a rotated file while no mirror ran.
+    for (complete_ = std::max(complete_, oldest_ - 1); complete_ + 1 < state_->file; ++complete_) {
+        std::uint64_t right = UINT64_MAX;
+        const auto copied = ANEL_TRY(copy_file(complete_ + 1, rotated_name(complete_ + 1), end, right));
+        if (copied != Copied::all) return copied;
+    }
+    while (true) {
+        const bool is_rotated = reader_.output().end_of(state_->file) <= end;
+        // The last mirror may have been killed after the rename and before saving its state.
+        if (!is_rotated || !ANEL_TRY(as_caller([&] { return is_named(target_.get(), rotated_name(state_->file)); }))) {
+            const auto copied = ANEL_TRY(copy_file(state_->file, output_name, end, state_->bytes));
+            if (copied != Copied::all || !is_rotated) return copied;
+            ANEL_TRY(rotate());
+        }
+        // A rotated file may be removed at any time, so only the state records which file output.txt is.
+        const auto before = *state_;
+        state_ = {before.cursor, std::max(before.file + 1, oldest_), 0};
+        ANEL_TRY(save().map_error([&](Error error) { return state_ = before, error; }));
+    }
+}
+
+Result<Mirror::Copied> Mirror::copy_file(std::uint64_t number, const std::string& name, std::uint64_t end,
+                                         std::uint64_t& right) {
+    const OutputReader& output = reader_.output();
+    const OutputFile& file = output.manifest().file(number);
+    if (ANEL_TRY(output.is_removed(file))) return Copied::all;
+    const std::uint64_t wanted = std::clamp(end, file.base, output.end_of(number)) - file.base;
+    const auto path = (path_ / name).string();
+    // It is opened anew each time, because some shares show a write to the host only when the file is closed.
+    const AsCaller caller;
+    const Descriptor copy{open_at(target_.get(), name.c_str(), O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0666)};
+    if (!copy.valid()) return io_failure("write " + path, errno);
+    const std::uint64_t size = ANEL_TRY(status_of(copy.get(), path)).bytes;
+    if (size > wanted) return Copied::differs;
+    if (size < std::min(right, wanted)) {
+        right = 0;                               // somebody has changed the file, perhaps not only at its end
+        if (name == output_name) complete_ = 0;  // and perhaps the other files
+    }
+    Bytes text;
+    Bytes there;
+    for (right = std::min(right, size); right < wanted; right += text.size()) {
+        if (budget_ == 0) return Copied::some;
+        text.resize(std::min({chunk_bytes, budget_, (right < size ? size : wanted) - right}));
+        text.resize(ANEL_TRY(as_owner([&] { return output.read(text, file.base + right); })));
+        // The newest round may be durable a moment before its text is written.
+        if (text.empty() && output.end_of(number) > end) return Copied::some;
+        if (text.empty()) break;
+        budget_ -= text.size();
+        if (right >= size) {
+            ANEL_TRY(write_all(files_, copy.get(), {text}, right, "mirror.write", path));
+            continue;
+        }
+        there.resize(text.size());
+        there.resize(ANEL_TRY(read_at(copy.get(), there, right, path)));
+        if (there != text) return Copied::differs;
+    }
+    const AsOwner reading;
+    if (right < wanted && !ANEL_TRY(output.is_removed(file))) {
+        warn_(
+            fmt::format("{} is cut or damaged in the data folder, so its copy has only {} of {} bytes: run anel verify",
+                        output.name_of(file), right, wanted));
+    }
+    return Copied::all;
+}
+
+Result<void> Mirror::rotate() {
+    const bool is_removed = ANEL_TRY(reader_.output().is_removed(reader_.manifest().file(state_->file)));
+    const AsCaller caller;
+    if (is_removed) {
+        if (files_.unlink(target_.get(), output_name) != 0 && errno != ENOENT) {
+            return io_failure("remove " + (path_ / output_name).string(), errno);
+        }
+        return sync(".");
+    }
+    ANEL_TRY(sync(output_name));
+    const auto name = rotated_name(state_->file);
+    if (files_.rename(target_.get(), output_name, name.c_str()) != 0) {
+        return io_failure("make " + (path_ / name).string(), errno);
+    }
+    return sync(".");
+}
+
+Result<void> Mirror::remove_before(std::uint64_t oldest) {
+    if (oldest == oldest_) return {};
+    const AsCaller caller;
+    for (const auto& name : ANEL_TRY(list_names(target_.get(), path_.native()))) {
+        const auto number = rotated_number(name);
+        if (!number || *number >= oldest || name != rotated_name(*number)) continue;
+        if (files_.unlink(target_.get(), name.c_str()) != 0 && errno != ENOENT) {
+            return io_failure("remove " + (path_ / name).string(), errno);
+        }
+    }
+    oldest_ = oldest;
+    return {};
+}
+
+}  // namespace anel::command

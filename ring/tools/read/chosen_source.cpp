@@ -1,0 +1,39 @@
+#include "ring/tools/read/chosen_source.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "anel/options.hpp"
+#include "client/src/feed_source.hpp"
+#include "ring/os/privilege.hpp"
+#include "ring/services/reading/folder_source.hpp"
+#include "ring/tools/cli/commands.hpp"
+
+namespace anel::command {
+
+void add_where_option(Command& command, std::vector<std::string>& where) {
+    command.add("where", &where,
+                fmt::format("The data folder ({}), or the feeds of nodes, written as for --nodes", default_folder_help),
+                "FOLDER|HOST:PORT");
+}
+
+Result<ChosenSource> open_source(const std::vector<std::string>& words, const std::string& key_file) {
+    const auto where = words.empty() ? default_data_folder() : fmt::format("{}", fmt::join(words, ","));
+    const std::filesystem::path path{where};
+    const auto folder = path.filename() == output_name ? (path.has_parent_path() ? path.parent_path() : ".") : path;
+    if (std::error_code ignored; std::filesystem::is_directory(folder, ignored)) {
+        ANEL_TRY(enter_data_folder(folder));
+        return ChosenSource{std::make_unique<FolderSource>(folder), folder};
+    }
+    const auto feeds = client::parse_nodes(where);
+    if (!feeds) {
+        return failure(
+            ErrorCode::bad_configuration,
+            fmt::format("{}: there is no such folder; allowed: a data folder, or host:port of each feed", where));
+    }
+    const auto key = key_file.empty() ? std::nullopt : std::optional<std::filesystem::path>{key_file};
+    auto source = ANEL_TRY(client::FeedSource::open(*feeds, key));
+    return ChosenSource{std::move(source), std::nullopt};
+}
+
+}  // namespace anel::command

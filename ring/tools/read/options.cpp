@@ -1,0 +1,182 @@
+// The command line of `anel read` and `anel watch`.
+#include "ring/tools/read/options.hpp"
+
+#include <fmt/format.h>
+
+#include "common/lines.hpp"
+#include "common/reading/named_reader.hpp"
+#include "common/try.hpp"
+#include "ring/os/clock.hpp"
+#include "ring/tools/cli/commands.hpp"
+#include "ring/tools/read/chosen_source.hpp"
+#include "ring/tools/read/time_text.hpp"
+
+namespace anel::command {
+namespace {
+
+struct ReadFlags {
+    std::vector<std::string> where;
+    std::optional<std::string> sequence;
+    std::optional<std::string> since;
+    std::optional<std::string> until;
+    std::optional<std::string> cursor;
+    std::optional<std::string> cursor_file;
+    std::optional<std::string> reader;
+    std::optional<std::string> client;
+    std::optional<std::uint64_t> offset;
+    std::string from;
+    std::string key_file;
+    bool until_end = false;
+    bool raw = false;
+    bool nul = false;
+    bool json = false;
+    ReadOptions options;  ///< with those that need no check
+};
+
+template <class... Args>
+tl::unexpected<Error> misuse(fmt::format_string<Args...> text, Args&&... args) {
+    return failure(ErrorCode::bad_configuration, fmt::format(text, std::forward<Args>(args)...));
+}
+
+/// N, N..M or N..
+Result<void> choose_sequences(std::string_view text, Selection& selection) {
+    const auto dots = text.find("..");
+    const auto rest = dots == text.npos ? text : text.substr(dots + 2);
+    const auto first = parse_number<std::int64_t>(text.substr(0, dots)).value_or(0);
+    const auto last = rest.empty() ? first : parse_number<std::int64_t>(rest).value_or(0);
+    if (first < 1 || last < first) {
+        return misuse("--sequence '{}': allowed: N, N..M or N.., where N is 1 or more, and M is N or more", text);
+    }
+    selection.start = Sequence{static_cast<std::uint64_t>(first)};
+    if (!rest.empty()) selection.last = Sequence{static_cast<std::uint64_t>(last)};
+    return {};
+}
+
+Result<WallTime> choose_time(const char* option, const std::optional<std::string>& text) {
+    if (!text) return 0;
+    if (const auto time = parse_time(*text, moment_now().wall_us)) return *time;
+    return misuse("{} '{}': allowed: {}{}", option, *text, time_forms,
+                  parse_number(*text) ? "; to count rounds, use --rounds" : "");
+}
+
+Result<void> choose_messages(const ReadFlags& flags, ReadOptions& options) {
+    auto& selection = options.selection;
+    selection.search = {ANEL_TRY(choose_time("--since", flags.since)), ANEL_TRY(choose_time("--until", flags.until)),
+                        flags.offset.value_or(0)};
+    if (selection.search.is_late(selection.search.since)) return misuse("--since is later than --until");
+    // A named reader whose cursor was lost with its folder must repeat messages, not skip them. So it begins with the
+    // oldest.
+    const bool names_start = flags.since || flags.offset || options.last_messages || flags.reader;
+    if (flags.from == "end" || (flags.from.empty() && selection.follow && !names_start))
+        selection.start = Selection::End{};
+    if (flags.offset == 0U) selection.start = Sequence{1};
+    if (flags.sequence) ANEL_TRY(choose_sequences(*flags.sequence, selection));
+    auto cursor = flags.cursor ? parse_cursor(*flags.cursor) : std::nullopt;
+    if (flags.cursor && !cursor)
+        return misuse("--cursor '{}': allowed: what --show-cursor or --position printed", *flags.cursor);
+    if (flags.cursor_file) cursor = options.cursor_file.emplace(ANEL_TRY(CursorFile::open(*flags.cursor_file))).found();
+    if (flags.client == "") return misuse("--client '': allowed: a client id, or a pattern such as 'orders/*'");
+    options.client = flags.client.value_or("");
+    if (const auto good = check_reader_name(flags.reader.value_or("none")); !good)
+        return misuse("--reader '{}': {}", *flags.reader, good.error().message());
+    options.reader = flags.reader.value_or("");
+    if (cursor || options.cursor_file) selection.resume(cursor);
+    if (flags.until_end) selection.follow = false;
+    return {};
+}
+
+Result<void> choose_source(const ReadFlags& flags, ReadOptions& options) {
+    auto chosen = ANEL_TRY(open_source(flags.where, flags.key_file));
+    options.source = std::move(chosen.source);
+    options.folder = std::move(chosen.folder);
+    return {};
+}
+
+int run(ReadFlags& flags) {
+    auto options = std::move(flags.options);
+    if (flags.raw) options.format = RowFormat::raw;
+    if (flags.nul) options.format = RowFormat::nul;
+    if (flags.json) options.format = RowFormat::json;
+    const auto chosen = choose_messages(flags, options).and_then([&] { return choose_source(flags, options); });
+    return chosen ? read_messages(std::move(options)) : fail(options.command, chosen.error());
+}
+
+Command reading_command(const char* name, const char* summary, bool follow) {
+    auto flags = std::make_shared<ReadFlags>();
+    auto& options = flags->options;
+    options.command = name;
+    options.selection.follow = follow;
+    const auto into = [](std::optional<std::string>& value) {
+        return std::function<void(const std::string&)>{[&value](const std::string& text) { value = text; }};
+    };
+    Command command{name, summary, [flags] { return run(*flags); }};
+    add_where_option(command, flags->where);
+    command.add("--sequence", into(flags->sequence), "The messages with these numbers, as acks name them",
+                "N|N..M|N..");
+    command.add("--since", into(flags->since), fmt::format("From this time of the ring on: {}", time_forms), "TIME");
+    command.add("--until", into(flags->until), "Up to and including this time of the ring", "TIME");
+    command.add("-n", &options.last_messages, "Begin with the last N of the chosen messages", "N");
+    command.add("--client", into(flags->client),
+                "Only messages of these client ids, such as 'orders/*'; format jsonl only", "PATTERN");
+    command.add("--offset", &flags->offset, "Begin with the first message at or after this byte of the output",
+                "BYTES");
+    auto& from = command.add(
+        "--from", &flags->from,
+        fmt::format("Begin with the oldest message, or after the last (default: {})", follow ? "end" : "start"));
+    from.one_of = {"start", "end"};
+    from.excludes = {"--sequence", "--since", "-n", "--offset"};
+    command.add("--cursor", into(flags->cursor), "Begin after this cursor, whatever the other options say", "CURSOR");
+    command
+        .add("--cursor-file", into(flags->cursor_file),
+             "Store the cursor in this file. If it exists, continue where the last run ended", "FILE")
+        .excludes = {"--cursor"};
+    command.add("--reader", into(flags->reader),
+                "Continue at the cursor committed under this name in the data folder, which retention does not pass. A "
+                "new name begins with the oldest message, or where the other options say",
+                "NAME");
+    command.add("--count", &options.messages_max, "Stop after this many messages", "N");
+    command.add("--rounds", &options.rounds_max, "Stop after this many rounds with messages", "N");
+    if (follow) command.add("--until-end", &flags->until_end, "Stop where the output ends at the start, as read does");
+    command.add("--raw", &flags->raw, "Print the payloads, byte for byte, each followed by a line feed");
+    command.add("-z", &flags->nul, "Print the payloads, each followed by NUL; anel send -z reads that");
+    command
+        .add("--json", &flags->json,
+             "Print an object for each message: sequence, round, time, node, and message "
+             "or, where that is not UTF-8, message_base64")
+        .excludes = {"--raw", "-z"};
+    command.add("--show-cursor", &options.show_cursor, "Add to each object the cursor after its message").needs =
+        "--json";
+    command
+        .add("--position", &options.position, "Only print the oldest and the last sequence, and the cursor after that")
+        .excludes = {"--reader"};
+    add_key_option(command, flags->key_file);
+    command.footer =
+        "Only durable messages are shown. Without --raw, -z or --json they look as in output.txt.\n"
+        "Exit code: 0 all were shown, or Ctrl-C ended the wait for new ones, 1 a message is removed, damaged or not\n"
+        "there, the cursor belongs to another history, the name is refused, or it was stopped early, 2 usage, or\n"
+        "there is no ledger, 4 no feed answered (a watch keeps trying).\n\n";
+    return command;
+}
+
+}  // namespace
+
+Command read_command() {
+    auto command = reading_command("read", "Print messages by sequence, time or client, and exit", false);
+    command.footer +=
+        "Examples: one message; the last ten minutes from two nodes; all that is new since the last run\n"
+        "  anel read shared_data --sequence 42 --raw\n"
+        "  anel read 127.0.0.1:7000..7001 --since -10m --json\n"
+        "  anel read shared_data --cursor-file billing.cursor --raw";
+    return command;
+}
+
+Command watch_command() {
+    auto command = reading_command("watch", "Print messages as they become durable", true);
+    command.footer +=
+        "Examples: the last ten messages and all that follow; the same from two nodes\n"
+        "  anel watch shared_data -n 10 --raw\n"
+        "  anel watch 127.0.0.1:7000..7001 -n 10 --json";
+    return command;
+}
+
+}  // namespace anel::command

@@ -1,0 +1,33 @@
+// What `anel read` and `anel watch` are asked to do. They are one command with two names.
+#pragma once
+
+#include <filesystem>
+#include <memory>
+#include <optional>
+
+#include "common/reading/tailer.hpp"
+#include "ring/tools/read/cursor_file.hpp"
+#include "ring/tools/read/rows.hpp"
+
+namespace anel::command {
+
+struct ReadOptions {
+    const char* command = "read";
+    std::unique_ptr<MessageSource> source;
+    std::optional<std::filesystem::path> folder;  ///< of the source; none: it reads from feeds
+    Selection selection;
+    std::optional<std::uint64_t> last_messages;  ///< begin this many messages before the end of the selection
+    std::optional<std::uint64_t> messages_max;
+    std::optional<std::uint64_t> rounds_max;
+    std::string client;  ///< a pattern; empty: all
+    RowFormat format = RowFormat::text;
+    bool show_cursor = false;
+    bool position = false;  ///< only print which messages there are
+    std::optional<CursorFile> cursor_file;
+    std::string reader;  ///< the name under which the cursor is committed; empty: none
+};
+
+/// @return the exit code
+[[nodiscard]] int read_messages(ReadOptions options);
+
+}  // namespace anel::command

@@ -1,0 +1,386 @@
+// `anel read` and `anel watch`: print messages from a folder or from the feeds of nodes.
+#include <fmt/format.h>
+
+#include <csignal>
+#include <deque>
+
+#include "common/reading/named_reader.hpp"
+#include "common/try.hpp"
+#include "ring/os/clock.hpp"
+#include "ring/tools/cli/commands.hpp"
+#include "ring/tools/cli/moved_folder.hpp"
+#include "ring/tools/cli/print_json.hpp"
+#include "ring/tools/cli/progress_line.hpp"
+#include "ring/tools/read/client_filter.hpp"
+#include "ring/tools/read/options.hpp"
+#include "ring/tools/read/standard_output.hpp"
+
+namespace anel::command {
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr int exit_no_answer = 4;
+/// After waiting this long, the program checks for a signal and for a closed standard output.
+constexpr auto read_slice = 200ms;
+/// One machine's copy of a replicated ledger has a message a little after its ack.
+constexpr auto copy_timeout = 3s;
+/// A sync for each batch would be slow. So after a crash the messages of this much time may be shown again.
+constexpr auto save_cursor_every = 200ms;
+
+class Reading {
+public:
+    explicit Reading(ReadOptions options)
+        : options_{std::move(options)}, selection_{options_.selection}, filter_{options_.client} {
+        if (!options_.reader.empty()) named_.emplace(*options_.source, options_.reader);
+    }
+
+    int run() {
+        catch_signals();
+        auto read = options_.position ? print_position() : read_all();
+        progress_.clear();
+        if (const auto saved = save_cursor().and_then([this] { return leave_name(); }); read && !saved) read = saved;
+        if (!read) return report(read.error());
+        if (options_.folder) warn_if_moved(options_.command, *options_.folder);
+        if (is_complete_ && !is_cut_) return exit_code_;
+        if (has_lost_reader()) std::raise(SIGPIPE);  // as the next write would
+        if (is_cut_ && !signalled())
+            return fail(options_.command, "standard output cannot be written", exit_incomplete);
+        const bool had_no_end = selection_.follow && !selection_.last && !options_.messages_max && !options_.rounds_max;
+        return had_no_end && !options_.position && !is_cut_
+                   ? exit_success
+                   : fail(options_.command, "stopped before the end", exit_incomplete);
+    }
+
+private:
+    [[nodiscard]] bool must_stop() const { return signalled() || is_cut_ || has_lost_reader(); }
+
+    /// Asks until there is an answer. A watch also waits for nodes to come back, and for a ring's first start.
+    /// @return none: the program has to stop
+    template <class Ask>
+    auto insist(const Ask& ask) -> std::invoke_result_t<Ask> {
+        while (!must_stop()) {
+            auto answer = ask();
+            if (answer && !*answer) continue;
+            const bool may_recover = !answer && (answer.error().fault == ReadFault::unreachable ||
+                                                 (answer.error().fault == ReadFault::no_ledger && !shown_));
+            if (!may_recover || !selection_.follow || options_.position) return answer;
+            // All messages of a ring that has not started yet are new.
+            if (answer.error().fault == ReadFault::no_ledger &&
+                std::holds_alternative<Selection::End>(selection_.start))
+                selection_.start = Sequence{1};
+            if (!std::exchange(has_warned_, true)) warn(answer.error().text + "; still trying");
+            sleep_for(read_slice / 4);
+        }
+        return {};
+    }
+    void warn(const std::string& text) const { fmt::print(stderr, "anel {}: {}\n", options_.command, text); }
+
+    ReadResult<std::optional<Bounds>> find(const Search& search) {
+        return insist([&] { return options_.source->find(search, read_slice); });
+    }
+    /// The next messages, perhaps none yet; nothing: the program has to stop.
+    ReadResult<std::optional<std::span<const RoundText>>> next(Tailer& tailer) {
+        return insist([&]() -> ReadResult<std::optional<std::span<const RoundText>>> {
+            const auto rounds = ANEL_TRY(tailer.next(read_slice));
+            if (!rounds.empty() || tailer.has_caught_up()) has_warned_ = false;
+            return rounds;
+        });
+    }
+
+    ReadResult<void> print_position() {
+        Tailer tailer{*options_.source, {.start = Selection::End{}}};
+        if (!ANEL_TRY(insist([&] { return tailer.start(read_slice); }))) return {};
+        const auto& bounds = tailer.bounds();
+        const auto cursor = to_text(tailer.cursor());
+        if (options_.format == RowFormat::json) {
+            print_json_line(
+                {{"oldest_sequence", bounds.oldest.value}, {"last_sequence", bounds.end.value}, {"cursor", cursor}});
+        } else {
+            fmt::print("{} {} {}\n", bounds.oldest.value, bounds.end.value, cursor);
+        }
+        is_complete_ = true;
+        return {};
+    }
+
+    /// The highest sequence that has to be there for the selection to make sense.
+    [[nodiscard]] Sequence named_sequence() const {
+        if (const auto* cursor = std::get_if<Cursor>(&selection_.start)) return cursor->sequence;
+        const auto* first = std::get_if<Sequence>(&selection_.start);
+        return selection_.last.value_or(Sequence{first != nullptr ? first->value - 1 : 0});
+    }
+
+    ReadResult<void> read_all() {
+        auto bounds = ANEL_TRY(find({}));
+        for (const auto until = steady_now() + copy_timeout;
+             bounds && bounds->is_copy && bounds->end < named_sequence() && steady_now() < until;) {
+            sleep_for(20ms);
+            bounds = ANEL_TRY(find({}));
+        }
+        if (!bounds) return {};
+        if (!filter_.passes_all() && bounds->format == OutputFormat::classic) {
+            return read_failure(ReadFault::malformed,
+                                "--client: this output has the format classic, whose lines do not name their clients; "
+                                "the format jsonl does");
+        }
+        if (named_ && !ANEL_TRY(insist([&] { return named_->fetch(read_slice); }))) return {};
+        if (named_) selection_.resume(named_->committed());
+        if (options_.last_messages && !std::holds_alternative<Cursor>(selection_.start))
+            ANEL_TRY(go_back(*options_.last_messages));
+        Tailer tailer{*options_.source, selection_};
+        if (!ANEL_TRY(insist([&] { return tailer.start(read_slice); }))) return {};
+        if (named_ && !ANEL_TRY(take_name(tailer.cursor(), tailer.bounds()))) return {};
+        shown_ = tailer.cursor();
+        const auto& found = tailer.bounds();
+        if (shown_->sequence > found.end) saved_ = shown_;  // do not save a cursor that is past the end
+        ANEL_TRY(save_cursor());
+        if (found.unnumbered_bytes > 0 && shown_->sequence < found.oldest) {
+            warn(
+                fmt::format("{} bytes of the output are not shown: anel repair --adopt accepted them as they were, so "
+                            "they have no sequences",
+                            found.unnumbered_bytes));
+        }
+        if (selection_.follow && shown_->hash != 0 && shown_->sequence > found.end) warn(not_there(found));
+        ANEL_TRY(print_all(tailer));
+        if (is_complete_ && !selection_.follow && !has_enough() && named_sequence() > found.end) {
+            exit_code_ = fail(options_.command, not_there(found), exit_incomplete);
+        }
+        return {};
+    }
+
+    [[nodiscard]] std::string not_there(const Bounds& bounds) const {
+        return fmt::format("the ledger ends with sequence {} here, and has no later one yet{}", bounds.end.value,
+                           bounds.is_copy ? "; this is one machine's copy, and others may have more" : "");
+    }
+
+    /// Lets the selection begin with the last `count` of its messages. If some messages do not pass, it reads ever
+    /// larger ranges before the end, until those have enough.
+    ReadResult<void> go_back(std::uint64_t count) {
+        const auto bounds = ANEL_TRY(find(selection_.search));
+        if (!bounds) return {};
+        const auto* named = std::get_if<Sequence>(&selection_.start);
+        const auto& search = selection_.search;
+        const bool is_removed = search.until != 0 && bounds->last < bounds->oldest;
+        const bool has_limit = named != nullptr || search.since != 0 || search.offset != 0 || is_removed;
+        const Sequence lowest = has_limit ? std::max(bounds->first, named ? *named : Sequence{}) : bounds->oldest;
+        const bool all_pass = filter_.passes_all() && search == Search{};
+        Sequence begin = std::max(lowest, std::min(bounds->last, selection_.last.value_or(bounds->last)).next());
+        for (std::uint64_t range = count; count > 0 && begin > lowest; range *= 2) {
+            range = std::min(range, begin.value - lowest.value);
+            const Sequence first{begin.value - range};
+            const auto passing =
+                all_pass ? std::deque<Sequence>{} : ANEL_TRY(last_passing(first, {begin.value - 1}, count));
+            count -= all_pass ? range : passing.size();
+            begin = count == 0 && !all_pass ? passing.front() : first;
+        }
+        selection_.start = begin;
+        return {};
+    }
+
+    /// The last `count` messages from `first` to `last` that would be shown.
+    ReadResult<std::deque<Sequence>> last_passing(Sequence first, Sequence last, std::uint64_t count) {
+        std::deque<Sequence> found;
+        Tailer tailer{*options_.source, {.start = first, .search = selection_.search, .last = last}};
+        while (!tailer.is_done()) {
+            const auto rounds = ANEL_TRY(next(tailer));
+            if (!rounds) break;
+            for (const auto& round : *rounds) {
+                for (MessageParser parser{round}; const auto* message = parser.next();) {
+                    if (filter_.passes(*message)) found.push_back(message->sequence);
+                    if (found.size() > count) found.pop_front();
+                }
+            }
+        }
+        return found;
+    }
+
+    [[nodiscard]] bool has_enough() const {
+        return messages_ == options_.messages_max || (rounds_ == options_.rounds_max && !is_inside_round_);
+    }
+
+    ReadResult<void> print_all(Tailer& tailer) {
+        RowWriter writer{options_.format, options_.show_cursor ? std::optional{shown_->ledger} : std::nullopt};
+        const std::uint64_t begin = shown_->sequence.value;
+        const bool shows_progress = !selection_.follow && isatty(STDOUT_FILENO) == 0;
+        bool is_moved = false;
+        while (!tailer.is_done() && !has_enough()) {
+            // No round of that time can come any more, unless the ring's clock is behind this one.
+            const bool is_over = selection_.search.is_late(moment_now().wall_us - WallTime{1'000'000});
+            const auto rounds = ANEL_TRY(next(tailer));
+            if (!rounds) return {};
+            Cursor after = *shown_;
+            const bool took_all = ANEL_TRY(print(writer, *rounds, after));
+            if (is_cut_) return {};
+            shown_ = took_all ? tailer.cursor() : after;
+            // The ledger ends with a whole round.
+            if (!took_all || tailer.has_caught_up()) is_inside_round_ = false;
+            if (steady_now() >= save_at_) ANEL_TRY(save_cursor());
+            if (shows_progress)
+                progress_.show("reading", shown_->sequence.value - begin, tailer.bounds().last.value - begin);
+            if (is_over && tailer.has_caught_up()) break;
+            if (!selection_.follow || !options_.folder || !rounds->empty() || !tailer.has_caught_up()) continue;
+            // The last messages may have come just before the marker, so we read once more before we stop.
+            if (std::exchange(is_moved, was_moved(*options_.folder))) {
+                exit_code_ = exit_incomplete;
+                break;
+            }
+        }
+        is_complete_ = true;
+        return {};
+    }
+
+    /// Prints rounds until there is enough, and moves `after` over what it has printed or passed over.
+    /// @return whether that is all of them
+    ReadResult<bool> print(RowWriter& writer, std::span<const RoundText> rounds, Cursor& after) {
+        bool took_all = true;
+        rows_.clear();
+        for (const auto& whole : rounds) {
+            if (whole.round != last_round_) is_inside_round_ = false;
+            took_all = !has_enough();
+            if (!took_all) break;
+            const std::uint64_t before = messages_;
+            const Sequence last = ANEL_TRY(append(writer, whole));
+            after = {after.ledger, last, whole.hash};
+            took_all = last == whole.last();
+            if (messages_ > before && !std::exchange(is_inside_round_, true)) ++rounds_;
+            last_round_ = whole.round;
+        }
+        write(rows_);
+        return took_all;
+    }
+
+    /// Adds the messages of a round that pass, as many as may be shown. @return the last one that was examined
+    ReadResult<Sequence> append(RowWriter& writer, const RoundText& whole) {
+        if (filter_.passes_all()) {
+            const auto round = whole.front(options_.messages_max.value_or(UINT64_MAX) - messages_);
+            constexpr std::size_t copied_bytes_max = 16 * 1024;
+            if (writer.is_verbatim(round) && round.text.size() > copied_bytes_max) {
+                write(rows_);
+                rows_.clear();
+                write(round.text);
+            } else {
+                ANEL_TRY(writer.append(rows_, round));
+            }
+            messages_ += round.count;
+            return round.last();
+        }
+        MessageParser parser{whole};
+        while (const auto* message = parser.next()) {
+            if (!filter_.passes(*message)) continue;
+            writer.append(rows_, whole, *message);
+            if (++messages_ == options_.messages_max) return message->sequence;
+        }
+        if (!parser.is_whole()) return tl::unexpected{not_messages(whole)};
+        return whole.last();
+    }
+
+    void write(std::string_view text) { is_cut_ = is_cut_ || !write_out(text); }
+
+    ReadResult<void> save_cursor() {
+        if ((options_.cursor_file || named_) && shown_ != saved_) {
+            saved_ = shown_;
+            save_at_ = steady_now() + save_cursor_every;
+            // A power cut must not persist the cursor and lose the messages before it.
+            if (!sync_out()) {
+                is_cut_ = true;
+                named_.reset();
+                return {};
+            }
+            if (options_.cursor_file) ANEL_TRY(options_.cursor_file->save(*shown_));
+        }
+        if (!named_ || !shown_) return {};
+        const bool had_error = !named_->last_error().empty();
+        ANEL_TRY(named_->commit_if_due(*shown_, steady_now()));
+        if (!had_error && !named_->last_error().empty()) warn(named_->last_error() + "; still trying");
+        return {};
+    }
+
+    /// Creates the named reader if it is new, and checks that it can commit its cursor.
+    /// @return false: the program has to stop
+    ReadResult<bool> take_name(const Cursor& start, const Bounds& bounds) {
+        const bool is_new = !named_->committed();
+        // The folder would store its own end instead. Only a reader that comes from another replica may be ahead.
+        if (start.sequence > bounds.end && !(bounds.is_copy && (start.hash != 0 || !is_new))) {
+            return read_failure(ReadFault::malformed,
+                                fmt::format("the reader {} cannot begin with sequence {}: {}", named_->name(),
+                                            start.sequence.next().value, not_there(bounds)));
+        }
+        if (!ANEL_TRY(insist([&] { return named_->commit_cursor(start, read_slice); }))) return false;
+        if (is_new) {
+            warn(fmt::format("the reader {} is new, and begins with sequence {}", named_->name(),
+                             start.sequence.next().value));
+        }
+        return true;
+    }
+
+    /// Waits until the last cursor is committed, also after Ctrl-C. A silent feed ends that wait with an error.
+    ReadResult<void> leave_name() {
+        while (named_ && shown_) {
+            auto committed = named_->commit_cursor(*shown_, read_slice);
+            if (committed && *committed) break;
+            if (committed) continue;
+            if (!is_final(committed.error().fault))
+                committed.error().text += "; the last cursor is not committed, so the next run repeats some messages";
+            return tl::unexpected{std::move(committed.error())};
+        }
+        return {};
+    }
+
+    /// Prints the error with a hint on how to continue. @return the exit code
+    int report(const ReadError& error) const {
+        auto forget = options_.cursor_file ? fmt::format("remove {} and ", options_.cursor_file->name()) : "";
+        if (!options_.reader.empty()) forget += fmt::format("run anel reader remove {} and ", options_.reader);
+        switch (error.fault) {
+            case ReadFault::removed:
+            case ReadFault::damaged:
+                if (!options_.reader.empty() && !options_.cursor_file) {
+                    return fail(options_.command,
+                                fmt::format("{}. To go on after that, run it once with --cursor :{}:", error.text,
+                                            error.resume.value - 1),
+                                exit_incomplete);
+                }
+                return fail(options_.command,
+                            fmt::format("{}. To go on after that, {}use --sequence {}..", error.text, forget,
+                                        error.resume.value),
+                            exit_incomplete);
+            case ReadFault::other_ledger:
+            case ReadFault::other_history:
+                return fail(
+                    options_.command,
+                    fmt::format("{}. To go on, {}choose a position with --sequence or --since", error.text, forget),
+                    exit_incomplete);
+            case ReadFault::malformed: return fail(options_.command, error.text, exit_usage);
+            case ReadFault::no_ledger: return fail(options_.command, error.text, shown_ ? exit_incomplete : exit_usage);
+            case ReadFault::unreachable: return fail(options_.command, error.text, exit_no_answer);
+            case ReadFault::name_refused:
+            case ReadFault::unreadable:
+            case ReadFault::too_many_readers:
+            case ReadFault::shutting_down: break;
+        }
+        return fail(options_.command, error.text, exit_incomplete);
+    }
+
+    ReadOptions options_;
+    Selection& selection_;
+    ClientFilter filter_;
+    std::optional<NamedReader> named_;
+    ProgressLine progress_{options_.command};
+    std::string rows_;             ///< not written yet
+    std::optional<Cursor> shown_;  ///< everything before it was printed; none: reading has not begun
+    std::optional<Cursor> saved_;
+    Instant save_at_{};
+    std::uint64_t messages_ = 0;  ///< that were shown
+    std::uint64_t rounds_ = 0;
+    Round last_round_;
+    bool is_inside_round_ = false;  ///< messages of `last_round_` were shown, and a feed may have more of them
+    bool has_warned_ = false;       ///< about the current error
+    bool is_cut_ = false;           ///< standard output has not taken all that was written
+    bool is_complete_ = false;
+    int exit_code_ = exit_success;
+};
+
+}  // namespace
+
+int read_messages(ReadOptions options) { return Reading{std::move(options)}.run(); }
+
+}  // namespace anel::command

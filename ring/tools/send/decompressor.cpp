@@ -1,0 +1,115 @@
+#include "ring/tools/send/decompressor.hpp"
+
+#include <fmt/format.h>
+#include <zlib.h>
+#include <zstd.h>
+
+#include <array>
+
+#include "common/assert.hpp"
+#include "common/try.hpp"
+#include "ring/os/files.hpp"
+
+namespace anel::command {
+namespace {
+
+using namespace std::string_view_literals;
+
+class Gzip final : public Decompressor {
+public:
+    Gzip() {
+        constexpr int gzip_header = 16;
+        const int made = inflateInit2_(&stream_, MAX_WBITS + gzip_header, ZLIB_VERSION, sizeof stream_);
+        ANEL_ASSERT(made == Z_OK);
+    }
+    ~Gzip() override { inflateEnd(&stream_); }
+
+private:
+    tl::expected<bool, std::string> step(std::span<char>& input, std::span<char>& text) override {
+        stream_.next_in = reinterpret_cast<Bytef*>(input.data());
+        stream_.avail_in = static_cast<uInt>(input.size());
+        stream_.next_out = reinterpret_cast<Bytef*>(text.data());
+        stream_.avail_out = static_cast<uInt>(text.size());
+        const int status = inflate(&stream_, Z_NO_FLUSH);
+        input = input.last(stream_.avail_in);
+        text = text.last(stream_.avail_out);
+        if (status == Z_OK || status == Z_BUF_ERROR) return false;
+        if (status != Z_STREAM_END) return tl::unexpected{stream_.msg != nullptr ? stream_.msg : zError(status)};
+        inflateReset(&stream_);  // another member may follow
+        return true;
+    }
+
+    z_stream stream_{};
+};
+
+class Zstd final : public Decompressor {
+public:
+    Zstd() { ANEL_ASSERT(context_ != nullptr); }
+    ~Zstd() override { ZSTD_freeDCtx(context_); }
+
+private:
+    tl::expected<bool, std::string> step(std::span<char>& input, std::span<char>& text) override {
+        ZSTD_inBuffer from{input.data(), input.size(), 0};
+        ZSTD_outBuffer to{text.data(), text.size(), 0};
+        const auto status = ZSTD_decompressStream(context_, &to, &from);
+        if (ZSTD_isError(status) != 0) return tl::unexpected{ZSTD_getErrorName(status)};
+        input = input.subspan(from.pos);
+        text = text.subspan(to.pos);
+        return status == 0;
+    }
+
+    ZSTD_DCtx* context_ = ZSTD_createDCtx();
+};
+
+/// The magic numbers of formats that are not read. Their bytes must not be sent as lines.
+constexpr std::array<std::pair<std::string_view, std::string_view>, 5> other_formats{{{"\xfd\x37zXZ\0"sv, "xz"},
+                                                                                      {"BZh91AY&SY", "bzip2"},
+                                                                                      {"\x04\x22\x4d\x18", "lz4"},
+                                                                                      {"LZIP\x01", "lzip"},
+                                                                                      {"PK\x03\x04", "zip"}}};
+
+}  // namespace
+
+Result<std::unique_ptr<Decompressor>> Decompressor::open(int file, const std::string& name) {
+    std::string magic(10, '\0');
+    magic.resize(ANEL_TRY(read_at(file, std::as_writable_bytes(std::span{magic}), 0, name)));
+    if (magic.starts_with("BZh") && magic.size() > 3) magic[3] = '9';  // this is the level of compression
+    for (const auto& [begin, format] : other_formats) {
+        if (!magic.starts_with(begin)) continue;
+        return failure(ErrorCode::unsupported, fmt::format("{} is compressed with {}", name, format),
+                       "use gzip or zstd, or a pattern that leaves it out");
+    }
+    std::unique_ptr<Decompressor> opened;
+    if (magic.starts_with("\x1f\x8b")) opened = std::make_unique<Gzip>();
+    // The second is a skippable frame, with which pzstd begins.
+    else if (magic.starts_with("\x28\xb5\x2f\xfd") || magic.starts_with("\x50\x2a\x4d\x18"))
+        opened = std::make_unique<Zstd>();
+    else return opened;
+    opened->file_ = file;
+    opened->name_ = name;
+    return opened;
+}
+
+Result<std::size_t> Decompressor::read(std::span<char> text) {
+    constexpr std::size_t input_bytes = 64 * 1024;
+    buffer_.resize(input_bytes);
+    auto left = text;
+    while (!left.empty()) {
+        if (input_.empty()) {
+            input_ = std::span{buffer_}.first(
+                ANEL_TRY(read_at(file_, std::as_writable_bytes(std::span{buffer_}), offset_, name_)));
+            offset_ += input_.size();
+        }
+        if (input_.empty() && !has_more_text_) break;  // zstd takes many calls without input for an error
+        const auto before = input_.size() + left.size();
+        const auto has_ended = step(input_, left);
+        if (!has_ended)
+            return failure(ErrorCode::malformed, fmt::format("{} is damaged: {}", name_, has_ended.error()));
+        has_more_text_ = left.empty();
+        if (input_.size() + left.size() == before) break;
+        is_complete_ = *has_ended;
+    }
+    return text.size() - left.size();
+}
+
+}  // namespace anel::command

@@ -1,0 +1,310 @@
+#include "ring/tools/send/line_reader.hpp"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <poll.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstdio>
+#include <cstring>
+
+#include "common/assert.hpp"
+#include "common/limits.hpp"
+#include "ring/core/xxh3.hpp"
+#include "ring/tools/cli/commands.hpp"
+
+namespace anel::command {
+namespace {
+
+/// The longest line that is one message, and its separator.
+constexpr std::size_t batch_bytes_max = limits::ClientLimits{}.message_bytes + 1;
+constexpr std::size_t compared_tail_bytes = 4096;
+constexpr std::size_t tail_bytes_min = 256 * 1024;
+constexpr std::uint64_t earlier_gap_bytes = 64 * 1024;
+constexpr std::size_t earlier_max = 1024;
+
+struct CutText {
+    std::vector<std::string_view> messages{};
+    std::size_t bytes = 0;
+    std::uint64_t lines = 0;
+    std::vector<std::uint64_t> long_lines{};  ///< for each piece that does not end its line, the lines before it
+};
+
+/// The one rule by which bytes become messages. It depends on nothing but its arguments, so a restart finds the same.
+CutText cut_text(std::string_view text, char separator, std::size_t piece_bytes, std::uint64_t most) {
+    CutText cut;
+    while (cut.messages.size() < most) {
+        const auto next = text.substr(cut.bytes, piece_bytes + 1);
+        const auto end = next.find(separator);
+        if (end == next.npos && next.size() <= piece_bytes) break;
+        cut.messages.push_back(next.substr(0, std::min(end, piece_bytes)));
+        cut.bytes += cut.messages.back().size();
+        if (end == next.npos) {
+            cut.long_lines.push_back(cut.lines);
+        } else {
+            ++cut.bytes;
+            ++cut.lines;
+        }
+    }
+    return cut;
+}
+
+/// Where the first zeros are that are no part of a message; npos: there are none. Those are 64 or more in a row. Where line
+/// feeds end the messages, they are also any at the start of a line or at the end of the text. So a NUL that a program
+/// has logged inside a line stays.
+std::size_t find_hole(std::string_view text, char separator) {
+    for (auto at = text.find('\0'); at != text.npos;) {
+        const auto end = std::min(text.find_first_not_of('\0', at), text.size());
+        if (separator == '\0') {
+            if (at > 0) ++at;  // this one ends a message
+            if (end - at >= hole_bytes_min - 1) return at;
+        } else if (at == 0 || text[at - 1] == '\n' || end == text.size() || end - at >= hole_bytes_min) {
+            return at;
+        }
+        at = text.find('\0', end);
+    }
+    return text.npos;
+}
+
+void free_hash(XXH3_state_t* hash) { XXH3_freeState(hash); }
+
+}  // namespace
+
+void tell_sender(const std::string& text) {
+    std::fputs(fmt::format("anel send: {}\n", printable(text)).c_str(), stderr);
+}
+
+LineReader::LineReader(Descriptor file, Wanted wanted)
+    : file_{std::move(file)}, wanted_{std::move(wanted)}, hash_{XXH3_createState(), free_hash} {
+    ANEL_ASSERT(hash_ != nullptr);
+    XXH3_64bits_reset(hash_.get());
+    is_file_ = status_at(file_.get(), "").value_or(FileStatus{}).is_regular;
+    if (is_file_) origin_ = static_cast<std::uint64_t>(::lseek(file_.get(), 0, SEEK_CUR));
+    // Each batch costs a sync. Meanwhile the writer of a pipe can fill the next one.
+    else ::fcntl(file_.get(), F_SETPIPE_SZ, static_cast<int>(batch_bytes_max - 1));
+}
+
+Result<LineReader> LineReader::of_log(int file, Wanted wanted) {
+    Descriptor own{::fcntl(file, F_DUPFD_CLOEXEC, 0)};
+    if (!own.valid()) return io_failure("read " + wanted.name, errno);
+    LineReader reader{std::move(own), std::move(wanted)};
+    reader.is_log_ = true;
+    reader.archive_ = ANEL_TRY(Decompressor::open(reader.file_.get(), reader.name()));
+    return reader;
+}
+
+Result<std::uint64_t> bytes_before_zeros(int file, std::uint64_t bytes, std::string_view name) {
+    constexpr std::uint64_t block_bytes_max = 256 * 1024;
+    std::string block;
+    for (std::uint64_t wanted = 1; bytes > 0; wanted = std::min(wanted * 64, block_bytes_max)) {
+        block.assign(std::min(wanted, bytes), '\0');
+        bytes -= block.size();
+        ANEL_TRY(read_at(file, std::as_writable_bytes(std::span{block}), bytes, name));
+        // Comparing a block with itself, shifted by one, is far quicker than a search.
+        if (block[0] == '\0' && std::memcmp(block.data(), block.data() + 1, block.size() - 1) == 0) continue;
+        return bytes + block.find_last_not_of('\0') + 1;
+    }
+    return 0;
+}
+
+Result<bool> LineReader::fill(std::chrono::milliseconds wait) {
+    if (!buffer_) buffer_ = std::make_unique_for_overwrite<char[]>(compared_tail_bytes + batch_bytes_max);
+    return is_file_ && !archive_ ? fill_from_file() : fill_from_stream(wait);
+}
+
+Result<bool> LineReader::fill_without_zeros(std::uint64_t text_bytes) {
+    text_bytes_ = text_bytes;
+    while (true) {
+        text_ = {text_.data(), text_.size() + std::exchange(hidden_bytes_, 0)};
+        ANEL_TRY(fill());
+        const auto hole = find_hole(text_, wanted_.separator);
+        if (hole == text_.npos) return false;
+        // A program may fill a mapped file while we read it. So zeros count as a hole only if there was text after them
+        // before this read began.
+        const bool is_hole = archive_ || position_.bytes + hole < text_bytes;
+        if (is_hole && hole == 0) {
+            consume(std::min(text_.find_first_not_of('\0'), text_.size()), 0);
+            continue;
+        }
+        hidden_bytes_ = text_.size() - hole;
+        text_ = text_.substr(0, hole);
+        at_end_ = !is_hole;
+        return is_hole && text_.find(wanted_.separator) == text_.npos;
+    }
+}
+
+/// Reads the last bytes before the position once more, in the same call. So a file that was truncated is noticed even
+/// if it has grown beyond the position again.
+Result<bool> LineReader::fill_from_file() {
+    text_ = {};
+    const auto known =
+        std::string_view{recent_.tail}.substr(recent_.tail.size() - std::min(recent_.tail.size(), compared_tail_bytes));
+    const auto wanted = known.size() + std::min<std::uint64_t>(batch_bytes_max, limit_ - position_.bytes);
+    const auto from = static_cast<off_t>(origin_ + position_.bytes - known.size());
+    const auto got = ::pread(file_.get(), buffer_.get(), wanted, from);
+    if (got < 0) return io_failure("read " + name(), errno);
+    const std::string_view all{buffer_.get(), static_cast<std::size_t>(got)};
+    if (!all.starts_with(known)) changed_ = true;
+    if (!changed_) text_ = all.substr(known.size());
+    at_end_ = text_.size() < batch_bytes_max;
+    return false;
+}
+
+Result<bool> LineReader::fill_from_stream(std::chrono::milliseconds wait) {
+    const auto before = text_.size();
+    if (before > 0) std::memmove(buffer_.get(), text_.data(), before);
+    auto filled = before;
+    if (archive_) {
+        filled += ANEL_TRY(archive_->read({buffer_.get() + filled, batch_bytes_max - filled}));
+        at_end_ = filled < batch_bytes_max;
+    }
+    for (pollfd readable{file_.get(), POLLIN, 0}; !archive_ && filled < batch_bytes_max && !at_end_;) {
+        if (::poll(&readable, 1, filled == before ? static_cast<int>(wait.count()) : 0) <= 0) break;
+        const auto got = ::read(file_.get(), buffer_.get() + filled, batch_bytes_max - filled);
+        if (got < 0 && (errno == EINTR || errno == EAGAIN)) break;
+        if (got < 0) return io_failure("read " + name(), errno);
+        filled += static_cast<std::size_t>(got);
+        at_end_ = got == 0;
+    }
+    text_ = {buffer_.get(), filled};
+    return filled > before;
+}
+
+/// Reads until this many bytes follow the position. @return false if the source does not have them.
+Result<bool> LineReader::need(std::size_t bytes) {
+    using std::chrono::steady_clock;
+    for (auto heard = steady_clock::now(); text_.size() < bytes;) {
+        if (!is_log_ && signalled()) return failure(ErrorCode::io_failed, "stopped before the end of the input");
+        if (ANEL_TRY(fill(std::chrono::milliseconds{100}))) heard = steady_clock::now();
+        const std::chrono::duration<double> silence = steady_clock::now() - heard;
+        if (is_file_ || at_end_ || silence.count() > wanted_.silence_s) break;
+    }
+    return text_.size() >= bytes;
+}
+
+void LineReader::consume(std::size_t bytes, std::uint64_t lines) {
+    if (bytes == 0) return;
+    auto left = text_.substr(0, bytes);
+    const auto hash = [&](std::size_t count) {
+        XXH3_64bits_update(hash_.get(), left.data(), count);
+        left.remove_prefix(count);
+    };
+    for (std::size_t end = 0;
+         is_log_ && marked_lines_ < Fingerprint::lines_max && (end = left.find(wanted_.separator)) != left.npos;) {
+        hash(end + 1);
+        if (Fingerprint::has_mark_for(++marked_lines_)) fingerprint_.add(XXH3_64bits_digest(hash_.get()));
+    }
+    hash(left.size());
+    position_ = {position_.bytes + bytes, position_.lines + lines, XXH3_64bits_digest(hash_.get())};
+    const auto kept = is_log_ ? tail_bytes_min : compared_tail_bytes;
+    if (bytes >= kept) recent_.tail.clear();
+    else if (recent_.tail.size() > 2 * kept) recent_.tail.erase(0, recent_.tail.size() - kept);
+    recent_.tail += text_.substr(0, bytes).substr(bytes - std::min(bytes, kept));
+    text_.remove_prefix(bytes);
+}
+
+std::uint64_t LineReader::hash_with(std::string_view more) const {
+    const Hash whole{XXH3_createState(), free_hash};
+    ANEL_ASSERT(whole != nullptr);
+    XXH3_copyState(whole.get(), hash_.get());
+    XXH3_64bits_update(whole.get(), more.data(), more.size());
+    return XXH3_64bits_digest(whole.get());
+}
+
+/// It takes the number of lines from the prefix, because to count them would take longer than to hash them.
+Result<bool> LineReader::pass(const Prefix& prefix) {
+    while (position_.bytes < prefix.bytes) {
+        if (!ANEL_TRY(need(1))) return false;
+        consume(std::min<std::uint64_t>(text_.size(), prefix.bytes - position_.bytes), 0);
+    }
+    position_.lines = prefix.lines;
+    return position_ == prefix;
+}
+
+/// The ledger's count ends inside this batch. Only the hash at its end is known, so all of it is compared.
+Result<bool> LineReader::pass_begun(const SavedBatch& batch, std::uint64_t messages) {
+    const auto bytes = batch.end.bytes - batch.begin;
+    if (!ANEL_TRY(pass_bytes(batch.begin)) || !ANEL_TRY(need(bytes))) return false;
+    if (hash_with(text_.substr(0, bytes)) != batch.end.hash) return false;
+    const auto cut = cut_text(text_.substr(0, bytes), wanted_.separator, batch.piece_bytes, messages);
+    ANEL_ASSERT(cut.messages.size() == messages);
+    consume(cut.bytes, cut.lines);
+    return true;
+}
+
+Result<bool> LineReader::pass_counted(const FileEntry& file) {
+    if (!ANEL_TRY(pass(file.first_batch)) || !ANEL_TRY(pass(file.counted))) return false;
+    return file.begun_messages == 0 ? Result<bool>{true} : pass_begun(file.begun, file.begun_messages);
+}
+
+Result<bool> LineReader::pass_bytes(std::uint64_t bytes) {
+    while (position_.bytes < bytes) {
+        if (!ANEL_TRY(need(1))) return false;
+        const auto next = text_.substr(0, bytes - position_.bytes);
+        consume(next.size(), static_cast<std::uint64_t>(std::ranges::count(next, wanted_.separator)));
+    }
+    return true;
+}
+
+Result<void> LineReader::pass_common(LineReader& other) {
+    while (true) {
+        ANEL_TRY(need(1));
+        ANEL_TRY(other.need(1));
+        auto same = std::min(text_.size(), other.text_.size());
+        if (text_.substr(0, same) != other.text_.substr(0, same))
+            same = static_cast<std::size_t>(std::ranges::mismatch(text_, other.text_).in1 - text_.begin());
+        if (same == 0) return {};
+        consume(same, 0);
+        other.consume(same, 0);
+    }
+}
+
+Result<bool> LineReader::pass_lines(std::uint64_t lines) {
+    while (position_.lines < lines) {
+        if (!ANEL_TRY(need(1))) return false;
+        const auto cut = cut_text(text_, wanted_.separator, text_.size(), lines - position_.lines);
+        consume(position_.lines + cut.lines == lines ? cut.bytes : text_.size(), cut.lines);
+    }
+    return true;
+}
+
+Result<ReadLines> LineReader::give(ReadLines lines, std::size_t bytes, std::uint64_t whole_lines) {
+    if (lines.messages.empty()) return lines;
+    if (is_file_ && origin_ + position_.bytes + bytes > synced_) {
+        // The zeros at the end of a mapped file are not written yet, so a log counts only as far as it has text.
+        synced_ = archive_ ? UINT64_MAX : is_log_ ? text_bytes_ : ANEL_TRY(status_of(file_.get(), name())).bytes;
+        // Some file systems cannot sync, because they cannot be written.
+        if (::fdatasync(file_.get()) != 0 && errno != EINVAL && errno != EROFS)
+            return io_failure("sync " + name(), errno);
+    }
+    lines.batch.begin = position_.bytes;
+    consume(bytes, whole_lines);
+    lines.batch.end = position_;
+    auto& earlier = recent_.earlier;
+    if (position_.bytes >= (earlier.empty() ? 0 : earlier.back().bytes) + earlier_gap_bytes)
+        earlier.push_back(position_);
+    if (earlier.size() > earlier_max) earlier.pop_front();
+    lines.batch.messages = lines.messages.size();
+    return lines;
+}
+
+Result<ReadLines> LineReader::take(std::size_t piece_bytes) {
+    auto cut = cut_text(text_, wanted_.separator, piece_bytes, UINT64_MAX);
+    for (const auto before : cut.long_lines) {
+        const auto line = position_.lines + before + 1;
+        if (std::exchange(long_line_, line) == line) continue;
+        tell_sender(fmt::format("{}: line {} is longer than a message, and is sent in pieces of {} bytes", name(), line,
+                                piece_bytes));
+    }
+    return give({{.piece_bytes = piece_bytes}, std::move(cut.messages)}, cut.bytes, cut.lines);
+}
+
+Result<ReadLines> LineReader::take_rest(std::size_t piece_bytes) {
+    ANEL_ASSERT(!text_.empty());
+    ANEL_ASSERT(text_.size() <= piece_bytes);
+    return give({{.piece_bytes = piece_bytes}, {text_}}, text_.size(), 0);
+}
+
+}  // namespace anel::command

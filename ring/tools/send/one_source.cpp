@@ -1,0 +1,77 @@
+// The source of `anel send --resume`: a file or a stream that begins with the same bytes each time.
+#include <fcntl.h>
+#include <fmt/format.h>
+
+#include <cerrno>
+#include <cstring>
+#include <utility>
+
+#include "ring/tools/send/line_source.hpp"
+
+namespace anel::command {
+namespace {
+
+class OneSource final : public LineSource {
+public:
+    OneSource(LineReader reader, const SendOptions& options, SendState& state)
+        : reader_{std::move(reader)}, is_finished_{options.finished}, state_{state} {}
+
+    Result<void> catch_up() override {
+        // Its key is 0, which is also what a batch has by default.
+        if (!ANEL_TRY(reader_.pass_counted(state_.files.change(0)))) return differs(state_.durable_lines(0));
+        return skip_named_lines(reader_, state_, 0);
+    }
+
+    Result<ReadLines> next(std::size_t piece_bytes, std::chrono::milliseconds wait) override {
+        // Lines that catch_up() has read must not wait for more input.
+        auto lines = ANEL_TRY(reader_.take(piece_bytes));
+        if (!lines.messages.empty()) return lines;
+        ANEL_TRY(reader_.fill(wait));
+        if (reader_.changed()) return differs(reader_.position().lines);
+        lines = ANEL_TRY(reader_.take(piece_bytes));
+        if (!lines.messages.empty() || !reader_.at_end()) return lines;
+        if (is_finished_ && !reader_.rest().empty()) return reader_.take_rest(piece_bytes);
+        has_ended_ = true;
+        return lines;
+    }
+
+    [[nodiscard]] Result<bool> has_ended() const override {
+        if (!has_ended_ || reader_.rest().empty()) return has_ended_;
+        return failure(ErrorCode::io_failed,
+                       fmt::format("{}: line {} has no end yet, and was not sent. Run the command again when it has "
+                                   "one, or with --finished if the source will not grow",
+                                   reader_.name(), reader_.position().lines + 1));
+    }
+
+private:
+    [[nodiscard]] tl::unexpected<Error> differs(std::uint64_t lines) const {
+        return refuse_to_guess(
+            fmt::format("{} does not begin with what was read before, of which {} lines are in the ledger. Either "
+                        "reading may be the wrong one",
+                        reader_.name(), lines),
+            "give the same source again, from its first line",
+            fmt::format("--restart-at 1 takes this for a new source, and sends all of it; --restart-at {} leaves out "
+                        "as many lines as were sent; any other number goes on at that line",
+                        lines + 1));
+    }
+
+    LineReader reader_;
+    bool is_finished_;
+    SendState& state_;
+    bool has_ended_ = false;
+};
+
+}  // namespace
+
+Result<std::unique_ptr<LineSource>> open_one_source(const SendOptions& options, SendState& state) {
+    const bool named = !options.file.empty();
+    const auto name = named ? options.file : "standard input";
+    Descriptor file{named ? ::open(name.c_str(), O_RDONLY | O_CLOEXEC) : ::fcntl(STDIN_FILENO, F_DUPFD_CLOEXEC, 0)};
+    if (!file.valid()) {
+        return failure(ErrorCode::bad_configuration, fmt::format("{}: cannot be read: {}", name, std::strerror(errno)));
+    }
+    LineReader reader{std::move(file), {name, options.separator(), options.timeout_s}};
+    return std::make_unique<OneSource>(std::move(reader), options, state);
+}
+
+}  // namespace anel::command

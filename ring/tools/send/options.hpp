@@ -1,0 +1,52 @@
+// The options of `anel send`, and its ways to run.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "anel/options.hpp"
+#include "common/result.hpp"
+
+namespace anel::command {
+
+inline constexpr int exit_send_refused = 1;
+inline constexpr int exit_send_unknown = 3;
+
+struct SendOptions {
+    std::vector<std::string> messages;
+    std::string file;
+    std::uint64_t repeat = 1;
+    std::string id;
+    std::optional<Timestamp> timestamp;
+    std::string nodes;
+    std::string key_file;
+    std::size_t first_node = 0;
+    double timeout_s = 30;
+    bool stay = false;
+    bool split_at_nul = false;
+    bool sequences = false;
+    bool json = false;
+    bool quiet = false;
+    bool resume = false;
+    std::vector<std::string> follow;  ///< names and patterns
+    std::string state;
+    std::string restart_at;
+    bool finished = false;
+    bool dry_run = false;
+
+    [[nodiscard]] char separator() const { return split_at_nul ? '\0' : '\n'; }
+};
+
+/// The options of the library that every way has. Its push() does not wait for capacity.
+[[nodiscard]] Result<client::Options> client_options(const SendOptions& options);
+
+/// Sends the input from its beginning. @return the exit code
+[[nodiscard]] int send_plainly(const SendOptions& options);
+/// Sends what earlier runs have not sent: `--resume` and `--follow`. @return the exit code
+[[nodiscard]] int send_resuming(const SendOptions& options);
+/// Prints what `--follow` would send. It changes nothing, and asks no node. @return the exit code
+[[nodiscard]] int print_dry_run(const SendOptions& options);
+
+}  // namespace anel::command

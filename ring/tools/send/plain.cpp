@@ -1,0 +1,230 @@
+// `anel send` without --resume and --follow: pushes its arguments and its input, from their beginning.
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <poll.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstring>
+
+#include "anel/client.hpp"
+#include "common/descriptor.hpp"
+#include "common/lines.hpp"
+#include "common/try.hpp"
+#include "ring/os/clock.hpp"
+#include "ring/tools/cli/commands.hpp"
+#include "ring/tools/send/options.hpp"
+#include "ring/tools/send/sequence_lines.hpp"
+#include "ring/tools/send/summary.hpp"
+#include "ring/tools/send/tally.hpp"
+
+namespace anel::command {
+namespace {
+
+using namespace std::chrono_literals;
+using client::Client;
+using client::Code;
+
+using std::chrono::steady_clock;
+
+class PlainSender {
+public:
+    /// @param lines  null without --sequences
+    PlainSender(const SendOptions& options, Client& client, Tally& tally, SequenceLines* lines)
+        : options_{options},
+          client_{client},
+          tally_{tally},
+          lines_{lines},
+          terminal_{isatty(STDERR_FILENO) == 1 && !options.json && !options.sequences} {}
+
+    /// @return false: it gave up.
+    bool push(std::span<const std::string_view> messages) {
+        while (!messages.empty()) {
+            tally_.pushing(messages);
+            const auto taken = client_.post(messages, options_.timestamp.value_or(moment_now().wall_us));
+            const auto count = taken ? taken->count() : 0;
+            tally_.take_back(messages.size() - count);
+            messages = messages.subspan(count);
+            if (taken) {
+                if (lines_) lines_->taken(*taken);
+                last_push_ = steady_clock::now();
+                continue;
+            }
+            if (taken.error().code == Code::would_block) {
+                if (wait_for_capacity()) continue;
+                for (const auto message : messages) not_taken(message, {Code::closed, "not sent"});
+                return false;
+            }
+            not_taken(messages.front(), taken.error());
+            if (taken.error().code != Code::too_large) return false;
+            messages = messages.subspan(1);
+        }
+        show_progress();
+        return true;
+    }
+
+    /// @return false: it gave up.
+    bool wait_for_capacity() {
+        while (!client_.wait_for_capacity(100ms)) {
+            if (given_up()) return false;
+            show_progress();
+        }
+        return true;
+    }
+
+    [[nodiscard]] bool has_ended() const { return signalled() || client_.ended(); }
+
+    /// Prints the lines of --sequences that are due.
+    void print_sequences() {
+        const auto text = lines_ ? lines_->take() : std::string{};
+        if (text.empty()) return;
+        std::fputs(text.c_str(), stdout);
+        std::fflush(stdout);
+    }
+    /// How long to wait for input. Not for long while a sequence is to come: the next input may depend on it. While no
+    /// message is under way, only a signal that came just before the wait can end the command.
+    [[nodiscard]] int poll_ms() const { return lines_ && lines_->waits() ? 5 : client_.unsettled() > 0 ? 250 : 2000; }
+
+    void finish() {
+        // Time without progress counts from the last push at the earliest.
+        while (!client_.flush(100ms) && !given_up()) show_progress();
+        if (last_shown_ > begun_) fmt::print(stderr, "\r\x1b[K");
+    }
+
+private:
+    void not_taken(std::string_view message, const Refused& refused) {
+        tally_.not_taken(message, refused);
+        if (lines_) lines_->not_taken();
+    }
+    bool given_up() {
+        if (signalled()) return true;
+        const auto since =
+            std::chrono::duration<double>(steady_clock::now() - std::max(tally_.last_progress(), last_push_));
+        return since.count() >= options_.timeout_s;
+    }
+    void show_progress() {
+        print_sequences();
+        const auto now = steady_clock::now();
+        if (!terminal_ || now - begun_ < 500ms || now - last_shown_ < 100ms) return;
+        last_shown_ = now;
+        const auto error = client_.last_error();
+        fmt::print(stderr, "\r\x1b[K{} durable, {} under way{}{}", tally_.durable(), client_.unsettled(),
+                   error ? ": " : "", error ? to_text(*error) : "");
+        std::fflush(stderr);
+    }
+
+    const SendOptions& options_;
+    Client& client_;
+    Tally& tally_;
+    SequenceLines* lines_;
+    bool terminal_;
+    steady_clock::time_point begun_ = steady_clock::now();
+    steady_clock::time_point last_push_ = begun_;
+    steady_clock::time_point last_shown_ = begun_;
+};
+
+/// Pushes lines as they come: all that one read brings, so that no line waits for the next.
+/// @param separator  ends a line. Every other byte is part of the message
+/// @return false: nothing more can be pushed. An error: the file could not be read to its end.
+Result<bool> push_lines(int file, std::string_view name, char separator, PlainSender& sender) {
+    constexpr std::size_t read_bytes_max = 64 * 1024;
+    std::vector<char> chunk(read_bytes_max);
+    std::string text;  // read, and not pushed yet
+    std::vector<std::string_view> lines;
+    while (sender.wait_for_capacity() && !sender.has_ended()) {
+        pollfd readable{file, POLLIN, 0};
+        const int ready = ::poll(&readable, 1, sender.poll_ms());
+        sender.print_sequences();
+        if (ready <= 0) continue;
+        const auto got = ::read(file, chunk.data(), chunk.size());
+        if (got < 0 && (errno == EINTR || errno == EAGAIN)) continue;
+        if (got < 0) {
+            return failure(ErrorCode::io_failed,
+                           fmt::format("{}: cannot be read to its end: {}", name, std::strerror(errno)));
+        }
+        if (got == 0 && text.empty()) return !sender.has_ended();
+        // The end of the file also ends its last line.
+        const auto fresh =
+            got == 0 ? std::string_view{&separator, 1} : std::string_view{chunk.data(), static_cast<std::size_t>(got)};
+        text += fresh;
+        if (fresh.find(separator) == fresh.npos) continue;
+        const auto whole_bytes = text.rfind(separator) + 1;
+        lines.clear();
+        for (std::string_view rest{text.data(), whole_bytes}; !rest.empty();)
+            lines.push_back(take_until(separator, rest));
+        if (!sender.push(lines)) return false;
+        text.erase(0, whole_bytes);
+    }
+    return false;
+}
+
+Result<void> push_all(const SendOptions& options, const Descriptor& file, PlainSender& sender) {
+    const auto stopped = failure(ErrorCode::io_failed, "stopped before the end of the input; the rest was not sent");
+    const char separator = options.separator();
+    for (std::uint64_t turn = 0; turn < options.repeat; ++turn) {
+        for (const std::string_view message : options.messages) {
+            if (signalled()) return stopped;
+            const auto going = message == "-" ? push_lines(STDIN_FILENO, "standard input", separator, sender)
+                                              : sender.push({&message, 1});
+            if (!ANEL_TRY(going)) return stopped;
+        }
+        if (file.valid()) {
+            ::lseek(file.get(), 0, SEEK_SET);
+            if (!ANEL_TRY(push_lines(file.get(), "--file " + options.file, separator, sender))) return stopped;
+        }
+    }
+    return {};
+}
+
+}  // namespace
+
+int send_plainly(const SendOptions& options) {
+    if (options.messages.empty() && options.file.empty()) {
+        return fail("send", "nothing to send; give messages as arguments, - for lines of standard input, or --file",
+                    exit_usage);
+    }
+    const Descriptor file{options.file.empty() ? -1 : ::open(options.file.c_str(), O_RDONLY | O_CLOEXEC)};
+    if (!options.file.empty() && !file.valid()) {
+        return fail("send", fmt::format("--file {}: cannot be read", options.file), exit_usage);
+    }
+    const bool read_once =
+        std::ranges::count(options.messages, "-") > 0 || (file.valid() && ::lseek(file.get(), 0, SEEK_SET) < 0);
+    if (options.repeat > 1 && read_once) {
+        return fail("send", "--repeat: standard input or a pipe is read only once; name a file with --file",
+                    exit_usage);
+    }
+    auto common = client_options(options);
+    if (!common) return fail("send", common.error());
+    auto& wanted = *common;
+    Tally tally;
+    const auto lines = options.sequences ? std::make_unique<SequenceLines>() : nullptr;
+    wanted.on_settled = [&](const Settled& settled) {
+        tally.settled(settled);
+        if (lines) lines->settled(settled);
+    };
+    wanted.on_lost = [&](const client::Lost& lost) {
+        tally.lost(lost);
+        // At once, because the input may never end.
+        std::fputs(fmt::format("lost: {}\n", lost.text).c_str(), stderr);
+    };
+    catch_signals();
+    const auto begun = steady_clock::now();
+    auto started = Client::start(std::move(wanted));
+    if (!started) return fail("send", started.error().text, exit_usage);
+    auto& client = **started;
+
+    PlainSender sender{options, client, tally, lines.get()};
+    const auto pushed = push_all(options, file, sender);
+    sender.finish();
+    const std::chrono::duration<double> took = steady_clock::now() - begun;
+    // Nobody will use a random client id again, so the ledger may forget its session. It does not matter if the bye
+    // comes too late.
+    const bool leave = options.id.empty() && client.unsettled() == 0 && !signalled();
+    (void)client.close(leave ? 2s : 0s, leave ? client::OnClose::end_session : client::OnClose::keep_session);
+    sender.print_sequences();
+    const int exit_code = print_send_summary(options, client, tally.result(), took.count());
+    return pushed ? exit_code : fail("send", pushed.error().message(), std::max(exit_code, exit_send_refused));
+}
+
+}  // namespace anel::command

@@ -1,0 +1,24 @@
+// What `anel send` prints at its end: how many messages are durable, which are not, and what to do about those.
+#pragma once
+
+#include "anel/client.hpp"
+#include "ring/tools/send/options.hpp"
+#include "ring/tools/send/tally.hpp"
+
+namespace anel::command {
+
+/// What only `--resume` and `--follow` know.
+struct SourceSummary {
+    std::optional<std::uint64_t> last_line;  ///< the last durable line of the source
+    std::uint64_t possible_losses = 0;
+};
+
+/// The object of `--json`. It has the same fields in every mode.
+void print_send_json(const std::string& client_id, const Tally::Result& result, double seconds,
+                     const SourceSummary& source);
+
+/// For a send without `--resume` and `--follow`. @return the exit code
+[[nodiscard]] int print_send_summary(const SendOptions& options, const client::Client& client,
+                                     const Tally::Result& result, double seconds);
+
+}  // namespace anel::command

@@ -1,0 +1,104 @@
+// Keeps the text of every message of `anel send` until its outcome is known, and counts the outcomes.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <deque>
+#include <mutex>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "anel/outcome.hpp"
+
+namespace anel::command {
+
+using client::Durable;
+using client::Refused;
+using client::Settled;
+using client::Unknown;
+
+/// A message that is not durable, and why. Number 0: it was not even accepted.
+struct Failed {
+    std::uint64_t message = 0;
+    std::string text;
+    client::ClientError error;
+};
+
+/// Two threads use this: one pushes, and the client's own thread reports the outcomes.
+class Tally {
+public:
+    struct Result {
+        std::uint64_t durable = 0;
+        Durable last;
+        std::vector<Failed> refused;
+        std::vector<Failed> unknown;
+        std::vector<client::Lost> lost;
+    };
+
+    /// Called before the messages are posted, because their outcomes may come at once.
+    void pushing(std::span<const std::string_view> texts) {
+        const std::lock_guard lock{mutex_};
+        texts_.insert(texts_.end(), texts.begin(), texts.end());
+    }
+    /// The last `count` of these messages were not accepted.
+    void take_back(std::size_t count) {
+        const std::lock_guard lock{mutex_};
+        texts_.resize(texts_.size() - count);
+    }
+    void not_taken(std::string_view text, const Refused& refused) {
+        const std::lock_guard lock{mutex_};
+        result_.refused.push_back({0, std::string{text}, refused});
+    }
+    void lost(const client::Lost& messages) {
+        const std::lock_guard lock{mutex_};
+        result_.lost.push_back(messages);
+    }
+    void settled(const Settled& run) {
+        const std::lock_guard lock{mutex_};
+        for (auto ordinal = run.first.value; ordinal <= run.last.value; ++ordinal) {
+            auto& text = texts_[ordinal - 1 - dropped_];
+            if (const auto* refused = std::get_if<Refused>(&run.outcome)) {
+                result_.refused.push_back({ordinal, std::move(text), *refused});
+            } else if (const auto* unknown = std::get_if<Unknown>(&run.outcome)) {
+                result_.unknown.push_back({ordinal, std::move(text), *unknown});
+            } else {
+                ++result_.durable;
+                result_.last = std::get<Durable>(run.outcome_of({ordinal}));
+            }
+            text.clear();
+        }
+        settled_ += run.last.value - run.first.value + 1;
+        // Outcomes come in the order of the messages, except for single refusals. So texts can be dropped from the
+        // front.
+        while (dropped_ < run.last.value && settled_ >= run.last.value) {
+            texts_.pop_front();
+            ++dropped_;
+        }
+        last_progress_ = std::chrono::steady_clock::now();
+    }
+
+    Result result() {
+        const std::lock_guard lock{mutex_};
+        return result_;
+    }
+    std::uint64_t durable() {
+        const std::lock_guard lock{mutex_};
+        return result_.durable;
+    }
+    std::chrono::steady_clock::time_point last_progress() {
+        const std::lock_guard lock{mutex_};
+        return last_progress_;
+    }
+
+private:
+    std::mutex mutex_;
+    std::deque<std::string> texts_;  ///< the messages after the first `dropped_`
+    std::uint64_t dropped_ = 0;
+    std::uint64_t settled_ = 0;
+    Result result_;
+    std::chrono::steady_clock::time_point last_progress_ = std::chrono::steady_clock::now();
+};
+
+}  // namespace anel::command

@@ -1,0 +1,131 @@
+// `anel prove`: prints the proof that one message is in a signed tree, or that a head continues an older one.
+#include <fmt/format.h>
+
+#include "common/lines.hpp"
+#include "common/reading/tailer.hpp"
+#include "common/try.hpp"
+#include "ring/os/privilege.hpp"
+#include "ring/services/signing/consistency.hpp"
+#include "ring/services/signing/heads_folder.hpp"
+#include "ring/tools/cli/commands.hpp"
+#include "ring/tools/cli/print_json.hpp"
+#include "ring/tools/read/chosen_source.hpp"
+#include "ring/tools/signing/read_exit_code.hpp"
+
+namespace anel::command {
+namespace {
+
+struct ProveFlags {
+    std::string sequence;  ///< with --from, the first word of `where`
+    std::vector<std::string> where;
+    std::string from;
+    std::string to;
+    std::string heads;
+    std::string key_file;
+    double timeout_s = 5;
+    bool json = false;
+};
+
+/// Waits for a head that covers the message, because a signer is always a little behind the ack.
+Result<signing::Prover> await_head(const ProveFlags& flags, std::uint64_t sequence) {
+    const AsCaller caller;
+    constexpr double polls_a_second = 10;
+    for (int polls = 0;; ++polls) {
+        auto prover = ANEL_TRY(signing::Prover::open(flags.heads, {sequence}));
+        if (prover) return std::move(*prover);
+        if (!(polls / polls_a_second < flags.timeout_s)) break;
+        sleep_for(std::chrono::duration<double>{1.0 / polls_a_second});
+    }
+    return failure(
+        ErrorCode::malformed,
+        fmt::format("no head in {} covers sequence {}: there is no such message, or anel sign has not got to it",
+                    flags.heads, sequence));
+}
+
+ReadResult<signing::Proof> make_proof(MessageSource& source, signing::Prover& prover) {
+    for (Tailer tailer{source, {.start = prover.first(), .last = prover.last()}}; !tailer.is_done();) {
+        const auto rounds = ANEL_TRY(tailer.next(std::chrono::seconds{1}));
+        for (const auto& round : rounds) ANEL_TRY(prover.take(round));
+    }
+    return prover.finish();
+}
+
+int prove_message(const ProveFlags& flags) {
+    const auto sequence = parse_number(flags.sequence).value_or(0);
+    if (sequence == 0) {
+        return fail("prove", fmt::format("sequence '{}': allowed: 1 or more, or --from for two heads", flags.sequence),
+                    exit_usage);
+    }
+    const auto chosen = open_source(flags.where, flags.key_file);
+    if (!chosen) return fail("prove", chosen.error());
+    auto prover = await_head(flags, sequence);
+    if (!prover) return fail("prove", prover.error());
+    const auto proof = make_proof(*chosen->source, *prover);
+    if (!proof) return fail("prove", proof.error().text, read_exit_code(proof.error()));
+    if (flags.json) print_json_line({{"sequence", sequence}, {"proof", proof->text()}});
+    else fmt::print("{}", proof->text());
+    return exit_success;
+}
+
+int prove_consistency(ProveFlags flags) {
+    if (!flags.sequence.empty()) flags.where.insert(flags.where.begin(), flags.sequence);
+    const auto newest = std::filesystem::path{flags.heads} / signing::newest_head_name;
+    const auto head = signing::read_head(flags.to.empty() ? newest : std::filesystem::path{flags.to}, nullptr);
+    if (!head) return fail("prove", head.error());
+    std::optional<signing::Head> old;
+    if (!parse_number(flags.from)) {
+        const auto read = signing::read_head(flags.from, nullptr);
+        if (!read) return fail("prove", "--from " + read.error().message(), exit_usage);
+        old = *read;
+    }
+    signing::ConsistencyProof proof{.old_size = old ? old->size : *parse_number(flags.from), .path = {}, .head = *head};
+    const auto refuse = [&](const std::string& why) {
+        return fail("prove",
+                    fmt::format("the head of {} messages does not continue --from {}: {}", head->size, flags.from, why),
+                    exit_incomplete);
+    };
+    if (old && old->origin != head->origin) return refuse("they are heads of two trees");
+    if (proof.old_size > head->size) return refuse(fmt::format("that has {}", proof.old_size));
+    if (proof.old_size > 0 && proof.old_size < head->size) {
+        const auto chosen = open_source(flags.where, flags.key_file);
+        if (!chosen) return fail("prove", chosen.error());
+        auto prover = as_caller(
+            [&] { return signing::Prover::open(flags.heads, {head->origin.first.value + proof.old_size}, *head); });
+        if (!prover) return fail("prove", prover.error());
+        const auto first_new = make_proof(*chosen->source, *prover);
+        if (!first_new) return fail("prove", first_new.error().text, read_exit_code(first_new.error()));
+        proof = signing::consistency_before(*first_new);
+    }
+    if (old && !proof.holds_for(*old)) return refuse("they have two histories, as after a restore of ring and heads");
+    if (flags.json) print_json_line({{"old_size", proof.old_size}, {"size", head->size}, {"proof", proof.text()}});
+    else fmt::print("{}", proof.text());
+    return exit_success;
+}
+
+}  // namespace
+
+Command prove_command() {
+    auto flags = std::make_shared<ProveFlags>();
+    Command command{"prove", "Print a proof for one signed message, or that a head continues an older one",
+                    [flags] { return flags->from.empty() ? prove_message(*flags) : prove_consistency(*flags); }};
+    command.add("sequence", &flags->sequence, "The message's number; with --from it is left out", "N");
+    add_where_option(command, flags->where);
+    command.add("--heads", &flags->heads, "The folder that anel sign writes, or a copy of it", "DIR").required = true;
+    command.add("--from", &flags->from,
+                "Prove that the newest head continues this older one, or that of so many messages", "HEAD|SIZE");
+    command.add("--to", &flags->to, "Prove that for this head, and not for the newest", "HEAD").needs = "--from";
+    add_timeout_option(command, flags->timeout_s, "How long to wait for a head that covers the message");
+    command.add("--json", &flags->json, "Print the proof in a JSON object");
+    add_key_option(command, flags->key_file);
+    command.footer =
+        "A proof has some hashes and a signed head, and no other message. To check it, the public key is enough.\n"
+        "Exit code: 0 printed, 1 the message is not signed, messages that the proof needs are removed or changed, or "
+        "the\n"
+        "heads contradict each other, 2 usage, or there is no ledger, 4 no feed answered.\n\n"
+        "Examples:\n  anel prove 42 shared_data --heads heads > 42.tlog-proof\n"
+        "  anel verify --proof 42.tlog-proof --public-key signing.key.pub\n"
+        "  anel prove --from held.head shared_data --heads heads > since-held.proof";
+    return command;
+}
+
+}  // namespace anel::command

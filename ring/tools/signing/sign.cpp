@@ -1,0 +1,293 @@
+// `anel sign`: tails a ring's output as a named reader, and writes signed heads. It also makes the key for that.
+#include <fcntl.h>
+#include <fmt/format.h>
+
+#include <cerrno>
+
+#include "common/reading/named_reader.hpp"
+#include "ring/os/clock.hpp"
+#include "ring/os/durable_file.hpp"
+#include "ring/os/privilege.hpp"
+#include "ring/os/systemd.hpp"
+#include "ring/services/signing/signer.hpp"
+#include "ring/tools/cli/commands.hpp"
+#include "ring/tools/cli/moved_folder.hpp"
+#include "ring/tools/cli/print_json.hpp"
+#include "ring/tools/read/chosen_source.hpp"
+#include "ring/tools/signing/read_exit_code.hpp"
+
+namespace anel::command {
+namespace {
+
+struct SignFlags {
+    std::vector<std::string> where;
+    std::string heads;
+    std::string signing_key;
+    std::string new_key;
+    std::string key_file;
+    std::string reader = "signer";
+    std::optional<std::int64_t> first;
+    std::uint64_t interval_ms = 1000;
+    bool unnamed = false;
+    bool until_end = false;
+    bool json = false;
+};
+
+Result<void> make_signing_key(const SignFlags& flags) {
+    const auto key = ANEL_TRY(signing::SigningKey::make(flags.new_key));
+    const auto public_file = flags.signing_key + ".pub";
+    const auto is_there = [](const std::string& path) {
+        return failure(ErrorCode::bad_configuration, fmt::format("{} is there already, and no key is replaced", path),
+                       "name another file");
+    };
+    if (ANEL_TRY(is_named(AT_FDCWD, public_file))) return is_there(public_file);
+    const auto public_text = key.public_key().text();
+    FileSystem files;
+    if (!ANEL_TRY(create_file(files, flags.signing_key, key.secret_text() + "\n", 0600)))
+        return is_there(flags.signing_key);
+    if (!ANEL_TRY(create_file(files, public_file, public_text + "\n", 0644))) return is_there(public_file);
+    if (flags.json) print_json_line({{"public_key", public_text}});
+    else fmt::print("{}\n", public_text);
+    return {};
+}
+
+Result<signing::Signer> open_signer(FileSystem& files, const SignFlags& flags) {
+    const auto refuse = [](std::string why) { return failure(ErrorCode::bad_configuration, std::move(why)); };
+    constexpr std::uint64_t interval_ms_max = 24 * 3'600'000;
+    if (flags.heads.empty()) return refuse("--heads is required; see anel sign --help");
+    if (flags.interval_ms > interval_ms_max)
+        return refuse(fmt::format("--interval-ms: allowed: 0 to {}", interval_ms_max));
+    if (flags.first.value_or(1) < 1) return refuse("--first: allowed: a sequence, 1 or more");
+    ANEL_TRY(check_reader_name(flags.reader));
+    const AsCaller caller;
+    const auto key_text = signing::read_whole(flags.signing_key);
+    const auto key = signing::SigningKey::parse(key_text.value_or(""));
+    if (!key) {
+        return refuse(
+            fmt::format("--signing-key {}; allowed: the secret file that anel sign --new-key makes",
+                        key_text ? flags.signing_key + ": it is no signing key" : key_text.error().message()));
+    }
+    ANEL_TRY(add_target_folder(flags.heads));
+    if (const auto error = make_durable_folder(flags.heads)) {
+        return refuse(fmt::format("--heads {}: {}", flags.heads, error.message()));
+    }
+    auto signer = ANEL_TRY(signing::Signer::open(files, flags.heads, *key));
+    const auto& newest = signer.newest();
+    if (newest && flags.first && static_cast<std::uint64_t>(*flags.first) != newest->origin.first.value) {
+        return refuse(fmt::format("--first {}: the tree in {} begins with {}; name an empty folder for a new tree",
+                                  *flags.first, flags.heads, newest->origin.first.value));
+    }
+    return signer;
+}
+
+class Signing {
+public:
+    Signing(const SignFlags& flags, ChosenSource& chosen, signing::Signer& signer)
+        : flags_{flags}, chosen_{chosen}, signer_{signer}, named_{*chosen.source, flags.reader} {}
+
+    int run() {
+        catch_signals();
+        const auto tailed = tail();
+        // What was read was durable. It is signed even if the ledger has lost it since, so that the heads show the
+        // loss.
+        if (const auto written = signer_.sign(); !written) return fail("sign", written.error());
+        if (!tailed) return report(tailed.error());
+        if (end_) commit_cursor();
+        print_newest();
+        if (is_moved_) return fail("sign", moved_text(*chosen_.folder), exit_incomplete);
+        return flags_.until_end && !is_done() ? fail("sign", "stopped before the end", exit_incomplete) : exit_success;
+    }
+
+private:
+    /// After waiting this long, the program checks for a signal.
+    static constexpr std::chrono::milliseconds slice{200};
+    static constexpr std::size_t batch_bytes = 256 * 1024;
+
+    [[nodiscard]] bool is_done() const {
+        return is_moved_ || (flags_.until_end && end_ && signer_.cursor().sequence >= *end_);
+    }
+
+    ReadResult<void> tail() {
+        while (!signalled() && !is_done()) {
+            auto stepped = end_ ? read_on() : start();
+            ANEL_TRY(sign_if_due());
+            if (stepped) continue;
+            const auto fault = stepped.error().fault;
+            // It may be our ledger under a new name, which start() finds out.
+            if (fault == ReadFault::other_ledger && std::exchange(end_, std::nullopt)) continue;
+            if (fault == ReadFault::name_refused && has_started_) {
+                give_up_name();
+                continue;
+            }
+            if (is_final(fault) || fault == ReadFault::unreadable || flags_.until_end) return stepped;
+            warn(stepped.error().text);
+            sleep_for(slice);
+        }
+        return {};
+    }
+
+    /// Checks that the ledger has all that was signed, and commits the cursor so that retention spares the rest. Sets
+    /// `end_` when that is done.
+    ReadResult<void> start() {
+        if (!has_found_) {
+            const auto bounds = ANEL_TRY(chosen_.source->find({}, slice));
+            if (!bounds) return {};
+            const auto first = flags_.first ? Sequence{static_cast<std::uint64_t>(*flags_.first)} : bounds->oldest;
+            if (signer_.is_empty()) signer_.begin(bounds->ledger, first);
+            else signer_.accept_adoption(bounds->ledger);
+            has_found_ = true;
+        }
+        const auto checked = ANEL_TRY(chosen_.source->read(signer_.cursor(), 0, slice));
+        if (!checked) return {};
+        const Sequence end = checked->end;
+        ReadResult<bool> committed = !is_named_;
+        while (committed && !*committed && !signalled())
+            committed = named_.commit_cursor(signer_.signed_cursor(), slice);
+        // The machine that stores the cursor may be down. That must not delay signing; read_on() tries again.
+        if (!committed && is_final(committed.error().fault)) return forward_error(committed);
+        end_ = end;
+        has_started_ = true;
+        has_found_ = false;
+        return {};
+    }
+
+    ReadResult<void> read_on() {
+        const auto due_in = std::chrono::ceil<std::chrono::milliseconds>(sign_at_ - steady_now());
+        const auto wait = has_unsigned() ? std::clamp(due_in, std::chrono::milliseconds{1}, slice) : slice;
+        // The last messages may have come just before the folder was closed, so we check that before we read.
+        const bool is_closed = is_idle_ && chosen_.folder && was_moved(*chosen_.folder);
+        const auto batch = ANEL_TRY(chosen_.source->read(signer_.cursor(), batch_bytes, wait));
+        if (batch) ANEL_TRY(signer_.take(*batch));
+        is_idle_ = batch && batch->rounds.empty();
+        is_moved_ = is_closed && is_idle_;
+        if (is_named_) ANEL_TRY(named_.commit_if_due(signer_.signed_cursor(), steady_now()));
+        if (batch) warn(is_named_ ? named_.last_error() : "");
+        return {};
+    }
+
+    [[nodiscard]] bool has_unsigned() const { return signer_.cursor().sequence != signer_.signed_cursor().sequence; }
+
+    Result<void> sign_if_due() {
+        if (!has_unsigned() || steady_now() < sign_at_) return {};
+        sign_at_ = steady_now() + std::chrono::milliseconds{static_cast<std::int64_t>(flags_.interval_ms)};
+        return signer_.sign();
+    }
+
+    /// Whoever can write the data folder can remove our name. That must not end the signing.
+    void give_up_name() {
+        is_named_ = false;
+        fmt::print(stderr,
+                   "anel sign: the reader {} was removed; signing goes on, but retention does not wait for it until "
+                   "the next start\n",
+                   flags_.reader);
+    }
+
+    /// If this fails, retention only waits until the next run.
+    void commit_cursor() {
+        if (!is_named_) return;
+        const auto told = named_.commit_cursor(signer_.signed_cursor(), 10 * slice);
+        if (told && *told) return;
+        fmt::print(stderr, "anel sign: the reader {} could not commit its cursor: {}\n", flags_.reader,
+                   told ? "no node answers" : told.error().text);
+    }
+
+    /// Prints an error once, when it begins. An empty text means that it is over.
+    void warn(const std::string& error) {
+        const bool had_error = std::exchange(has_error_, !error.empty());
+        if (has_error_ && !had_error) fmt::print(stderr, "anel sign: {}; still trying\n", error);
+    }
+
+    void print_newest() const {
+        const auto& head = signer_.newest();
+        if (flags_.json && head) {
+            print_json_line({{"origin", head->origin.text()},
+                             {"first_sequence", head->origin.first.value},
+                             {"last_sequence", head->last().value}});
+        } else if (flags_.json) {
+            print_json_line({{"origin", nullptr}, {"first_sequence", nullptr}, {"last_sequence", nullptr}});
+        } else {
+            fmt::print("signed: {}\n", head ? sequences_text(head->origin.first, head->last()) : "no message yet");
+        }
+    }
+
+    /// Prints the error with a hint on how to continue. @return the exit code
+    [[nodiscard]] int report(const ReadError& error) const {
+        const auto anew =
+            signer_.newest()
+                ? fmt::format("keep {}, and begin a new tree with another folder for --heads", flags_.heads)
+                : std::string{"begin the tree later"};
+        std::string way;
+        if (error.resume.value != 0)
+            way = fmt::format(". To go on after that, {}: --first {}", anew, error.resume.value);
+        if (error.fault == ReadFault::other_ledger || error.fault == ReadFault::other_history) {
+            way = ". Nothing of this history was signed. To go on, " + anew;
+        }
+        if (error.fault == ReadFault::name_refused) way = ". With --unnamed, retention does not wait for the signer";
+        return fail("sign", error.text + way, read_exit_code(error));
+    }
+
+    const SignFlags& flags_;
+    ChosenSource& chosen_;
+    signing::Signer& signer_;
+    NamedReader named_;
+    std::optional<Sequence> end_;  ///< of the ledger at the start; none: the start is not done
+    Instant sign_at_{};
+    bool has_found_ = false;    ///< the first step of the start is done
+    bool has_started_ = false;  ///< the start was done once; after an adoption it is done again
+    bool is_named_ = !flags_.unnamed;
+    bool has_error_ = false;
+    bool is_idle_ = false;
+    bool is_moved_ = false;
+};
+
+int run(const SignFlags& flags) {
+    if (!flags.new_key.empty()) {
+        const auto made = make_signing_key(flags);
+        return made ? exit_success : fail("sign", made.error());
+    }
+    auto chosen = open_source(flags.where, flags.key_file);
+    if (!chosen) return fail("sign", chosen.error());
+    FileSystem files;
+    auto signer = open_signer(files, flags);
+    if (!signer) return fail("sign", signer.error());
+    notify_ready();
+    return Signing{flags, *chosen, *signer}.run();
+}
+
+}  // namespace
+
+Command sign_command() {
+    auto flags = std::make_shared<SignFlags>();
+    Command command{"sign", "Tail a ring's output and sign its messages, so that later changes can be found",
+                    [flags] { return run(*flags); }};
+    add_where_option(command, flags->where);
+    command.add("--signing-key", &flags->signing_key, "The secret key", "FILE").required = true;
+    command.add("--heads", &flags->heads, "Folder for the signed heads; it is made if it is missing", "DIR");
+    command.add("--first", &flags->first, "Begin a new tree with this sequence (default: the oldest message)", "N");
+    command.add("--interval-ms", &flags->interval_ms, "The longest time that a message waits for its head", "MS")
+        .show_default = true;
+    command.add("--reader", &flags->reader, "The name under which retention waits for this signer", "NAME")
+        .show_default = true;
+    command.add("--unnamed", &flags->unnamed, "Take no name, as for a folder that cannot be written").excludes = {
+        "--reader"};
+    command.add("--until-end", &flags->until_end, "Stop when all is signed that was there at the start");
+    command
+        .add("--new-key", &flags->new_key,
+             "Only make a key of this name: the file of --signing-key, and its public half, which also ends in .pub",
+             "NAME")
+        .excludes = {"where", "--heads", "--first", "--until-end"};
+    command.add("--json", &flags->json, "Print the new key, or at the end what is signed, as JSON");
+    add_key_option(command, flags->key_file);
+    command.footer =
+        "Run it on another machine than the ring, or as another user. It may be killed at any time, and goes on from\n"
+        "its newest head. anel verify checks a folder against the heads, and anel prove proves one message.\n"
+        "Exit code: 0 signed, or Ctrl-C ended the wait for new messages, 1 messages are removed or damaged, the "
+        "ledger\n"
+        "no longer has what was signed, a file cannot be written, or it was stopped early, 2 usage, or there is no\n"
+        "ledger, 4 no feed answered (without --until-end it keeps trying).\n\n"
+        "Examples:\n  anel sign --new-key example.com/orders --signing-key signing.key\n"
+        "  anel sign 127.0.0.1:7000..7002 --signing-key signing.key --heads heads";
+    return command;
+}
+
+}  // namespace anel::command

@@ -1,0 +1,110 @@
+#include "ring/tools/status/ask_nodes.hpp"
+
+#include <array>
+#include <future>
+#include <zmq.hpp>
+
+#include "client/src/checks.hpp"
+#include "client/src/dealer.hpp"
+#include "client/src/resolver.hpp"
+#include "common/client_protocol.hpp"
+#include "common/lines.hpp"
+#include "ring/os/clock.hpp"
+#include "ring/os/privilege.hpp"
+#include "ring/services/keys/key_files.hpp"
+
+namespace anel::command {
+namespace {
+
+using Cause = NodeAnswer::Cause;
+
+struct Asked {
+    NodeAnswer answer;
+    bool wrong_way = false;  ///< as in Dealer::Gone
+};
+
+void read_answer(const Result<std::optional<ClientReply>>& reply, NodeAnswer& answer) {
+    answer.cause = Cause::other;
+    const auto* status = reply && *reply ? std::get_if<StatusReply>(&**reply) : nullptr;
+    if (status == nullptr) {
+        answer.problem = reply ? "its answer is not a status" : reply.error().message();
+        return;
+    }
+    auto json = nlohmann::json::parse(status->json, nullptr, false);
+    if (json.is_object()) answer.status = std::move(json);
+    else answer.problem = "its status is not a JSON object";
+}
+
+/// libzmq connects again and again until the time is over, and the question is asked on each connection.
+Asked ask(zmq::context_t& context, const std::string& address, int timeout_ms, const std::optional<client::Key>& key) {
+    Asked asked{{address, std::nullopt, "no answer", Cause::silence}};
+    const auto endpoint = client::resolve_now(*client::parse_address(address));
+    if (!endpoint) return {{address, std::nullopt, endpoint.error().message()}};
+    try {
+        client::Dealer dealer{context, key};
+        dealer.open(*endpoint, [](zmq::socket_t&) {});
+        const auto request = encode(StatusRequest{});
+        const auto asked_at = steady_now();
+        const std::chrono::milliseconds timeout{timeout_ms};
+        for (auto left = timeout; left.count() > 0;
+             left = std::chrono::ceil<std::chrono::milliseconds>(dealer.deadline(asked_at, timeout) - steady_now())) {
+            std::array<zmq::pollitem_t, 2> items{
+                {{dealer.socket().handle(), 0, ZMQ_POLLIN, 0}, {dealer.monitor().handle(), 0, ZMQ_POLLIN, 0}}};
+            zmq::poll(items, left);
+            if (zmq::message_t frame; dealer.socket().recv(frame, zmq::recv_flags::dontwait)) {
+                const auto reply = decode_reply({frame.data<std::byte>(), frame.size()});
+                if (reply && !*reply) continue;  // a kind that a later release has added
+                read_answer(reply, asked.answer);
+                break;
+            }
+            while (const auto event = dealer.next_event()) {
+                const auto* gone = std::get_if<client::Dealer::Gone>(&*event);
+                if (gone == nullptr) (void)dealer.socket().send(zmq::buffer(request), zmq::send_flags::dontwait);
+                else if (gone->kind == client::Dealer::Gone::handshake)
+                    asked.answer = {address, std::nullopt, gone->why, key ? Cause::key : Cause::other};
+                else if (gone->kind == client::Dealer::Gone::wrong_way)
+                    return {{address, std::nullopt, gone->why, Cause::key}, true};
+            }
+        }
+    } catch (const zmq::error_t& error) {
+        asked.answer = {address, std::nullopt, error.what()};
+    }
+    return asked;
+}
+
+std::optional<client::Key> key_in(const std::filesystem::path& data) {
+    auto found = data.empty() ? std::nullopt : read_status_certificate(data);
+    if (!found) return std::nullopt;
+    return client::Key{found->public_key, found->secret_key, found->metadata["server"], {}};
+}
+
+}  // namespace
+
+Result<StatusAccess> status_access(const std::filesystem::path& data, const std::string& key_file) {
+    if (key_file.empty()) return StatusAccess{data};
+    const AsCaller caller;
+    return client::read_key(key_file).map([&](client::Key key) { return StatusAccess{data, std::move(key)}; });
+}
+
+std::vector<NodeAnswer> ask_all(const std::vector<std::string>& addresses, int timeout_ms, const StatusAccess& access) {
+    zmq::context_t context{1};
+    const auto key = access.key ? access.key : key_in(access.data);
+    const auto ask_one = [&](const std::string& address) {
+        auto asked = ask(context, address, timeout_ms, key);
+        // The folder may be that of another ring than the one that is asked.
+        if (asked.wrong_way && key && !access.key) asked = ask(context, address, timeout_ms, std::nullopt);
+        if (const auto& status = asked.answer.status) {
+            const auto now_ms = moment_now().wall_us / 1000;
+            asked.answer.clock_ahead_s =
+                parse_number<std::int64_t>(field_of(*status, "time_ms")).value_or(now_ms) / 1000 - now_ms / 1000;
+        }
+        return asked.answer;
+    };
+    std::vector<std::future<NodeAnswer>> asked;
+    for (const auto& address : addresses) asked.push_back(std::async(std::launch::async, ask_one, address));
+    std::vector<NodeAnswer> answers;
+    for (auto& one : asked) answers.push_back(one.get());
+    return answers;
+}
+
+}  // namespace anel::command

@@ -1,0 +1,262 @@
+// `anel status`: asks every node for its status, once or repeatedly.
+#include <fmt/chrono.h>
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <sys/ioctl.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "common/limits.hpp"
+#include "common/lines.hpp"
+#include "common/try.hpp"
+#include "ring/os/privilege.hpp"
+#include "ring/services/keys/shared_key_files.hpp"
+#include "ring/tools/cli/commands.hpp"
+#include "ring/tools/cli/print_json.hpp"
+#include "ring/tools/status/ask_nodes.hpp"
+
+namespace anel::command {
+namespace {
+
+using std::chrono::steady_clock;
+
+struct StatusOptions {
+    std::string nodes;
+    bool json = false;
+    bool healthy = false;
+    bool watch = false;
+    bool page = false;
+    std::string data = default_data_folder();
+    std::string key_file;
+    double timeout_s = 2;
+    int interval_ms = 1000;
+};
+
+/// For programs; name_of() is for people.
+const char* code_of(Health health) {
+    switch (health) {
+        case Health::healthy: return "healthy";
+        case Health::degraded: return "degraded";
+        case Health::no_ring: return "no_ring";
+        case Health::no_answer: return "no_answer";
+    }
+    return "";
+}
+
+nlohmann::json answers_as_json(const std::vector<NodeAnswer>& answers, Health health) {
+    auto nodes = nlohmann::json::array();
+    for (const auto& answer : answers) {
+        nlohmann::json one{{"address", answer.address}, {"answered", answer.status.has_value()}};
+        if (answer.status) one["status"] = *answer.status;
+        else one["error"] = answer.problem;
+        nodes.push_back(std::move(one));
+    }
+    nlohmann::json json{{"ring", code_of(health)}, {"nodes", nodes}};
+    if (const auto line = two_rings_of(answers); !line.empty()) json["two_rings"] = line.substr(0, line.size() - 1);
+    return json;
+}
+
+/// The highest ledger sequence that any node names; none: no node names one.
+std::optional<std::uint64_t> sequence_of(const std::vector<NodeAnswer>& answers) {
+    std::optional<std::uint64_t> highest;
+    for (const auto& answer : answers) {
+        if (answer.status) highest = std::max(highest, parse_number(field_of(*answer.status, "sequence")));
+    }
+    return highest;
+}
+
+/// The frames of --watch. On a terminal each is drawn over the last one; elsewhere an empty line separates them.
+class Screen {
+public:
+    void draw(const std::vector<NodeAnswer>& answers, std::time_t time) {
+        const auto health = health_of(answers);
+        const auto table = table_of(answers);
+        if (terminal_ && lines_ > 0) fmt::print("\x1b[{}A\r", lines_);
+        print_line(table.front(), nullptr);
+        for (std::size_t node = 0; node < answers.size(); ++node) {
+            print_line(table[node + 1], is_serving(answers[node]) ? nullptr : answers[node].status ? yellow : red);
+        }
+        for (auto line = answers.size() + 1; line < table.size(); ++line) {
+            print_line(table[line], table[line].starts_with("warning") ? yellow : nullptr);
+        }
+        print_line(
+            fmt::format("ring: {}{}   {} messages/s   {:%H:%M:%S} UTC", name_of(health),
+                        two_rings_of(answers).empty() ? "" : " (two rings)", next_rate(answers), fmt::gmtime(time)),
+            health == Health::healthy    ? green
+            : health == Health::degraded ? yellow
+                                         : red);
+        if (!terminal_) fmt::print("\n");
+        else if (table.size() + 1 < lines_) fmt::print("\x1b[J");  // clears the rest of a longer frame
+        lines_ = table.size() + 1;
+    }
+
+private:
+    static constexpr const char* red = "\x1b[31m";
+    static constexpr const char* green = "\x1b[32m";
+    static constexpr const char* yellow = "\x1b[33m";
+
+    /// Messages a second since the last frame, or "-".
+    std::string next_rate(const std::vector<NodeAnswer>& answers) {
+        const auto before = std::exchange(sequence_, sequence_of(answers));
+        const auto now = steady_clock::now();
+        const std::chrono::duration<double> passed = now - std::exchange(drawn_at_, now);
+        // The sequence goes back if the nodes that knew most are silent now.
+        if (!before || sequence_ < before || passed.count() <= 0) return "-";
+        return fmt::format("{:.0f}", static_cast<double>(*sequence_ - *before) / passed.count());
+    }
+
+    void print_line(std::string line, const char* colour) const {
+        if (terminal_) {
+            // A wrapped line cannot be drawn over, so it is cut to the width that the window has now.
+            winsize size{};
+            const bool known = ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_col > 0;
+            line = line.substr(0, known ? size.ws_col : 80);
+            if (colour != nullptr && variable("NO_COLOR").empty()) line = colour + line + "\x1b[0m";
+            line += "\x1b[K";  // clears the rest of a longer line of the last frame
+        }
+        fmt::print("{}\n", line);
+    }
+
+    bool terminal_ = isatty(STDOUT_FILENO) == 1 && variable("TERM") != "dumb";
+    std::size_t lines_ = 0;  ///< of the last frame
+    std::optional<std::uint64_t> sequence_;
+    steady_clock::time_point drawn_at_;
+};
+
+/// Asks the nodes of --nodes. Without that option it asks those that it can find, and then all others that they know.
+Result<std::vector<NodeAnswer>> ask_ring(const StatusOptions& options, const StatusAccess& access) {
+    const auto timeout_ms = ANEL_TRY(timeout_ms_of(options.timeout_s));
+    auto found = ask_all(ANEL_TRY(nodes_of(options.nodes, options.data)), timeout_ms, access);
+    const auto knows = [](const NodeAnswer& one) { return one.status && one.status->contains("living"); };
+    const auto first = std::ranges::find_if(found, knows);
+    // A container's health check is about its own node.
+    if (!options.nodes.empty() || first == found.end() || (options.healthy && is_in_nodes_container())) return found;
+    std::vector<std::string> others;
+    for (const auto& living : first->status->at("living")) {
+        const auto is_it = [&](const NodeAnswer& one) {
+            return one.status && field_of(*one.status, "node") == field_of(living, "node");
+        };
+        if (std::ranges::none_of(found, is_it)) others.push_back(as_seen_from_here(field_of(living, "address")));
+    }
+    std::vector<NodeAnswer> answers;
+    for (const auto& one : found) {
+        if (one.status || std::erase(others, one.address) > 0) answers.push_back(one);
+    }
+    for (auto& one : ask_all(others, timeout_ms, access)) {
+        if (one.cause != NodeAnswer::Cause::key)
+            answers.push_back(std::move(one));  // each machine has its own status key
+    }
+    std::ranges::stable_sort(answers, {}, [](const NodeAnswer& one) {
+        return one.status ? one.status->value("node", limits::nodes_max) : limits::nodes_max;
+    });
+    return answers;
+}
+
+int watch(const StatusOptions& options, const StatusAccess& access) {
+    catch_signals_while_printing();
+    Screen screen;
+    while (!signalled()) {
+        const auto due = steady_clock::now() + std::chrono::milliseconds{options.interval_ms};
+        const auto wall = std::chrono::system_clock::now();
+        const auto answers = ask_ring(options, access).value_or(std::vector<NodeAnswer>{});
+        if (signalled()) break;
+        if (options.json) {
+            auto json = answers_as_json(answers, health_of(answers));
+            json["time_ms"] = std::chrono::duration_cast<std::chrono::milliseconds>(wall.time_since_epoch()).count();
+            print_json_line(json);
+        } else {
+            screen.draw(answers, std::chrono::system_clock::to_time_t(wall));
+        }
+        if (std::fflush(stdout) != 0) break;  // main() reports it
+        sleep_for(due - steady_clock::now());
+    }
+    return exit_success;
+}
+
+/// Prints where the status page of each node is, with the token that lets a browser in from anywhere.
+int print_pages(const StatusOptions& options, const std::vector<NodeAnswer>& answers) {
+    FileSystem files;
+    const auto token = page_token(files, options.data);
+    if (!token) return fail("status", token.error().message(), exit_usage);
+    auto links = nlohmann::json::array();
+    for (const auto& answer : answers) {
+        const auto port = answer.status ? answer.status->value("http_port", 0) : 0;
+        if (port == 0) continue;
+        const auto host = answer.address.substr(0, answer.address.rfind(':'));
+        links.push_back(fmt::format("http://{}:{}/?token={}", host, port, *token));
+        if (!options.json) fmt::print("{}\n", links.back().get<std::string>());
+    }
+    if (options.json) print_json({{"pages", links}});
+    if (!links.empty()) return exit_success;
+    return fail("status", "no node that answers has a status page: set ANEL_HTTP_PORT",
+                std::max(exit_usage, exit_code_of(health_of(answers))));
+}
+
+/// A node without the ring's secret key cannot answer, and the others report why. If no node answers, we read the
+/// warnings from the folder.
+std::string warnings_of(const std::vector<NodeAnswer>& answers, const std::string& data) {
+    auto lines = warning_of(answers);
+    if (std::ranges::any_of(answers, [](const NodeAnswer& one) { return one.status.has_value(); })) return lines;
+    for (const auto& warning : key_warnings_in(data)) lines += fmt::format("warning: {}\n", warning);
+    return lines;
+}
+
+/// For --healthy. A node that has ended is not found and so not asked, but it must be missed if nobody named the nodes.
+bool all_serve(const StatusOptions& options, const std::vector<NodeAnswer>& answers) {
+    const bool is_whole_ring = options.nodes.empty() && !is_in_nodes_container();
+    const auto serves = [&](const NodeAnswer& one) {
+        return is_serving(one) && !(is_whole_ring && misses_nodes(*one.status));
+    };
+    return two_rings_of(answers).empty() && std::ranges::all_of(answers, serves);
+}
+
+int run(const StatusOptions& options) {
+    if (const auto entered = enter_data_folder(options.data); !entered) return fail("status", entered.error());
+    if (const auto nodes = nodes_of(options.nodes, options.data); !nodes) return fail("status", nodes.error());
+    const auto timeout_ms = timeout_ms_of(options.timeout_s);
+    if (!timeout_ms) return fail("status", timeout_ms.error());
+    if (options.interval_ms <= 0) return fail("status", "--interval-ms: the smallest allowed value is 1", exit_usage);
+    const auto access = status_access(options.data, options.key_file);
+    if (!access) return fail("status", access.error().message(), exit_usage);
+    if (options.watch) return watch(options, *access);
+    const auto answers = ask_ring(options, *access).value_or(std::vector<NodeAnswer>{});
+    if (options.page) return print_pages(options, answers);
+    const auto health = health_of(answers);
+    if (options.json) print_json(answers_as_json(answers, health));
+    else
+        fmt::print("{}\n{}ring: {}\n", fmt::join(table_of(answers), "\n"),
+                   two_rings_of(answers) + warnings_of(answers, options.data), name_of(health));
+    return options.healthy && all_serve(options, answers) ? exit_success : exit_code_of(health);
+}
+
+}  // namespace
+
+Command status_command() {
+    auto options = std::make_shared<StatusOptions>();
+    Command command{"status", "Show the status of every node", [options] { return run(*options); }};
+    add_nodes_option(command, options->nodes);
+    command.add("--json", &options->json, "Print the answers of the nodes as JSON; with --watch, one line per refresh");
+    command.add("--healthy", &options->healthy,
+                "For health checks: exit with 0 if every node takes messages, whatever they warn of");
+    command.add("--watch", &options->watch, "Refresh until Ctrl-C").excludes = {"--healthy"};
+    command.add("--page", &options->page, "Print links to the status pages, with the token they need").excludes = {
+        "--healthy", "--watch"};
+    add_folder_argument(command, options->data);
+    add_key_option(command, options->key_file);
+    auto& interval = command.add("--interval-ms", &options->interval_ms, "With --watch: time between refreshes", "MS");
+    interval.show_default = true;
+    interval.needs = "--watch";
+    add_timeout_option(command, options->timeout_s, "How long to wait for a silent node");
+    command.footer =
+        "Without --nodes it shows all nodes of the ring that runs on the data folder.\n"
+        "A ring with keys answers whoever can read its data folder, or has a key that may push.\n"
+        "Exit code: 0 healthy, 1 degraded or two rings, 2 usage, 3 no ring, 4 no node answered; with --watch 0.\n"
+        "Colours are for terminals; NO_COLOR=1 turns them off.\n\n"
+        "Examples:\n  anel status --nodes 127.0.0.1:5000,127.0.0.1:5001\n  anel status --watch";
+    return command;
+}
+
+}  // namespace anel::command

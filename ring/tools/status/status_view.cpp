@@ -1,0 +1,251 @@
+#include "ring/tools/status/status_view.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <map>
+#include <set>
+
+#include "common/lines.hpp"
+#include "ring/core/ledger.hpp"
+#include "ring/core/version.hpp"
+
+namespace anel::command {
+
+std::string field_of(const nlohmann::json& status, const char* key) {
+    const auto found = status.find(key);
+    if (found == status.end() || found->is_null()) return "-";
+    if (found->is_string()) return found->get<std::string>();
+    if (found->is_boolean()) return found->get<bool>() ? "yes" : "no";
+    if (found->is_array()) {
+        std::string list;
+        for (const auto& one : *found) list += (list.empty() ? "" : ",") + one.dump();
+        return list.empty() ? "-" : list;
+    }
+    return found->dump();
+}
+
+namespace {
+
+std::size_t size_of(const nlohmann::json& status, const char* key) {
+    const auto found = status.find(key);
+    return found != status.end() && found->is_array() ? found->size() : 0;
+}
+
+bool is_operational(const nlohmann::json& status) { return field_of(status, "state") == "operational"; }
+
+/// Whether a node is in a view that does not have the other process. Two rings may well have the same ids and epochs.
+bool is_without(const nlohmann::json& status, const nlohmann::json& other) {
+    if (!is_operational(status) || size_of(status, "incarnations") == 0) return false;
+    const auto& members = status.at("incarnations");
+    return std::find(members.begin(), members.end(), nlohmann::json(field_of(other, "incarnation"))) == members.end();
+}
+
+std::string difference_of(const NodeAnswer& one, const NodeAnswer& other) {
+    if (!one.status || !other.status) return {};
+    const auto ledger = field_of(*one.status, "ledger");
+    if (const auto second = field_of(*other.status, "ledger"); second != ledger) {
+        return fmt::format(
+            "two rings: {} has ledger {} in {}, and {} has ledger {} in {}; leave out the address that is not of your "
+            "ring, or give that node the right ANEL_DATA or ANEL_LEDGER\n",
+            one.address, ledger, field_of(*one.status, "data"), other.address, second, field_of(*other.status, "data"));
+    }
+    // While a node joins, one of the two has the other in its view already.
+    if (!is_without(*one.status, *other.status) || !is_without(*other.status, *one.status)) return {};
+    return fmt::format(
+        "two rings: {} and {} both write ledger {}, each without the other; if that stays so, one runs on a copy: stop "
+        "its nodes, and keep its folder, which may have messages of its own\n",
+        one.address, other.address, ledger);
+}
+
+bool are_far_apart(std::int64_t one_s, std::int64_t other_s) {
+    return std::abs(one_s - other_s) > clock_wrong_from_us / 1'000'000;
+}
+
+/// Empty: the node's clock agrees with that of this machine.
+std::string clock_warning(const NodeAnswer& answer) {
+    if (!are_far_apart(answer.clock_ahead_s, 0)) return {};
+    const auto minutes = (std::abs(answer.clock_ahead_s) + 30) / 60;
+    const auto far = minutes < 120       ? fmt::format("{} minutes", minutes)
+                     : minutes < 48 * 60 ? fmt::format("{} hours", (minutes + 30) / 60)
+                                         : fmt::format("{} days", (minutes + 12 * 60) / (24 * 60));
+    return fmt::format(
+        "its clock is {} {} that of this machine, and a node's clock gives the messages their times: set the one that "
+        "is "
+        "wrong (timedatectl)",
+        far, answer.clock_ahead_s > 0 ? "ahead of" : "behind");
+}
+
+}  // namespace
+
+bool is_serving(const NodeAnswer& answer) {
+    return answer.status && is_operational(*answer.status) && field_of(*answer.status, "taking_pushes") == "yes";
+}
+
+std::vector<std::string> warnings_of(const NodeAnswer& answer) {
+    std::vector<std::string> lines;
+    if (!answer.status || size_of(*answer.status, "warnings") == 0) return lines;
+    for (const auto& line : answer.status->at("warnings")) {
+        if (line.is_string()) lines.push_back(line.get<std::string>());
+    }
+    return lines;
+}
+
+std::string two_rings_of(const std::vector<NodeAnswer>& answers) {
+    for (auto one = answers.begin(); one != answers.end(); ++one) {
+        for (auto other = one + 1; other != answers.end(); ++other) {
+            if (auto difference = difference_of(*one, *other); !difference.empty()) return difference;
+        }
+    }
+    return {};
+}
+
+bool misses_nodes(const nlohmann::json& status) {
+    return size_of(status, "members") < parse_number(field_of(status, "nodes_expected")).value_or(0);
+}
+
+Health health_of(const std::vector<NodeAnswer>& answers) {
+    bool answered = false;
+    bool ring = false;
+    bool complete = two_rings_of(answers).empty();
+    for (const auto& answer : answers) {
+        if (!is_serving(answer)) complete = false;
+        if (!answer.status) continue;
+        answered = true;
+        if (is_operational(*answer.status)) ring = true;
+        if (misses_nodes(*answer.status)) complete = false;
+        if (!warnings_of(answer).empty()) complete = false;
+        // If the nodes agree with each other, the wrong clock may be ours.
+        for (const auto& other : answers) {
+            if (other.status && are_far_apart(answer.clock_ahead_s, other.clock_ahead_s)) complete = false;
+        }
+    }
+    if (!answered) return Health::no_answer;
+    if (!ring) return Health::no_ring;
+    return complete ? Health::healthy : Health::degraded;
+}
+
+int exit_code_of(Health health) {
+    switch (health) {
+        case Health::healthy: return 0;
+        case Health::degraded: return 1;
+        case Health::no_ring: return 3;
+        case Health::no_answer: return 4;
+    }
+    return 4;
+}
+
+std::string name_of(Health health) {
+    switch (health) {
+        case Health::healthy: return "healthy";
+        case Health::degraded: return "degraded";
+        case Health::no_ring: return "no ring";
+        case Health::no_answer: return "no node answered";
+    }
+    return {};
+}
+
+/// A warning that several nodes report is listed once.
+static std::vector<std::string> warning_lines(const std::vector<NodeAnswer>& answers) {
+    std::set<std::string> said;
+    std::vector<std::string> lines;
+    for (const auto& answer : answers) {
+        if (answer.status && is_operational(*answer.status) && misses_nodes(*answer.status)) {
+            const auto line =
+                fmt::format("warning: the ring has {} of {} nodes; anel doctor may say why",
+                            size_of(*answer.status, "members"), field_of(*answer.status, "nodes_expected"));
+            if (said.insert(line).second) lines.push_back(line);
+        }
+        for (const auto& line : warnings_of(answer)) {
+            if (said.insert(line).second) lines.push_back(fmt::format("warning: {}: {}", answer.address, line));
+        }
+        if (const auto line = clock_warning(answer); !line.empty()) {
+            lines.push_back(fmt::format("warning: {}: {}", answer.address, line));
+        }
+    }
+    return lines;
+}
+
+std::string versions_of(const std::vector<NodeAnswer>& answers) {
+    std::map<std::string, std::vector<std::string>> builds{{version_text(), {"this program"}}};
+    for (const auto& answer : answers) {
+        if (!answer.status || !answer.status->contains("version")) continue;
+        const auto field = [&](const char* key) { return field_of(*answer.status, key); };
+        builds[version_text(field("version"), field("commit"))].push_back("node " + field("node"));
+    }
+    if (builds.size() == 1) return {};
+    std::vector<std::string> parts;
+    for (const auto& [build, users] : builds) parts.push_back(fmt::format("{}: {}", build, fmt::join(users, ", ")));
+    return fmt::to_string(fmt::join(parts, "; "));
+}
+
+/// One line if all nodes have the same settings. On several machines each folder may have its own.
+static std::vector<std::string> settings_lines(const std::vector<NodeAnswer>& answers) {
+    std::set<std::string> summaries;
+    std::vector<std::string> lines;
+    for (const auto& answer : answers) {
+        if (!answer.status || !answer.status->contains("settings")) continue;
+        const auto summary = field_of(answer.status->at("settings"), "summary");
+        summaries.insert(summary);
+        lines.push_back(fmt::format("output at {}: {}", answer.address, summary));
+    }
+    return summaries.size() == 1 ? std::vector{"output: " + *summaries.begin()} : lines;
+}
+
+/// The nodes of one folder have the same readers, which are listed once. On several machines each has its own.
+static std::vector<std::string> reader_lines(const std::vector<NodeAnswer>& answers) {
+    std::set<std::string> said;
+    std::vector<std::string> lines;
+    for (const auto& answer : answers) {
+        if (!answer.status || size_of(*answer.status, "readers") == 0) continue;
+        const auto where = answer.status->contains("copies") ? " at " + answer.address : std::string{};
+        for (const auto& reader : answer.status->at("readers")) {
+            const auto who = field_of(reader, "name") + where;
+            if (!said.insert(who).second) continue;
+            lines.push_back(fmt::format("reader {}: {} messages behind, after sequence {}", who,
+                                        field_of(reader, "behind"), field_of(reader, "sequence")));
+        }
+    }
+    return lines;
+}
+
+std::string warning_of(const std::vector<NodeAnswer>& answers) {
+    std::set<std::string> warnings;
+    for (const auto& answer : answers) {
+        if (!answer.status) continue;
+        if (field_of(*answer.status, "open_to_network") == "yes")
+            warnings.insert("anyone on the network may push; anel key new makes a key");
+        if (const auto risk = field_of(*answer.status, "power_cut_risk"); risk != "-") warnings.insert(risk);
+    }
+    std::string lines;
+    for (const auto& warning : warnings) lines += fmt::format("warning: {}\n", warning);
+    return lines;
+}
+
+std::vector<std::string> table_of(const std::vector<NodeAnswer>& answers) {
+    constexpr std::string_view row = "{:<{}}{:>4}  {:<12}{:<8}{:>6}  {:<11}{:>9}{:>10}{:>11}  {:<7}{:>8}";
+    std::size_t width = 8;
+    for (const auto& answer : answers) width = std::max(width, answer.address.size() + 1);
+    std::vector lines{fmt::format(row, "ADDRESS", width, "NODE", "STATE", "PUSHES", "EPOCH", "MEMBERS", "ROUND",
+                                  "DURABLE", "SEQUENCE", "HOLDER", "PENDING")};
+    for (const auto& answer : answers) {
+        if (!answer.status) {
+            lines.push_back(fmt::format("{:<{}}{:>4}  {}", answer.address, width, "-", answer.problem));
+            continue;
+        }
+        const auto field = [&](const char* key) { return field_of(*answer.status, key); };
+        const auto holder = field("holder") == "yes" && field("parked") == "yes" ? "parked" : field("holder");
+        lines.push_back(fmt::format(row, answer.address, width, field("node"), field("state"), field("taking_pushes"),
+                                    field("epoch"), field("members"), field("round"), field("durable_round"),
+                                    field("sequence"), holder, field("pending_messages")));
+        if (const auto why = field("refuses_because"); why != "-") lines.back() += "  " + why;
+    }
+    if (const auto versions = versions_of(answers); !versions.empty()) lines.push_back("versions: " + versions);
+    for (auto& line : settings_lines(answers)) lines.push_back(std::move(line));
+    for (auto& line : reader_lines(answers)) lines.push_back(std::move(line));
+    for (auto& line : warning_lines(answers)) lines.push_back(std::move(line));
+    return lines;
+}
+
+}  // namespace anel::command

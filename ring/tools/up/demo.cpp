@@ -1,0 +1,157 @@
+// `anel demo`: one client of the demonstration, which behaves like those of the reference system.
+#include <fmt/format.h>
+
+#include <random>
+
+#include "anel/client.hpp"
+#include "client/src/checks.hpp"
+#include "common/endpoint.hpp"
+#include "common/random_number.hpp"
+#include "ring/os/clock.hpp"
+#include "ring/tools/cli/commands.hpp"
+#include "ring/tools/status/ask_nodes.hpp"
+#include "ring/tools/up/demo_step.hpp"
+
+namespace anel::command {
+namespace {
+
+using namespace std::chrono_literals;
+using std::chrono::microseconds;
+
+struct DemoOptions {
+    std::uint64_t client = 0;
+    std::string nodes;
+    std::string key_file;
+    std::size_t first_node = 0;
+    std::string id;
+    std::uint64_t count = 0;
+    std::uint64_t interval_ms = 1000;
+    std::uint64_t together = 0;
+};
+
+microseconds wall() { return microseconds{moment_now().wall_us}; }
+
+/// Waits for the outcome as long as that takes. None: a signal came first.
+std::optional<client::Outcome> wait_for(std::future<client::Outcome>& outcome) {
+    while (outcome.wait_for(50ms) != std::future_status::ready) {
+        if (signalled()) {
+            // The ring may be ending, too, and the ack may be on its way, so it waits a moment longer.
+            if (outcome.wait_for(500ms) == std::future_status::ready) break;
+            return std::nullopt;
+        }
+    }
+    return outcome.get();
+}
+
+/// The addresses as numbers, as far as their names are known now. With Podman, a client that looked the names up for
+/// each question of wait_for_others() was held up for seconds, and missed the common start.
+std::vector<std::string> as_numbers(std::vector<std::string> nodes) {
+    for (auto& node : nodes) {
+        const auto address = *client::parse_address(node);
+        if (const auto host = resolve_host(address.host)) node = to_text(Endpoint{*host, address.port});
+    }
+    return nodes;
+}
+
+/// Waits until the nodes know `wanted` clients and have decided all their hellos.
+/// @return the last round then; none: they did not come within 15 seconds.
+std::optional<Round> wait_for_others(const std::vector<std::string>& nodes, const StatusAccess& access,
+                                     std::uint64_t wanted) {
+    for (const auto until = steady_now() + 15s; !signalled() && steady_now() < until; sleep_for(50ms)) {
+        std::uint64_t clients = 0;
+        std::uint64_t pending = 0;
+        Round last;
+        for (const auto& answer : ask_all(nodes, 200, access)) {
+            if (!answer.status) continue;
+            const auto number = [&](const char* name) {
+                const auto found = answer.status->find(name);
+                return found != answer.status->end() && found->is_number_unsigned() ? found->get<std::uint64_t>() : 0;
+            };
+            clients += number("clients");
+            pending += number("pending_bytes");
+            last = std::max(last, Round{number("round")});
+        }
+        if (clients >= wanted && pending == 0) return last;
+    }
+    return std::nullopt;
+}
+
+int run(const DemoOptions& options) {
+    auto nodes = nodes_of(options.nodes);
+    if (!nodes) return fail("demo", nodes.error());
+    client::Options wanted{.nodes = *nodes};
+    wanted.client_id = options.id;
+    if (!options.key_file.empty()) wanted.key_file = options.key_file;
+    else if (options.id.empty()) wanted.client_id = fmt::format("client-{}", options.client);
+    wanted.first_node = options.first_node;
+    wanted.stay = true;         // so that the output shows each client at a node of its own
+    wanted.batch_messages = 1;  // or the second of two messages would wait for the ack of the first
+    catch_signals_while_printing();
+    const auto asked =
+        options.together > 0 ? as_numbers(*nodes) : *nodes;  // before its hello, which the others wait for
+    auto started = client::Client::start(std::move(wanted));
+    if (!started) return fail("demo", started.error().text, exit_usage);
+    auto& client = **started;
+
+    std::mt19937_64 random{random_number()};
+    const microseconds interval = std::chrono::milliseconds{options.interval_ms};
+    std::uniform_int_distribution<std::int64_t> within{0, std::max<std::int64_t>(interval.count() - 1, 0)};
+    std::optional<DemoStep> step;
+    if (options.together > 0) {
+        const auto access = status_access({}, options.key_file);
+        if (!access) return fail("demo", access.error());
+        step.emplace(wait_for_others(asked, *access, options.together));
+        sleep_for(interval / 2);  // so that the others see an idle ring, too
+    }
+    const auto end = options.count == 0 ? UINT64_MAX : options.count;
+    for (std::uint64_t next = 0, due = 1; !signalled() && next < end;) {
+        if (step) {
+            sleep_for(DemoStep::pause(interval, random));
+        } else if (interval.count() > 0) {
+            sleep_for(interval - wall() % interval + microseconds{within(random)});  // some time in the next interval
+        }
+        if (signalled()) break;
+        const auto time = wall().count() % 1'000'000;
+        std::future<client::Outcome> pushed;
+        for (const auto last = std::min(end, next + due); next < last; ++next) {
+            pushed = client.push(fmt::format("client {} time: {} - message: {}", options.client, time, next), time);
+        }
+        const auto number = next - 1;
+        const auto outcome = wait_for(pushed);
+        if (!outcome) break;
+        if (const auto* refused = std::get_if<client::Refused>(&*outcome)) {
+            return fail("demo", fmt::format("message {}: {}", number, to_text(*refused)), 1);
+        }
+        if (const auto* unknown = std::get_if<client::Unknown>(&*outcome)) {
+            return fail("demo", fmt::format("message {}: outcome unknown: {}", number, to_text(*unknown)), 3);
+        }
+        if (step) due = step->acked(std::get<client::Durable>(*outcome).acked_round);
+    }
+    return exit_success;
+}
+
+}  // namespace
+
+Command demo_command() {
+    auto options = std::make_shared<DemoOptions>();
+    Command command{"demo", "Run one client of the demonstration, which sends one message per second",
+                    [options] { return run(*options); }};
+    command.add("--client", &options->client, "The client number that its messages show", "K");
+    add_nodes_option(command, options->nodes);
+    add_key_option(command, options->key_file);
+    command.add("--first-node", &options->first_node, "Which node to try first, counted from 0");
+    command.add("--id", &options->id, "Client id (default: client-K, or one that the key may use)", "ID");
+    command.add("--count", &options->count, "Stop after this many messages (default: never)", "N");
+    command
+        .add("--interval-ms", &options->interval_ms,
+             "Time between two messages; 0: send the next as soon as the last is durable", "MS")
+        .show_default = true;
+    command.add("--together", &options->together,
+                "Keep in step with others, N clients in all; the nodes need a linger of 0.8 intervals", "N");
+    command.footer =
+        "Exit code: 0 all durable, or told to stop, 1 a message was refused, 2 usage, 3 an outcome is unknown.\n\n"
+        "Example:\n  anel demo --client 2 --nodes 127.0.0.1:5000..5004 --count 10";
+    return command;
+}
+
+}  // namespace anel::command

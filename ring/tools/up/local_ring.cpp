@@ -1,0 +1,101 @@
+#include "ring/tools/up/local_ring.hpp"
+
+#include <fmt/format.h>
+
+#include <span>
+#include <thread>
+
+#include "anel/options.hpp"
+#include "common/limits.hpp"
+#include "ring/tools/cli/commands.hpp"
+#include "ring/tools/cli/listening.hpp"
+#include "ring/tools/status/ask_nodes.hpp"
+
+namespace anel::command {
+namespace {
+
+/// What is wrong with the range of ports, one for each node, that `flag` begins at `first`; empty: nothing.
+std::string ports_problem(std::string_view flag, std::uint64_t first, std::uint64_t nodes) {
+    constexpr std::uint64_t port_end = 65536;
+    if (first == 0 || first > port_end - nodes) {
+        return fmt::format("{} {}: {} consecutive ports between 1 and 65535 are needed", flag, first, nodes);
+    }
+    for (std::uint64_t node = 0; node < nodes; ++node) {
+        const auto port = static_cast<std::uint16_t>(first + node);
+        const auto problem = listening_problem("localhost", port);
+        if (problem.empty()) continue;
+        return fmt::format("{} {}: node {} cannot use port {}: {}; ss -ltnp shows which program has it", flag, first,
+                           node, port, problem);
+    }
+    return {};
+}
+
+}  // namespace
+
+std::filesystem::path program_folder() {
+    std::error_code error;
+    return std::filesystem::read_symlink("/proc/self/exe", error).parent_path();
+}
+
+std::string LocalRing::problem_of(const Options& options) {
+    if (options.nodes == 0 || options.nodes > limits::nodes_max) {
+        return fmt::format("--nodes {}: 1 to {} are allowed", options.nodes, limits::nodes_max);
+    }
+    std::vector<std::pair<const char*, std::uint64_t>> ranges{{"--base-port", options.base_port}};
+    if (options.http_base_port != 0) ranges.emplace_back("--http-base-port", options.http_base_port);
+    if (options.feed_base_port != 0) ranges.emplace_back("--feed-base-port", options.feed_base_port);
+    for (auto range = ranges.begin(); range != ranges.end(); ++range) {
+        const auto& [flag, first] = *range;
+        for (const auto& [other_flag, other] : std::span{ranges.begin(), range}) {
+            if (first >= other + options.nodes || other >= first + options.nodes) continue;
+            return fmt::format("{} {}: its ports overlap those of {} {}; keep the two at least {} apart", flag, first,
+                               other_flag, other, options.nodes);
+        }
+        if (auto problem = ports_problem(flag, first, options.nodes); !problem.empty()) return problem;
+    }
+    return {};
+}
+
+std::string LocalRing::start() {
+    for (std::uint64_t node = 0; node < options_.nodes; ++node) {
+        if (auto problem = start_node(node); !problem.empty()) return problem;
+    }
+    return {};
+}
+
+std::string LocalRing::start_node(std::uint64_t node) {
+    std::map<std::string, std::string> environment{
+        {"ID", std::to_string(node)},
+        {"PORT", std::to_string(options_.base_port + node)},
+        {"CLUSTER_PORT", ""},  // any free one, whatever the environment of this program says
+        {"ANEL_ADVERTISE", ""},
+        {"ANEL_NODES_EXPECTED", std::to_string(options_.nodes)},
+        {"ANEL_DATA", options_.data.string()},
+        {"ANEL_HTTP_PORT", std::to_string(options_.http_base_port == 0 ? 0 : options_.http_base_port + node)},
+        {"ANEL_FEED_PORT", std::to_string(options_.feed_base_port == 0 ? 0 : options_.feed_base_port + node)},
+        {"ANEL_LINGER_MS", std::to_string(options_.linger_ms)}};
+    if (!options_.format.empty()) environment["ANEL_FORMAT"] = options_.format;
+    if (options_.output_bytes != 0) environment["ANEL_OUTPUT_BYTES"] = std::to_string(options_.output_bytes);
+    return children_.start({fmt::format("node {}", node),
+                            {(program_folder() / "aneld").string()},
+                            environment,
+                            options_.logs / fmt::format("node_{}.log", node)});
+}
+
+bool LocalRing::wait_serving(std::chrono::milliseconds timeout,
+                             const std::function<void(const Children::Child&)>& ended) {
+    const auto nodes = client::parse_nodes(addresses());
+    const auto until = std::chrono::steady_clock::now() + timeout;
+    while (!signalled() && std::chrono::steady_clock::now() < until && children_.any_running("node")) {
+        if (health_of(ask_all(*nodes, 300, {options_.data})) == Health::healthy) return true;
+        std::this_thread::sleep_for(std::chrono::milliseconds{20});
+        children_.reap(ended);
+    }
+    return false;
+}
+
+std::string LocalRing::addresses() const {
+    return fmt::format("127.0.0.1:{}..{}", options_.base_port, options_.base_port + options_.nodes - 1);
+}
+
+}  // namespace anel::command
