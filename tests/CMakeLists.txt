@@ -33,11 +33,11 @@ function(anel_test name)
   endif()
 
   file(RELATIVE_PATH folder ${CMAKE_SOURCE_DIR}/tests ${CMAKE_CURRENT_SOURCE_DIR})
-  string(REGEX REPLACE "/.*" "" folder ${folder})
+  string(REGEX REPLACE "^(integration/|verification/)?([^/]+).*" "\\2" folder ${folder})
   add_test(NAME ${folder}.${name} COMMAND ${test_COMMAND} WORKING_DIRECTORY ${CMAKE_BINARY_DIR})
   set_tests_properties(${folder}.${name} PROPERTIES
     LABELS "${labels}" SKIP_RETURN_CODE 77 RUN_SERIAL ${test_COMPILES} RESOURCE_LOCK "${test_LOCK}"
-    ENVIRONMENT "ANEL_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY};PYTHONDONTWRITEBYTECODE=1")
+    ENVIRONMENT "ANEL_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY};PYTHONDONTWRITEBYTECODE=1;PYTHONPATH=${python_path}")
 endfunction()
 
 # A program that only the tiers after the first need. The target `full` builds them.
@@ -48,11 +48,11 @@ function(anel_program_of_full name)
 endfunction()
 
 set(python /usr/bin/python3)  # Debian's own, which has the modules that apt-get installs
+set(python_path ${PROJECT_SOURCE_DIR}:${PROJECT_SOURCE_DIR}/client/python)  # the packages `tests` and `anel`
 # Tests are always compiled with their neighbours, so a unit test keeps its helpers inside its suite, which is a namespace.
 set(CMAKE_UNITY_BUILD ON)
 
 # In a new build tests begin in this order, so folders with long tests come first.
-foreach(folder fail_points compose package kernels engine chaos unit process interop compatibility traces simulation docs page bench install layout
-               model mutants systems fuzz dist)
+foreach(folder support/fail_points compose engine verification integration unit process traces simulation bench)
   add_subdirectory(${folder})
 endforeach()

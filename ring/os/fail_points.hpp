@@ -1,5 +1,5 @@
 // Named points where a test may stop, end or fail this process. They do nothing in the shipped programs.
-// tests/fail_points lists the points and has the code that triggers them.
+// tests/support/fail_points lists the points and has the code that triggers them.
 #pragma once
 
 #include <atomic>

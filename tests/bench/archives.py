@@ -8,10 +8,9 @@ import json
 import os
 import time
 
-import measure
-import reading
-from common import Ring
-from rows import Row
+from tests.bench import measure, reading
+from tests.bench.common import Ring
+from tests.bench.rows import Row
 
 NAME = "read-archive"
 

@@ -12,23 +12,11 @@ import os
 import sys
 import time
 
-import archives
-import retention
-import longrun
-import machine
-import measure
-import page
-import pictures
-import reading
-import rows
-import sending
-import signing
-import tables
-import waiting
-import watching
-from common import TimedOut
-from results import Results
-from servers import NotHere
+from tests.bench import (archives, longrun, machine, measure, page, pictures, reading, retention, rows, sending,
+                         signing, tables, waiting, watching)
+from tests.bench.common import TimedOut
+from tests.bench.results import Results
+from tests.bench.servers import NotHere
 
 ROOT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..")
 # (runs, seconds) by group.

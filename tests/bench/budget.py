@@ -16,8 +16,8 @@ import sys
 import tempfile
 import time
 
-import tables
-from common import HttpRing, wait_until
+from tests.bench import tables
+from tests.bench.common import HttpRing, wait_until
 
 ROOT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..")
 PERF_LINES = 25

@@ -1,14 +1,11 @@
-"""What the bench shares with the tests: free ports, and rings of real nodes, from tests/interop."""
+"""What the bench shares with the tests: free ports, and rings of real nodes, from tests/integration/interop."""
 
-import os
-import sys
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "interop"))
 
-import ring  # noqa: E402
-from harness import BINARIES, REPOSITORY, TimedOut, report_figure, wait_until  # noqa: E402,F401
-from ports import free_ports  # noqa: E402,F401
-from ring import Dealer  # noqa: E402,F401
+from tests.support import ring
+from tests.support.harness import BINARIES, REPOSITORY, TimedOut, report_figure, wait_until  # noqa: F401
+from tests.support.ports import free_ports  # noqa: F401
+from tests.support.ring import Dealer  # noqa: F401
 
 
 def peak_mib(node):

@@ -2,16 +2,12 @@
 
 import asyncio
 import os
-import sys
 import time
 import unittest
 
-import measure
-from common import BINARIES, REPOSITORY, Dealer, Ring, peak_mib, report_figure
-
-sys.path.insert(0, str(REPOSITORY / "client" / "python"))
-
-import anel.aio  # noqa: E402
+import anel.aio
+from tests.bench import measure
+from tests.bench.common import BINARIES, Dealer, Ring, peak_mib, report_figure
 
 
 def processor_seconds(node):

@@ -14,7 +14,7 @@ import subprocess
 import tempfile
 import unittest
 
-from common import BINARIES, Dealer, Ring, report_figure, wait_until
+from tests.bench.common import BINARIES, Dealer, Ring, report_figure, wait_until
 
 PAYLOAD = b"x" * 100
 BATCH = 256

@@ -7,9 +7,9 @@ import statistics
 import threading
 import time
 
-import measure
-from common import Dealer, Ring, wait_until
-from rows import AS_IT_COMES, Row
+from tests.bench import measure
+from tests.bench.common import Dealer, Ring, wait_until
+from tests.bench.rows import AS_IT_COMES, Row
 
 CHUNK_SECONDS = 20
 TURNS = 3

@@ -7,7 +7,7 @@ import platform
 import sqlite3
 import subprocess
 
-import servers
+from tests.bench import servers
 
 
 def first_line(arguments):

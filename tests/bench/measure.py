@@ -8,7 +8,7 @@ import subprocess
 import tempfile
 import time
 
-from common import free_ports
+from tests.bench.common import free_ports
 
 
 class Failed(Exception):

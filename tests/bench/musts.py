@@ -2,7 +2,7 @@
 
 import dataclasses
 
-import rows
+from tests.bench import rows
 
 BYTES_WRITTEN_TWICE = 2  # the journal and output.txt
 WHOLE_ROUNDS_FROM = 4 * rows.KIB

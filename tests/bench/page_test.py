@@ -5,14 +5,8 @@ import re
 import unittest
 import xml.dom.minidom
 
-import musts
-import page
-import pictures
-import reading
-import rows
-import tables
-import waiting
-from results import Results
+from tests.bench import musts, page, pictures, reading, rows, tables, waiting
+from tests.bench.results import Results
 
 ROOT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..")
 

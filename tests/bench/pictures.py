@@ -2,8 +2,7 @@
 
 import os
 
-import plots
-import rows
+from tests.bench import plots, rows
 
 BARS = (("Anel, batches of 256", "anel-100"), ("Anel, a message a push", "anel-unbatched"),
         ("plain pipeline, batches of 256", "pipeline-100"), ("plain pipeline, a message a push", "pipeline-unbatched"),

@@ -22,7 +22,6 @@ PIPELINE = 1000  # redis-py gets no faster with more
 @contextlib.contextmanager
 def anel_sides(address):
     """Yields two functions, for one message and for many. Each returns how many messages it has made durable."""
-    sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "client", "python"))
     import anel
 
     def one():

@@ -5,15 +5,12 @@
 
 import itertools
 import json
-import os
 import sys
 import time
 
 import redis
 
-sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "client", "python"))
-
-import anel  # noqa: E402
+import anel
 
 
 def of_anel(address):

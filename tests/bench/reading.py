@@ -11,9 +11,9 @@ import statistics
 import subprocess
 import time
 
-import measure
-from common import Ring
-from rows import Row
+from tests.bench import measure
+from tests.bench.common import Ring
+from tests.bench.rows import Row
 
 FORMATS = ("classic", "jsonl")
 PAYLOAD = b"order %012d of a customer, with as many more words as make a message of one hundred bytes ..."

@@ -4,10 +4,8 @@ import os
 import tempfile
 import unittest
 
-import measure
-import musts
-import reading
-from common import BINARIES, report_figure
+from tests.bench import measure, musts, reading
+from tests.bench.common import BINARIES, report_figure
 
 GIGABYTES = float(os.environ.get("READ_GIGABYTES", 1))
 

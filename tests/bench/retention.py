@@ -6,9 +6,9 @@ Both rings begin new files at the same size, so only what becomes of the rotated
 import glob
 import os
 
-import measure
-from common import Ring
-from rows import AS_IT_COMES, Row
+from tests.bench import measure
+from tests.bench.common import Ring
+from tests.bench.rows import AS_IT_COMES, Row
 
 TEXT_BYTES = 124  # of a message of 100 bytes in the format classic
 FILES = 12  # that are rotated in one run

@@ -3,9 +3,8 @@
 import dataclasses
 from typing import Callable
 
-import measure
-import servers
-from common import Ring
+from tests.bench import measure, servers
+from tests.bench.common import Ring
 
 KIB = 1024
 SIZES = (16, 100, KIB, 4 * KIB, 16 * KIB, 64 * KIB, 256 * KIB, KIB * KIB)

@@ -10,10 +10,10 @@ import statistics
 import subprocess
 import time
 
-import measure
-from common import Dealer, Ring, wait_until
-from reading import PAYLOAD, TURNS, in_turn, seconds_of
-from rows import Row
+from tests.bench import measure
+from tests.bench.common import Dealer, Ring, wait_until
+from tests.bench.reading import PAYLOAD, TURNS, in_turn, seconds_of
+from tests.bench.rows import Row
 
 LONE_LINES = 100
 SHARE_OF_PLAIN = 80  # per cent, at least

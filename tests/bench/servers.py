@@ -13,7 +13,7 @@ import tempfile
 import time
 import urllib.request
 
-from common import free_ports, wait_until
+from tests.bench.common import free_ports, wait_until
 
 NODES = 5
 

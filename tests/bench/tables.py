@@ -2,12 +2,7 @@
 
 import re
 
-import musts
-import reading
-import rows
-import sending
-import waiting
-import watching
+from tests.bench import musts, reading, rows, sending, waiting, watching
 
 
 def number(value):

@@ -21,14 +21,12 @@ import time
 import zmq.auth
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path[:0] = [HERE, os.path.join(HERE, "..", "process")]
 
-from parts import attackers  # noqa: E402
-from parts.attackers import Attack  # noqa: E402
-
-import measure  # noqa: E402
-from common import BINARIES, HttpRing, free_ports, peak_mib, wait_until  # noqa: E402
-from tables import markdown  # noqa: E402
+from tests.bench import measure
+from tests.bench.common import BINARIES, HttpRing, free_ports, peak_mib, wait_until
+from tests.bench.tables import markdown
+from tests.support import attackers
+from tests.support.attackers import Attack
 
 SECONDS = 2
 PAIRS = 8

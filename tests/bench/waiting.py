@@ -10,10 +10,9 @@ import os
 import sys
 from typing import Callable
 
-import measure
-import servers
-from common import Ring, free_ports
-from rows import AS_IT_COMES, Row
+from tests.bench import measure, servers
+from tests.bench.common import Ring, free_ports
+from tests.bench.rows import AS_IT_COMES, Row
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 RATE = ("messages_per_second",)

@@ -3,19 +3,14 @@
 import contextlib
 import glob
 import json
-import os
 import subprocess
-import sys
 import tempfile
 import time
 
-import measure
-import servers
-from common import free_ports, wait_until
-from rows import Row
-from waiting import P50, Pair, anel, on_redis, on_ring, ring_of_five, script, warm_up
-
-sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "engine"))
+from tests.bench import measure, servers
+from tests.bench.common import free_ports, wait_until
+from tests.bench.rows import Row
+from tests.bench.waiting import P50, Pair, anel, on_redis, on_ring, ring_of_five, script, warm_up
 
 SILENT_CLIENTS = 500
 STORED_MESSAGES = 200_000  # that Python's readers read
@@ -71,7 +66,7 @@ redis_delays = on_redis(lambda place, server, seconds: delays(
 def three_machines(bench):
     """Three nodes and three servers on loopback. The servers also have a stream `bench` with three copies."""
     servers.Nats.program()
-    from engine import EngineRing
+    from tests.engine.engine import EngineRing
 
     class Machines(EngineRing):
         DEFAULTS = {}

@@ -4,7 +4,7 @@
 import unittest
 from types import SimpleNamespace
 
-import check_output
+from tests.compose import check_output
 
 SEPARATOR = "#" * 56 + "\n"
 

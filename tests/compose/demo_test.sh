@@ -4,7 +4,7 @@
 #
 #   demo_test.sh BIN_DIR               the programs of BIN_DIR put into the image (target `prebuilt`)
 #   demo_test.sh --from-sources        the image as people build it (target `runtime`)
-#   demo_test.sh BIN_DIR --chaos ARGS  chaos alone, with these arguments of tests/chaos/chaos.py
+#   demo_test.sh BIN_DIR --chaos ARGS  chaos alone, with these arguments of tests/verification/chaos/chaos.py
 #
 # Exit code 77: no engine answers and we may not start one. Takes down whatever it started, and only that.
 set -euo pipefail
@@ -80,10 +80,10 @@ chaos() {
     mkdir "$ANEL_SHARED_DATA"
     # Known ones: with "any free port" each start of a container would get another.
     read -r ANEL_HOST_PORT_{1,2,3,4,5} < <(
-        PYTHONPATH=$root/tests/interop /usr/bin/python3 -c 'import ring; print(*ring.free_ports(5))')
+        /usr/bin/python3 -c 'from tests.support.ports import free_ports; print(*free_ports(5))')
     files+=(-f "$here/chaos.yml")
     up "${nodes[@]}"
-    ANEL_BIN=$programs /usr/bin/python3 "$root/tests/chaos/chaos.py" --project "$project" --folder "$stage" "$@" || {
+    ANEL_BIN=$programs /usr/bin/python3 "$root/tests/verification/chaos/chaos.py" --project "$project" --folder "$stage" "$@" || {
         touch "$stage/keep"
         ring logs --no-color -t >"$stage/nodes.log" 2>&1 || true
         fail "chaos; the run's folder is kept: $stage"

@@ -1,12 +1,13 @@
 """What the files of compose/ must say, read without an engine. Needs python3-yaml."""
 
-import pathlib
 import re
 import unittest
 
 import yaml
 
-FOLDER = pathlib.Path(__file__).resolve().parents[2] / "compose"
+from tests.support.harness import REPOSITORY
+
+FOLDER = REPOSITORY / "compose"
 
 
 def documents(name):

@@ -2,17 +2,13 @@
 ANEL_TURNS: how many faults (8), ANEL_SEED. Only root can make the machines (machines.py)."""
 
 import itertools
-import os
-import sys
 import unittest
 from functools import partial
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-
-from machines import BINARIES, MACHINES, MachineRing, enter_machines  # noqa: E402
-from common import main  # noqa: E402
-from disks import DiskRing, skip_without_disks  # noqa: E402
-from judge import fail_at_random  # noqa: E402
+from tests.engine.disks import DiskRing, skip_without_disks
+from tests.engine.judge import fail_at_random
+from tests.engine.machines import BINARIES, MACHINES, MachineRing, enter_machines
+from tests.support.process import main
 
 # Longer than a ring waits for a node. No acks are demanded meanwhile: a server whose disk hangs may stay the leader of the
 # log for more than 90 s (seen with nats-server 2.15.1).

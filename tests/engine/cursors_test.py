@@ -2,13 +2,10 @@
 
 import os
 import shutil
-import sys
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-
-from engine import EngineRing  # noqa: E402
-from common import BINARIES, free_ports, main  # noqa: E402
-from parts.reading import ReadingTest, run  # noqa: E402
+from tests.engine.engine import EngineRing
+from tests.support.process import BINARIES, free_ports, main
+from tests.support.reading import ReadingTest, run
 
 
 class Cursors(ReadingTest):

@@ -13,15 +13,11 @@ import sys
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 ROOT = os.path.join(HERE, "..", "..")
-sys.path[:0] = [HERE, os.path.join(ROOT, "tests", "bench")]
 
-from machines import BINARIES, MACHINES, MachineRing, enter_machines  # noqa: E402
-
-import page  # noqa: E402
-import pictures  # noqa: E402
-import plots  # noqa: E402
-from results import Results  # noqa: E402
-from tables import markdown, spread  # noqa: E402
+from tests.bench import page, pictures, plots
+from tests.bench.results import Results
+from tests.bench.tables import markdown, spread
+from tests.engine.machines import BINARIES, MACHINES, MachineRing, enter_machines
 
 TURNS = int(sys.argv[1]) if len(sys.argv) > 1 else 5
 TEXT_BYTES = 124  # what a message of 100 bytes takes in output.txt

@@ -13,9 +13,9 @@ import tempfile
 import time
 import uuid
 
-from engine import EngineRing
-from harness import skip_file
-from ring import open_bytes, wait_until
+from tests.engine.engine import EngineRing
+from tests.support.harness import skip_file
+from tests.support.ring import open_bytes, wait_until
 
 EXT4_IOC_SHUTDOWN = 0x8004587D
 WITHOUT_JOURNAL = struct.pack("I", 2)

@@ -1,14 +1,10 @@
 """A node whose server is far away: the round trip is longer than the usual timeouts of a login, a request and an append."""
 
-import os
-import sys
 import unittest
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-
-from engine import Engine, EngineRing  # noqa: E402
-from common import BINARIES, TIMEOUT, main  # noqa: E402
-from parts.distance import slow_link  # noqa: E402
+from tests.engine.engine import Engine, EngineRing
+from tests.support.distance import slow_link
+from tests.support.process import BINARIES, TIMEOUT, main
 
 ROUND_TRIP = 1.2
 

@@ -5,15 +5,13 @@ import os
 import signal
 import socket
 import subprocess
-import sys
 import urllib.request
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path[:0] = [os.path.join(HERE, "..", "interop"), os.path.join(HERE, "..", "process")]
 
-from harness import skip_file  # noqa: E402
-from ports import free_ports  # noqa: E402
-from ring import IMPATIENT, Node, Ring, output_bytes, wait_until  # noqa: E402
+from tests.support.harness import skip_file
+from tests.support.ports import free_ports
+from tests.support.ring import IMPATIENT, Node, Ring, output_bytes, wait_until
 
 CONFIGURATION = """
 server_name: s{number}

@@ -5,18 +5,15 @@ import os
 import re
 import shutil
 import subprocess
-import sys
 import tempfile
 import unittest
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-
-from engine import Engine, EngineRing, find_server  # noqa: E402
-from common import (BINARIES, TIMEOUT, Ring, free_ports, main, open_bytes, output_bytes, push_text,  # noqa: E402
-                    report_figure, wait_until)
-from judge import fail_at_random, finish  # noqa: E402
-from parts.http_ring import wait_picture  # noqa: E402
-from parts.load import Load, Pusher  # noqa: E402
+from tests.engine.engine import Engine, EngineRing, find_server
+from tests.engine.judge import fail_at_random, finish
+from tests.support.http_ring import wait_picture
+from tests.support.load import Load, Pusher
+from tests.support.process import (BINARIES, TIMEOUT, Ring, free_ports, main, open_bytes, output_bytes, push_text,
+                                   report_figure, wait_until)
 
 
 def ask_doctor(environment, *arguments):

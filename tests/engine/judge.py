@@ -4,8 +4,8 @@ import os
 import random
 import sys
 
-from common import SEED
-from parts.load import Load, check
+from tests.support.load import Load, check
+from tests.support.process import SEED
 
 
 def finish(test, ring, load):

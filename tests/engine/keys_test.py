@@ -4,14 +4,11 @@ import os
 import pathlib
 import shutil
 import subprocess
-import sys
 import unittest
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-
-from engine import EngineRing  # noqa: E402
-from common import BINARIES, TIMEOUT, Ring, main, try_until, wait_until  # noqa: E402
-from parts.zmtp import speaks_curve  # noqa: E402
+from tests.engine.engine import EngineRing
+from tests.support.process import BINARIES, TIMEOUT, Ring, main, try_until, wait_until
+from tests.support.zmtp import speaks_curve
 
 
 class Machines(EngineRing):

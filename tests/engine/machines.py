@@ -8,14 +8,10 @@ packets take their time. The program itself, with its clients, is on a fourth ma
 
 import os
 import subprocess
-import sys
 
-from engine import Engine, EngineRing, find_server
-
-sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "chaos"))
-
-from common import BINARIES, skip_file  # noqa: E402,F401
-from network import enter, run  # noqa: E402
+from tests.engine.engine import Engine, EngineRing, find_server
+from tests.support.process import BINARIES, skip_file  # noqa: F401
+from tests.verification.chaos.network import enter, run
 
 MACHINES = 3
 TUNNELS = "/dev/net/tun"

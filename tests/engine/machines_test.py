@@ -1,15 +1,11 @@
 """A machine is cut off the network and comes back. Only root can make the machines (machines.py)."""
 
-import os
-import sys
 import unittest
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-
-from machines import BINARIES, MACHINES, MachineRing, enter_machines  # noqa: E402
-from common import main  # noqa: E402
-from judge import finish  # noqa: E402
-from parts.load import Load  # noqa: E402
+from tests.engine.judge import finish
+from tests.engine.machines import BINARIES, MACHINES, MachineRing, enter_machines
+from tests.support.load import Load
+from tests.support.process import main
 
 
 class MachinesTest(unittest.TestCase):

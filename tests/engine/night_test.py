@@ -3,14 +3,11 @@
 import json
 import os
 import subprocess
-import sys
 import unittest
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-
-from engine import EngineRing, Ring, find_server, ring_with_feeds  # noqa: E402
-from common import BINARIES, TIMEOUT, Dealer, enter_namespaces, main, push_text, wait_until  # noqa: E402
-from full_disk_test import SmallDisk  # noqa: E402
+from tests.engine.engine import EngineRing, Ring, find_server, ring_with_feeds
+from tests.process.full_disk_test import SmallDisk
+from tests.support.process import BINARIES, TIMEOUT, Dealer, enter_namespaces, main, push_text, wait_until
 
 LONG_TIMEOUT = ["--timeout", str(TIMEOUT)]
 

@@ -1,22 +1,18 @@
-"""An operator works on a ring on three machines, which has moved there from one folder (chaos/campaign.py).
+"""An operator works on a ring on three machines, which has moved there from one folder (verification/chaos/campaign.py).
 
 ANEL_TURNS: so many faults (13: each kind once) in an order from ANEL_SEED.
 """
 
 import json
 import os
-import sys
 import unittest
 import urllib.request
 
-HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path[:0] = [HERE, os.path.join(HERE, "..", "chaos")]
-
-from engine import EngineRing, find_server  # noqa: E402
-from campaign import Campaign, folder_of, freeze, output_of, settings_for, with_feeds  # noqa: E402
-from common import BINARIES, SEED, Ring, main, wait_until  # noqa: E402
-from history import WentBack  # noqa: E402
-from snapshot import Snapshot, empty  # noqa: E402
+from tests.engine.engine import EngineRing, find_server
+from tests.support.process import BINARIES, SEED, Ring, main, wait_until
+from tests.verification.chaos.campaign import Campaign, folder_of, freeze, output_of, settings_for, with_feeds
+from tests.verification.chaos.history import WentBack
+from tests.verification.chaos.snapshot import Snapshot, empty
 
 
 class MovedRing(EngineRing):

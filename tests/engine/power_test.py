@@ -2,16 +2,13 @@
 
 import os
 import random
-import sys
 import unittest
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-
-from disks import DiskRing, skip_without_disks  # noqa: E402
-from engine import find_server  # noqa: E402
-from common import BINARIES, SEED, enter_namespaces, main  # noqa: E402
-from judge import finish  # noqa: E402
-from parts.load import Load  # noqa: E402
+from tests.engine.disks import DiskRing, skip_without_disks
+from tests.engine.engine import find_server
+from tests.engine.judge import finish
+from tests.support.load import Load
+from tests.support.process import BINARIES, SEED, enter_namespaces, main
 
 
 class PowerCuts(unittest.TestCase):

@@ -1,15 +1,11 @@
 """What the probes of compose/kubernetes.yml rely on."""
 
-import os
-import sys
 import unittest
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-
-from engine import EngineRing, find_server  # noqa: E402
-from common import BINARIES, main, wait_until  # noqa: E402
-from parts.load import Load  # noqa: E402
-from ring import HttpRing  # noqa: E402
+from tests.engine.engine import EngineRing, find_server
+from tests.support.load import Load
+from tests.support.process import BINARIES, main, wait_until
+from tests.support.ring import HttpRing
 
 
 class ProbedRing(EngineRing, HttpRing):

@@ -1,14 +1,11 @@
 """Readers of a ring on three machines: each machine gives the same messages, exactly, under the same cursors."""
 
 import os
-import sys
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-
-from engine import ring_with_feeds  # noqa: E402
-from common import BINARIES, main, wait_until  # noqa: E402
-from parts.reading import FORMATS, lines, numbered, run  # noqa: E402
-from parts.round_trip import SHORT_FILES, RoundTrip, payloads  # noqa: E402
+from tests.engine.engine import ring_with_feeds
+from tests.support.process import BINARIES, main, wait_until
+from tests.support.reading import FORMATS, lines, numbered, run
+from tests.support.round_trip import SHORT_FILES, RoundTrip, payloads
 
 
 class Reading(RoundTrip):

@@ -3,14 +3,11 @@
 import os
 import pathlib
 import shutil
-import sys
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-
-from engine import ring_with_feeds  # noqa: E402
-from common import BINARIES, TIMEOUT, main, wait_until  # noqa: E402
-from library_readers import READERS  # noqa: E402
-from parts.reading import ReadingTest, run  # noqa: E402
+from tests.engine.engine import ring_with_feeds
+from tests.support.library_readers import READERS
+from tests.support.process import BINARIES, TIMEOUT, main, wait_until
+from tests.support.reading import ReadingTest, run
 
 
 class Retention(ReadingTest):

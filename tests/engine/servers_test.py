@@ -5,14 +5,11 @@ import os
 import random
 import re
 import subprocess
-import sys
 import unittest
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-
-from engine import HERE, Engine, EngineRing, Ring, find_server  # noqa: E402
-from common import BINARIES, TIMEOUT, main, open_bytes, push_text, wait_until  # noqa: E402
-from logins import Nkey, certificate, operator_and_creds  # noqa: E402
+from tests.engine.engine import HERE, Engine, EngineRing, Ring, find_server
+from tests.engine.logins import Nkey, certificate, operator_and_creds
+from tests.support.process import BINARIES, TIMEOUT, main, open_bytes, push_text, wait_until
 
 
 class OneNode(EngineRing):

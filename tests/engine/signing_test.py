@@ -1,13 +1,10 @@
 """Signed heads of a ring on several machines."""
 
 import os
-import sys
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-
-from engine import ring_with_feeds  # noqa: E402
-from common import BINARIES, main, wait_until  # noqa: E402
-from parts.signing import SigningTest  # noqa: E402
+from tests.engine.engine import ring_with_feeds
+from tests.support.process import BINARIES, main, wait_until
+from tests.support.signing import SigningTest
 
 
 class Signing(SigningTest):

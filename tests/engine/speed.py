@@ -18,10 +18,8 @@ import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-
-from engine import EngineRing  # noqa: E402
-from common import BINARIES, push_text, wait_until  # noqa: E402
+from tests.engine.engine import EngineRing
+from tests.support.process import BINARIES, push_text, wait_until
 
 TURNS = int(sys.argv[1]) if len(sys.argv) > 1 else 5
 MESSAGE_BYTES = 100

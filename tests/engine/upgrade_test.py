@@ -5,23 +5,20 @@ import base64
 import os
 import re
 import subprocess
-import sys
 import time
 import unittest
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-
-from engine import EngineRing, find_server  # noqa: E402
-from common import BINARIES, REPOSITORY, main, skip_file, try_until, wait_until  # noqa: E402
-from judge import finish  # noqa: E402
-from parts.load import Load  # noqa: E402
+from tests.engine.engine import EngineRing, find_server
+from tests.engine.judge import finish
+from tests.support.load import Load
+from tests.support.process import BINARIES, REPOSITORY, main, skip_file, try_until, wait_until
 
 STREAM = "ANEL_orders"
 OLD = os.path.join(REPOSITORY, "build", "tools", "nats-trixie")
 
 
 def unpack_old_server():
-    if subprocess.run([os.path.join(REPOSITORY, "tests/systems/unpack.sh"), OLD, "trixie", "nats-server"], check=False).returncode:
+    if subprocess.run([os.path.join(REPOSITORY, "tests/integration/systems/unpack.sh"), OLD, "trixie", "nats-server"], check=False).returncode:
         skip_file("nats-server of Debian 13 cannot be had")
 
 

@@ -38,8 +38,8 @@ foreach(name bounds large)
   anel_test(${name} TIER full FIGURES)
 endforeach()
 
-add_executable(senders parts/senders.cpp)
+add_executable(senders senders.cpp)
 target_link_libraries(senders PRIVATE anel_client)
 
-add_library(large_pages MODULE parts/large_pages.c)
+add_library(large_pages MODULE large_pages.c)
 set_target_properties(large_pages PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})

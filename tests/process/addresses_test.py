@@ -1,15 +1,11 @@
 """Clients of every kind that come over IPv4 and over IPv6."""
 
-import os
 import socket
-import sys
 import unittest
 import urllib.request
 
-from common import BINARIES, TIMEOUT, HttpRing, Ring, free_ports, main
-
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "client", "python"))
-from anel import Client  # noqa: E402
+from anel import Client
+from tests.support.process import BINARIES, TIMEOUT, HttpRing, Ring, free_ports, main
 
 EVERYWHERE = {"ANEL_BIND": "*", "ANEL_HTTP_BIND": "*"}
 

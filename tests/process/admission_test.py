@@ -9,9 +9,9 @@ import msgpack
 import zmq
 import zmq.auth
 
-from common import TIMEOUT, TIMEOUT_MS, main, report_figure, wait_until
-from parts.readers import RingWithFeeds
-from parts.zmtp import speaks_curve
+from tests.support.process import TIMEOUT, TIMEOUT_MS, main, report_figure, wait_until
+from tests.support.readers import RingWithFeeds
+from tests.support.zmtp import speaks_curve
 
 
 class Admission(unittest.TestCase):

@@ -5,8 +5,8 @@ import os
 import pathlib
 import subprocess
 
-from common import TIMEOUT, main, wait_until
-from parts.reading import KnownRing, ReadingTest, change, exported, json_rows, lines, numbered, payload_of, run
+from tests.support.process import TIMEOUT, main, wait_until
+from tests.support.reading import KnownRing, ReadingTest, change, exported, json_rows, lines, numbered, payload_of, run
 
 
 def archive(ring, number):

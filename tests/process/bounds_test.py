@@ -6,20 +6,17 @@ import os
 import resource
 import select
 import subprocess
-import sys
 import time
 import unittest
 
 import msgpack
 
-from parts.attackers import MIB, Attack, endless_message, endless_small_parts, ignores_busy, never_reads, resident
-from common import (ANELD, BINARIES, TIMEOUT, REPOSITORY, Dealer, Ring, free_ports, main, push_text, report_figure,
-                    wait_until)
-from parts.zmtp import MORE, Raw, frame
-
-sys.path.insert(0, str(REPOSITORY / "client" / "python"))
-
-import anel  # noqa: E402
+import anel
+from tests.support.attackers import (MIB, Attack, endless_message, endless_small_parts, ignores_busy, never_reads,
+                                     resident)
+from tests.support.process import (ANELD, BINARIES, TIMEOUT, Dealer, Ring, free_ports, main, push_text, report_figure,
+                                   wait_until)
+from tests.support.zmtp import MORE, Raw, frame
 
 SMALL = {"ANEL_SESSIONS": "1000", "ANEL_MESSAGE_BYTES": "256KiB", "ANEL_MEMORY_BYTES": "160MiB"}
 OWN_FILES = 448  # that a node keeps for itself; the others are for connections

@@ -5,8 +5,8 @@ import os
 import subprocess
 import unittest
 
-from common import BINARIES, IMPATIENT, Dealer, Ring, TimedOut, end_session, main, try_until, wait_until
-from parts.load import numbers_in, verify
+from tests.support.load import numbers_in, verify
+from tests.support.process import BINARIES, IMPATIENT, Dealer, Ring, TimedOut, end_session, main, try_until, wait_until
 
 
 def hello_until(ring, node, client_id, instance, sent, kind):

@@ -6,8 +6,8 @@ import pathlib
 import sys
 import tempfile
 
-from common import BINARIES, Ring, main, push_text, wait_until
-from parts.reading import ReadingTest, run
+from tests.support.process import BINARIES, Ring, main, push_text, wait_until
+from tests.support.reading import ReadingTest, run
 
 LIBRARIES = glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")
 

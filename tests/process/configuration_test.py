@@ -7,7 +7,7 @@ import subprocess
 import tempfile
 import unittest
 
-from common import ANELD, BINARIES, Ring, free_ports, main, push_text
+from tests.support.process import ANELD, BINARIES, Ring, free_ports, main, push_text
 
 
 class Configuration(unittest.TestCase):

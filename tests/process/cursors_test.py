@@ -5,14 +5,10 @@ import os
 import pathlib
 import shutil
 import subprocess
-import sys
 import unittest
 
-from common import BINARIES, TIMEOUT, REPOSITORY, Dealer, Ring, main, push_text, wait_until
-
-sys.path.insert(0, os.path.join(REPOSITORY, "client", "python"))
-
-import anel  # noqa: E402
+import anel
+from tests.support.process import BINARIES, TIMEOUT, Dealer, Ring, main, push_text, wait_until
 
 
 class Cursors(unittest.TestCase):

@@ -5,8 +5,8 @@ The simulator and the unit tests of the ledger let every call fail. Here a real 
 
 import unittest
 
-from common import BINARIES, TIMEOUT, Dealer, Ring, main, wait_until
-from parts.load import Load, arm, check, verify
+from tests.support.load import Load, arm, check, verify
+from tests.support.process import BINARIES, TIMEOUT, Dealer, Ring, main, wait_until
 
 
 class Disk(unittest.TestCase):

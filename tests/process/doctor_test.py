@@ -6,7 +6,7 @@ import socket
 import subprocess
 import tempfile
 
-from common import BINARIES, TIMEOUT, Ring, free_ports, is_stopped, main, unittest, wait_until
+from tests.support.process import BINARIES, TIMEOUT, Ring, free_ports, is_stopped, main, unittest, wait_until
 
 ANEL = os.path.join(BINARIES, "anel")
 

@@ -6,9 +6,9 @@ import shutil
 import struct
 import subprocess
 
-from common import main, output_bytes
-from parts.reading import FORMATS, change, numbered, run
-from parts.signing import SigningTest
+from tests.support.process import main, output_bytes
+from tests.support.reading import FORMATS, change, numbered, run
+from tests.support.signing import SigningTest
 
 ENTRY = struct.Struct("<QqQQQIIII")  # of the index; docs/DISK.md has all layouts
 TIME, OFFSET, COUNT, TEXT_BYTES, TEXT_CRC, CRC = 1, 2, 5, 6, 7, 8

@@ -1,9 +1,9 @@
 """What goes into a ring comes out the same, byte for byte, by every way and in both formats."""
 
-from common import main
-from parts.readers import RingWithFeeds
-from parts.reading import FORMATS, KnownRing, json_rows
-from parts.round_trip import SHORT_FILES, RoundTrip, payloads, texts
+from tests.support.process import main
+from tests.support.readers import RingWithFeeds
+from tests.support.reading import FORMATS, KnownRing, json_rows
+from tests.support.round_trip import SHORT_FILES, RoundTrip, payloads, texts
 
 
 class Exact(RoundTrip):

@@ -3,8 +3,8 @@
 import json
 import os
 
-from common import TIMEOUT, main, wait_until
-from parts.reading import FORMATS, KnownRing, ReadingTest, exported, held_at_open, json_rows, run
+from tests.support.process import TIMEOUT, main, wait_until
+from tests.support.reading import FORMATS, KnownRing, ReadingTest, exported, held_at_open, json_rows, run
 
 
 class Export(ReadingTest):

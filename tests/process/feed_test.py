@@ -2,12 +2,10 @@
 
 import asyncio
 import contextlib
-import os
 import random
 import signal
 import socket
 import subprocess
-import sys
 import threading
 import time
 import unittest
@@ -15,17 +13,14 @@ import unittest
 import msgpack
 import zmq
 
-from common import (ANELD, IMPATIENT, TIMEOUT, TIMEOUT_MS, SEED, is_stopped, main, push_text, report_figure,
-                    wait_until)
-from parts.attackers import MIB, resident
-from parts.load import Load, read_output
-from parts.readers import ANEL, Program, RingWithFeeds
-from parts.zmtp import MORE, Raw, frame
-
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "client", "python"))
-
-import anel  # noqa: E402
-import anel.aio  # noqa: E402
+import anel
+import anel.aio
+from tests.support.attackers import MIB, resident
+from tests.support.load import Load, read_output
+from tests.support.process import (ANELD, IMPATIENT, SEED, TIMEOUT, TIMEOUT_MS, is_stopped, main, push_text,
+                                   report_figure, wait_until)
+from tests.support.readers import ANEL, Program, RingWithFeeds
+from tests.support.zmtp import MORE, Raw, frame
 
 START = ":0:"  # the cursor before the first message of any ledger
 

@@ -5,8 +5,8 @@ The simulator freezes the same code before every call. This shows it with a real
 
 import unittest
 
-from common import BINARIES, IMPATIENT, Ring, is_stopped, main, wait_until
-from parts.load import Load, arm, check, read_output
+from tests.support.load import Load, arm, check, read_output
+from tests.support.process import BINARIES, IMPATIENT, Ring, is_stopped, main, wait_until
 
 EPOCHS = 4  # that pass at least, besides the one that begins when the victim is missed
 

@@ -13,7 +13,7 @@ import unittest
 
 import zmq
 
-from common import BINARIES, REPOSITORY, TIMEOUT, Ring, free_ports, main, push_text, wait_until
+from tests.support.process import BINARIES, REPOSITORY, TIMEOUT, Ring, free_ports, main, push_text, wait_until
 
 ANEL = os.path.join(BINARIES, "anel")
 NOBODY = 65534

@@ -8,8 +8,8 @@ import pathlib
 import signal
 import types
 
-from common import is_stopped, main, wait_until
-from parts.resuming import Sending
+from tests.support.process import is_stopped, main, wait_until
+from tests.support.resuming import Sending
 
 
 class Follow(Sending):

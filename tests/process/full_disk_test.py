@@ -7,8 +7,8 @@ import subprocess
 import tempfile
 import unittest
 
-from common import BINARIES, TIMEOUT, HttpRing, Ring, enter_namespaces, main, wait_until
-from parts.load import Load, check, numbers_in, verify
+from tests.support.load import Load, check, numbers_in, verify
+from tests.support.process import BINARIES, TIMEOUT, HttpRing, Ring, enter_namespaces, main, wait_until
 
 SHORT_SEGMENTS = {"ANEL_SEGMENT_BYTES": "65536"}  # with a checkpoint after 9 rounds at most
 

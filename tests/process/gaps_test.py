@@ -6,9 +6,9 @@ import os
 import pathlib
 import shutil
 
-from common import TIMEOUT, main
-from parts.reading import (FORMATS, KnownRing, ReadingTest, change, exported, json_rows, lines, numbered, payload_of,
-                           run)
+from tests.support.process import TIMEOUT, main
+from tests.support.reading import (FORMATS, KnownRing, ReadingTest, change, exported, json_rows, lines, numbered,
+                                   payload_of, run)
 
 
 class Gaps(ReadingTest):

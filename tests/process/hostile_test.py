@@ -10,8 +10,7 @@ import unittest
 import msgpack
 import zmq
 
-from common import BINARIES, TIMEOUT_MS, SEED, Dealer, Ring, main, push_text, report_figure
-
+from tests.support.process import BINARIES, SEED, TIMEOUT_MS, Dealer, Ring, main, push_text, report_figure
 
 LIMITS = {"ANEL_MESSAGE_BYTES": "16384"}  # a push may have 65,536 bytes
 

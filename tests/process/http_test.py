@@ -13,11 +13,11 @@ import unittest
 import msgpack
 import zmq
 
-from parts.attackers import Attack, endless_request
-from common import (TIMEOUT, TIMEOUT_MS, REPOSITORY, Dealer, free_ports, is_stopped, main, push_text,
-                    report_figure, wait_until)
-from parts.http_ring import HttpRing, wait_picture
-from parts.load import read_output
+from tests.support.attackers import Attack, endless_request
+from tests.support.http_ring import HttpRing, wait_picture
+from tests.support.load import read_output
+from tests.support.process import (REPOSITORY, TIMEOUT, TIMEOUT_MS, Dealer, free_ports, is_stopped, main, push_text,
+                                   report_figure, wait_until)
 
 PAGES = [REPOSITORY / "docs" / f"{name}.md" for name in ("MONITORING", "reference/alarms", "reference/metrics")]
 FEED_METRICS = ("connections", "waiting", "round", "answers_total", "bytes_total", "refused_total", "dropped_total")

@@ -5,8 +5,8 @@ import os
 import time
 import unittest
 
-from common import BINARIES, Ring, main, report_figure, wait_until
-from parts.load import Load, check, numbers_in
+from tests.support.load import Load, check, numbers_in
+from tests.support.process import BINARIES, Ring, main, report_figure, wait_until
 
 SEGMENT_BYTES = 65536
 SETTINGS = {"ANEL_SEGMENT_BYTES": str(SEGMENT_BYTES)}

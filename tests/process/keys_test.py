@@ -5,7 +5,6 @@ import os
 import pathlib
 import re
 import shutil
-import sys
 import time
 import unittest
 import urllib.request
@@ -13,14 +12,11 @@ import urllib.request
 import zmq
 from zmq.utils.monitor import recv_monitor_message
 
-from common import TIMEOUT, TIMEOUT_MS, free_ports, main, try_until, wait_until
-from parts.keys import RingWithKeys
-from parts.zmtp import Raw
-
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "client", "python"))
-
-import anel  # noqa: E402
-from anel.key import read_key  # noqa: E402
+import anel
+from anel.key import read_key
+from tests.support.keys import RingWithKeys
+from tests.support.process import TIMEOUT, TIMEOUT_MS, free_ports, main, try_until, wait_until
+from tests.support.zmtp import Raw
 
 LONG_TIMEOUT = "--timeout", str(TIMEOUT)
 

@@ -7,7 +7,7 @@ import subprocess
 import threading
 import unittest
 
-from common import BINARIES, Dealer, Ring, main, report_figure, wait_until
+from tests.support.process import BINARIES, Dealer, Ring, main, report_figure, wait_until
 
 MIB = 1024 * 1024
 BATCHES = 4

@@ -6,7 +6,8 @@ import subprocess
 import time
 import unittest
 
-from common import BINARIES, IMPATIENT, TIMEOUT, Dealer, HttpRing, Ring, is_stopped, main, push_text, wait_until
+from tests.support.process import (BINARIES, IMPATIENT, TIMEOUT, Dealer, HttpRing, Ring, is_stopped, main, push_text,
+                                   wait_until)
 
 
 class Life(unittest.TestCase):

@@ -11,8 +11,8 @@ import subprocess
 import tempfile
 import unittest
 
-from common import BINARIES, Ring, enter_namespaces, main, push_text, wait_until
-from parts.load import numbers_in, verify
+from tests.support.load import numbers_in, verify
+from tests.support.process import BINARIES, Ring, enter_namespaces, main, push_text, wait_until
 
 FS_IOC_SHUTDOWN, WITHOUT_FLUSH = 0x8004587D, 2
 

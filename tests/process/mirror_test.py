@@ -9,8 +9,8 @@ import shutil
 import signal
 import subprocess
 
-from common import ANELD, TIMEOUT, SEED, main, wait_until
-from parts.reading import KnownRing, ReadingTest, change, numbered, run
+from tests.support.process import ANELD, SEED, TIMEOUT, main, wait_until
+from tests.support.reading import KnownRing, ReadingTest, change, numbered, run
 
 
 def texts(folder):

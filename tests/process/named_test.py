@@ -9,9 +9,9 @@ import signal
 import subprocess
 import urllib.request
 
-from common import TIMEOUT, REPOSITORY, free_ports, main, wait_until
-from library_readers import READERS, anel
-from parts.reading import ANEL, KnownRing, ReadingTest, lines, numbered, run
+from tests.support.library_readers import READERS, anel
+from tests.support.process import REPOSITORY, TIMEOUT, free_ports, main, wait_until
+from tests.support.reading import ANEL, KnownRing, ReadingTest, lines, numbered, run
 
 BIG = [b"x" * 40_000]
 

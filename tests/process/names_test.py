@@ -9,7 +9,7 @@ import tempfile
 import time
 import unittest
 
-from common import BINARIES, Ring, enter_namespaces, main, report_figure, wait_until
+from tests.support.process import BINARIES, Ring, enter_namespaces, main, report_figure, wait_until
 
 
 class NamedRing(Ring):

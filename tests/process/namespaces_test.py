@@ -8,10 +8,11 @@ import subprocess
 import tempfile
 import unittest
 
-from common import ANELD, BINARIES, TIMEOUT, Ring, enter_namespaces, free_ports, main, push_text, wait_until
-from parts.keys import RingWithKeys
-from parts.readers import ANEL
-from parts.reading import FORMATS, ReadingTest, exported, lines, numbered, payload_of
+from tests.support.keys import RingWithKeys
+from tests.support.process import (ANELD, BINARIES, TIMEOUT, Ring, enter_namespaces, free_ports, main, push_text,
+                                   wait_until)
+from tests.support.readers import ANEL
+from tests.support.reading import FORMATS, ReadingTest, exported, lines, numbered, payload_of
 
 
 class Namespaces(unittest.TestCase):

@@ -3,8 +3,8 @@
 import subprocess
 import unittest
 
-import addresses_test
-from common import BINARIES, Ring, enter_namespaces, main
+from tests.process import addresses_test
+from tests.support.process import BINARIES, Ring, enter_namespaces, main
 
 FIRST, SECOND = "10.99.0.1", "10.99.0.2"
 NETWORK = ("ip link set lo up && echo 1 >/proc/sys/net/ipv6/conf/all/disable_ipv6 && "

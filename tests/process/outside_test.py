@@ -8,8 +8,8 @@ import shutil
 import tempfile
 import unittest
 
-from common import BINARIES, Dealer, Ring, main, push_text, wait_until
-from parts.load import Load, numbers_in, verify
+from tests.support.load import Load, numbers_in, verify
+from tests.support.process import BINARIES, Dealer, Ring, main, push_text, wait_until
 
 SHORT_SEGMENTS = {"ANEL_SEGMENT_BYTES": "65536"}
 CHECKPOINT_ROUNDS = 9  # a checkpoint is made after so many rounds at most

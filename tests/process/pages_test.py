@@ -2,8 +2,8 @@
 
 import os
 
-from common import BINARIES, main
-from parts.reading import KnownRing, ReadingTest, lines, numbered
+from tests.support.process import BINARIES, main
+from tests.support.reading import KnownRing, ReadingTest, lines, numbered
 
 
 class Pages(ReadingTest):

@@ -4,8 +4,8 @@ import glob
 import os
 import unittest
 
-from common import BINARIES, Output, Ring, main, open_bytes, try_until, wait_until
-from parts.keys import RingWithKeys
+from tests.support.keys import RingWithKeys
+from tests.support.process import BINARIES, Output, Ring, main, open_bytes, try_until, wait_until
 
 
 def files(ring):

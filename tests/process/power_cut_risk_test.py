@@ -6,7 +6,7 @@ import subprocess
 import tempfile
 import unittest
 
-from common import BINARIES, Ring, enter_namespaces, main, push_text
+from tests.support.process import BINARIES, Ring, enter_namespaces, main, push_text
 
 
 class PowerCutRisk(unittest.TestCase):

@@ -11,8 +11,9 @@ import subprocess
 import tempfile
 import unittest
 
-from common import ANELD, BINARIES, TIMEOUT, Ring, enter_namespaces, main, push_text, skip_file, wait_until
-from harness import anel_commands
+from tests.support.harness import anel_commands
+from tests.support.process import (ANELD, BINARIES, TIMEOUT, Ring, enter_namespaces, main, push_text, skip_file,
+                                   wait_until)
 
 ANEL = os.path.join(BINARIES, "anel")
 OWNER, STRANGER = 61001, 61002  # users without a name

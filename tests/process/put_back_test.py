@@ -5,7 +5,7 @@ import shutil
 import subprocess
 import unittest
 
-from common import BINARIES, Ring, main, push_text, wait_until
+from tests.support.process import BINARIES, Ring, main, push_text, wait_until
 
 
 def copy_in_place(source, target):

@@ -7,9 +7,9 @@ import pathlib
 import signal
 import tempfile
 
-from common import TIMEOUT, free_ports, main, wait_until
-from parts.load import read_output
-from parts.reading import FORMATS, KnownRing, ReadingTest, json_rows, lines, numbered, run
+from tests.support.load import read_output
+from tests.support.process import TIMEOUT, free_ports, main, wait_until
+from tests.support.reading import FORMATS, KnownRing, ReadingTest, json_rows, lines, numbered, run
 
 
 def time_of(row):

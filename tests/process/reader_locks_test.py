@@ -7,7 +7,7 @@ import stat
 import struct
 import unittest
 
-from common import BINARIES, Ring, main, push_text, wait_until
+from tests.support.process import BINARIES, Ring, main, push_text, wait_until
 
 
 class ReaderLocks(unittest.TestCase):

@@ -5,8 +5,8 @@ import re
 import subprocess
 import unittest
 
-from common import BINARIES, REPOSITORY, Ring, main
-from parts.load import verify
+from tests.support.load import verify
+from tests.support.process import BINARIES, REPOSITORY, Ring, main
 
 FOLDERS = ("client", "common", "docs", "ring", "tests")
 NAMED = {b"\n": rb"\n", b"\r": rb"\r", b"\t": rb"\t", b"\\": rb"\\"}

@@ -4,16 +4,12 @@ import collections
 import itertools
 import os
 import subprocess
-import sys
 import threading
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
-from common import BINARIES, TIMEOUT, REPOSITORY, Dealer, Ring, main, wait_until
-
-sys.path.insert(0, os.path.join(REPOSITORY, "client", "python"))
-
-import anel  # noqa: E402
+import anel
+from tests.support.process import BINARIES, TIMEOUT, Dealer, Ring, main, wait_until
 
 
 def send_in_python(address, end):

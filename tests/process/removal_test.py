@@ -7,10 +7,10 @@ import shutil
 import threading
 from concurrent.futures import ThreadPoolExecutor
 
-from common import TIMEOUT, main, wait_until
-from parts.load import Load
-from parts.readers import RingWithFeeds
-from parts.reading import ReadingTest, exported, held_at_open, lines, numbered, payload_of, run
+from tests.support.load import Load
+from tests.support.process import TIMEOUT, main, wait_until
+from tests.support.readers import RingWithFeeds
+from tests.support.reading import ReadingTest, exported, held_at_open, lines, numbered, payload_of, run
 
 
 class Removal(ReadingTest):

@@ -2,8 +2,8 @@
 
 import unittest
 
-from common import BINARIES, Dealer, Ring, main, wait_until
-from parts.load import Load, check, read_output, verify
+from tests.support.load import Load, check, read_output, verify
+from tests.support.process import BINARIES, Dealer, Ring, main, wait_until
 
 
 class Restart(unittest.TestCase):

@@ -7,8 +7,8 @@ import shutil
 import signal
 import subprocess
 
-from common import main, skip_file, wait_until
-from parts.resuming import Sending
+from tests.support.process import main, skip_file, wait_until
+from tests.support.resuming import Sending
 
 
 class Steps(Sending):

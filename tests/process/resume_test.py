@@ -5,8 +5,8 @@ import os
 import re
 import shutil
 
-from common import end_session, main, try_until, wait_until
-from parts.resuming import Sending, numbered, text_of
+from tests.support.process import end_session, main, try_until, wait_until
+from tests.support.resuming import Sending, numbered, text_of
 
 STREAM = ("--resume",)
 

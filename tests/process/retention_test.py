@@ -5,11 +5,11 @@ import os
 import re
 import subprocess
 
-from common import BINARIES, TIMEOUT, Ring, enter_namespaces, main, try_until, wait_until
-from full_disk_test import SmallDisk
-from parts.load import Load, verify
-from parts.readers import RingWithFeeds
-from parts.reading import ANEL, ReadingTest, run
+from tests.process.full_disk_test import SmallDisk
+from tests.support.load import Load, verify
+from tests.support.process import BINARIES, TIMEOUT, Ring, enter_namespaces, main, try_until, wait_until
+from tests.support.readers import RingWithFeeds
+from tests.support.reading import ANEL, ReadingTest, run
 
 MIB = 1024 * 1024
 LIMIT = 4 * MIB

@@ -8,9 +8,9 @@ import os
 import signal
 import unittest
 
-from common import IMPATIENT, Output, is_stopped, main, open_bytes, push_text, wait_until
-from parts.load import Load, arm, check, read_output, verify
-from parts.readers import ANEL, Program, RingWithFeeds
+from tests.support.load import Load, arm, check, read_output, verify
+from tests.support.process import IMPATIENT, Output, is_stopped, main, open_bytes, push_text, wait_until
+from tests.support.readers import ANEL, Program, RingWithFeeds
 
 # Where a holder or whoever enters the new file may stand: before, in and behind everything that gives it its name.
 PLACES = ("output.prepared", "rotate.sealed", "grant.before_link", "grant.linked", "manifest.write", "output.before_rename",

@@ -9,7 +9,7 @@ import tempfile
 import time
 import unittest
 
-from common import BINARIES, SEED, Ring, main, wait_until
+from tests.support.process import BINARIES, SEED, Ring, main, wait_until
 
 
 class Send(unittest.TestCase):

@@ -3,18 +3,14 @@
 import asyncio
 import os
 import subprocess
-import sys
 import tempfile
 import threading
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
-from common import BINARIES, TIMEOUT, REPOSITORY, Ring, main, wait_until
-
-sys.path.insert(0, os.path.join(REPOSITORY, "client", "python"))
-
-import anel  # noqa: E402
-import anel.aio  # noqa: E402
+import anel
+import anel.aio
+from tests.support.process import BINARIES, TIMEOUT, Ring, main, wait_until
 
 BURST = 50
 

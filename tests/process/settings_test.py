@@ -5,9 +5,9 @@ import pathlib
 import shutil
 import tempfile
 
-from common import BINARIES, HttpRing, main, push_text, wait_until
-from parts.reading import ReadingTest, change, numbered, run
-from parts.signing import SigningTest
+from tests.support.process import BINARIES, HttpRing, main, push_text, wait_until
+from tests.support.reading import ReadingTest, change, numbered, run
+from tests.support.signing import SigningTest
 
 LARGE = 30_000 * b"an order "
 

@@ -7,9 +7,9 @@ import shutil
 import subprocess
 import uuid
 
-from common import TIMEOUT, enter_namespaces, main, skip_file, wait_until
-from parts.readers import ANEL
-from parts.reading import KnownRing, ReadingTest, lines, numbered
+from tests.support.process import TIMEOUT, enter_namespaces, main, skip_file, wait_until
+from tests.support.readers import ANEL
+from tests.support.reading import KnownRing, ReadingTest, lines, numbered
 
 
 class Share(ReadingTest):

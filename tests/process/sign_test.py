@@ -8,9 +8,9 @@ import shutil
 import socket
 import subprocess
 
-from common import TIMEOUT, free_ports, main, wait_until
-from parts.reading import FORMATS, change, numbered, run
-from parts.signing import SigningTest, head_in, leaves_of, root_of
+from tests.support.process import TIMEOUT, free_ports, main, wait_until
+from tests.support.reading import FORMATS, change, numbered, run
+from tests.support.signing import SigningTest, head_in, leaves_of, root_of
 
 
 class Heads(SigningTest):

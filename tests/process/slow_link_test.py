@@ -1,17 +1,12 @@
 """Clients, readers and commands with a key reach a node over a link whose round trip takes a second."""
 
-import os
-import sys
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
-from common import REPOSITORY, TIMEOUT, free_ports, main, wait_until
-from parts.distance import slow_link
-from parts.keys import RingWithKeys
-
-sys.path.insert(0, os.path.join(REPOSITORY, "client", "python"))
-
-import anel  # noqa: E402
+import anel
+from tests.support.distance import slow_link
+from tests.support.keys import RingWithKeys
+from tests.support.process import TIMEOUT, free_ports, main, wait_until
 
 ROUND_TRIP = 1.0
 

@@ -5,10 +5,10 @@ import os
 import pathlib
 import time
 
-from common import TIMEOUT, free_ports, is_stopped, main, wait_until
-from parts.http_ring import HttpRing
-from parts.load import arm, read_output
-from parts.reading import KnownRing, ReadingTest, held_at_open
+from tests.support.http_ring import HttpRing
+from tests.support.load import arm, read_output
+from tests.support.process import TIMEOUT, free_ports, is_stopped, main, wait_until
+from tests.support.reading import KnownRing, ReadingTest, held_at_open
 
 LONG_WORK_S = 2.5
 

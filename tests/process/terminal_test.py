@@ -16,9 +16,9 @@ import urllib.request
 
 import zmq
 
-from common import (BINARIES, TIMEOUT, TIMEOUT_MS, Output, Ring, free_ports, free_rows, main, output_bytes,
-                    push_text, unittest, wait_until)
-from harness import anel_commands  # after common, which says where it is
+from tests.support.harness import anel_commands  # after common, which says where it is
+from tests.support.process import (BINARIES, TIMEOUT, TIMEOUT_MS, Output, Ring, free_ports, free_rows, main,
+                                   output_bytes, push_text, unittest, wait_until)
 
 ANEL = os.path.join(BINARIES, "anel")
 PRINT_NO_DATA = {"migrate", "mirror", "reset", "rotate", "completion", "demo"}

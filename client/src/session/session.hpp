@@ -79,7 +79,7 @@ enum class LinkState {
 /// 3. The outcome of each message is reported exactly once.
 /// 4. Nothing is pushed to a ledger that does not contain `cursor_`, unless the user was told what is lost.
 ///
-/// The Python library has the same rules, and both run the traces in tests/sessions.
+/// The Python library has the same rules, and both run the traces in tests/traces/sessions.
 class Session {
 public:
     /// @param options  must have a client id

@@ -13,7 +13,7 @@ release=$(. /etc/os-release && echo "$VERSION_CODENAME")
 mkdir -p "$work" "$dist"
 
 say() { printf '== %s\n' "$*"; }
-unpack() { "$root/tests/systems/unpack.sh" "$@"; }
+unpack() { "$root/tests/integration/systems/unpack.sh" "$@"; }
 
 # Runs a command, and shows what it printed only if it fails.
 quietly() {

@@ -1,4 +1,4 @@
-// What only the session of the C++ library does. The traces in tests/sessions have the rest.
+// What only the session of the C++ library does. The traces in tests/traces/sessions have the rest.
 #include "tests/unit/client/world.hpp"
 
 using namespace anel;

@@ -1,4 +1,4 @@
-// Runs the traces of tests/sessions, whose README explains their words, on the session of the C++ library.
+// Runs the traces of tests/traces/sessions, whose README explains their words, on the session of the C++ library.
 #include <fmt/ranges.h>
 
 #include <filesystem>

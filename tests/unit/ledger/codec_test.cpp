@@ -11,7 +11,7 @@
 #include "ring/os/crc32c.hpp"
 #include "ring/os/fail_points.hpp"
 #include "ring/os/file_header.hpp"
-#include "tests/fail_points/fail_points.hpp"
+#include "tests/support/fail_points/fail_points.hpp"
 #include "tests/unit/ledger/world/world.hpp"
 
 using namespace anel;

@@ -7,7 +7,7 @@
 #include <string>
 
 #include "ring/ledger/file_ledger.hpp"
-#include "tests/fail_points/fail_points.hpp"
+#include "tests/support/fail_points/fail_points.hpp"
 #include "tests/unit/temporary_folder.hpp"
 
 namespace anel::test {

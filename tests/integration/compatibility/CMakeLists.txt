@@ -1,0 +1,31 @@
+# What CHANGELOG.md promises to keep: this build meets data of earlier releases, and data and nodes of a later one.
+if(ANEL_SANITIZE)
+  return()
+endif()
+anel_test(releases)
+anel_test(newer)
+set(rolling ${python} ${CMAKE_CURRENT_SOURCE_DIR}/rolling_test.py --verbose --failfast)
+anel_test(rolling COMMAND ${rolling} OneMachine)
+anel_test(rolling_machines TIER full COMMAND ${rolling} SeveralMachines)
+
+# A node as a later release might be: the objects of aneld, in which later_release.cpp replaces a few functions. It calls
+# today's, which are compiled once more under other names. Of two definitions the linker takes the first.
+set(root ${CMAKE_SOURCE_DIR}/)
+add_library(todays_functions OBJECT ${root}common/client_protocol.cpp ${root}common/feed_protocol.cpp
+                                    ${root}ring/core/version.cpp ${root}ring/transport/wire/codec.cpp)
+foreach(name encode encode_control decode_control encode_link decode_link protocol_mismatches)
+  target_compile_definitions(todays_functions PRIVATE ${name}=todays_${name})
+endforeach()
+target_link_libraries(todays_functions PRIVATE common msgpack::cxx)
+add_executable(later_aneld $<TARGET_OBJECTS:aneld> later_release.cpp)
+target_link_libraries(later_aneld PRIVATE todays_functions $<TARGET_PROPERTY:aneld,LINK_LIBRARIES>)
+target_link_options(later_aneld PRIVATE -Wl,--allow-multiple-definition)
+
+# Programs that were written for the C++ library of each release still compile.
+file(GLOB programs */program.cpp)
+add_library(earlier_programs OBJECT ${programs})
+target_include_directories(earlier_programs PRIVATE ${root}client/include ${root}common/include)
+set_target_properties(earlier_programs PROPERTIES UNITY_BUILD OFF)
+
+add_executable(ring_messages ring_messages.cpp ../../unit/transport/random_messages.cpp)
+target_link_libraries(ring_messages PRIVATE ring_wire msgpack::cxx)

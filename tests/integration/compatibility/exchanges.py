@@ -1,0 +1,85 @@
+"""What the clients of a release said to its node, and what they were told. An exchange is a list of [request, answer]."""
+
+import contextlib
+import threading
+
+import msgpack
+import zmq
+import zmq.auth
+
+from tests.integration.compatibility.workplace import anel
+from tests.support.process import TIMEOUT, TIMEOUT_MS
+
+
+def python_reader(_, address):
+    with anel.Reader(address) as reader:
+        return reader.read(TIMEOUT).payload.decode()
+
+
+def python_writer(_, address):
+    with anel.Client(address, "alice/python") as client:
+        return str(client.send("from Python", 1, timeout=TIMEOUT).sequence)
+
+
+def plain_writer(_, address):
+    with zmq.Context() as context, context.socket(zmq.REQ) as socket:
+        socket.linger, socket.rcvtimeo = 0, TIMEOUT_MS
+        socket.connect(f"tcp://{address}")
+        socket.send(b"plain text")
+        return socket.recv_string()
+
+
+# Each is given a workplace and an address, and returns what it has learnt. The readers come first, so that they get only
+# what is in the packed folder. `anel` uses the C++ library.
+CLIENTS = {
+    "C++ reader": lambda workplace, address: workplace.run(f"read {address} --sequence 1 --raw").stdout,
+    "Python reader": python_reader,
+    "C++ writer": lambda workplace, address: workplace.run(
+        f"send --nodes {address} --stay --id alice/c++ --timestamp 1 --sequences from-C++").stdout,
+    "Python writer": python_writer,
+    "plain writer": plain_writer,
+}
+
+
+def decoded(frame):
+    """The fields of a message. Plain text is one field."""
+    return msgpack.unpackb(frame) if 0x90 <= frame[0] <= 0x9f else [frame]
+
+
+@contextlib.contextmanager
+def asking(workplace, ring, client):
+    """A function that gives a request to the node's port for this client, and returns the answer."""
+    key = workplace.path / "alice.key"
+    with ring.context.socket(zmq.REQ) as socket:
+        socket.linger, socket.rcvtimeo = 0, TIMEOUT_MS
+        socket.curve_publickey, socket.curve_secretkey = zmq.auth.load_certificate(key)
+        socket.curve_serverkey = zmq.auth.load_certificate(workplace.path / "data/.anel/server.key")[0]
+        socket.connect(ring.feed(0) if client.endswith("reader") else ring.address(0))
+
+        def ask(request):
+            socket.send(request)
+            return socket.recv()
+        yield ask
+
+
+@contextlib.contextmanager
+def serving(answer):
+    """The address of a port that answers each request with answer(request), unless that is None."""
+    is_over = threading.Event()
+    with zmq.Context() as context, context.socket(zmq.ROUTER) as socket:
+        socket.linger = 0
+        port = socket.bind_to_random_port("tcp://127.0.0.1")
+
+        def serve():
+            while not is_over.is_set():
+                if socket.poll(20):
+                    *envelope, request = socket.recv_multipart()
+                    if frame := answer(request):
+                        socket.send_multipart([*envelope, frame])
+        thread = threading.Thread(target=serve)
+        thread.start()
+        try:
+            yield f"127.0.0.1:{port}"
+        finally:
+            is_over.set()
+            thread.join()

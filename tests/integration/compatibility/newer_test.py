@@ -1,0 +1,124 @@
+"""Data of a later release is called newer, with both versions. It is left as it is, and no advice would destroy it."""
+
+import ctypes
+import json
+import shutil
+import struct
+import subprocess
+import tempfile
+import unittest
+import zlib
+
+from tests.integration.compatibility.workplace import ANEL, RELEASES, Workplace
+from tests.support.harness import anel_commands
+from tests.support.process import ANELD, TIMEOUT, free_ports
+
+# Every command that takes a data folder, in each way in which it reads or changes one.
+ON_FOLDER = [
+    "read data", "read data --reader auditor", "watch data", "export data exported", "mirror data mirrored",
+    "status data --page --timeout 0.01", "verify data", "verify data --heads heads --public-key signing.key.pub",
+    "sign data --signing-key signing.key --heads heads --until-end", "prove 2 data --heads heads", "repair data",
+    "repair data --adopt", "reset data --yes", "backup data copied", "migrate data a b c", "settings data",
+    "settings data --retention-days 1 --yes", "prune data --retention-days 1", "doctor data", "key list data",
+    "key new carol data --out carol.key", "key remove alice data", "reader list data", "reader remove auditor data",
+    "up data --nodes 1 --clients 0 --base-port {port}",
+]
+WITHOUT_FOLDER = {"send", "demo", "rotate", "completion"}
+
+
+def xxh3(data):
+    function = ctypes.CDLL("libxxhash.so.0").XXH3_64bits
+    function.restype = ctypes.c_uint64
+    return function(data, ctypes.c_size_t(len(data)))
+
+
+class Newer(unittest.TestCase):
+    def setUp(self):
+        self.workplace = Workplace(self.enterContext(tempfile.TemporaryDirectory()))
+        self.workplace.unpack(RELEASES[-1] / "jsonl.tar.gz")
+        self.workplace.pass_for_original(json.loads((RELEASES[-1] / "jsonl.json").read_text())["inodes"], "another boot")
+        self.path = self.workplace.path
+
+    def raise_version(self, file, header):
+        with open(file, "r+b") as opened:
+            opened.seek(header + 8)
+            opened.write(struct.pack("<I", 99))
+            opened.truncate(header + 32)  # a later header may be shorter
+
+    def check(self, run, untouched, what):
+        def files():
+            paths = [self.path / untouched, *(self.path / untouched).rglob("*")]
+            return {path: path.is_file() and path.read_bytes() for path in paths}
+        before = files()
+        done = run()
+        said = done.stdout + done.stderr
+        self.assertNotEqual(done.returncode, 0, what)
+        self.assertRegex(said, r"newer .*version 99, and this \w+ reads up to \d+", what)
+        self.assertNotRegex(said, r"(?i)damaged|differs|remove |move |repair |reset |restore|put .* back|empty folder", what)
+        self.assertEqual(files(), before, what)
+
+    def check_command(self, command, untouched):
+        self.check(lambda: self.workplace.run(command, exit_code=None), untouched, command)
+
+    def start_node(self):
+        return subprocess.run([ANELD, "--data", "data", "--port", str(free_ports(1)[0])], cwd=self.path, timeout=TIMEOUT,
+                              capture_output=True, text=True, check=False)
+
+    def test_a_newer_folder_by_the_node_and_by_every_command(self):
+        self.assertEqual({command.split()[0] for command in ON_FOLDER} | WITHOUT_FOLDER, set(anel_commands()))
+        self.raise_version(self.path / "data/.anel/ledger", 4096)
+        self.check(self.start_node, "data", "aneld")
+        for command in ON_FOLDER:
+            self.check_command(command.format(port=free_ports(1)[0]), "data")
+
+    def test_a_reader_that_runs_stops_when_the_ledger_is_replaced_by_a_newer_one(self):
+        with subprocess.Popen([ANEL, "watch", "data", "-n", "1"], cwd=self.path, stdout=subprocess.PIPE,
+                              stderr=subprocess.PIPE, text=True) as watch:
+            try:
+                watch.stdout.readline()
+                ledger = self.path / "data/.anel/ledger"
+                self.raise_version(shutil.copy(ledger, self.path / "next"), 4096)
+                (self.path / "next").rename(ledger)
+                self.assertIn("is newer than this program", watch.communicate(timeout=TIMEOUT)[1])
+            finally:
+                watch.kill()
+
+    def test_a_newer_segment_or_checkpoint(self):
+        for pattern, header in (("journal/*", 4096), ("checkpoint/*", 0)):
+            file = max((self.path / "data/.anel").glob(pattern), key=lambda path: int(path.name))
+            original = file.read_bytes()
+            self.raise_version(file, header)
+            self.check(self.start_node, "data", f"aneld with {pattern}")
+            for command in ("read data", "verify data", "repair data", "repair data --adopt", "backup data copied"):
+                self.check_command(command, "data")
+            file.write_bytes(original)
+
+    def test_a_newer_state_of_the_signer(self):
+        state = self.path / "heads/signer.state"
+        state.write_text(state.read_text().replace("anel signer 1\n", "anel signer 99\nmore\n"))
+        self.check_command("sign data --signing-key signing.key --heads heads --until-end", "heads")
+
+    def test_a_newer_state_of_a_sender_or_of_the_producer_in_it(self):
+        state = json.loads((self.path / "send.state").read_text().splitlines()[-1].rpartition(" ")[0])
+        producer = f"99 more {zlib.crc32(b'99 more')}"
+        for change in ({"version": 99}, {"producer": producer}):
+            line = json.dumps(state | change)
+            (self.path / "send.state").write_text(f"{line} {xxh3(line.encode()):016x}\n")
+            for more in ("", "--restart-at 1", "--restart-at acked"):
+                self.check_command(f"send --id alice/lines --resume --file lines.txt --state send.state {more}", "send.state")
+
+    def test_a_newer_state_of_the_mirror(self):
+        (self.path / "mirrored").mkdir()
+        self.workplace.append("mirrored/.anel-mirror", "anel mirror 99", "more")
+        self.workplace.append("mirrored/output.txt", "text")
+        self.check_command("mirror data mirrored", "mirrored")
+
+    def test_a_newer_list_of_keys(self):
+        self.workplace.append("data/.anel/replica")
+        self.workplace.append("data/.anel/keys", "anel keys 99", "more", "end")
+        for command in ("key new carol data --out carol.key", "key remove alice data"):
+            self.check_command(command, "data")
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,126 @@
+"""This build reads and continues what each earlier release wrote, and talks to its clients and nodes. record.py has
+recorded them."""
+
+import itertools
+import json
+import pathlib
+import shutil
+import subprocess
+import tempfile
+import unittest
+
+from tests.integration.compatibility.exchanges import CLIENTS, asking, decoded, serving
+from tests.integration.compatibility.workplace import FORMATS, RELEASES, RING_MESSAGES, Workplace, documents, interface
+
+THIS_BOOT = pathlib.Path("/proc/sys/kernel/random/boot_id").read_text(encoding="ascii").strip()
+WRITTEN = "line 1\nline 2: olá\nrow 1\nhas two lines\nline 3\nline 4: olá\nrow 2\nhas two lines\nlog 1\n"
+# The places in an answer whose values depend on the time, the port or the process.
+VARYING = {"nodes": [3], "ack": [5, 7], "welcome": [5]}
+
+
+def as_far_as(old, new):
+    """`new` without the members of objects that `old` has not."""
+    if isinstance(old, dict) and isinstance(new, dict):
+        return {name: as_far_as(old[name], value) for name, value in new.items() if name in old}
+    if isinstance(old, list) and isinstance(new, list) and len(old) == len(new):
+        return list(map(as_far_as, old, new))
+    return new
+
+
+def subject_of(request):
+    """What decides the answer: the kind of a request, and for `read` its cursor and whether it wants text."""
+    fields = decoded(request)
+    return ("read", fields[2], fields[3] > 0) if fields[1:2] == ["read"] else tuple(fields[1:2])
+
+
+class Releases(unittest.TestCase):
+    def each(self, boot=THIS_BOOT):
+        """Each recorded workplace, unpacked, and the facts about it."""
+        self.assertTrue(RELEASES)
+        for release, output_format in itertools.product(RELEASES, FORMATS):
+            print(f"{release.name} {output_format}", end=" ", flush=True)
+            workplace = Workplace(self.enterContext(tempfile.TemporaryDirectory()))
+            workplace.unpack(release / f"{output_format}.tar.gz")
+            facts = json.loads((release / f"{output_format}.json").read_text())
+            workplace.pass_for_original(facts["inodes"], boot)
+            yield workplace, facts
+
+    def check_all_continue(self, workplace):
+        run = workplace.run
+        with workplace.node() as ring:
+            workplace.append("lines.txt", "line 5")
+            run(f"send --nodes {ring.addresses()} --key alice.key --id alice/lines --resume --file lines.txt --state send.state")
+            self.assertEqual(workplace.produce(ring, "row 3"), 2)
+            workplace.follow(ring, "log 2")
+            written = WRITTEN + "line 5\nrow 3\nlog 2\n"
+            self.assertEqual(run(f"read {ring.feed(0)} --key bob.key --raw").stdout, written)
+            self.assertEqual(ring.stop(), [0])
+        self.assertEqual(run("read data --reader auditor --raw").stdout, written[written.index("line 4"):])
+        shutil.copy(workplace.path / "heads" / "checkpoint", workplace.path / "held")
+        run("sign data --signing-key signing.key --heads heads --until-end")
+        run("verify data --heads heads --public-key signing.key.pub")
+        (workplace.path / "since").write_text(run("prove data --heads heads --from held").stdout)
+        run("verify --proof since --from held --public-key signing.key.pub")
+        (workplace.path / "proof").write_text(run("prove 9 data --heads heads").stdout)
+        self.assertIn("row 3", run("verify --proof proof --public-key signing.key.pub").stdout)
+
+    def test_node_senders_readers_and_signer_continue_where_they_were(self):
+        for workplace, _ in self.each():
+            self.assertEqual(workplace.run("read data --cursor-file cursor --raw").stdout, WRITTEN[WRITTEN.index("row 1"):])
+            self.check_all_continue(workplace)
+
+    def test_they_do_so_after_the_machine_was_restarted(self):
+        for workplace, _ in self.each(boot="another boot"):
+            self.check_all_continue(workplace)
+
+    def test_they_do_so_on_a_restored_backup(self):
+        for workplace, _ in self.each():
+            shutil.rmtree(workplace.path / "data")
+            (workplace.path / "backup").rename(workplace.path / "data")
+            workplace.run("repair --adopt data")
+            self.check_all_continue(workplace)
+
+    def test_commands_have_the_same_exit_codes_and_print_the_same_json_or_more(self):
+        for workplace, facts in self.each():
+            for command, report in facts["reports"].items():
+                output = workplace.run(command, report["exit_code"]).stdout
+                if "--json" in command:
+                    self.assertEqual(as_far_as(report["json"], documents(output)), report["json"], command)
+
+    def test_the_node_gives_earlier_clients_the_same_answers_or_longer_ones(self):
+        for workplace, facts in self.each():
+            with workplace.node() as ring:
+                for client, exchange in facts["exchanges"].items():
+                    with asking(workplace, ring, client) as ask:
+                        for request, answer in exchange["frames"]:
+                            self.check_answer(decoded(ask(bytes.fromhex(request))), decoded(bytes.fromhex(answer)))
+
+    def check_answer(self, new, old):
+        new = new[:len(old)]
+        self.assertEqual(list(map(type, new)), list(map(type, old)), (new, old))
+        for place in VARYING.get(old[1], []) if len(old) > 1 else []:
+            if isinstance(old[place], dict):
+                self.assertLessEqual(old[place].keys(), new[place].keys())
+            new[place] = old[place]
+        self.assertEqual(new, old)
+
+    def test_our_clients_learn_the_same_from_the_answers_of_an_earlier_node(self):
+        for workplace, facts in self.each():
+            for client, exchange in facts["exchanges"].items():
+                answers = {subject_of(bytes.fromhex(request)): bytes.fromhex(answer) for request, answer in exchange["frames"]}
+                with serving(lambda request: answers.get(subject_of(request))) as address:
+                    self.assertEqual(CLIENTS[client](workplace, address), exchange["learnt"], client)
+
+    def test_the_messages_between_nodes_are_those_of_the_last_release(self):
+        checked = subprocess.run([RING_MESSAGES, RELEASES[-1] / "ring_messages.txt"], capture_output=True, text=True, check=False)
+        self.assertEqual(checked.returncode, 0, checked.stdout)
+        self.assertIn("link token: same", checked.stdout)
+
+    def test_no_command_option_variable_field_or_name_of_the_python_package_is_gone(self):
+        present = set(interface())
+        for release in RELEASES:
+            self.assertEqual(set((release / "interface.txt").read_text().splitlines()) - present, set(), release.name)
+
+
+if __name__ == "__main__":
+    unittest.main()

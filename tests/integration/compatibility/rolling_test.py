@@ -1,0 +1,148 @@
+"""Nodes are replaced one by one by those of a later release, and back again. later_release.cpp says how that differs."""
+
+import contextlib
+import json
+import os
+import pathlib
+import sys
+import threading
+import unittest
+
+import anel
+from tests.engine.engine import find_server, ring_with_feeds
+from tests.support.process import BINARIES, IMPATIENT, TIMEOUT, main, open_bytes, push_text, wait_until
+from tests.support.readers import ANEL, Program, RingWithFeeds
+
+TODAY, LATER = (os.path.join(BINARIES, name) for name in ("aneld", "later_aneld"))
+
+
+class Users(contextlib.ExitStack):
+    """A writer and a reader of each library, who are busy all the time. The command `anel` uses the one in C++."""
+
+    def __init__(self, ring, feeds):
+        super().__init__()
+        self.ring, self.feeds = ring, ",".join(feeds)
+        self.log = pathlib.Path(ring.folder, "lines.log")
+        self.sent = 0
+        self.read = []  # by the reader in Python
+        self.is_writing = self.is_reading = True
+
+    def __enter__(self):
+        self.log.touch()
+        self.follower = self.enter_context(Program(
+            self.ring, "send", ANEL, "send", "--nodes", self.ring.addresses(), "--id", "c++", "--follow", self.log,
+            "--state", self.log.with_name("state")))
+        self.watcher = self.enter_context(Program(self.ring, "watch", ANEL, "watch", self.feeds, "--from", "start", "--raw"))
+        self.writer, reader = (threading.Thread(target=work, daemon=True) for work in (self.write, self.keep_reading))
+        self.writer.start()
+        reader.start()
+        self.callback(reader.join, TIMEOUT)
+        self.callback(self.__dict__.update, is_writing=False, is_reading=False)
+        return self
+
+    def write(self):
+        with anel.Client(self.ring.addresses(), "python") as client, self.log.open("ab", buffering=0) as log:
+            while self.is_writing:
+                log.write(b"c++ %d\n" % self.sent)
+                client.send(b"python %d" % self.sent, timeout=TIMEOUT)
+                self.sent += 1
+
+    def keep_reading(self):
+        with anel.Reader(self.feeds) as reader:
+            while self.is_reading:
+                if message := reader.read(timeout=0.1):
+                    self.read.append(message.payload)
+
+    def counts(self):
+        seen = (self.read[:], self.watcher.bytes.splitlines())
+        return [sum(line.startswith(writer) for line in lines) for lines in seen for writer in (b"c++", b"python")]
+
+    def wait_progress(self):
+        wanted = self.sent + 5
+        wait_until(lambda: min(self.counts()) > wanted, "both readers get new messages of both writers", step=0.05)
+
+    def finish(self, test):
+        self.is_writing = False
+        self.writer.join(TIMEOUT)
+        wait_until(lambda: min(self.counts()) >= self.sent, "both readers have all messages")
+        for writer in (b"c++", b"python"):
+            test.assertEqual([line for line in self.read if line.startswith(writer)],
+                             [b"%s %d" % (writer, number) for number in range(self.sent)])
+        test.assertEqual(self.watcher.bytes.splitlines(), self.read)
+        wait_until(lambda: self.ring.output().messages == self.read, "the output has what the readers got")
+
+
+class Rolling:
+    """`self.ring` has three nodes, whose feeds are `self.feeds`."""
+
+    def replace(self, node, program):
+        self.assertEqual(node.stop(), 0)
+        node.command = [program]
+        node.start()
+
+    def check_who_runs_what(self):
+        own = self.ring.anel("--version").stdout.strip().removeprefix("anel ")
+        self.assertRegex(own, r"^\d+\.\d+\.\d+ \(commit \S+\)$")
+        later = [node.id for node in self.ring.nodes if node.command == [LATER]]
+        others = ["this program"] + [f"node {node.id}" for node in self.ring.nodes if node.id not in later]
+        line = f"versions: {own}: {', '.join(others)}; 1.99.0 (commit 1a7e4): {', '.join(f'node {one}' for one in later)}"
+        lines = self.ring.anel("status", "--timeout", str(TIMEOUT // 2)).stdout.splitlines()
+        self.assertEqual([one for one in lines if one.startswith("versions")], [line] if later else [])
+        wanted = [[7, 8] if node.id in later else [7] for node in self.ring.nodes]
+        wait_until(lambda: [one["protocols"] for one in self.ring.status(0)["living"]] == wanted, "node 0 knows them, too")
+
+    def heard(self, node):
+        """The version of the last message that a later node has got from another one."""
+        return int(open_bytes(node.log).rpartition(b"heard ring protocol ")[2].split()[0])
+
+    def test_nodes_are_replaced_one_by_one_and_back_again_and_nothing_is_lost(self):
+        ring = self.ring
+        with Users(ring, self.feeds) as users:
+            for program in (LATER, TODAY):
+                for node in ring.nodes:
+                    self.replace(node, program)
+                    ring.wait_healthy()
+                    users.wait_progress()
+                    self.check_who_runs_what()
+                    later = [one for one in ring.nodes if one.command == [LATER]]
+                    version = 8 if later == ring.nodes else 7
+                    wait_until(lambda: all(self.heard(one) == version for one in later), f"the ring speaks {version}")
+            users.finish(self)
+        verified = ring.anel("verify", ring.data)
+        self.assertEqual(verified.returncode, 0, verified.stdout)
+
+    def test_nodes_without_a_common_protocol_say_so_in_log_and_status(self):
+        ring, odd = self.ring, self.ring.nodes[2]
+        odd.environment["LATER_DROPS_TODAY"] = "1"
+        self.replace(odd, LATER)
+        told = {0: "node 2 cannot be in a ring with this node: it runs Anel 1.99.0 with ring protocol 8, and this one runs",
+                2: "with ring protocol 7, and this one runs 1.99.0 with ring protocol 8"}
+        for node, words in told.items():
+            wait_until(lambda: words.encode() in open_bytes(ring.nodes[node].log), f"node {node} logs the cause")
+            self.assertIn(words, ring.anel("status", "--timeout", str(TIMEOUT // 2)).stdout)
+        ring.wait_healthy([0, 1])
+        self.assertEqual(push_text(ring, 0, "the others go on"), 1)
+        self.replace(odd, TODAY)
+        ring.wait_healthy()
+        wait_until(lambda: "protocol" not in json.dumps(ring.status(0)["warnings"]), "the warning is over")
+        self.assertNotIn(b"ANEL_ADVERTISE", open_bytes(ring.nodes[0].log))
+
+
+class OneMachine(Rolling, unittest.TestCase):
+    def setUp(self):
+        self.ring = self.enterContext(RingWithFeeds(3, settings=IMPATIENT))
+        self.feeds = self.ring.feeds()
+        self.ring.wait_healthy()
+
+
+class SeveralMachines(Rolling, unittest.TestCase):
+    def setUp(self):
+        ring, self.feeds = ring_with_feeds(BINARIES)
+        self.ring = self.enterContext(ring)
+        self.ring.wait_healthy()
+
+
+if __name__ == "__main__":
+    if "SeveralMachines" in sys.argv:
+        find_server()
+    main()

@@ -1,0 +1,156 @@
+"""A folder in which one node and its users work: record.py fills and packs it, and the tests unpack it again."""
+
+import contextlib
+import inspect
+import json
+import os
+import pathlib
+import re
+import struct
+import subprocess
+import tarfile
+
+HERE = pathlib.Path(__file__).resolve().parent
+
+import anel
+import anel.aio
+import anel.logging
+from tests.support.harness import anel_commands, crc32c
+from tests.support.process import ANELD, REPOSITORY, TIMEOUT, wait_until
+from tests.support.readers import ANEL, RingWithFeeds
+
+FORMATS = ("classic", "jsonl")
+RING_MESSAGES = pathlib.Path(ANELD).with_name("ring_messages")
+RELEASES = sorted((path.parent for path in HERE.glob("*/interface.txt")), key=lambda one: list(map(int, one.name.split("."))))
+
+
+class Workplace:
+    """Commands run in `path`, and name its files without a folder."""
+
+    def __init__(self, path):
+        self.path = pathlib.Path(path)
+
+    def run(self, command, exit_code=0, **variables):
+        """Runs `anel` with these words. @param exit_code  that it must have; None: any"""
+        environment = {name: value for name, value in os.environ.items() if not name.startswith("ANEL_")} | variables
+        done = subprocess.run([ANEL, *command.split()], cwd=self.path, env=environment, stdin=subprocess.DEVNULL,
+                              capture_output=True, text=True, timeout=TIMEOUT, check=False)
+        assert exit_code in (None, done.returncode), f"anel {command}: {done.returncode}: {done.stdout}{done.stderr}"
+        return done
+
+    @contextlib.contextmanager
+    def node(self, **settings):
+        """A ring of one node on `data`. At the end it is killed."""
+        with RingWithFeeds(1, folder=str(self.path), settings=settings) as ring:
+            ring.wait_healthy()
+            yield ring
+
+    def append(self, name, *lines):
+        with open(self.path / name, "a", encoding="utf-8") as file:
+            file.writelines(line + "\n" for line in lines)
+
+    def produce(self, ring, *texts):
+        """Sends the next messages of a producer whose state is in a file. @return how many it had sent before"""
+        file = self.path / "producer.state"
+        with anel.Producer(ring.addresses(), "alice/producer", key=self.path / "alice.key", save_state=file.write_text,
+                           state=file.read_text() if file.exists() else None) as producer:
+            count = producer.resume(TIMEOUT)
+            for number, text in enumerate(texts, count + 1):
+                producer.post(number, text)
+            producer.flush(TIMEOUT)
+            file.write_text(producer.progress().state)
+        return count
+
+    def follow(self, ring, line):
+        """Appends a line to a log, and lets `anel send --follow` run until that is in the output."""
+        self.append("app.txt", line)
+        with subprocess.Popen([ANEL, "send", "--nodes", ring.addresses(), "--key", "alice.key", "--id", "alice/app", "--quiet",
+                               "--follow", "app.txt", "--state", "follow.state"], cwd=self.path) as follower:
+            try:
+                wait_until(lambda: line in self.run("read data --raw").stdout, "the line of the log is durable")
+            finally:
+                follower.terminate()
+        assert follower.returncode == 0
+
+    def inodes(self):
+        return {name: (self.path / name).stat().st_ino for name in ("data/.anel/ledger", "data/output.txt")}
+
+    def unpack(self, archive):
+        with tarfile.open(archive) as packed:
+            packed.extractall(self.path, **({"filter": "tar"} if hasattr(tarfile, "tar_filter") else {}))
+
+    def pass_for_original(self, inodes, boot):
+        """A node refuses a copy of its folder, which it knows by the inodes of its files. This writes the new ones into
+        the headers (docs/DISK.md), so that the node continues the folder in place, as it does after an upgrade.
+
+        @param inodes  as inodes() gave them in the original   @param boot  in which the segments were written"""
+        new = {inodes[name]: inode for name, inode in self.inodes().items()}
+
+        def mend(path, begin, size, inodes_at, crc_at, boot_at=None):
+            whole = bytearray(path.read_bytes())
+            header = memoryview(whole)[begin:begin + size]
+            for at in inodes_at:
+                if inode := new.get(struct.unpack_from("<Q", header, at)[0]):
+                    struct.pack_into("<QQ", header, at, inode, 0)  # with an unknown time of creation
+            if boot_at:
+                struct.pack_into("40s", header, boot_at, boot.encode())
+            struct.pack_into("<I", header, crc_at, crc32c(header[crc_at + 4:] or header[:crc_at]))
+            path.write_bytes(whole)
+
+        ledger = self.path / "data" / ".anel"
+        mend(ledger / "ledger", 4096, 344, [32, 48], crc_at=12)
+        for segment in ledger.glob("journal/[0-9]*"):
+            mend(segment, 4096, 216, [176], crc_at=12, boot_at=40)
+        for entry in range(0, (ledger / "manifest.2").stat().st_size, 128):
+            mend(ledger / "manifest.2", entry, 76, [40], crc_at=72)
+
+
+def documents(text):
+    """One JSON document, or one in each line."""
+    try:
+        return [json.loads(text)]
+    except ValueError:
+        return [json.loads(line) for line in text.splitlines()]
+
+
+def help_of(*command):
+    return subprocess.check_output([*command, "--help"], text=True)
+
+
+def options_in(text):
+    return re.findall(r"(?<![\w-])--?[a-z][\w-]*", "\n".join(re.findall(r"(?m)^ {2,6}(-\S+(?: --\S+)?)", text)))
+
+
+def python_names(name, thing):
+    """What a caller relies on: the name, how many arguments it needs, and the name and the place of each."""
+    yield name
+    if inspect.isclass(thing):
+        for member, value in inspect.getmembers(thing):
+            is_ours = any(member in vars(base) for base in thing.__mro__ if base.__module__.startswith("anel"))
+            if is_ours and (not member.startswith("_") or member in ("__init__", "__enter__", "__iter__", "__aenter__", "__aiter__")):
+                yield from python_names(f"{name}.{member}", value)
+    elif inspect.isfunction(thing):
+        parameters = inspect.signature(thing).parameters.values()
+        yield f"{name} needs {sum(one.default is one.empty and one.kind != one.VAR_KEYWORD for one in parameters)}"
+        for place, one in enumerate(parameters):
+            if one.name != "self":
+                yield f"{name}({one.name})" + (f" at {place}" if one.kind == one.POSITIONAL_OR_KEYWORD else "")
+
+
+def interface():
+    """One line for each command, option and variable of the programs, each field of their JSON, and each name of the Python
+    package. The fields are those of docs/JSON.md, which another test compares with what is printed."""
+    lines = [f"aneld {option}" for option in options_in(help_of(ANELD))]
+    lines += [f"aneld ${variable}" for variable in re.findall(r"\b(?:ANEL_[A-Z_]*[A-Z]|CLUSTER_PORT|PORT|ID)\b", help_of(ANELD))]
+    for command in anel_commands():
+        text = help_of(ANEL, command)
+        lines += [f"anel {command} {option}" for option in options_in(text)]
+        lines += [f"anel {command} ${variable}" for variable in re.findall(r"Env: ?(\w+)", text)]
+    page = (REPOSITORY / "docs" / "JSON.md").read_text(encoding="utf-8")
+    for title, section in re.findall(r"(?m)^### (.*)\n((?s:.*?))(?=^##|\Z)", page):
+        for names, kind in re.findall(r"(?m)^\| (`.*`) \| (.*) \| .* \|$", section):
+            lines += [f"JSON: {title}: {name}: {kind}" for name in re.findall("`(.*?)`", names) if kind != "internal"]
+    for module, names in ((anel, anel.__all__), (anel.aio, ["Client", "Reader"]), (anel.logging, ["Handler"])):
+        for name in names:
+            lines += python_names(f"{module.__name__}.{name}", getattr(module, name))
+    return sorted(set(lines))

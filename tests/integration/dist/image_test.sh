@@ -1,0 +1,13 @@
+#!/usr/bin/env bash
+# The tests of the compose files pass with the image that `docker load` has read. Their folder has no sources, so
+# nothing can be compiled.
+set -euo pipefail
+tests=$(readlink -f "$(dirname "${BASH_SOURCE[0]}")/../..")
+
+ANEL_IMAGE_FILE=$(ls "$tests"/../build/dist/anel-*-image-"$(dpkg --print-architecture)".tar.gz)
+export ANEL_IMAGE_FILE
+for name in demo secure; do
+    "$tests/compose/${name}_test.sh" "$1"
+done
+# The engine gives an empty volume to the user of the image, whatever the compose file says.
+[ "$(id -u)" -ne 0 ] || ANEL_TEST_USER=1000 "$tests/compose/share_test.sh" "$1"

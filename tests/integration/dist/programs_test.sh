@@ -1,0 +1,14 @@
+#!/usr/bin/env bash
+# The programs of the archive pass the tests of those parts that rest on libraries: ZeroMQ, NATS, OpenSSL, zstd, toml++
+# and prometheus-cpp.
+set -euo pipefail
+tests=$(readlink -f "$(dirname "${BASH_SOURCE[0]}")/../..")
+folder=$(mktemp -d)
+trap 'rm -rf "$folder"' EXIT
+
+cp "$1"/* "$folder" # the tests need some more programs
+tar --extract --file "$tests"/../build/dist/anel-*-linux-"$(dpkg --print-architecture)".tar.gz -C "$folder" \
+    --strip-components 2 --wildcards '*/bin/*'
+for name in process/{life,keys,http,sign,configuration} engine/servers; do
+    ANEL_BIN=$folder /usr/bin/python3 "$tests/${name}_test.py" --failfast
+done

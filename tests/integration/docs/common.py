@@ -1,0 +1,25 @@
+"""What the tests of the pages share."""
+
+import pathlib
+import socket
+import subprocess
+import unittest
+
+from tests.support import harness
+from tests.support.harness import REPOSITORY, TIMEOUT, wait_until  # noqa: F401
+from tests.support.ports import free_ports, free_rows  # noqa: F401
+
+BINARIES = pathlib.Path(harness.BINARIES)
+
+
+def need_default_ports():
+    """The pages use the default ports. If a ring of somebody's runs there, a test must not write to it."""
+    for port in range(5000, 5006):
+        with socket.socket() as probe:
+            if probe.connect_ex(("127.0.0.1", port)) == 0:
+                raise unittest.SkipTest(f"another program listens at port {port}")
+
+
+def wait_healthy(nodes="127.0.0.1:5000..5004"):
+    asking = [BINARIES / "anel", "status", "--healthy", "--nodes", nodes]
+    wait_until(lambda: subprocess.run(asking, capture_output=True, check=False).returncode == 0, f"{nodes} are one ring")

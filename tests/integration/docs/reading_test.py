@@ -1,0 +1,74 @@
+"""The commands of docs/READING.md and its reference, and the reader of docs/PROTOCOL.md, do what those pages say."""
+
+import json
+import os
+import pathlib
+import re
+import subprocess
+import unittest
+
+from tests.integration.docs.common import BINARIES, REPOSITORY, TIMEOUT, free_ports
+from tests.support.ring import Ring, output_bytes  # after common, which says where it is
+
+PAGE = (REPOSITORY / "docs" / "READING.md").read_text(encoding="utf-8").split("\n## In a program")[0]
+REFERENCE = (REPOSITORY / "docs" / "reference" / "reading.md").read_text(encoding="utf-8")
+
+
+def blocks(text, language):
+    return re.findall(rf"^```{language}\n(.*?)^```", text, re.MULTILINE | re.DOTALL)
+
+
+class Reading(unittest.TestCase):
+    def start(self, **settings):
+        self.ring = self.enterContext(Ring(BINARIES, nodes=1, settings=settings))
+        self.ring.wait_healthy()
+        self.folder = pathlib.Path(self.ring.folder)
+        (self.folder / "shared_data").symlink_to(self.ring.data)
+
+    def shell(self, commands, code=0):
+        """@return what they print, errors included"""
+        environment = {"PATH": f"{BINARIES}:{os.environ['PATH']}", "ANEL_NODES": self.ring.addresses()}
+        done = subprocess.run(["sh", "-ec", commands], cwd=self.folder, env=environment, text=True, timeout=TIMEOUT,
+                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False)
+        self.assertEqual(done.returncode, code, f"{commands}\n{done.stdout}")
+        return done.stdout
+
+    def test_each_command_of_the_page_works(self):
+        self.start(ANEL_FORMAT="jsonl")
+        choices, resume = blocks(PAGE, "sh")  # guides_test.py runs those that are shown with their output
+        self.shell("anel send 'hello, ring'; anel send --id orders/7 two three; anel send four")
+        chosen = {}
+        for line in choices.splitlines():
+            printed = self.shell(line.replace("anel watch", "anel watch --count 4"))
+            chosen[line.split()[2]] = [json.loads(row)["sequence"] for row in printed.splitlines()]
+        self.assertEqual([chosen[option] for option in ("--sequence", "-n", "--client")], [[2, 3], [1, 2, 3, 4], [3]])
+        self.shell(f"{resume}anel send five\n{resume}")
+        self.assertEqual((self.folder / "billing.txt").read_text(), "hello, ring\ntwo\nthree\nfour\nfive\n")
+
+    def test_the_object_and_the_error_are_printed_as_the_page_shows_them(self):
+        self.start()
+        self.shell("anel send 'hello, ring'; anel rotate; anel send two; anel rotate")
+        self.shell("anel send three four; anel rotate")
+        shown, printed = json.loads(blocks(REFERENCE, "json")[0]), json.loads(self.shell("anel read --sequence 1 --json"))
+        self.assertEqual(list(printed.items()), list((shown | {"time": printed["time"]}).items()))
+        os.remove(self.folder / "shared_data" / "output.000003.txt")
+        error = re.search(r"^anel read: .*\n", REFERENCE, re.MULTILINE)[0]
+        self.assertEqual(self.shell("anel read --raw", code=1), "hello, ring\ntwo\n" + error)
+
+    def test_the_reader_of_the_protocol_prints_the_output_from_its_oldest_file_on(self):
+        port, = free_ports(1)
+        self.start(ANEL_FEED_PORT=str(port))
+        self.shell("anel send removed; anel rotate; anel send one two; rm shared_data/output.000001.txt")
+        protocol = (REPOSITORY / "docs" / "PROTOCOL.md").read_text(encoding="utf-8")
+        program, = blocks(protocol.split("# Part 3")[1], "python")
+        with subprocess.Popen(["timeout", str(TIMEOUT), "/usr/bin/python3", "-c", program.replace("7001", str(port))],
+                              stdout=subprocess.PIPE) as reader:
+            self.shell("anel send three")
+            expected = output_bytes(self.ring.data)
+            printed = reader.stdout.read(len(expected))
+            reader.terminate()
+        self.assertEqual(printed, expected)
+
+
+if __name__ == "__main__":
+    unittest.main()

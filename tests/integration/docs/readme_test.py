@@ -1,0 +1,86 @@
+"""Runs what the README and the first tutorial tell people to run, and keeps them short."""
+
+import os
+import pathlib
+import re
+import shlex
+import signal
+import subprocess
+import tempfile
+import unittest
+
+from tests.integration.docs import tutorial
+from tests.integration.docs.common import BINARIES, REPOSITORY, need_default_ports, wait_until
+
+
+def text(name):
+    return (REPOSITORY / name).read_text(encoding="utf-8")
+
+
+def commands(name):
+    """Every command of the shell blocks, without its comment."""
+    for block in re.findall(r"^```sh\n(.*?)^```", text(name), re.MULTILINE | re.DOTALL):
+        for line in block.replace("\\\n", " ").splitlines():
+            words = shlex.split(line, comments=True)
+            if words:
+                yield words
+
+
+class Readme(unittest.TestCase):
+    def test_it_has_at_most_900_words(self):
+        self.assertLessEqual(len(text("README.md").split()), 900)
+
+    def test_dev_up_shows_a_growing_file_and_ends_cleanly(self):
+        self.assertIn(["./dev", "up"], list(commands("README.md")))
+        need_default_ports()
+        folder = self.enterContext(tempfile.TemporaryDirectory())
+        screen = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()), "screen")
+        message = re.compile(r"Container \d \nMensagem: client \d time: \d+ - message: \d+\n")
+        with screen.open("wb") as file, \
+                subprocess.Popen(["./dev", "up", folder], cwd=REPOSITORY, stdout=file, stderr=file) as up:
+            try:
+                wait_until(lambda: up.poll() is not None or message.search(screen.read_text()), "a round is shown")
+            finally:
+                up.send_signal(signal.SIGINT)
+        self.assertEqual(up.returncode, 0, screen.read_text())
+        self.assertRegex(screen.read_text(), r"rounds?,")
+        subprocess.run([BINARIES / "anel", "verify", folder], check=True)
+
+    def test_each_tier_of_the_tests_is_named_and_exists(self):
+        self.assertIn(["./dev", "test"], list(commands("README.md")))
+        tiers = [words[2:] for words in commands("CONTRIBUTING.md") if words[:2] == ["./dev", "test"]]
+        self.assertEqual(tiers, [["full"], ["release"]])
+        told = subprocess.run(["./dev", "test", "--help"], cwd=REPOSITORY, capture_output=True, text=True, check=True)
+        self.assertRegex(told.stdout, r"(?s)\./dev test full.*\./dev test release")
+
+    def test_the_compose_file_that_it_needs_is_there(self):
+        self.assertIn(["docker", "compose", "up", "--build"], list(commands("README.md")))
+        self.assertTrue((REPOSITORY / re.search(r"(?m)^COMPOSE_FILE=(.*)", text(".env"))[1]).is_file())
+
+    def test_the_first_log_prints_what_its_page_shows(self):
+        """package.debian does the same with the installed package."""
+        tutorial.follow("FIRST-LOG.md", ["bash"], cwd=self.enterContext(tempfile.TemporaryDirectory()),
+                        env=os.environ | {"PATH": f"{BINARIES}:{os.environ['PATH']}"})
+
+    def test_the_map_of_the_source_names_what_exists_and_every_folder_of_the_ring(self):
+        named = set(re.findall(r"`((?:client|common|compose|docs|findings|ring|tests)/[\w/.]*)`", text("CONTRIBUTING.md")))
+        self.assertEqual([path for path in named if not (REPOSITORY / path).exists()], [])
+        self.assertEqual({f"ring/{path.name}/" for path in (REPOSITORY / "ring").iterdir() if path.is_dir()} - named, set())
+
+    def test_dev_installs_what_the_clients_of_other_languages_need(self):
+        """Or the tests would pass over them without a word."""
+        wanted = {word for words in commands("docs/CLIENTS.md") if words[0] == "apt-get" for word in words[2:]}
+        installed = subprocess.check_output(["./dev", "packages", "languages", "test", "full"], cwd=REPOSITORY, text=True)
+        self.assertGreater(len(wanted), 10)
+        self.assertEqual(wanted - set(installed.split()), set())
+
+    def test_both_languages_have_the_same_commands_and_links(self):
+        self.assertEqual(list(commands("README.md")), list(commands("README.pt-BR.md")))
+        english, portuguese = (re.findall(r"\]\((?!README)(.*?)\)", text(name)) for name in ("README.md", "README.pt-BR.md"))
+        self.assertEqual(english, portuguese)
+
+
+if __name__ == "__main__":
+    os.environ.pop("ANEL_NODES", None)
+    os.environ["ANEL_SILENCE_MS"] = "600000"  # a busy machine causes no view change
+    unittest.main()

@@ -1,0 +1,279 @@
+"""Each recipe of docs/RECIPES.md, with its real program, while the sender and a node are killed.
+
+The arguments name the classes to run. `./dev test full` unpacks the programs into build/tools, because installing them
+would start them as services.
+"""
+
+import contextlib
+import json
+import os
+import pathlib
+import re
+import shutil
+import signal
+import socket
+import subprocess
+import unittest
+
+from tests.integration.docs.common import BINARIES, REPOSITORY, TIMEOUT, wait_until
+from tests.support.harness import enter_namespaces, skip_file  # after common, which says where they are
+from tests.support.ring import Ring
+
+PAGE = (REPOSITORY / "docs" / "RECIPES.md").read_text(encoding="utf-8")
+TOOLS = REPOSITORY / "build" / "tools"
+LINES = 200  # in each step
+
+# Writes what it is given to its log, and opens that again after SIGHUP.
+APPLICATION = """
+trap 'exec >>"$1"' HUP
+exec 3>&1 >>"$1"
+echo $$ >"$2"
+while read -r line; do echo "$line"; echo >&3; done
+"""
+
+
+def program(name, *folders):
+    found = shutil.which(name, path=":".join(f"{root}{folder}" for root in (TOOLS, "") for folder in folders))
+    return found or skip_file(f"{name} is missing")
+
+
+class Recipe(unittest.TestCase):
+    def setUp(self):
+        self.ring = self.enterContext(Ring(BINARIES, nodes=2))
+        self.ring.wait_healthy()
+        self.folder = pathlib.Path(self.ring.folder)
+        (self.folder / "app").mkdir(mode=0o755)
+        self.environment = {name: value for name, value in os.environ.items() if not name.startswith("XDG_")} | {
+            "PATH": f"{BINARIES}:{os.environ['PATH']}", "ANEL_NODES": self.ring.addresses(), "HOME": str(self.folder)}
+        self.errors = self.folder / "errors"
+        self.expected = []
+
+    def blocks(self, heading):
+        """Those of one recipe, with its paths in the folder of this test."""
+        section = PAGE.split(f"\n## {heading}\n")[1].split("\n## ")[0]
+        self.assertTrue(section.startswith("\n**"), "a recipe begins with its promise")
+        return [re.sub(r"/var/log|/run|/srv", str(self.folder), block)
+                for block in re.findall(r"^```\w*\n(.*?)^```", section, re.MULTILINE | re.DOTALL)]
+
+    def start(self, *command, **options):
+        """In a process group of its own, which ends with the test."""
+        with self.errors.open("ab") as errors:
+            started = subprocess.Popen(command, env=self.environment, start_new_session=True, bufsize=0,
+                                       **{"stdout": subprocess.DEVNULL, "stderr": errors} | options)
+        self.enterContext(started)
+        self.addCleanup(self.kill, started)
+        return started
+
+    @staticmethod
+    def kill(started):
+        if started.returncode is None:
+            with contextlib.suppress(ProcessLookupError):
+                os.killpg(started.pid, signal.SIGKILL)
+            started.wait()
+
+    def new_lines(self):
+        lines = [f"order {len(self.expected) + number}" for number in range(LINES)]
+        self.expected += lines
+        return lines
+
+    def orders(self):
+        return [found[0].decode() for message in self.ring.output().messages if (found := re.search(rb"order \d+", message))]
+
+    def wait_for(self, count):
+        wait_until(lambda: len(self.orders()) >= count or self.errors.read_text(), f"{count} lines are in the ledger")
+        self.assertEqual(self.errors.read_text(), "")
+
+    def wait_until_unlocked(self):
+        """A sender in a pipeline may outlive its shell for a moment."""
+        for lock in self.folder.glob(".local/state/anel/*.lock"):
+            subprocess.run(["flock", lock, "true"], check=True, timeout=TIMEOUT)
+
+    def prove(self, command, produce, rotate=lambda: None):
+        produce(self.new_lines())
+        for node in self.ring.nodes:
+            sender = self.start("bash", "-c", command)
+            self.wait_for(len(self.expected))
+            rotate()
+            produce(self.new_lines())
+            node.kill()
+            self.wait_for(len(self.expected))
+            produce(self.new_lines())
+            self.kill(sender)
+            self.wait_until_unlocked()
+            node.start()
+            produce(self.new_lines())
+            rotate()
+            produce(self.new_lines())
+        self.start("bash", "-c", command)
+        self.wait_for(len(self.expected))
+        self.assertEqual(self.orders(), self.expected)
+
+    def logrotate(self, log_name):
+        """@return a function that rotates the log as the page says"""
+        logrotate = program("logrotate", "/usr/sbin")
+        settings = self.folder / "logrotate.conf"
+        settings.write_text(self.blocks("A log file")[1].replace("app.log", log_name))
+        settings.chmod(0o644)
+        return lambda: subprocess.run([logrotate, "--force", "--state", self.folder / "logrotate.status", settings],
+                                      check=True, timeout=TIMEOUT)
+
+
+class LogFile(Recipe):
+    def test_a_log_that_logrotate_renames_and_compresses(self):
+        application = self.start("bash", "-c", APPLICATION, "app", self.folder / "app" / "app.log", self.folder / "app.pid",
+                                 stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+
+        def produce(lines):
+            application.stdin.write("".join(line + "\n" for line in lines).encode())
+            for _ in lines:
+                application.stdout.read(1)
+        self.prove(self.blocks("A log file")[0], produce, self.logrotate("app.log"))
+        self.assertTrue((self.folder / "app" / "app.log.4.gz").exists())
+
+
+class Rsyslog(Recipe):
+    def test_the_file_of_rsyslog(self):
+        action, command = self.blocks("rsyslog")
+        rsyslogd, entrance = program("rsyslogd", "/usr/sbin"), self.folder / "socket"
+        modules, = pathlib.Path(rsyslogd).parents[1].glob("lib/*/rsyslog")
+        settings = self.folder / "rsyslog.conf"
+        settings.write_text(f'module(load="imuxsock" SysSock.Name="{entrance}")\n{action}')
+        self.start(rsyslogd, "-n", "-f", settings, "-i", self.folder / "app.pid", "-M", modules)
+        wait_until(entrance.exists, "rsyslog listens")
+        log, rotate = self.folder / "app" / "syslog.log", self.logrotate("syslog.log")
+
+        def produce(lines):
+            subprocess.run(["logger", "--socket", entrance, "--priority", "local0.info"], input="\n".join(lines), text=True,
+                           check=True)
+            wait_until(lambda: any(path.exists() and lines[-1] in path.read_text() for path in (log, log.with_suffix(".log.1"))),
+                       "rsyslog has written the lines")
+
+        def rotate_and_wait():
+            rotate()
+            held = pathlib.Path("/proc", (self.folder / "app.pid").read_text().strip(), "fd")
+            wait_until(lambda: "log.1" not in subprocess.run(["ls", "-l", held], capture_output=True, text=True, check=False).stdout,
+                       "rsyslog has closed the old file")
+        self.prove(command, produce, rotate_and_wait)
+
+
+class Logging(Recipe):
+    def test_a_record_is_there_if_its_call_has_returned(self):
+        self.environment["PYTHONPATH"] = str(REPOSITORY / "client" / "python")
+        loop = "for line in open(0):\n    logging.info(line.strip())\n    print(line, end='', flush=True)\n"
+        for node in self.ring.nodes:
+            application = self.start("/usr/bin/python3", "-c", self.blocks("Python's logging")[0] + loop,
+                                     stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+            before = len(self.orders())
+            lines = [f"order {node.id}{number:04}" for number in range(LINES)]
+            application.stdin.write("".join(line + "\n" for line in lines).encode())
+            returned = [application.stdout.readline() for _ in range(10)]
+            node.kill()
+            returned += [application.stdout.readline() for _ in range(10)]
+            self.kill(application)
+            returned += application.stdout.readlines()
+            node.start()
+            self.ring.wait_healthy()
+            # This takes a round, so the last record is written by now if it ever is.
+            self.assertEqual(self.ring.anel("send", "a later message").returncode, 0)
+            self.assertIn(self.orders()[before:], (lines[:len(returned)], lines[:len(returned) + 1]))
+
+
+def mount_empty(*folders):
+    for folder in folders:
+        subprocess.run(["mount", "-t", "tmpfs", "-o", "mode=755", "none", folder], check=True)
+
+
+class Journald(Recipe):
+    @classmethod
+    def setUpClass(cls):
+        cls.journald = program("systemd-journald", "/usr/lib/systemd", "/lib/systemd")
+        enter_namespaces("--mount")
+
+    def test_the_entries_of_one_program(self):
+        mount_empty("/run", "/var/log", "/etc/systemd")
+        (self.folder / "machine-id").write_text("0123456789abcdef0123456789abcdef\n")
+        subprocess.run(["mount", "--bind", self.folder / "machine-id", "/etc/machine-id"], check=True)
+        pathlib.Path("/etc/systemd/journald.conf").write_text("[Journal]\nReadKMsg=no\nAudit=\nRateLimitBurst=0\n")
+        self.start(self.journald, stderr=subprocess.DEVNULL)
+        wait_until(lambda: list(pathlib.Path("/run/log/journal").glob("*/system.journal")), "journald has a file")
+
+        def produce(lines):
+            with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as entrance:
+                for line in lines:
+                    entrance.sendto(f"SYSLOG_IDENTIFIER=app\nMESSAGE={line}\n".encode(), "/run/systemd/journal/socket")
+        self.prove(self.blocks("journald")[0], produce)
+
+
+class Cron(Recipe):
+    """It takes up to two minutes, because cron runs a job once a minute."""
+
+    @classmethod
+    def setUpClass(cls):
+        cls.cron = program("cron", "/usr/sbin")
+        enter_namespaces("--mount")
+
+    def test_a_job_that_is_killed_goes_on_a_minute_later(self):
+        def produce():
+            with open(self.folder / "orders.csv", "a", encoding="ascii") as file:
+                file.writelines(line + "\n" for line in self.new_lines())
+        # It must see no job of this machine, and no rules for logins.
+        mount_empty("/run", "/var/spool", *filter(os.path.isdir, ["/etc/cron.d"]), "/etc/pam.d")
+        if os.path.exists("/etc/crontab"):
+            subprocess.run(["mount", "--bind", os.devnull, "/etc/crontab"], check=True)
+        pathlib.Path("/etc/pam.d/cron").write_text(
+            "".join(f"{step} required pam_permit.so\n" for step in ("auth", "account", "session")))
+        table = pathlib.Path("/var/spool/cron/crontabs/root")
+        table.parent.mkdir(parents=True)
+        table.write_text("".join(f"{name}={self.environment[name]}\n" for name in ("PATH", "ANEL_NODES", "HOME"))
+                         + self.blocks("A cron job")[0])
+        table.chmod(0o600)
+        for _ in range(2000):
+            produce()
+        self.start(self.cron, "-f")
+        output, state = self.folder / "data" / "output.txt", self.folder / ".local" / "state" / "anel" / "orders.state"
+        wait_until(lambda: output.stat().st_size > 0, "the job has begun", step=0.001)
+        self.ring.nodes[0].kill()
+        inode = f":{state.with_suffix('.state.lock').stat().st_ino} "
+        for lock in pathlib.Path("/proc/locks").read_text(encoding="ascii").splitlines():
+            with contextlib.suppress(FileNotFoundError, ProcessLookupError):  # it has just ended
+                if inode in lock and bytes(self.folder) in pathlib.Path("/proc", lock.split()[4], "cmdline").read_bytes():
+                    os.kill(int(lock.split()[4]), signal.SIGKILL)
+        produce()
+        wait_until(lambda: self.expected[-1].encode() in output.read_bytes()[-4096:], "the next job has sent all", step=0.5)
+        self.assertEqual(self.orders(), self.expected)
+
+
+class Docker(Recipe):
+    """tests/compose/sidecars_test.sh runs this, with an engine and an image."""
+
+    def run_container(self, *options):
+        """@return the recipes for it, and a function that lets it print lines"""
+        name, fifo = f"anel_recipe_{os.getpid()}_{len(options)}", self.folder / "lines"
+        os.mkfifo(fifo)
+        fifo.chmod(0o666)
+        pipe = self.enterContext(open(fifo, "r+b", buffering=0))
+        self.addCleanup(subprocess.run, ["docker", "rm", "-f", name], stdout=subprocess.DEVNULL, check=False)
+        subprocess.run(["docker", "run", "-d", "--name", name, "--network", "none", "--no-healthcheck", "-v", f"{fifo}:/lines",
+                        "--log-driver", "json-file", *options, os.environ["ANEL_IMAGE"], "cat", "/lines"],
+                       stdout=subprocess.DEVNULL, check=True)
+        commands = [re.sub(r"(?<!--id )\bweb\b", name, block) for block in self.blocks("`docker logs`")]
+        return commands, lambda lines: pipe.write("".join(line + "\n" for line in lines).encode())
+
+    def test_the_stream_of_docker_logs(self):
+        commands, produce = self.run_container()
+        self.prove(commands[0], produce)
+
+    @unittest.skipIf(os.geteuid() != 0, "only root can read the files of Docker")
+    def test_the_files_of_a_container_that_docker_rotates(self):
+        commands, produce = self.run_container("--log-opt", "max-size=16k", "--log-opt", "max-file=20")
+        state = self.folder / ".local" / "state" / "anel" / "web-json.state"
+        first = self.start("bash", "-c", commands[1])  # before it, a rotated file is an old one
+        wait_until(state.exists, "the sender has seen the log")
+        self.kill(first)
+        self.wait_until_unlocked()
+        self.prove(commands[1], produce)
+        self.assertEqual(json.loads(self.ring.output().messages[0].replace(b"\\\\", b"\\"))["log"], "order 0\n")
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,152 @@
+"""docs/reference says what the programs say, and whatever names a page or a heading names one that is there.
+
+With ANEL_REWRITE=1 this writes the generated parts of those pages again, from the programs in ANEL_BIN.
+"""
+
+import os
+import re
+import subprocess
+import unittest
+
+from tests.integration.docs.common import BINARIES, REPOSITORY, TIMEOUT, wait_until
+from tests.support.harness import anel_commands  # after common, which says where they are
+from tests.support.ring import HttpRing
+
+REFERENCE = REPOSITORY / "docs" / "reference"
+GENERATED = re.compile(r"(?<=reference_test.py -->\n).*(?=<!-- /generated -->)", re.DOTALL)
+
+
+def read(*path):
+    return REPOSITORY.joinpath(*path).read_text(encoding="utf-8")
+
+
+def printed(program, *arguments):
+    return subprocess.check_output([BINARIES / program, *arguments], env={}, text=True, timeout=TIMEOUT)
+
+
+def escaped(text):
+    return re.sub(r"[*|\[\]]", r"\\\g<0>", text).replace("<", "&lt;")
+
+
+def table(head, rows):
+    return "".join(f"| {' | '.join(row)} |\n" for row in (head, ["---"] * len(head), *rows))
+
+
+def helps():
+    return {f"anel {name}": printed("anel", name, "--help") for name in anel_commands()}
+
+
+def option(row):
+    """One item of a list. CLI11 prints the options that one excludes in any order, and a default as =5 or as [5]."""
+    left, text = (row[:30], row[30:]) if "\n" not in row else row.split("\n")
+    left, *related = re.split(r" (Needs|Excludes): ", left.strip())
+    left, variable = re.fullmatch(r"(.*?)(?: \(Env:(\w+)\))?", left).groups()
+    left, default = re.fullmatch(r"(.*?)(?:(?:=| \[)([^ \]]+)\]?)?", " ".join(left.replace("REQUIRED", "").split())).groups()
+    notes = [escaped(text.strip()), "REQUIRED" in row and "Required", default and f"Default: {default}",
+             variable and f"Variable: `{variable}`"]
+    for kind, names in zip(related[::2], related[1::2]):
+        notes.append({"Needs": "Needs ", "Excludes": "Not with "}[kind] + ", ".join(f"`{name}`" for name in sorted(names.split())))
+    return f"- `{left.replace('TEXT:', '')}`: {'. '.join(filter(None, notes))}.\n"
+
+
+def commands():
+    parts = []
+    for name, text in helps().items():
+        purpose, usage, rows, footer = re.fullmatch(r"(.*)\nUsage: (.*)\n\n((?:\w+:\n(?:  .*\n)+\n)+)((?s:.*))", text).groups()
+        items = [option(row) for row in re.findall(r"^  \S.*(?:\n {30}.*)?", rows, re.MULTILINE) if "-h,--help" not in row]
+        parts.append(f"## {name}\n\n{purpose}.\n\n`{usage}`\n\n{''.join(items)}\n```text\n{footer.strip()}\n```\n")
+    return "\n".join(parts)
+
+
+def settings():
+    line = r'^(?:# )?(\w+) = "?(.*?)"?  # (.*); (.*), (\w+)$'
+    known = {name.replace("_", "-"): rest for name, *rest in
+             re.findall(line, printed("aneld", "--data", "FOLDER", "--print-config"), re.MULTILINE)}
+    parts = []
+    for heading, lines in re.findall(r"^(Settings.*):\n((?:  .*\n)+)", printed("aneld", "--help"), re.MULTILINE):
+        rows = []
+        for flag in re.findall(r"^  --(\S+)", lines, re.MULTILINE):
+            default, meaning, allowed, variable = known[flag]
+            rows.append([f"`--{flag}`, `{variable}`", default.replace("FOLDER", ""), escaped(meaning), escaped(allowed)])
+        parts.append(f"## {heading}\n\n" + table(["flag, variable", "default", "meaning", "values"], rows))
+    return "\n".join(parts)
+
+
+def codes_of(text):
+    """[(code, meaning)] of one --help."""
+    sentence = re.search(r"Exit codes?: (.*?)\.( |$)", " ".join(text.split()))[1]
+    words = re.split(r"(?:^|, )(\d+) ", sentence)
+    return list(zip(words[1::2], words[2::2]))
+
+
+def exit_codes():
+    programs = {"aneld": printed("aneld", "--help")} | helps()
+    return table(["program", "code", "meaning"], ([f"`{name}`" if code == "0" else "", code, escaped(meaning)]
+                                                  for name, text in programs.items() for code, meaning in codes_of(text)))
+
+
+def metrics():
+    with HttpRing(BINARIES, nodes=1) as ring:
+        ring.wait_healthy()
+        ring.anel("read", ring.data, "--reader", "billing").check_returncode()  # some are there only for a named reader
+        text = wait_until(lambda: "anel_reader_" in (text := ring.get("/metrics")[2]) and text, "the node sees the reader")
+    found = re.findall(r"^# HELP (\w+) (.*)\n# TYPE \w+ (\w+)\n\w+(?:\{(?!le=)(\w+)=)?", text, re.MULTILINE)
+    assert len(found) == text.count("# TYPE")
+    return table(["metric", "type", "meaning"], ([f"`{name}{{{label}}}`" if label else f"`{name}`", kind, escaped(meaning)]
+                                                 for name, meaning, kind, label in sorted(found)))
+
+
+def citations():
+    """(file, page, headings) for each page that the code, its settings or its tests name."""
+    for folder in "client", "common", "compose", "docs/manual", "ring", "tests":
+        for file in (REPOSITORY / folder).rglob("*"):
+            if file.suffix in (".cpp", ".hpp", ".py", ".sh", ".yml", ".env", ".prose", ".service"):
+                text = re.sub(r'"\n\s*"', "", file.read_text(encoding="utf-8"))  # a string that has several lines
+                for page, rest in re.findall(r"(?<![\w-])(reference/[a-z-]+\.md|[A-Z][A-Z-]+\.md)(?=(.*))", text):
+                    quoted = re.findall(r'\\"([A-Z][^"]*)\\"', rest) or re.findall(r'^, "([A-Z][^"]*)"', rest)
+                    yield file, page, quoted
+
+
+class Reference(unittest.TestCase):
+    maxDiff = None
+
+    def test_the_generated_parts_are_what_the_programs_say(self):
+        for name, generate in ("commands", commands), ("settings", settings), ("exit-codes", exit_codes), ("metrics", metrics):
+            file, fresh = REFERENCE / f"{name}.md", f"\n{generate()}\n"
+            if os.environ.get("ANEL_REWRITE") == "1":
+                file.write_text(GENERATED.sub(lambda _: fresh, read(file)), encoding="utf-8")
+            with self.subTest(name):
+                self.assertEqual(GENERATED.search(read(file))[0].splitlines(), fresh.splitlines(),
+                                 "write it again: ANEL_REWRITE=1 /usr/bin/python3 tests/integration/docs/reference_test.py")
+
+    def test_each_exit_code_of_a_node_says_what_to_do(self):
+        told = re.findall(r"^\| (\d\d) \|", read(REFERENCE / "exit-codes.md"), re.MULTILINE)
+        self.assertEqual(["0", "2", *told], [code for code, _ in codes_of(printed("aneld", "--help"))])
+
+    def test_systemd_starts_a_node_again_whose_servers_were_late(self):
+        code = re.search(r"\| (\d+) \| the servers of `ANEL_LEDGER`", read(REFERENCE / "exit-codes.md")).group(1)
+        final = re.search(r"RestartPreventExitStatus=(.*)", read("ring", "package", "debian", "aneld@.service")).group(1)
+        self.assertNotIn(code, final.split())
+
+    def test_each_alarm_says_what_to_do(self):
+        alarms = read("compose", "observe", "alarms.yml")
+        told = read(REFERENCE / "alarms.md").split("\n## Alarms")[1].split("\n## ")[0]
+        rows = [row for row in told.splitlines() if row.startswith("| ") and "---" not in row][1:]
+        named = [name for row in rows for name in re.findall(r"`(Anel\w+)`", row)]
+        self.assertEqual(sorted(named), sorted(re.findall(r"- alert: (\w+)", alarms)))
+        for row in rows:
+            self.assertTrue(all(cell.strip() for cell in row.strip("|").split("|")), row)
+
+    def test_the_pages_and_headings_that_the_code_names_are_there(self):
+        checked = 0
+        for file, page, quoted in citations():
+            with self.subTest(f"{file}: {page}"):
+                if not (REPOSITORY / page).exists():
+                    headings = {line.strip("#*.: ") for line in read("docs", page).splitlines()}
+                    self.assertEqual(set(quoted) - headings, set())
+                    checked += len(quoted)
+        self.assertGreater(checked, 5)
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,76 @@
+"""Types the commands of a tutorial into one shell, and compares what they print with what the page shows.
+
+    tutorial.py PAGE SHELL...       for example: tutorial.py FIRST-LOG.md docker exec -i NAME bash
+
+A block marked `sh` or `python` is run. A block marked `text` after it is its standard output.
+"""
+
+import re
+import subprocess
+import sys
+import time
+
+from tests.support.harness import REPOSITORY
+
+DOCS = REPOSITORY / "docs"
+TIMEOUT = 120  # only ends a hang
+
+# What differs from run to run. In the assignment that is every number, and the row in which the token is parked.
+VARIES = {
+    "FIRST-LOG.md": r'after [\d.]+ s|round"?[ :]\d+|\d+ (rounds|segments|bytes)|"time":"[^"]+"|"timestamp":\d+',
+    "ASSIGNMENT.md": r"(?<=^1 durable).*|\d+|\b(parked|no)(?= +\d+$)",
+}
+# This depends on the disk of the machine, so the pages leave it out.
+UNSAFE_DISK = re.compile(r"^warning: .* a power cut can lose acked messages.*\n", re.MULTILINE)
+# These only look at the ring. They are typed again until it has come that far, as a person would do.
+LOOKS = ("tail ", "anel status")
+# The exit code of `wait` is that of the node which was killed.
+REPORT_FAILURES = """set -o pipefail; trap '[[ $BASH_COMMAND = wait* ]] || echo "FAILED: $BASH_COMMAND"' ERR\n"""
+END = "-- end of the block --\n"
+
+
+def steps(page):
+    """[(language, code, the output that is shown or None)]"""
+    blocks = re.findall(r"^```(\w+)\n(.*?)^```", (DOCS / page).read_text(encoding="utf-8"), re.MULTILINE | re.DOTALL)
+    return [(language, code, shown if following == "text" else None)
+            for (language, code), (following, shown) in zip(blocks, [*blocks[1:], (None, None)]) if language != "text"]
+
+
+def constant_part(page, output):
+    return [line.split() for line in re.sub(VARIES[page], "*", UNSAFE_DISK.sub("", output), flags=re.MULTILINE).splitlines()]
+
+
+def typed(shell, commands):
+    """What the commands print. They get no input, or they would read the next block."""
+    shell.stdin.write(f"{{\n{commands}}} </dev/null\necho '{END.strip()}'\n")
+    shell.stdin.flush()
+    output = ""
+    while (line := shell.stdout.readline()) != END:
+        if not line:
+            raise AssertionError(f"the shell has ended in:\n{commands}")
+        output += line
+    return output
+
+
+def check(page, shell, commands, shown):
+    if commands.startswith(LOOKS):
+        deadline = time.monotonic() + TIMEOUT
+        while (constant_part(page, output := typed(shell, f"{commands.strip()} || true\n")) != constant_part(page, shown)
+               and time.monotonic() < deadline):
+            time.sleep(0.2)
+    else:
+        output = typed(shell, commands)
+    print(f"$ {commands}{output}", flush=True)
+    if "FAILED: " in output or (shown is not None and constant_part(page, output) != constant_part(page, shown)):
+        raise AssertionError(f"{page}:\n{commands}printed:\n{output}but the page shows:\n{shown or ''}")
+
+
+def follow(page, shell_command, **options):
+    with subprocess.Popen(shell_command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, **options) as shell:
+        typed(shell, REPORT_FAILURES + "trap 'jobs -p | xargs -r kill; wait' EXIT\n")
+        for language, code, shown in steps(page):
+            check(page, shell, f"/usr/bin/python3 <<'END'\n{code}END\n" if language == "python" else code, shown)
+
+
+if __name__ == "__main__":
+    follow(sys.argv[1], sys.argv[2:])

@@ -1,0 +1,23 @@
+#!/usr/bin/env bash
+# With the newest compiler and libraries of conda-forge, Anel configures, builds and has its man pages, and its command
+# line behaves as with Debian's. Exit code 77: they cannot be had.
+set -euo pipefail
+root=$(readlink -f "$(dirname "${BASH_SOURCE[0]}")/../../..")
+tools=$root/build/tools/newest build=$root/build/newest
+
+[ -x "$tools/bin/cmake" ] || micromamba create -qy -p "$tools" -c conda-forge gxx cmake pkg-config zeromq cppzmq fmt 'spdlog>=1.17' \
+    cli11 nlohmann_json msgpack-cxx cpp-expected tomlplusplus libboost-devel xxhash zstd zlib openssl prometheus-cpp || {
+    echo "skipped: the libraries cannot be had with micromamba" >&2
+    exit 77
+}
+(
+    export PATH=$tools/bin:$PATH
+    cmake -S "$root" -B "$build" -G Ninja -DCMAKE_PREFIX_PATH="$tools" -DCMAKE_CXX_COMPILER="$tools/bin/g++" \
+        -DCMAKE_BUILD_RPATH="$tools/lib" -DCMAKE_BUILD_TYPE=Debug -DCMAKE_CXX_FLAGS_DEBUG= -DCMAKE_UNITY_BUILD=ON -DANEL_TESTS=OFF
+    cmake --build "$build"
+)
+export ANEL_BIN=$build/bin
+/usr/bin/python3 "$root/tests/integration/install/manual_test.py"
+/usr/bin/python3 "$root/tests/process/send_test.py" Command
+/usr/bin/python3 "$root/tests/process/configuration_test.py"
+/usr/bin/python3 "$root/tests/process/terminal_test.py"

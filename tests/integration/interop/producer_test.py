@@ -1,0 +1,186 @@
+"""The producers of both libraries, through the examples that send the rows of a SQLite table.
+
+Usage: producer_test.py Python|C++ [unittest arguments]. The one in C++ is built against an installation.
+"""
+
+import contextlib
+import itertools
+import os
+import pathlib
+import sqlite3
+import subprocess
+import sys
+import tempfile
+import unittest
+import zlib
+
+import anel
+from tests.support.harness import BINARIES, REPOSITORY, TIMEOUT, skip_file
+from tests.support.ring import Dealer, Ring, wait_until
+
+LANGUAGE = sys.argv.pop(1)
+EXAMPLE = REPOSITORY / "client" / "example"
+IN_PYTHON = [sys.executable, EXAMPLE / "send_rows.py"]
+
+
+def build(folder):
+    subprocess.run(["cmake", "--install", pathlib.Path(BINARIES).parent, "--prefix", folder, "--component", "development"],
+                   check=True, capture_output=True)
+    found = dict(os.environ, PKG_CONFIG_PATH=str(next(folder.rglob("anel.pc")).parent))
+    flags = subprocess.check_output(["pkg-config", "--cflags", "--libs", "anel", "sqlite3"], env=found, text=True)
+    subprocess.run(["g++", "-std=c++20", "-Wall", "-Wextra", "-Werror", EXAMPLE / "send_rows.cpp", "-o", folder / "rows",
+                    *flags.split()], check=True)
+    return [folder / "rows"]
+
+
+class Rows(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        folder = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
+        cls.program = build(folder) if LANGUAGE == "C++" else IN_PYTHON
+
+    def setUp(self, nodes=1):
+        self.ring = self.enterContext(Ring(BINARIES, nodes=nodes))
+        self.ring.wait_healthy()
+        self.path = os.path.join(self.ring.folder, "rows.db")
+        self.database = self.enterContext(contextlib.closing(sqlite3.connect(self.path)))
+        self.sql("CREATE TABLE events(id INTEGER PRIMARY KEY, body TEXT)")
+        self.rows = []
+
+    def sql(self, statement, *values):
+        with self.database:
+            return self.database.execute(statement, values).fetchall()
+
+    def insert(self, count):
+        new = [f"row {len(self.rows) + number}" for number in range(1, count + 1)]
+        with self.database:
+            self.database.executemany("INSERT INTO events(body) VALUES (?)", zip(new))
+        self.rows += map(str.encode, new)
+
+    def state(self):
+        return self.sql("SELECT state FROM anel")[0][0]
+
+    def store(self, state):
+        self.sql("UPDATE anel SET state = ?", state)
+
+    def start(self, program=None):
+        sender = subprocess.Popen([*(program or self.program), self.ring.addresses(), "tea", self.path], text=True,
+                                  stderr=subprocess.PIPE, env=dict(os.environ, PYTHONPATH=REPOSITORY / "client" / "python"))
+        self.enterContext(sender)
+        self.addCleanup(sender.kill)
+        return sender
+
+    def send(self, new_rows=0):
+        self.insert(new_rows)
+        sender = self.start()
+        self.assertEqual((sender.communicate(timeout=TIMEOUT)[1], sender.returncode), ("", 0))
+        self.assertTrue(self.ring.output().messages == self.rows)
+
+    def fails_with(self, code):
+        before = self.ring.output().messages
+        sender = self.start()
+        self.assertIn(f"{code}: ", sender.communicate(timeout=TIMEOUT)[1])
+        self.assertEqual((sender.returncode, self.ring.output().messages), (1, before))
+
+    def test_each_row_is_written_once_while_the_sender_and_nodes_are_killed_and_either_library_reads_the_state(self):
+        self.setUp(nodes=3)
+        output = pathlib.Path(self.ring.data, "output.txt")
+        for turn, program in zip(range(6), itertools.cycle([self.program, self.program, IN_PYTHON])):
+            self.insert(40_000)
+            size = output.stat().st_size
+            sender = self.start(program)
+            wait_until(lambda: output.stat().st_size > size or sender.poll(), "some rows are written", step=0.001)
+            sender.kill()
+            self.assertEqual(sender.communicate()[1], "")
+            if turn in (1, 3):
+                self.ring.nodes[turn // 2].kill()
+        self.send()
+
+    def test_a_run_that_dies_before_or_after_either_save_is_no_obstacle(self):
+        self.send(1)
+        for dies_at, is_stored in itertools.product((1, 2), (False, True)):
+            saves = itertools.count(1)
+
+            def save(state):
+                dies = next(saves) == dies_at
+                if is_stored or not dies:
+                    self.store(state)
+                if dies:
+                    raise OSError("killed")
+            with anel.Producer(self.ring.addresses(), "tea", state=self.state(), save_state=save) as producer:
+                self.assertRaises(OSError, producer.resume, TIMEOUT)
+                self.assertRaises(anel.Closed, producer.post, len(self.rows) + 1, "never")
+            self.send(1)
+
+    def test_a_forgotten_session_is_an_error_until_somebody_says_where_to_go_on(self):
+        self.send(2)
+        with Dealer(self.ring, 0, "tea", 5) as other:
+            other.hello()
+            self.fails_with("conflict")
+            other.send("bye", "tea", 5)
+            self.assertEqual(other.receive()[0], "bye")
+        self.insert(1)
+        self.fails_with("session_retired")
+        self.store(anel.Producer.state_at(2))
+        self.send()
+        self.send(1)
+
+    def test_a_restored_ring_is_an_error_each_time(self):
+        self.send(2)
+        backup = os.path.join(self.ring.folder, "backup")
+        self.assertEqual(self.ring.anel("backup", self.ring.data, backup).returncode, 0)
+        self.send(2)
+        self.ring.restore(backup)
+        for _ in range(2):
+            self.fails_with("other_history")
+        self.store(anel.Producer.state_at(2))
+        self.send()
+
+    def test_a_state_that_is_missing_old_damaged_or_newer_is_an_error_and_disturbs_nobody(self):
+        self.send(1)
+        old = self.state()
+        self.send(1)
+        true, newer = self.state(), "2 more to come"
+        for state, code in (("", "conflict"), (old, "conflict"), (true.replace(" 2 ", " 1 ", 1), "state_damaged"),
+                            (true[:-1], "state_damaged"), (f"{newer} {zlib.crc32(newer.encode())}", "state_newer")):
+            self.store(state)
+            self.fails_with(code)
+        self.store(true)
+        self.send(1)
+
+    def test_restored_data_is_an_error_until_somebody_says_where_to_go_on(self):
+        self.insert(3)
+        self.sql("CREATE TABLE anel(name TEXT PRIMARY KEY, state TEXT)")
+        with anel.Producer(self.ring.addresses(), "tea", state=None, save_state=lambda _: None) as producer:
+            producer.resume(TIMEOUT)
+            self.sql("INSERT INTO anel VALUES ('tea', ?)", producer.progress().state)
+            for number, row in enumerate(self.rows, 1):
+                producer.post(number, row)
+            producer.flush(TIMEOUT)
+        self.sql("DELETE FROM events WHERE id > 1")
+        self.fails_with("state_stale")
+        self.insert(3)
+        for self.program in (self.program, IN_PYTHON):
+            self.fails_with("state_stale")
+        self.store(anel.Producer.state_at(1))
+        self.send()
+        self.send(1)
+
+    def test_data_that_is_older_than_the_state_is_noticed_while_the_ring_is_down(self):
+        self.send(2)
+        self.ring.stop()
+        self.sql("DELETE FROM events WHERE id = 2")
+        self.fails_with("state_stale")
+        self.insert(2)
+        self.fails_with("state_stale")
+
+    def test_a_number_that_is_not_the_next_one_is_refused(self):
+        self.send(1)
+        self.sql("INSERT INTO events VALUES (3, 'after a gap')")
+        self.fails_with("out_of_order")
+
+
+if __name__ == "__main__":
+    if LANGUAGE == "C++" and subprocess.call(["pkg-config", "--exists", "sqlite3"]) != 0:
+        skip_file("not installed: libsqlite3-dev")
+    unittest.main()

@@ -1,0 +1,357 @@
+"""`anel.logging.Handler` in real programs: gunicorn, multiprocessing, and scripts whose ring is away or loses nodes."""
+
+import importlib.util
+import os
+import pathlib
+import re
+import subprocess
+import sys
+import tempfile
+import unittest
+import urllib.request
+
+import anel.logging
+from tests.support.harness import BINARIES, REPOSITORY, TIMEOUT
+from tests.support.ports import free_ports
+from tests.support.ring import Ring, wait_until
+
+HEAD = """
+import logging, logging.config, os, sys
+
+PACKAGE = REPOSITORY / "client" / "python"
+def configure(**arguments):
+    handler = {"class": "anel.logging.Handler", "nodes": os.environ["NODES"], "timeout": 60, **arguments}
+    logging.config.dictConfig({"version": 1, "disable_existing_loggers": False, "handlers": {"ring": handler},
+                               "root": {"level": "INFO", "handlers": ["ring"]}})
+"""
+
+
+def numbered(name, count):
+    return [f"{name} {number}" for number in range(count)]
+
+
+def example_with(word):
+    blocks = re.findall(r"^```python\n(.*?)^```", (REPOSITORY / "docs/PYTHON.md").read_text(encoding="utf-8"), re.M | re.S)
+    return next(block for block in blocks if word in block)
+
+
+class Programs(unittest.TestCase):
+    def new_ring(self, nodes=1):
+        """It is not started yet."""
+        self.ring = Ring(BINARIES, nodes=nodes)
+        self.addCleanup(self.ring.__exit__, None, None, None)
+        return self.ring
+
+    def start(self, code, *arguments):
+        """Writes `program.py`, and runs Python beside it with these arguments; without any, it runs the program."""
+        folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="anel-logging-")))
+        (folder / "program.py").write_text(HEAD + code)
+        self.errors = folder / "errors"
+        # Python 3.12 and later call each fork of a process with threads deprecated.
+        command = [sys.executable, "-W", "ignore::DeprecationWarning", *(arguments or ["program.py"])]
+        environment = dict(os.environ, PYTHONPATH=str(PACKAGE), NODES=self.ring.addresses())
+        with self.errors.open("w") as errors:
+            program = subprocess.Popen(command, env=environment, cwd=folder, stdin=subprocess.PIPE,
+                                       stdout=subprocess.PIPE, stderr=errors, text=True)
+        self.enterContext(program)
+        self.addCleanup(program.kill)
+        return program
+
+    def finish(self, program):
+        """@return its standard output, and the lines of its standard error without the handler's name."""
+        out = program.communicate(timeout=TIMEOUT)[0]
+        self.assertEqual(program.returncode, 0, self.errors.read_text())
+        return out, re.sub(r"anel\.logging, process \d+: ", "", self.errors.read_text()).splitlines()
+
+    def run_quietly(self, code):
+        self.assertEqual(self.finish(self.start(code)), ("", []))
+
+    def written(self, prefix=""):
+        return [one.decode() for one in self.ring.output().messages if one.startswith(prefix.encode())]
+
+
+class WithARing(Programs):
+    def setUp(self):
+        self.new_ring().start()
+        self.ring.wait_healthy()
+
+    def test_a_client_id_names_the_records_of_each_process(self):
+        self.new_ring().nodes[0].environment["ANEL_FORMAT"] = "jsonl"
+        self.ring.start()
+        self.run_quietly("""
+configure(client_id="orders")
+logging.info("parent")
+if os.fork() == 0:
+    logging.info("child")
+    os._exit(0)
+os.wait()
+logging.info("parent again")
+""")
+        self.assertEqual(self.ring.anel("read", self.ring.data, "--raw", "--client", "orders/*").stdout.splitlines(),
+                         ["parent", "child", "parent again"])
+
+    def test_the_example_of_the_guide_runs(self):
+        self.run_quietly(example_with("dictConfig").replace("127.0.0.1:5000..5002", self.ring.addresses()))
+        self.assertRegex("".join(self.written()), r"^[-\d]+ [:,\d]+ \d+ INFO the kettle is on$")
+
+    def test_a_record_that_was_waited_for_survives_a_sudden_end(self):
+        self.run_quietly("""
+configure()
+logging.info("odd \\ud800")
+logging.error("failed", exc_info=ValueError("why"))
+os._exit(0)
+""")
+        self.assertEqual(self.written(), [r"odd \\ud800", r"failed\nValueError: why"])
+
+    def test_what_is_left_at_exit_is_delivered_and_so_is_what_later_hooks_log(self):
+        self.run_quietly("""
+import atexit
+atexit.register(logging.info, "record 5000")
+configure(wait=False, options={"window_messages": 1000})
+for number in range(5000):
+    logging.info("record %d", number)
+""")
+        self.assertEqual(self.written(), numbered("record", 5001))
+
+    def test_with_the_line_of_the_guide_sigterm_loses_nothing(self):
+        program = self.start(example_with("SIGTERM") + """
+configure(wait=False)
+for number in range(2000):
+    logging.info("record %d", number)
+signal.raise_signal(signal.SIGTERM)
+""")
+        self.assertEqual((program.wait(TIMEOUT), self.errors.read_text()), (143, ""))
+        self.assertEqual(self.written(), numbered("record", 2000))
+
+    def test_a_destructor_that_logs_or_sends_while_python_ends_does_not_hang_the_program(self):
+        out, errors = self.finish(self.start("""
+import anel
+class Late:
+    def __del__(self):
+        logging.info("late")
+        try:
+            self.client.send("late")
+        except anel.Closed:
+            self.client.close()
+            os.write(1, b"closed")
+configure()
+late = Late()
+late.client = anel.Client(os.environ["NODES"])
+late.client.send("in time")
+"""))
+        self.assertEqual((out, self.written()), ("closed", ["in time"]))
+        self.assertEqual(errors, ["could not deliver 1 record, which was logged while Python was ending: late"])
+
+    def test_a_handler_that_a_later_configuration_has_closed_goes_on(self):
+        self.run_quietly("""
+configure(wait=False)
+logging.info("record 0")
+logging.config.dictConfig({"version": 1})
+for number in range(1, 1000):
+    logging.info("record %d", number)
+""")
+        self.assertEqual(self.written(), numbered("record", 1000))
+
+    def test_its_own_errors_do_not_reach_the_ring_even_if_standard_error_is_logged(self):
+        _, errors = self.finish(self.start("""
+class Logged:
+    write, flush = staticmethod(logging.error), staticmethod(str)
+configure(options={"message_bytes": 200})
+sys.stderr = Logged()
+for text in ("before", "x" * 201, "x" * 202, "after"):
+    logging.info(text)
+"""))
+        self.assertEqual(self.written(), ["before", "after"])
+        self.assertEqual(errors, [
+            "records are being lost: too_large: the message has 201 bytes; the limit is 200",
+            "could not deliver 2 records; the last reason was too_large: the message has 202 bytes; the limit is 200"])
+
+    def test_a_client_that_has_ended_is_replaced(self):
+        _, errors = self.finish(self.start("""
+import anel
+configure()
+logging.info("first")
+with anel.Client(os.environ["NODES"], logging.root.handlers[0]._forwarder.client_id) as thief:
+    thief.send("thief")
+    logging.info("refused")
+    logging.info("last")
+"""))
+        self.assertRegex(errors[-1], "^could not deliver 1 record; the last reason was conflict")
+        self.assertEqual(self.written(), ["first", "thief", "last"])
+
+    def test_the_children_of_multiprocessing_deliver_all(self):
+        methods = ("fork", "spawn", "forkserver")
+        self.run_quietly(f"""
+import multiprocessing, threading
+configure(wait=False)
+logging.info("imported")
+
+def work(name, count):
+    for number in range(count):
+        logging.info("%s %d", name, number)
+
+def work_and_leave_a_thread(name):
+    work(name + " child", 2000)
+    threading.Thread(target=lambda: (threading.main_thread().join(), work(name + " thread", 3))).start()
+
+if __name__ == "__main__":
+    for method in {methods}:
+        context = multiprocessing.get_context(method)
+        work("parent", 1)  # perhaps under way while it forks
+        child = context.Process(target=work_and_leave_a_thread, args=[method])
+        child.start()
+        with context.Pool(1) as pool:
+            pool.apply(work, (method + " pool", 50))
+        child.join()
+""")
+        self.assertEqual(self.written("parent"), ["parent 0"] * 3)
+        for method in methods:
+            for kind, count in (("child", 2000), ("thread", 3), ("pool", 50)):
+                self.assertEqual(self.written(f"{method} {kind}"), numbered(f"{method} {kind}", count))
+
+    def serve(self, name, *options, first=""):
+        """Ends gunicorn once both workers have served. @return how often the application was loaded."""
+        address = f"127.0.0.1:{free_ports(1)[0]}"
+        server = self.start(f"""{first}
+configure(wait=False)
+logging.info("{name} loaded")
+
+def application(request, respond):
+    for number in range(200):
+        logging.info("{name} %s %d", request["PATH_INFO"], number)
+    respond("200 OK", [])
+    return [b"%d" % os.getpid()]
+""", "-m", "gunicorn", "--bind", address, "--workers", "2", *options, "program:application")
+        self.addCleanup(lambda: (server.terminate(), server.wait(TIMEOUT)))  # a kill would leave its workers
+        wait_until(lambda: "Listening at" in self.errors.read_text() or server.poll(), "gunicorn listens")
+        opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+        served_by = []
+
+        def ask():
+            served_by.append(opener.open(f"http://{address}/{len(served_by)}", timeout=TIMEOUT).read())
+            return len(set(served_by)) == 2
+        wait_until(ask, "both workers have served")
+        server.terminate()
+        self.assertEqual([line for line in self.finish(server)[1] if not re.search(r"\[(INFO|WARNING)\]", line)], [],
+                         self.errors.read_text())
+        by_request = sorted(self.written(f"{name} /"), key=lambda text: int(text.split()[1][1:]))
+        wanted = [one for path in range(len(served_by)) for one in numbered(f"{name} /{path}", 200)]
+        self.assertEqual(by_request, wanted)
+        return len(self.written(f"{name} loaded"))
+
+    @unittest.skipUnless(importlib.util.find_spec("gunicorn"), "python3-gunicorn is not installed")
+    def test_the_workers_of_gunicorn_deliver_all_with_and_without_preload(self):
+        self.assertEqual(self.serve("plain"), 2)
+        self.assertEqual(self.serve("preloaded", "--preload"), 1)
+        patch = "from gevent import monkey; monkey.patch_all()"
+        self.assertEqual(self.serve("greenlets", "--preload", "--worker-class", "gevent", first=patch), 1)
+
+
+class WhileTheRingIsAway(Programs):
+    def setUp(self):
+        self.new_ring()
+
+    def test_an_exit_says_how_many_records_it_could_not_deliver(self):
+        for wait in (True, False):
+            with self.subTest(wait=wait):
+                _, errors = self.finish(self.start(f"""
+configure(wait={wait}, when_away="drop", timeout=0.2, options={{"window_messages": 10}})
+for number in range(2000):  # it would take minutes if each of them waited
+    logging.info("record")
+"""))
+                self.assertEqual([line.split(":")[0] for line in errors], [
+                    "the ring is away, and records wait in memory", "records are being lost",
+                    "could not deliver 2000 records; the last reason was closed"])
+
+    def test_the_records_of_the_window_are_delivered_when_it_is_back(self):
+        program = self.start("""
+configure(when_away="drop", timeout=0.2, options={"window_messages": 10})
+for number in range(15):
+    logging.info("record %d", number)
+print(flush=True)
+sys.stdin.read()
+""")
+        program.stdout.readline()
+        self.ring.start()
+        wait_until(lambda: "the ring is back; 5 records lost so far" in self.errors.read_text(), "it says so")
+        self.assertRegex(self.finish(program)[1][-1], "^could not deliver 5 records; the last reason was would_block")
+        self.assertEqual(self.written(), numbered("record", 10))
+
+    def test_by_default_an_exit_does_not_wait_for_ever_either(self):
+        _, errors = self.finish(self.start("""
+import atexit
+configure(wait=False, timeout=0.2, options={"window_messages": 2})
+logging.info("record")
+atexit.register(lambda: [logging.info("last words") for _ in range(3)])
+"""))
+        self.assertRegex(errors[-1], r"^could not deliver \d records?; ")
+
+    def test_block_waits_until_it_is_back(self):
+        program = self.start("""
+configure(timeout=0.01)
+logging.info("record")
+os._exit(0)
+""")
+        wait_until(lambda: "the ring is away" in self.errors.read_text(), "it says why it waits")
+        self.ring.start()
+        self.assertEqual((self.finish(program)[1][1:], self.written()),
+                         (["the ring is back; 0 records lost so far"], ["record"]))
+
+    def test_it_says_so_although_no_call_waits(self):
+        self.start("""
+configure(wait=False, timeout=0.01)
+logging.info("record")
+sys.stdin.read()
+""")
+        wait_until(lambda: "the ring is away" in self.errors.read_text(), "it says so")
+
+    def test_raise_tells_the_caller(self):
+        out, errors = self.finish(self.start("""
+configure(when_away="raise", timeout=0.05, options={"window_messages": 1})
+for _ in range(2):
+    try:
+        logging.info("record")
+    except Exception as error:
+        print(type(error).__name__)
+"""))
+        self.assertEqual(out.split(), ["TimeoutError", "Refused"])
+        self.assertRegex(errors[-1], "^could not deliver 2 records")
+
+    def test_a_wrong_argument_is_refused_before_the_first_record(self):
+        for name, value in (("when_away", "wait"), ("client_id", ""), ("client_id", 60 * "x"), ("wait", "no"),
+                            ("timeout", 0), ("timeout", None),
+                            ("key", "missing"), ("options", {"window_bytes": 0}), ("nodes", "nowhere")):
+            with self.subTest(name), self.assertRaises(ValueError):
+                anel.logging.Handler(**{"nodes": "127.0.0.1:5000", name: value})
+
+
+class UnderFaults(Programs):
+    def test_each_record_is_written_once_while_nodes_are_killed_and_all_that_were_waited_for_when_the_program_is(self):
+        ring = self.new_ring(nodes=3)
+        ring.start()
+        ring.wait_healthy()
+        program = self.start("""
+import itertools
+configure()
+for number in itertools.count():
+    logging.info("record %d", number)
+    os.write(2, b".")
+""")
+
+        def logged():
+            return self.errors.stat().st_size
+        for node in ring.nodes:
+            for fault in (node.kill, node.start):
+                goal = logged() + 20
+                wait_until(lambda: logged() >= goal, "the program goes on")
+                fault()
+        program.kill()
+        program.wait()
+        ring.wait_healthy()
+        written = self.written()
+        self.assertEqual(set(self.errors.read_text()), {"."})
+        self.assertIn(written, [numbered("record", logged()), numbered("record", logged() + 1)])
+
+
+if __name__ == "__main__":
+    unittest.main()

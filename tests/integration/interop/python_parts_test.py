@@ -1,0 +1,211 @@
+"""What the Python package has beside its session, without sockets: a reader's decisions, frames, options."""
+
+import unittest
+
+import msgpack
+
+from anel import Options, Unreadable, wire
+from anel.options import Address, parse_address, parse_nodes
+from anel.tailer import EMPTY_ANSWERS_MAX, PAUSE, TIMEOUT_MIN, Tailer
+
+LEDGER, HASH = "1" * 16, "2" * 16
+TEA = b"Container 0 \nMensagem: tea\n"
+
+
+def extent(oldest):
+    return "bounds", LEDGER, "classic", oldest, 9, 1, 9, 0, 0
+
+
+def batch(last, *rounds, ledger=LEDGER, end=9):
+    """rounds: the first sequence, the count and the text of each."""
+    return "batch", f"{ledger}:{last}:{HASH}", end, [[7, 1, HASH, *one] for one in rounds]
+
+
+class Reading(unittest.TestCase):
+    """What a reader makes of answers that real nodes give only in a race, or never. reader_test.py has the others."""
+
+    def begin(self, start=f"{LEDGER}:4:{HASH}", feeds="a:1"):
+        self.tailer = Tailer(parse_nodes(feeds), start)
+        self.answer(*extent(5))
+        self.answer(*batch(4))
+
+    def answer(self, *fields):
+        """Returns the question that this answers."""
+        asked = msgpack.unpackb(self.tailer.ask(0))[1:]
+        self.tailer.answered(msgpack.packb([1, *fields]), 0)
+        return asked
+
+    def test_fields_that_a_later_node_appends_are_passed_over_but_not_a_later_format(self):
+        for start in f"{LEDGER}:4:{HASH}", "oldest":
+            self.tailer = Tailer(parse_nodes("a:1"), start)
+            self.assertEqual(self.answer("bounds", LEDGER, "parquet", *extent(5)[3:])[0], "find")
+            self.assertIn("newer than this reader", self.tailer.error_text)
+        self.answer(*extent(5), {1: 2}, {(1, 2): None})
+        self.answer(*batch(4), 0, {"x": None})
+        self.answer(*batch(5, (5, 1, TEA)), 0, {"x": None})
+        self.assertEqual(self.tailer.position.next().sequence, 5)
+        with self.assertRaisesRegex(Unreadable, "gone"):
+            self.answer("reject", "removed", "gone", 8, {"x": None})
+
+    def test_an_answer_that_does_not_continue_the_cursor_is_not_believed(self):
+        for bad in (batch(6, (6, 1, TEA)), batch(4, (4, 1, TEA)), batch(6, (5, 1, TEA)), batch(5),
+                    batch(7, (5, 1, TEA), (7, 1, TEA)), batch(5, (5, 1, TEA), ledger=HASH), batch(4, (5, 0, b"")),
+                    batch(5, (5, 1, "tea")), extent(1), ("news",)):
+            with self.subTest(bad):
+                self.begin()
+                self.answer(*bad)
+                self.assertIsNone(self.tailer.position.next())
+                self.assertIn("does not answer as a feed does", self.tailer.error_text)
+                self.assertEqual(self.answer(*batch(4))[1], f"{LEDGER}:4:{HASH}")
+
+    def test_text_that_no_ring_writes_is_an_error_after_the_messages_before_it(self):
+        line = (b'{"sequence":6,"round":7,"time":"t","node":0,"client":"a","client_sequence":1,"timestamp":0,'
+                b'"message":"tea"}\n')
+        self.begin()
+        self.answer(*batch(6, (5, 2, TEA + line)))
+        self.assertEqual([self.tailer.position.next().payload for _ in range(2)], [b"tea"] * 2)
+        for bad in (b"", TEA[:-1], b"tea\n", *(TEA.replace(b"tea", one) for one in (b"\\", b"\\q", b"\\x4", b"\\u123")),
+                    line.replace(b":6", b":7"), line.replace(b'"message"', b'"message_base64"')):
+            with self.subTest(bad):
+                self.begin()
+                self.answer(*batch(7, (5, 2, TEA + bad), (7, 1, TEA)))
+                self.assertEqual(self.tailer.position.next().sequence, 5)
+                for _ in range(2):
+                    with self.assertRaisesRegex(Unreadable, "damaged: sequences 5 to 6") as raised:
+                        self.tailer.position.next()
+                    self.assertEqual(raised.exception.resume, 7)
+
+    def test_a_reader_of_the_oldest_message_passes_over_removed_files_only_before_its_first_message(self):
+        self.begin("oldest")
+        self.answer("reject", "removed", "gone", 8)
+        self.answer(*extent(8))
+        self.assertEqual(self.answer(*batch(8, (8, 1, TEA)))[1], f"{LEDGER}:7:")
+        with self.assertRaisesRegex(Unreadable, "removed"):
+            self.answer("reject", "removed", "gone", 10)
+
+    def test_a_reader_of_the_oldest_message_is_told_of_a_hole_after_an_older_file(self):
+        self.begin("oldest")
+        self.answer("reject", "removed", "a hole", 8)
+        with self.assertRaisesRegex(Unreadable, "a hole"):
+            self.answer(*extent(5))
+
+    def test_an_error_is_final_only_when_no_other_node_can_help(self):
+        self.begin(feeds="a:1,b:1")
+        self.answer("reject", "removed", "not at a", 8)
+        self.answer(*batch(5, (5, 1, TEA)))
+        self.assertEqual((self.tailer.position.next().sequence, self.tailer.address.host), (5, "b"))
+        self.answer("reject", "damaged", "not at b", 8)
+        with self.assertRaisesRegex(Unreadable, "not at b"):
+            self.answer("reject", "shutting_down", "bye", 0)
+
+    def test_a_reader_leaves_a_node_that_has_less_than_it_has_read(self):
+        self.begin(feeds="a:1,b:1")
+        self.answer(*batch(4, end=4))
+        self.assertEqual(self.tailer.address.host, "a")
+        self.answer(*batch(4, end=3))
+        self.assertEqual((self.tailer.address.host, self.tailer.error_text), ("b", ""))
+
+    def test_a_reader_leaves_a_node_that_has_long_had_nothing_new(self):
+        self.begin(feeds="a:1,b:1")
+        self.answer(*batch(5, (5, 1, TEA), end=5))
+        for _ in range(EMPTY_ANSWERS_MAX):
+            self.assertEqual(self.tailer.address.host, "a")
+            self.answer(*batch(5, end=5))
+        self.assertEqual((self.tailer.address.host, self.tailer.error_text), ("b", ""))
+
+    def test_a_reader_pauses_and_raises_its_timeout_when_all_nodes_were_silent(self):
+        self.begin(feeds="a:1,b:1")
+        for now in 0, TIMEOUT_MIN:
+            self.tailer.ask(now)
+            self.assertEqual((self.tailer.silent(now), self.tailer.error_text), (TIMEOUT_MIN, ""))
+            self.tailer.silent(now + TIMEOUT_MIN)
+        self.assertEqual(self.tailer.pause_until, 2 * TIMEOUT_MIN + PAUSE)
+        self.assertIn("b:1: it does not answer", self.tailer.error_text)
+        self.tailer.ask(100)
+        self.assertEqual(self.tailer.silent(100), 2 * TIMEOUT_MIN)
+
+    def test_a_reader_raises_its_timeout_whichever_node_was_the_silent_one(self):
+        self.begin(feeds="a:1,b:1")
+        self.tailer.ask(0)
+        self.tailer.silent(TIMEOUT_MIN)
+        self.tailer.failed("the connection was refused", TIMEOUT_MIN)
+        self.tailer.ask(10)
+        self.assertEqual(self.tailer.silent(10), 2 * TIMEOUT_MIN)
+
+    def test_a_reader_gives_a_new_connection_twice_the_time_that_the_last_one_needed(self):
+        self.tailer = Tailer(parse_nodes("a:1"), 5)
+        self.tailer.ask(0)
+        self.tailer.answered(msgpack.packb([1, *extent(5)]), 5)
+        self.tailer.ask(5)
+        self.assertEqual((self.tailer.silent(5), self.tailer.error_text), (TIMEOUT_MIN, ""))
+        self.tailer.disconnected()
+        self.tailer.ask(6)
+        self.assertEqual(self.tailer.silent(6), 10)
+
+    def test_what_is_no_start_is_refused(self):
+        for start, error in (0, ValueError), (2**63, ValueError), (1.5, TypeError), (None, TypeError):
+            with self.subTest(start), self.assertRaises(error):
+                Tailer(parse_nodes("a:1"), start)
+
+
+class Wire(unittest.TestCase):
+    def test_the_frames_of_the_document_are_read(self):
+        self.assertEqual(wire.hello("tea", 0x1122334455667788, 0),
+                         bytes.fromhex("9501a568656c6c6fa3746561cf112233445566778800"))
+        self.assertEqual(wire.hello("tea", 0x1122334455667788, 2, 16),
+                         bytes.fromhex("9601a568656c6c6fa3746561cf11223344556677880210"))
+        welcome = bytes.fromhex("9601a777656c636f6d65a3746561000284b16d61785f6d6573736167655f6279746573ce00100000"
+                                "af6d61785f62617463685f6279746573ce00400000ac77696e646f775f6279746573ce00800000"
+                                "ad73657373696f6e5f65706f636810")
+        self.assertEqual(wire.decode(welcome), wire.Welcome("tea", 0, 2, wire.Limits(), 16))
+
+    def test_a_push_is_what_any_reader_of_msgpack_reads(self):
+        messages = [wire.message(-5, b""), wire.message(2**63 - 1, b"\xff" * 300)]
+        self.assertEqual(msgpack.unpackb(wire.push("tea", 7, 2**40, messages)),
+                         [1, "push", "tea", 7, 2**40, [[-5, b""], [2**63 - 1, b"\xff" * 300]]])
+        self.assertEqual(len(messages[1]), 300 + wire.MESSAGE_OVERHEAD)
+        self.assertLessEqual(len(wire.push("x" * 64, 2**64 - 1, 2**64 - 1, [])), wire.PUSH_OVERHEAD)
+
+    def test_fields_that_a_later_node_appends_are_passed_over(self):
+        for known in (["ack", "tea", 2, 9, 1, [8, 2], HASH, ""], ["welcome", "tea", 0, 2, {"session_epoch": 1}],
+                      ["busy", "tea", 1, 5], ["reject", "tea", 1, "gap", "why"], ["bye", "tea"], ["nodes", 1, ["a:1"]]):
+            with self.subTest(known):
+                self.assertEqual(wire.decode(msgpack.packb([1, *known, 7, {"x": [None]}, {1: 2}])),
+                                 wire.decode(msgpack.packb([1, *known])))
+
+    def test_answers_that_no_node_sends_are_told_from_those_of_kinds_to_come(self):
+        self.assertEqual(wire.decode(msgpack.packb([1, "news", {"a": 1.5}])), wire.Other("news"))
+        self.assertEqual(wire.decode(msgpack.packb([1, "reject", b"\xff".decode(errors="surrogateescape"), 0, "x", ""],
+                                                   unicode_errors="surrogateescape")).client_id, "\udcff")
+        for bad in ([1, "ack", "tea", 1, 2], [1, "ack", "tea", -1, 1, 1, [], ""], [1, "ack", 5, 1, 1, 1, [], ""],
+                    [2, "news"], 5, [],
+                    *([1, "ack", "tea", 2, 9, 1, runs, ""] for runs in ([9], [9, 0], [7, 3], ["9", 1], 9)),
+                    [1], [1, "welcome", "tea", 0, 2, {"window_bytes": "all"}],
+                    [1, "welcome", "tea", 0, 2, {"session_epoch": -1}], [True, "bye", "tea"], {"a": 1}):
+            with self.subTest(bad), self.assertRaises(wire.Unreadable):
+                wire.decode(msgpack.packb(bad))
+        for frame in (b"", b"\xc1", b"\x92\x01", msgpack.packb([1, "bye", "tea"]) + b"\0"):
+            with self.subTest(frame), self.assertRaises(wire.Unreadable):
+                wire.decode(frame)
+
+
+class Choices(unittest.TestCase):
+    def test_addresses_and_lists_of_nodes_are_read(self):
+        self.assertEqual(parse_nodes("a:1,[::1]:2..4,,b:5"), [Address("a", 1), Address("::1", 2), Address("::1", 3),
+                                                             Address("::1", 4), Address("b", 5)])
+        self.assertEqual(parse_nodes(["a:1", "tcp://b:2"]), [Address("a", 1), Address("b", 2)])
+        self.assertEqual(str(parse_address("[::1]:5000")), "[::1]:5000")
+
+    def test_invalid_addresses_and_options_are_refused(self):
+        for bad in ("", ",", "a", "a:0", "a:65536", ":1", "a b:1", "a:1..", "a:5..4", "a:1..100", "udp://a:1",
+                    "a:\u0661"):
+            with self.subTest(bad), self.assertRaises(ValueError):
+                parse_nodes(bad)
+        for bad in ({"batch_messages": 0}, {"batch_messages": 65_536}, {"window_bytes": 0}, {"answer_timeout": 0},
+                    {"window_messages": 1.5}, {"first_node": -1}):
+            with self.subTest(bad), self.assertRaises(ValueError):
+                Options(**bad)
+
+
+if __name__ == "__main__":
+    unittest.main()

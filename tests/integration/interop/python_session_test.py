@@ -1,0 +1,144 @@
+"""The Python client's session, without sockets: the traces that both libraries run, and what only this one does."""
+
+import os
+import random
+import unittest
+
+import msgpack
+
+from anel import Durable, wire
+from anel.events import Leave, Relink, Returned
+from anel.options import parse_address, parse_nodes
+from anel.producer_state import ProducerState, parse_state
+from anel.redirect import HolderRedirect
+from tests.integration.interop.session_traces import played
+from tests.integration.interop.session_world import FakeRing, World  # before the package: it says where that is
+from tests.support.harness import REPOSITORY
+
+
+class Traces(unittest.TestCase):
+    maxDiff = None
+
+    def test_the_session_does_what_the_traces_say(self):
+        paths = sorted((REPOSITORY / "tests" / "traces" / "sessions").glob("*.trace"))
+        self.assertTrue(paths)
+        for path in paths:
+            wanted = path.read_text(encoding="utf-8")
+            found = "".join(played(wanted))
+            if os.environ.get("ANEL_REWRITE"):
+                path.write_text(found, encoding="utf-8")
+            else:
+                self.assertEqual(wanted, found, path.name)
+
+
+class OnlyInPython(unittest.TestCase):
+    def test_a_client_that_never_said_hello_ends_at_once(self):
+        world = World()
+        world.tick()
+        world.step(Leave())
+        self.assertEqual((world.session.has_ended, str(world.session.refusal)), (True, "closed: the client was closed"))
+
+    def test_a_refusal_comes_with_a_hint(self):
+        world = World().meet()
+        world.step(wire.Other("news"))
+        world.reject(0, "too_many_sessions")
+        self.assertEqual(world.session.error_text, "too_many_sessions: why; wait, or raise ANEL_SESSIONS on all nodes")
+
+    def test_a_named_node_is_taken_for_the_holder_if_its_port_leaves_no_doubt(self):
+        for named, living, wanted in (("host:1..2", "a:1,b:2", "host:2"), ("host:1", "a:1,b:2", "b:2"),
+                                      ("host:2", "a:2,b:2", "b:2"), ("x:2,y:2", "a:1,b:2", "b:2")):
+            redirect = HolderRedirect(parse_nodes(named))
+            redirect.set_living_nodes({node: parse_address(node) for node in living.split(",")})
+            redirect.on_busy(0)
+            for _ in range(16):
+                redirect.acked("b:2", parse_address("host:1"), 1)
+            self.assertEqual(str(redirect.target), wanted)
+
+    def test_an_ack_has_one_holder_or_none(self):
+        def decoded(*more):
+            return wire.decode(msgpack.packb([1, "ack", "tea", 1, 1, 1, [], "0" * 16, *more]))
+        self.assertEqual((decoded().holder, decoded("a:1").holder), ("", "a:1"))
+        self.assertRaises(wire.Unreadable, decoded, 5)
+
+    def test_the_state_of_a_producer_keeps_its_text(self):
+        text = "1 40 42 7 3 0 5 142 99 2 8 9 4 2091385942"  # tests/unit/client/resume_test.cpp has the same
+        state = ProducerState(40, 42, 7, 3, False, wire.ClientCursor(5, 142, f"{99:016x}"), (8, 9), frozenset({4}))
+        self.assertEqual((str(state), parse_state(text)), (text, state))
+
+
+class ManyAtOnce(unittest.TestCase):
+    def test_messages_that_come_at_once_make_the_same_batches_as_one_by_one(self):
+        def batches(groups):
+            world = World(batch_bytes=300)
+            for texts in groups:
+                world.session.push([wire.message(1, text.encode()) for text in texts], texts)
+            self.assertEqual(world.session.backlog.bytes, sum(len(text) + 15 for texts in groups for text in texts))
+            world.meet().ack(6)
+            return [texts for _, texts in world.pushes]
+        wanted = [["a", "b", "c", "d"], ["e", "f" * 173], ["g" * 400]]  # full by count, just full by size, too large
+        texts = sum(wanted, [])
+        for cut in range(len(texts)):
+            self.assertEqual(batches([texts[:cut], texts[cut:]]), wanted, cut)
+        self.assertEqual(batches([[text] for text in texts]), wanted)
+
+
+class WithALentLink(unittest.TestCase):
+    def returned(self):
+        """Callers have had 1 to 5 acked, and have sent 6."""
+        world = World().meet()
+        self.assertEqual(world.session.terms().acked, 0)
+        world.step(Returned(wire.Ack("tea", 5, 105, 9), (wire.message(1, b"sixth"), "sixth")))
+        return world
+
+    def test_only_a_session_without_work_has_terms(self):
+        world = World()
+        self.assertIsNone(world.session.terms())
+        world.meet(last=41, max_message_bytes=10).push("a")
+        self.assertIsNone(world.session.terms())
+        world.ack(42)
+        self.assertEqual(world.session.terms()[:4], ("tea", 7, 42, 10 + wire.MESSAGE_OVERHEAD))
+
+    def test_the_session_goes_on_after_what_the_callers_sent(self):
+        world = self.returned()
+        world.push("seventh")
+        self.assertEqual(world.pushes, [])
+        world.ack(6)
+        self.assertEqual((world.outcomes, world.pushes), ({"sixth": Durable(106, 9)}, [(7, ["seventh"])]))
+
+    def test_an_interrupted_send_goes_to_the_same_node_again_under_its_number(self):
+        world = self.returned()
+        world.step(Relink("interrupted"))
+        world.meet(last=5)
+        self.assertEqual((world.opened, world.hellos, world.pushes), ([0, 0], [0, 6], [(6, ["sixth"])]))
+
+    def test_a_node_that_owes_a_caller_its_ack_is_left_in_time(self):
+        world = self.returned()
+        world.tick(1.9)
+        self.assertEqual(world.opened, [0])
+        world.tick(0.2)
+        self.assertEqual(world.opened, [0, 1])
+
+
+class Property(unittest.TestCase):
+    def test_whatever_happens_each_message_is_written_once_and_in_order(self):
+        seeds = [int(os.environ["ANEL_SEED"])] if "ANEL_SEED" in os.environ else range(1, 101)
+        for seed in seeds:
+            with self.subTest(f"replay with ANEL_SEED={seed}"):
+                chance = random.Random(seed)
+                world = World()
+                ring = FakeRing(world, lambda sides: chance.randrange(sides) == 0)
+                pushed = []
+                world.tick()
+                for _ in range(5000):
+                    if len(world.outcomes) == 200:
+                        break
+                    while len(pushed) < 200 and world.session.has_capacity() and chance.randrange(3):
+                        pushed.append(f"m{len(pushed) + 1}")
+                        world.push(pushed[-1])
+                    ring.turn()
+                self.assertTrue(all(isinstance(world.outcomes[text], Durable) for text in pushed))
+                self.assertEqual((ring.written, len(pushed)), (pushed, 200))
+
+
+if __name__ == "__main__":
+    unittest.main()

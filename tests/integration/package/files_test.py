@@ -1,0 +1,27 @@
+"""What the files of the Debian package must say, read without installing it."""
+
+import re
+import unittest
+
+from tests.support.harness import REPOSITORY
+
+FOLDER = REPOSITORY / "ring" / "package" / "debian"
+
+
+class Settings(unittest.TestCase):
+    def test_the_nodes_expect_as_many_nodes_as_the_package_has_settings_for(self):
+        nodes = list(FOLDER.glob("aneld-*.env"))
+        expected = re.findall(r"(?m)^ANEL_NODES_EXPECTED=(.*)$", (FOLDER / "aneld.env").read_text(encoding="utf-8"))
+        self.assertEqual(expected, [str(len(nodes))])
+
+
+class Version(unittest.TestCase):
+    def test_the_python_client_has_the_version_of_the_programs(self):
+        root = FOLDER.parents[2]
+        programs = re.search(r"project\(anel VERSION (\S+)", (root / "CMakeLists.txt").read_text(encoding="utf-8"))[1]
+        client = (root / "client/python/anel/__init__.py").read_text(encoding="utf-8")
+        self.assertEqual(re.findall(r'(?m)^__version__ = "(.*)"', client), [programs])
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,44 @@
+#!/usr/bin/env bash
+# The Debian package on a bare Debian, booted by systemd-nspawn, and what lintian says of it.
+#
+#   systemd_test.sh BIN_DIR
+#
+# ANEL_BARE_ROOT names a root folder from an earlier run of bare_root.sh, which is changed. Exit code 77: we are not root.
+set -euo pipefail
+
+[ "$(id -u)" -eq 0 ] || { echo "skipped: only root can boot a container"; exit 77; }
+build=$(readlink -f "$1/..")
+here=$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")
+"$here/../../../dev" install nspawn
+stage=$(mktemp -d "${TMPDIR:-/tmp}/anel-systemd.XXXXXX")
+trap 'rm -rf --one-file-system "$stage"' EXIT
+trap 'exit 143' TERM INT
+
+(cd "$build" && cpack -B "$stage/cpack") >"$stage/cpack.log" 2>&1 || { cat "$stage/cpack.log"; exit 1; }
+mkdir "$stage/test"
+cp "$stage"/cpack/anel_*.deb "$stage/test/anel.deb"
+cp "$here/booted.sh" "$stage/test"
+
+root=${ANEL_BARE_ROOT:-$stage/root}
+# shellcheck source=/dev/null
+[ -d "$root" ] || "$here/../systems/bare_root.sh" "$(. /etc/os-release && echo "$VERSION_CODENAME")" "$root" systemd,ca-certificates
+cp "$stage/test/anel.deb" "$root/anel.deb"
+cp --remove-destination /etc/resolv.conf /etc/hosts "$root/etc"
+"$here/../systems/enter.sh" "$root" sh -c 'apt-get -qq update &&
+    apt-get -qq satisfy -y --no-install-recommends "dbus, $(dpkg-deb -f /anel.deb Depends)"' >"$stage/apt.log" 2>&1 ||
+    { tail "$stage/apt.log"; exit 1; }
+
+cat >"$root/etc/systemd/system/test.service" <<END
+[Unit]
+Wants=dbus.socket
+SuccessAction=poweroff
+FailureAction=poweroff
+[Service]
+ExecStart=/test/booted.sh
+StandardOutput=file:/test/log
+END
+timeout --foreground 600 systemd-nspawn --quiet --boot --directory "$root" --bind "$stage/test:/test" --private-network \
+    --register=no --keep-unit --console=pipe -- systemd.unit=test.service </dev/null >"$stage/boot.log" 2>&1 || tail "$stage/boot.log"
+cat "$stage/test/log"
+[ -e "$stage/test/passed" ]
+lintian --allow-root --fail-on error "$stage/test/anel.deb"

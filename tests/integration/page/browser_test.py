@@ -1,0 +1,234 @@
+"""The status page in a real browser, on a ring of five: what it shows, by keyboard, in the dark, on a phone."""
+
+import importlib.util
+import json
+import os
+import shutil
+import time
+import unittest
+
+from tests.support.http_ring import HttpRing
+from tests.support.process import main, push_text, skip_file, wait_until
+
+if not shutil.which("chromium") or not importlib.util.find_spec("websocket"):
+    skip_file("chromium or python3-websocket is not installed")
+
+from tests.integration.page.browser import Browser
+
+PICTURES = os.environ.get("ANEL_PICTURES")  # a folder: what the page looks like is kept there
+
+
+class Page(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.ring = HttpRing(5)
+        cls.addClassCleanup(lambda: cls.ring.__exit__(None, None, None))
+        cls.ring.start()
+        cls.ring.wait_healthy()
+        cls.browser = Browser()
+        cls.addClassCleanup(cls.browser.close)
+
+    def setUp(self):
+        self.browser.complaints.clear()
+        self.browser.screen(1200, 900)
+        self.browser.prefer(color_scheme="light", reduced_motion="no-preference")
+        self.open(1)
+
+    def tearDown(self):
+        self.assertEqual(self.browser.complaints, [], "the page complains")
+
+    def open(self, node):
+        self.browser.open(f"http://127.0.0.1:{self.ring.http[node]}/")
+        self.until("document.querySelectorAll('#members .member').length === 5", "the ring is drawn")
+
+    def until(self, condition, what):
+        """Until a JavaScript expression is true."""
+        def holds():
+            try:
+                return self.browser.ask(f"Boolean({condition})")
+            except AssertionError as error:
+                if not str(error).startswith("Runtime.evaluate: "):
+                    raise
+                return False  # the browser is on its way to another node's page
+        wait_until(holds, f"{what}: {condition}", step=0.1)
+
+    def focus_moves_on(self):
+        """By one Tab. @return whether it is within the page; behind the last element it is the browser's own."""
+        self.browser.press("Tab")
+        return self.browser.ask("document.activeElement !== document.body")
+
+    def look(self, name):
+        if PICTURES:
+            self.browser.picture(os.path.join(PICTURES, name + ".png"))
+
+    def test_a_named_reader_has_one_row_that_says_how_far_it_is_behind(self):
+        self.assertEqual(self.ring.anel("read", self.ring.data, "--reader", "billing").returncode, 0)
+        push_text(self.ring, 0, "not read yet")
+        cells = "[...document.querySelectorAll('#readers tbody tr > *')].map((cell) => cell.textContent).join(' ')"
+        self.until(f"/^billing the folder [0-9,]+ 1$/.test({cells}) && !document.getElementById('named').hidden",
+                   "the reader is shown")
+        self.ring.anel("reader", "remove", "billing", self.ring.data)
+        self.until("document.getElementById('named').hidden", "the table is gone")
+
+    def test_a_pushed_message_appears_and_is_text_whatever_it_is(self):
+        push_text(self.ring, 3, "<img src=x onerror=alert(1)> & more")
+        self.until("document.getElementById('output').innerText.includes('<img src=x onerror=alert(1)> & more')",
+                   "the message is among the last lines")
+        self.assertEqual(self.browser.ask("document.images.length"), 0)
+        self.until("document.querySelector('#charts .line_1').getAttribute('d') !== ''", "messages a second are drawn")
+        latency = "/ms/.test(document.querySelectorAll('.chart .value')[1].innerText)"  # of the last seconds only
+        wait_until(lambda: push_text(self.ring, 3, "timed") and self.browser.ask(latency), "the ack latency is shown", step=0.5)
+        self.until("document.getElementById('health').innerText === 'healthy'", "the ring is healthy")
+        self.assertIn("nodes 0, 1, 2, 3, 4", self.browser.ask("document.getElementById('picture_text').textContent"))
+        self.look("light")
+
+    def test_an_open_round_shows_which_nodes_voted_and_which_bid(self):
+        """A lap is over long before a picture of it is made, so the page is given one that shows it half way."""
+        self.until("shown && shown.ring.parked", "a picture of the ring at rest")
+        self.browser.ask("""document.getElementById('pause').click();
+            window.rest = shown;
+            window.half_way = {opener: 2, votes: [3, 4, 0], bids: [{node: 3, frames: 7}, {node: 0, frames: 150}]};
+            window.drawn = (open, silent, holder) => {
+                const nodes = rest.picture.nodes.map((node) => node.id === silent ? {id: node.id, answers: false} :
+                    {...node, status: {...node.status, holder: node.id === holder, parked: node.id === holder}});
+                draw({...rest.picture, nodes, token: {epoch: rest.ring.epoch, hop: 1, open}});
+                const all = (kind) => [...document.querySelectorAll('#members .' + kind)];
+                const at = (kind) => all(kind).map((badge) => badge.closest('.member').dataset.node).join();
+                return {voted: at('badge_vote'), ticks: at('tick'), bid: at('badge_bid'),
+                        texts: all('bid_text').map((one) => one.textContent).join(),
+                        fills: all('badge_vote, .badge_bid').map((one) => getComputedStyle(one).fill),
+                        round: document.getElementById('round').textContent};
+            }; 0""")
+        seen = self.browser.ask("drawn(half_way)")
+        self.assertEqual((seen["voted"], seen["ticks"]), ("0,3,4", "0,3,4"))
+        self.assertEqual((seen["bid"], seen["texts"]), ("0,3", "99+,7"))
+        self.assertIn("A round is open, begun by node 2; voted: 3, 4, 0; frames bid: 7 of node 3, 150 of node 0.",
+                      seen["round"])
+        self.assertEqual(len({*seen["fills"], "rgb(0, 0, 0)"}), 3, "a vote and a bid have a colour each")
+        self.look("open")
+        # Who is gone has neither, whatever the token says of it; nor has anybody once the round is closed.
+        seen = self.browser.ask("drawn(half_way, 3)")
+        self.assertEqual((seen["voted"], seen["bid"], seen["texts"]), ("0,4", "0", "99+"))
+        seen = self.browser.ask("drawn(null)")
+        self.assertEqual((seen["voted"], seen["bid"]), ("", ""))
+        self.assertNotIn("A round is open", seen["round"])
+        # A token that rests has nothing under way: its round is open for whoever comes next.
+        seen = self.browser.ask("drawn(half_way, null, 2)")
+        self.assertEqual((seen["voted"], seen["bid"]), ("", ""))
+
+    def test_a_queue_that_each_round_empties_is_drawn_as_its_mean(self):
+        shown = self.browser.ask("""points.length = 0;
+            for (let half = 0; half < 40; ++half) keepPoint({t: half * 500, queue: half % 2 ? 0 : 4});
+            drawCharts();
+            document.querySelectorAll('.chart .value')[4].innerText""")
+        self.assertEqual(shown, "2")
+
+    def test_a_killed_node_turns_grey_and_comes_back(self):
+        gone = "document.querySelector('#members .member.gone[data-node=\"2\"]')"
+        self.until(f"!{gone}", "node 2 is there")
+        self.ring.nodes[2].kill()
+        self.until(gone, "node 2 is grey")
+        self.until("document.querySelector('#nodes tr.gone[data-node=\"2\"]')", "and in the table")
+        self.until("document.getElementById('health').innerText === '4 of 5 nodes'", "the ring lacks a node")
+        self.until("document.querySelectorAll('#arcs path').length === 4", "the ring goes on without it")
+        self.look("gone")
+        without = json.dumps(self.browser.ask("document.querySelector('#views li').innerText"))
+        self.ring.nodes[2].start()
+        self.until(f"!{gone} && document.querySelectorAll('#arcs path').length === 5", "node 2 is back")
+        # The newest view is the first, and on a busy machine it may take several.
+        since = f"[...document.querySelectorAll('#views li')].map(view => view.innerText).join().split({without})[0]"
+        self.until(f"/node 2: it joins/.test({since})", "the reason is told")
+
+    def forget_lost_connections(self):
+        """The browser's own word for them is no complaint of the page."""
+        self.browser.complaints[:] = [text for text in self.browser.complaints if "net::ERR_" not in text]
+
+    def test_the_page_goes_on_at_another_node_when_its_own_is_killed(self):
+        self.ring.nodes[1].kill()
+        others = [str(port) for node, port in enumerate(self.ring.http) if node != 1]
+        self.until(f"{others}.includes(location.port) && document.getElementById('health')?.innerText === '4 of 5 nodes'",
+                   "another node serves the page")
+        self.ring.nodes[1].start()
+        self.until("document.getElementById('health').innerText === 'healthy'", "the ring is whole again")
+        self.forget_lost_connections()
+
+    def test_without_any_node_the_page_says_that_it_is_old_and_goes_on_later(self):
+        for node in 0, 2, 3, 4, 1:
+            self.ring.nodes[node].kill()
+        self.until("!document.getElementById('notice').hidden && "
+                   "document.getElementById('health').innerText === 'no news'", "the page says that it is old")
+        self.ring.start()
+        self.until("document.getElementById('notice')?.hidden && "
+                   "document.getElementById('health')?.innerText === 'healthy'", "the page goes on by itself")
+        self.forget_lost_connections()
+
+    def test_everything_is_reached_by_keyboard_and_the_focus_is_seen(self):
+        reached = []
+        while self.focus_moves_on():
+            reached.append(self.browser.ask("document.activeElement.id || document.activeElement.className || "
+                                            "document.activeElement.getAttribute('href')"))
+            self.assertNotIn(self.browser.ask("getComputedStyle(document.activeElement).outlineStyle"), ("none", ""),
+                             reached[-1])
+            self.assertLess(len(reached), 50, reached)
+        self.assertEqual(reached, ["skip", "pause", "output", "scroll", "/status", "/metrics", "/readyz"])
+        self.browser.ask("document.getElementById('pause').focus()")
+        self.browser.press(" ", "Space", " ")
+        self.assertEqual(self.browser.ask("document.getElementById('pause').getAttribute('aria-pressed')"), "true")
+        push_text(self.ring, 0, "while it pauses")
+        time.sleep(1.5)  # three pictures: that nothing happens can only be waited for
+        self.assertNotIn("while it pauses", self.browser.ask("document.getElementById('output').innerText"))
+        self.browser.press(" ", "Space", " ")
+        self.until("document.getElementById('output').innerText.includes('while it pauses')", "it goes on")
+
+    def test_the_token_moves_rests_when_parked_and_holds_still_with_reduced_motion(self):
+        place = "document.getElementById('token').getAttribute('cx')"
+        self.until("document.querySelectorAll('#members .member.holder').length === 1", "the token is parked")
+        self.until("/parked at node \\d/.test(document.getElementById('round').innerText)", "and the page says where")
+        self.browser.ask(f"window.settled = {place}; 0")
+        wait_until(lambda: self.browser.ask(f"window.before = window.settled; window.settled = {place}; "
+                                            "window.before === window.settled"), "a parked token rests", step=0.5)
+        self.browser.prefer(reduced_motion="reduce")
+        self.assertEqual(self.browser.ask("tokenMotion(shown.ring, {point: {hops: 100}}).speed"), 0)
+        self.browser.prefer(reduced_motion="no-preference")
+        moving = "tokenMotion({...shown.ring, parked: false}, {point: {hops: 100}}).speed"
+        self.assertGreater(self.browser.ask(moving), 0)
+
+    def test_the_page_fits_and_is_readable_in_dark_and_light_on_a_screen_and_on_a_phone(self):
+        grounds = set()
+        for scheme in ("light", "dark"):
+            self.browser.prefer(color_scheme=scheme)
+            for name, width, phone in (("screen", 1200, False), ("phone", 360, True)):
+                self.browser.screen(width, 800, phone)
+                wide = self.browser.ask("document.documentElement.scrollWidth")
+                self.assertLessEqual(wide, width, "nothing stands out of the page at its side")
+                self.look(f"{scheme}-{name}")
+            ground, ink, quiet = (self.browser.ask(f"getComputedStyle(document.querySelector('{element}')).{what}")
+                                  for element, what in (("section", "backgroundColor"), ("body", "color"),
+                                                        (".caption", "color")))
+            self.assertGreater(contrast(ground, ink), 7)
+            self.assertGreater(contrast(ground, quiet), 4.5)
+            grounds.add(ground)
+        self.assertEqual(len(grounds), 2, "dark is not light")
+
+    def test_every_element_that_can_have_an_accessible_name_has_one(self):
+        self.assertEqual(self.browser.ask("document.documentElement.lang"), "en")
+        nameless = self.browser.ask("""[...document.querySelectorAll('svg, button, a, [tabindex], table, section')]
+            .filter((one) => !(one.getAttribute('aria-label') || one.getAttribute('aria-labelledby') ||
+                               one.textContent.trim())).map((one) => one.outerHTML)""")
+        self.assertEqual(nameless, [])
+        self.until("/now .*, at most/.test(document.querySelector('.chart svg').getAttribute('aria-label'))",
+                   "a chart shows its metrics")
+
+
+def contrast(one, other):
+    """Of two colours as computed styles have them, by the WCAG."""
+    def light(colour):
+        parts = [int(part) / 255 for part in colour[colour.index("(") + 1:-1].split(",")[:3]]
+        red, green, blue = [part / 12.92 if part <= 0.04045 else ((part + 0.055) / 1.055) ** 2.4 for part in parts]
+        return 0.2126 * red + 0.7152 * green + 0.0722 * blue
+    bright, dark = sorted((light(one), light(other)), reverse=True)
+    return (bright + 0.05) / (dark + 0.05)
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,46 @@
+"""Takes the README's pictures of the status page, light and dark, on a ring of five with clients.
+Usage: picture.py FOLDER   (./dev pictures)"""
+
+import os
+import subprocess
+import sys
+
+FOLDER = os.path.abspath(sys.argv[1]) if len(sys.argv) > 1 else sys.exit(__doc__)
+
+from tests.integration.page.browser import Browser
+from tests.support.http_ring import HttpRing
+from tests.support.process import BINARIES, wait_until
+
+WIDTH, HEIGHT = 1200, 900
+SHOWN_AFTER_S = 40  # the charts then have something to show
+
+
+def clients(ring):
+    """As the compose file has them: a message a second each, at a node of its own."""
+    return [subprocess.Popen([os.path.join(BINARIES, "anel"), "demo", "--client", str(number), "--nodes", ring.addresses(),
+                              "--first-node", str(number), "--together", "5"],
+                             stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+            for number in range(5)]
+
+
+def take(ring):
+    with Browser() as browser:
+        browser.screen(WIDTH, HEIGHT)
+        browser.open(f"http://127.0.0.1:{ring.http[0]}/")
+        wait_until(lambda: browser.ask("document.querySelectorAll('#members .member').length === 5"), "the ring is drawn")
+        wait_until(lambda: browser.ask(f"performance.now() > {SHOWN_AFTER_S * 1000}"), "the charts have run", step=0.5)
+        for scheme in ("light", "dark"):
+            browser.prefer(color_scheme=scheme, reduced_motion="reduce")  # so that the token is drawn at its holder
+            browser.picture(os.path.join(FOLDER, f"page-{scheme}.png"), whole=False)
+
+
+if __name__ == "__main__":
+    with HttpRing(5, ANEL_LINGER_MS="800") as ring:
+        ring.wait_healthy()
+        people = clients(ring)
+        try:
+            take(ring)
+        finally:
+            for one in people:
+                one.kill()
+                one.wait()

@@ -1,0 +1,6 @@
+"""What the tests share: rings of real nodes, clients, free ports and ways to wait.
+
+CTest and `./dev` put the repository and client/python on PYTHONPATH. To run a test file by hand, do the same:
+
+    PYTHONPATH=.:client/python /usr/bin/python3 tests/process/life_test.py
+"""

@@ -1,0 +1,19 @@
+// Arms the fail points of a node before its main() begins, as ANEL_FAIL_POINTS says.
+#include <fmt/format.h>
+
+#include <cstdlib>
+
+#include "tests/support/fail_points/fail_points.hpp"
+
+namespace {
+
+[[maybe_unused]] const bool armed = [] {
+    const char* text = std::getenv("ANEL_FAIL_POINTS");
+    if (const auto done = anel::fail_points::arm(text == nullptr ? "" : text); !done) {
+        fmt::print(stderr, "failing_aneld: {}\n", done.error().message());
+        std::_Exit(2);
+    }
+    return true;
+}();
+
+}  // namespace

@@ -1,0 +1,19 @@
+# Readers of bytes from outside, under libFuzzer. It comes with clang alone: the preset `fuzz`, which `./dev fuzz` builds.
+add_library(fuzzed_parsers OBJECT EXCLUDE_FROM_ALL conversations.cpp files.cpp http.cpp messages.cpp signing.cpp)
+target_link_libraries(fuzzed_parsers PUBLIC anel_client anel_command ring_feed ring_http ring_settings ring_ledger
+  ring_replicated ring_signing ring_transport PkgConfig::xxhash fmt::fmt nlohmann_json::nlohmann_json)
+
+if(NOT ANEL_SANITIZE MATCHES fuzzer)
+  anel_test(parsers TIER release COMPILES COMMAND ${CMAKE_SOURCE_DIR}/dev fuzz 60)
+  # The second tier compiles them, so that they keep up with the code. Warnings are left to clang.
+  target_compile_options(fuzzed_parsers PRIVATE -O0 -w)
+  add_dependencies(full fuzzed_parsers)
+  return()
+endif()
+
+add_executable(fuzz main.cpp no_checksums.cpp ../../unit/transport/random_messages.cpp)
+target_link_libraries(fuzz PRIVATE fuzzed_parsers)
+target_link_options(fuzz PRIVATE -fsanitize=fuzzer)
+# no_checksums.cpp replaces it, so it has to stay a piece of its own in the library.
+set_source_files_properties(${CMAKE_SOURCE_DIR}/ring/os/crc32c.cpp
+  DIRECTORY ${CMAKE_SOURCE_DIR}/ring/os PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)

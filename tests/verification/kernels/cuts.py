@@ -1,0 +1,106 @@
+"""Records one run of workload.sh, and starts Anel again on what power cuts at many of its moments would have left."""
+
+import dataclasses
+import os
+import pickle
+import random
+import sys
+import tempfile
+import unittest
+
+from tests.support.harness import SEED
+from tests.verification.kernels import judge
+from tests.verification.kernels.disk import Cut
+from tests.verification.kernels.machine import Machine
+
+# The power fails right after the first of each of these marks: then a sync that is missing has had no time to happen.
+PROMISES = ("acked", "backup", "key", "signed", "reader", "resumed", "signing_key")
+EVENTS = (*PROMISES, "read", "followed", "recycled", "archived", "pruned")
+
+
+@dataclasses.dataclass
+class Recording:
+    file_system: str
+    empty: list  # the writes of mkfs
+    intervals: list
+    history: dict
+
+    def marks(self, start=0, end=None):
+        return [mark for interval in self.intervals[start:end] for mark in interval.marks]
+
+    def interval_of(self, word, number=None):
+        """Of the first such mark."""
+        return next(index for index, interval in enumerate(self.intervals)
+                    if any(mark[0] == word and number in (None, mark[1]) for mark in interval.marks))
+
+    def choose_cuts(self, count):
+        """Up to half of them follow a promise. Each of the others is in its own part of the run."""
+        chance = random.Random(SEED)
+        cuts = [Cut(self.interval_of(word)) for word in PROMISES[:count // 2]]
+        first, parts = self.interval_of("begin"), count - len(cuts)
+        for part in range(parts):
+            interval = first + int((part + chance.random()) / parts * (len(self.intervals) - first))
+            cuts.append(Cut(interval, chance.choice([0, 0.25, 0.5, 0.75, 1]), chance.getrandbits(32)))
+        return cuts
+
+
+class CutsTest(unittest.TestCase):
+    """The tests of one class share a guest."""
+
+    RELEASE = None
+    MODULES = ["btrfs", "xfs", "f2fs"]
+    rows = []  # for print_table()
+
+    @classmethod
+    def setUpClass(cls):
+        folder = cls.enterClassContext(tempfile.TemporaryDirectory())
+        cls.machine = cls.enterClassContext(Machine(folder, cls.RELEASE, modules=cls.MODULES))
+        cls.recordings = {}
+
+    def record(self, file_system):
+        if file_system not in self.recordings:
+            empty = self.machine.drive.format(file_system)
+            self.machine.drive.fill(empty)
+            reports = self.machine.run_script("workload.sh", file_system)
+            self.assertEqual(reports["script"].code, 0, (reports["mount"].output + reports["script"].output).decode())
+            recording = Recording(file_system, empty, self.machine.drive.intervals(), judge.messages_in(reports["history"]))
+            self.assertEqual(set(EVENTS) - dict(recording.marks()).keys(), set(), "this never happened in the recording")
+            self.recordings[file_system] = recording
+        return self.recordings[file_system]
+
+    def restart(self, recording, cut, told_until=None):
+        """told_until: the last interval whose promises count, if it is not that of the cut. @return (faults, reports)"""
+        end = (told_until or cut.interval) + 1
+        before, after = recording.marks(end=end), recording.marks(start=end)
+        self.machine.drive.fill(recording.empty + cut.writes(recording.intervals))
+        reports = self.machine.run_script("restart.sh", recording.file_system, MARKS=" ".join(dict(before)))
+        return list(judge.faults(reports, before, after, recording.history)), reports
+
+    def check_cuts(self, file_system, count):
+        if "ANEL_CUT" in os.environ:
+            return self.replay(os.environ["ANEL_CUT"])
+        recording = self.record(file_system)
+        cuts = recording.choose_cuts(int(os.environ.get("ANEL_TURNS", count)))
+        failed = {number: faults for number, cut in enumerate(cuts) if (faults := self.restart(recording, cut)[0])}
+        self.rows.append((file_system, self.machine.version, len(cuts), len(failed)))
+        if failed:
+            # No two runs write the same, so the seed alone does not bring a cut back.
+            with tempfile.NamedTemporaryFile(prefix="anel-cuts-", delete=False) as file:
+                pickle.dump((recording, cuts), file)
+            lines = [f"cut {number}, after {cuts[number].interval} of {len(recording.intervals) - 1} flushes: {fault}"
+                     for number, faults in failed.items() for fault in faults]
+            self.fail("\n".join([f"{len(failed)} of {len(cuts)} cuts with faults (ANEL_SEED={SEED})", *lines,
+                                 f"To see one again: ANEL_CUT={file.name}:{min(failed)} {sys.executable} {sys.argv[0]} "
+                                 + self.id().removeprefix("__main__.")]))
+
+    def replay(self, name):
+        path, number = name.rsplit(":", 1)
+        with open(path, "rb") as file:
+            recording, cuts = pickle.load(file)
+        cut = cuts[int(number)]
+        faults, reports = self.restart(recording, cut)
+        print(f"\n{cut}, after these marks: {dict(recording.marks(end=cut.interval + 1))}")
+        for what, (code, output) in reports.items():
+            print(f"--- {what}, code {code}", *(line[:300] for line in output.decode(errors="replace").splitlines()[-10:]),
+                  sep="\n")
+        self.assertEqual(faults, [])

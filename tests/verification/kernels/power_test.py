@@ -1,0 +1,37 @@
+"""A few power cuts under the kernel of this release of Debian. power_campaign_test.py has many."""
+
+import unittest
+
+from tests.verification.kernels import judge
+from tests.verification.kernels.cuts import CutsTest
+from tests.verification.kernels.disk import Cut
+from tests.verification.kernels.machine import install_qemu, own_release, print_table
+
+
+def setUpModule():
+    install_qemu()
+    PowerCuts.RELEASE = own_release()
+
+
+def tearDownModule():
+    print_table(CutsTest.rows)
+
+
+class PowerCuts(CutsTest):
+    MODULES = ["btrfs"]
+
+    def test_a_disk_that_lies_about_flushes_is_caught(self):
+        """It has stored nothing since the first step, so all that was acked in the second one must be missed."""
+        recording = self.record("ext4")
+        faults, _ = self.restart(recording, Cut(recording.interval_of("step", 0)), recording.interval_of("step", 1))
+        self.assertIn(judge.LOST, "\n".join(faults))
+
+    def test_every_promise_holds_on_ext4(self):
+        self.check_cuts("ext4", 6)
+
+    def test_every_promise_holds_on_btrfs(self):
+        self.check_cuts("btrfs", 6)
+
+
+if __name__ == "__main__":
+    unittest.main()

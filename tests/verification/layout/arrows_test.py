@@ -1,0 +1,127 @@
+"""Includes point one way, and the core is pure. The preprocessor says what each file includes, and the linker's symbols
+say what the core calls."""
+
+import fnmatch
+import functools
+import pathlib
+import subprocess
+import tempfile
+import unittest
+
+from tests.support.harness import BINARIES, REPOSITORY
+
+RING = ["ring/core", "ring/os", "ring/ledger"]
+KEYS, READING, INSPECT, RETENTION = (f"ring/services/{name}" for name in ("keys", "reading", "inspect", "retention"))
+# What each module may include beside itself and `common`. A file is in the module with the longest path that it begins
+# with.
+ARROWS = {
+    "common": [],
+    "common/include": [],
+    "ring/core": [],
+    "ring/os": [],
+    "ring/ledger/output": ["ring/core", "ring/os"],
+    "ring/ledger/journal": ["ring/core", "ring/os", "ring/ledger/output"],
+    "ring/ledger": ["ring/core", "ring/os"],
+    "ring/transport": ["ring/core", KEYS],
+    KEYS: ["ring/core", "ring/os"],
+    READING: [*RING, KEYS],
+    RETENTION: [*RING, KEYS, READING],
+    INSPECT: [*RING, KEYS, READING],
+    "ring/services/signing": [*RING, READING, INSPECT],
+    "ring/services/feed": [*RING, KEYS, READING, "ring/transport"],
+    "ring/services/replicated": [*RING, KEYS, READING, INSPECT, "ring/transport"],
+    "ring/node/settings": [*RING, KEYS, READING, RETENTION, "ring/transport", "ring/services/replicated"],
+    "ring/node": [*RING, KEYS, READING, RETENTION, "ring/transport"],
+    "ring/services/status": [*RING, KEYS, READING, RETENTION, "ring/transport", "ring/node", "ring/services/feed",
+                             "ring/services/replicated"],
+    "ring/node/backend": [*RING, "ring/transport", "ring/node", "ring/services"],
+    "ring/node/main.cpp": [*RING, "ring/transport", "ring/node", "ring/services"],
+    "client": [],  # the library, which people build into their programs
+    "client/include": [],
+    "ring/tools": ["client", "ring"],
+}
+# Headers and symbols of sockets, files, clocks, threads, loggers, the environment and chance.
+IMPURE_HEADERS = ["zmq*", "spdlog/*", "fstream", "iostream", "filesystem", "thread", "mutex", "atomic", "future",
+                  "unistd.h", "fcntl.h", "sys/*", "common/random_number.hpp"]
+IMPURE_SYMBOLS = ["zmq_*", "spdlog::*", "pthread_*", "std::thread::*", "*::now()", "std::random_device::*", "getenv", "rand",
+                  "random", "getrandom", "time", "clock_gettime", "gettimeofday", "nanosleep"]
+FILE_SYMBOLS = ["fopen*", "open", "open64", "openat*", "read", "write", "socket"]
+
+
+def is_in(path, folder):
+    return path == folder or path.startswith(folder + "/")
+
+
+def matching(names, patterns):
+    return [name for name in names if any(fnmatch.fnmatchcase(name, pattern) for pattern in patterns)]
+
+
+@functools.cache
+def includes(root):
+    """{source file: what it includes}. Headers of the system are named and not read."""
+    files = sorted(str(path.relative_to(root)) for folder in ("common", "ring", "client")
+                   for path in (root / folder).rglob("*.[ch]pp") if "example" not in path.parts)
+    rules = subprocess.check_output(["g++", "-M", "-MG", "-nostdinc", "-w", "-I.", "-Iclient/include", "-Icommon/include",
+                                     "-xc++", *files], cwd=root, text=True)
+    return {file: rest for _, file, *rest in map(str.split, rules.replace("\\\n", "").splitlines())}
+
+
+def wrong_arrows(root):
+    wrong = []
+    for file, headers in includes(root).items():
+        room = max((room for room in ARROWS if is_in(file, room)), key=len)
+        ours = [header for header in headers if (root / header).exists()]
+        # Only the folders called `include` are installed.
+        allowed = ["common/include" if room.endswith("/include") else "common", room, *ARROWS[room]]
+        refused = [one for one in ours if ".." in one or not any(is_in(one, folder) for folder in allowed)]
+        if room == "ring/core":
+            refused += matching(headers, IMPURE_HEADERS)
+        if room == "common":
+            refused += matching(headers, ["zmq*", "spdlog/*", "thread", "mutex", "common/random_number.hpp"])
+        wrong += [f"{file} includes {header}" for header in refused]
+    return wrong
+
+
+def calls_of(library):
+    """What a library needs from outside."""
+    listed = subprocess.check_output(["nm", "--undefined-only", "--demangle", "--just-symbols", library], text=True)
+    return listed.splitlines()
+
+
+class Arrows(unittest.TestCase):
+    BUILD = pathlib.Path(BINARIES).parent
+
+    def test_each_module_includes_only_what_it_may(self):
+        self.assertGreater(len(includes(REPOSITORY)), 300)
+        self.assertEqual(wrong_arrows(REPOSITORY), [])
+
+    def test_the_core_calls_no_socket_file_clock_thread_or_chance(self):
+        self.assertEqual(matching(calls_of(self.BUILD / "ring/core/libring_core.a"), IMPURE_SYMBOLS + FILE_SYMBOLS), [])
+
+    def test_common_calls_no_socket_clock_thread_or_chance(self):
+        self.assertEqual(matching(calls_of(self.BUILD / "common/libcommon.a"), IMPURE_SYMBOLS), [])
+
+    def test_the_symbols_of_a_library_that_is_not_pure_are_found(self):
+        found = matching(calls_of(self.BUILD / "ring/transport/libring_transport.a"), IMPURE_SYMBOLS)
+        self.assertLessEqual({"zmq_bind", "std::chrono::_V2::steady_clock::now()"}, set(found))
+
+    def test_each_kind_of_wrong_include_is_found(self):
+        root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        wrong = [("ring/core", "zmq.hpp"), ("ring/core", "thread"), ("ring/core", "common/random_number.hpp"),
+                 ("ring/core", "ring/ledger/a.hpp"), ("common", "ring/core/a.hpp"), ("common", "mutex"),
+                 ("ring/ledger", "ring/transport/a.hpp"), ("ring/os", "ring/ledger/a.hpp"),
+                 ("ring/node", "ring/services/status/a.hpp"), ("client", "ring/core/a.hpp"),
+                 ("ring/services/status", "ring/tools/a.hpp"), ("client/include", "common/a.hpp"), ("ring/node", "client/a.hpp"),
+                 ("ring/tools", "tests/a.hpp"), ("ring/core", "ring/core/../ledger/a.hpp")]
+        for number, (room, header) in enumerate([*wrong, ("ring/core", "common/a.hpp")]):
+            (root / room).mkdir(parents=True, exist_ok=True)
+            (root / room / f"{number}.cpp").write_text(f"#include <{header}>\n")
+            if "/" in header:
+                (root / header).parent.mkdir(parents=True, exist_ok=True)
+                (root / header).touch()
+        self.assertCountEqual(wrong_arrows(root),
+                              [f"{room}/{number}.cpp includes {header}" for number, (room, header) in enumerate(wrong)])
+
+
+if __name__ == "__main__":
+    unittest.main()
