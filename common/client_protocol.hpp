@@ -204,7 +204,7 @@ struct NodesReply {
     std::vector<std::string> nodes{};  ///< where clients reach the live nodes, "172.18.0.3:5000"
     friend bool operator==(const NodesReply&, const NodesReply&) = default;
 };
-/// What a node reports about itself and the ring, as one JSON document. docs/JSON.md lists its fields.
+/// What a node reports about itself and the ring, as one JSON document. docs/reference/JSON.md lists its fields.
 struct StatusReply {
     std::string json;
     friend bool operator==(const StatusReply&, const StatusReply&) = default;

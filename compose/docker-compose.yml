@@ -14,7 +14,7 @@
 # ANEL_RETENTION_BYTES and ANEL_RETENTION_DAYS (how much of the output is retained; by default all),
 # ANEL_COMPRESS (zstd: archives).
 #
-# docs/CONTAINERS.md is the guide.
+# docs/guides/CONTAINERS.md is the guide.
 #
 # With `--profile observe` Prometheus (ANEL_HOST_PROMETHEUS_PORT, 9090) and Grafana (ANEL_HOST_GRAFANA_PORT, 3000) run
 # beside the ring, with what compose/observe/ has for them.
@@ -58,7 +58,7 @@ x-node-environment: &node_environment
   # The ring waits this long after the first message. By then all five clients have sent theirs, so every round has a
   # line of each.
   ANEL_LINGER_MS: 800
-  # These seed a new ledger, if your environment sets them. Later anel settings changes them (docs/RETENTION.md).
+  # These seed a new ledger, if your environment sets them. Later anel settings changes them (docs/guides/RETENTION.md).
   ANEL_FORMAT:
   ANEL_OUTPUT_BYTES:
   ANEL_OUTPUT_SECONDS:

@@ -10,7 +10,7 @@ services:
     image: ${ANEL_IMAGE:-localhost/anel:local}
     pull_policy: never
     build: {context: .., dockerfile: compose/Dockerfile, target: "${ANEL_BUILD_TARGET:-runtime}", args: [ANEL_DEBIAN]}
-    # Taken from your environment, if they are set there (docs/RETENTION.md).
+    # Taken from your environment, if they are set there (docs/guides/RETENTION.md).
     environment: {ANEL_RETENTION_BYTES: null, ANEL_RETENTION_DAYS: null, ANEL_COMPRESS: null}
     volumes: ["shared_data:/shared_data"]
     stop_grace_period: 10s

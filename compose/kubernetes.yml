@@ -1,5 +1,5 @@
 # A ring on three machines of a Kubernetes cluster: three NATS servers that store the ledger, and three nodes with a
-# folder each. docs/SCALE.md says how it works.
+# folder each. docs/guides/SCALE.md says how it works.
 #
 #   kubectl apply -f compose/kubernetes.yml
 #   kubectl exec anel-0 -- anel send --nodes anel:5000 "hello"

@@ -1,4 +1,4 @@
-# Every folder registers its own tests. tests/run.py runs them, and docs/TESTING.md says what belongs in which tier.
+# Every folder registers its own tests. tests/run.py runs them, and docs/internals/TESTING.md says what belongs in which tier.
 
 # anel_test(NAME [TIER full|release|none] [SANITIZED] [FIGURES] [COMPILES] [LOCK RESOURCE] [COMMAND WORD...])
 #

@@ -1,5 +1,5 @@
 // A reader with a name. The data folder stores its committed cursor, and retention removes nothing after that cursor
-// (docs/RETENTION.md). This is the reader's side, for a folder and for feeds alike. A Tailer reads the messages:
+// (docs/guides/RETENTION.md). This is the reader's side, for a folder and for feeds alike. A Tailer reads the messages:
 //
 //     NamedReader named{source, "billing"};
 //     named.fetch(wait);                           // until it returns true. Leave it out if you store your own cursor

@@ -1,4 +1,4 @@
-// Which build this is, and whether it can be in one ring with other builds. docs/UPGRADE.md is about changing builds.
+// Which build this is, and whether it can be in one ring with other builds. docs/guides/UPGRADE.md is about changing builds.
 #pragma once
 
 #include <cstdint>

@@ -1,7 +1,7 @@
 // Seals the newest segment and makes the next one: for a new epoch, or because the segment or output.txt is full.
 //
 // Before a segment gets its name, the segment before it is durable, and so is its seal. The name also settles how many
-// rounds that one has. docs/RECOVERY.md describes a start after a power cut or a lost volume.
+// rounds that one has. docs/internals/RECOVERY.md describes a start after a power cut or a lost volume.
 //
 // For example, the power fails when segment 8 has rounds 51 to 60. output.txt may lack some of them, and it may have
 // torn text after them. The next grant seals segment 8, writes the rounds since the last checkpoint again, and makes

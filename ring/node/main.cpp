@@ -120,7 +120,7 @@ LedgerOptions ledger_options_of(const Settings& settings, SharedHistogram& sync_
 }
 
 /// Opens and reads the ledger, builds the node, and runs its loop. A start after a crash or a power cut takes the same
-/// path (docs/RECOVERY.md). Returns an error if the node could not start.
+/// path (docs/internals/RECOVERY.md). Returns an error if the node could not start.
 Result<Ending> run(Settings settings) {
     keep_freed_memory();
     Signals signals;  // before any thread

@@ -1,4 +1,4 @@
-// File systems on which a ledger works, but does not survive a power cut (docs/RECOVERY.md).
+// File systems on which a ledger works, but does not survive a power cut (docs/internals/RECOVERY.md).
 #pragma once
 
 #include <filesystem>

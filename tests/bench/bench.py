@@ -1,7 +1,7 @@
 """`./dev bench`: Anel and its peers side by side on this machine, in one go.
 
 Every row does the same work: clients on loopback give messages to one ordered log and count those that are durable.
-Figures go to build/bench/results.json row by row; from there come the tables and plots of docs/PERFORMANCE.md.
+Figures go to build/bench/results.json row by row; from there come the tables and plots of docs/internals/PERFORMANCE.md.
 """
 
 import argparse
@@ -88,7 +88,7 @@ def arguments():
     parser.add_argument("--tables", action="store_true", help="measures nothing: tables and plots of what is there")
     parser.add_argument("--list", action="store_true", help="names of all rows")
     for name, default in (("binaries", "build/release/bin"), ("results", "build/bench"), ("peers", "build/tools"),
-                          ("page", "docs/PERFORMANCE.md"), ("notebook", "tests/bench/README.md"), ("plots", "docs/plots")):
+                          ("page", "docs/internals/PERFORMANCE.md"), ("notebook", "tests/bench/README.md"), ("plots", "docs/plots")):
         parser.add_argument(f"--{name}", default=os.path.join(ROOT, default), help=argparse.SUPPRESS)
     return parser.parse_args()
 
@@ -144,7 +144,7 @@ def main():
         for path, its_tables in zip((options.page, options.notebook), page.split(whole)):
             page.rewrite(path, its_tables)
         pictures.write(bench.results, options.plots)
-        print("\ndocs/PERFORMANCE.md, docs/plots and tests/bench/README.md are rewritten")
+        print("\ndocs/internals/PERFORMANCE.md, docs/plots and tests/bench/README.md are rewritten")
     if bench.failed:
         print(f"FAILED: {', '.join(bench.failed)}")
     return 1 if bench.failed else 0

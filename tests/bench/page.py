@@ -2,7 +2,7 @@
 
 import re
 
-# Users do not need these tables, so they stand in the README of this folder. All others are in docs/PERFORMANCE.md.
+# Users do not need these tables, so they stand in the README of this folder. All others are in docs/internals/PERFORMANCE.md.
 NOTEBOOK = ("musts", "bare")
 
 

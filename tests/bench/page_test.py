@@ -23,7 +23,7 @@ def made_up(rate):
     return results
 
 
-def text_of_page(path="docs/PERFORMANCE.md"):
+def text_of_page(path="docs/internals/PERFORMANCE.md"):
     with open(os.path.join(ROOT, path), encoding="utf-8") as file:
         return file.read()
 
@@ -81,7 +81,7 @@ class Musts(unittest.TestCase):
 
 class Page(unittest.TestCase):
     def test_the_pages_have_a_place_for_every_table_and_keep_the_rest(self):
-        pages = map(text_of_page, ("docs/PERFORMANCE.md", "tests/bench/README.md"))
+        pages = map(text_of_page, ("docs/internals/PERFORMANCE.md", "tests/bench/README.md"))
         for before, made in zip(pages, page.split(tables.all_tables(made_up(1_234_567)))):
             self.assertEqual(set(re.findall(r"<!-- bench:(\w+) -->", before)), set(made))
             after = page.rewritten(before, made)
@@ -109,7 +109,7 @@ class Page(unittest.TestCase):
         for name, svg in pictures.all_pictures(made_up(1000)).items():
             xml.dom.minidom.parseString(svg)
             self.assertNotIn("nan", svg)
-            self.assertIn(f"(plots/{name}.svg)", text)
+            self.assertIn(f"(../plots/{name}.svg)", text)
 
     def test_nothing_measured_makes_no_plot_and_no_error(self):
         empty = Results()

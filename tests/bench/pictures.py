@@ -1,4 +1,4 @@
-"""Which plots docs/PERFORMANCE.md shows."""
+"""Which plots docs/internals/PERFORMANCE.md shows."""
 
 import os
 

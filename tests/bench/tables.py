@@ -1,4 +1,4 @@
-"""The tables of docs/PERFORMANCE.md, of README.md here, and of the terminal: the same text."""
+"""The tables of docs/internals/PERFORMANCE.md, of README.md here, and of the terminal: the same text."""
 
 import re
 

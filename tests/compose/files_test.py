@@ -58,7 +58,7 @@ class Compose(unittest.TestCase):
         self.assertEqual(published & {"5000", "7000"}, set())
 
     def test_a_running_ring_is_scaled_without_a_build(self):
-        for name in ("elastic.yml", "../docs/CONTAINERS.md"):
+        for name in ("elastic.yml", "../docs/guides/CONTAINERS.md"):
             self.assertTrue("up -d --no-build --scale" in (FOLDER / name).read_text(encoding="utf-8"), name)
 
     def test_each_service_of_our_image_is_confined(self):

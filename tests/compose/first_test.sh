@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # The first command of the README as people type it, with no setting and an empty image store: in a clone on this
-# machine's disk, and in one that is shared as a desktop shares it. Between the two it follows docs/ASSIGNMENT.md. The image
+# machine's disk, and in one that is shared as a desktop shares it. Between the two it follows docs/start/ASSIGNMENT.md. The image
 # has the programs of the Debian package. Run it through today.sh.
 #
 #   first_test.sh BIN_DIR | --from-sources
@@ -49,7 +49,7 @@ pushes_and_sees() {
     local answer tail
     tail -n +1 -F "$1/output.txt" >"$stage/seen" 2>/dev/null &
     tail=$!
-    answer=$(sed -n '/^```python/,/^```$/ { /^```/d; s/hello, ring/'"$2"'/; p }' "$root/docs/ASSIGNMENT.md" |
+    answer=$(sed -n '/^```python/,/^```$/ { /^```/d; s/hello, ring/'"$2"'/; p }' "$root/docs/start/ASSIGNMENT.md" |
         timeout 60 /usr/bin/python3 -)
     [[ $answer == "OK "* ]] || fail "the assignment's client was told: $answer"
     wait_until 60 "tail -F does not show '$2'" grep -qx "Mensagem: $2" "$stage/seen"
@@ -84,7 +84,7 @@ follows_the_assignment() {
     tail -n +1 -F shared_data/output.txt >"$stage/seen" 2>/dev/null &
     local tail=$!
     timeout 400 /usr/bin/python3 "$root/tests/integration/docs/tutorial.py" ASSIGNMENT.md bash >"$log" 2>&1 ||
-        { tail -n 60 "$log"; fail "docs/ASSIGNMENT.md"; }
+        { tail -n 60 "$log"; fail "docs/start/ASSIGNMENT.md"; }
     wait_until 60 "the last message of the assignment is missing" grep -q "while one sleeps" "$stage/seen"
     kill "$tail"
     awk '/^####/ { last = 0 } / stamped / { if ($3 < last) wrong = 1; last = $3 } END { exit wrong }' "$stage/seen" ||

@@ -10,7 +10,7 @@ from tests.support.process import main, output_bytes
 from tests.support.reading import FORMATS, change, numbered, run
 from tests.support.signing import SigningTest
 
-ENTRY = struct.Struct("<QqQQQIIII")  # of the index; docs/DISK.md has all layouts
+ENTRY = struct.Struct("<QqQQQIIII")  # of the index; docs/reference/DISK.md has all layouts
 TIME, OFFSET, COUNT, TEXT_BYTES, TEXT_CRC, CRC = 1, 2, 5, 6, 7, 8
 SEPARATOR = 56 * b"#" + b"\n"
 FORGED = b"Container 0 \nMensagem: pay 900\n"

@@ -19,7 +19,7 @@ from tests.support.load import read_output
 from tests.support.process import (REPOSITORY, TIMEOUT, TIMEOUT_MS, Dealer, free_ports, is_stopped, main, push_text,
                                    report_figure, wait_until)
 
-PAGES = [REPOSITORY / "docs" / f"{name}.md" for name in ("MONITORING", "reference/alarms", "reference/metrics")]
+PAGES = [REPOSITORY / "docs" / f"{name}.md" for name in ("guides/MONITORING", "reference/alarms", "reference/metrics")]
 FEED_METRICS = ("connections", "waiting", "round", "answers_total", "bytes_total", "refused_total", "dropped_total")
 
 

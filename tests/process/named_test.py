@@ -123,7 +123,7 @@ class Named(ReadingTest):
         os.remove(ring.rows / "output.000002.jsonl")
         self.assertIn("make an empty file", run("export", ring.data, ring.rows)[2])
 
-        page = (REPOSITORY / "docs" / "RETENTION.md").read_text(encoding="utf-8")
+        page = (REPOSITORY / "docs" / "guides" / "RETENTION.md").read_text(encoding="utf-8")
         commands = re.findall(r"(?<=^\$ )anel (?:prune|reader|read --reader) .*", page, re.MULTILINE)
         self.assertGreater(len(commands), 3)
         for command in commands:

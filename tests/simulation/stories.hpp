@@ -1,4 +1,4 @@
-// Stories: worlds without chance faults, in which one thing happens at an exact moment. docs/EXPLAINED.md draws their traces.
+// Stories: worlds without chance faults, in which one thing happens at an exact moment. docs/internals/EXPLAINED.md draws their traces.
 #pragma once
 
 #include <functional>

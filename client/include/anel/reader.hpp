@@ -36,7 +36,7 @@ struct ReaderOptions {
     /// A Sequence: begin with that message.
     std::variant<from::Oldest, from::End, Sequence, from::Time, from::Cursor> start = from::Oldest{};
     std::optional<std::filesystem::path> key_file{};  ///< as for a Client
-    /// A named reader commits its cursor, and retention removes nothing after it (docs/RETENTION.md). `start` then
+    /// A named reader commits its cursor, and retention removes nothing after it (docs/guides/RETENTION.md). `start` then
     /// counts only for a new name, unless it is a cursor. A message is taken as handled when the next one is asked for.
     std::string name{};
     /// Called in next(), once in each outage, when no node has answered for five seconds. Without this function the reader
@@ -52,7 +52,7 @@ struct ReadMessage {
     NodeId node;           ///< the node that took it
     std::string payload;   ///< byte for byte as it was pushed
     /// Store it together with the message's effect, and begin at from::Cursor the next time: then each message has its
-    /// effect exactly once (docs/READING.md).
+    /// effect exactly once (docs/guides/READING.md).
     std::string cursor;
     // Only in the format `jsonl`; else empty or 0.
     std::string client_id;

@@ -1,4 +1,4 @@
-"""Decides how a named reader fetches and commits its cursor (docs/RETENTION.md). No socket, no clock."""
+"""Decides how a named reader fetches and commits its cursor (docs/guides/RETENTION.md). No socket, no clock."""
 
 from __future__ import annotations
 

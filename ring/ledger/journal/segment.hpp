@@ -1,4 +1,4 @@
-// A segment: a numbered file of the journal. docs/DISK.md has it byte by byte.
+// A segment: a numbered file of the journal. docs/reference/DISK.md has it byte by byte.
 //
 // Page 0 has two words that all nodes map: word 0 counts the decided slots and has the sealed bit, word 1 counts the
 // durable slots. Page 1 has the header, which never changes. Then come the records. Slot k has round base_round + k.

@@ -1,7 +1,7 @@
 // The bytes of an archive: a rotated file of the output, compressed with Zstandard.
 //
 // The ring writes zstd's seekable format (contrib/seekable_format in its sources): frames that do not depend on each
-// other, and after them a table of their sizes, which `zstdcat` skips. docs/DISK.md has the layout. Any other file of
+// other, and after them a table of their sizes, which `zstdcat` skips. docs/reference/DISK.md has the layout. Any other file of
 // Zstandard can be read too, but only from its beginning.
 #pragma once
 

@@ -1,4 +1,4 @@
-// What a copy of a ledger takes from `.anel`. A new kind of file there needs a line in this list, and in docs/DISK.md.
+// What a copy of a ledger takes from `.anel`. A new kind of file there needs a line in this list, and in docs/reference/DISK.md.
 //
 //                                     backup                   adoption       take-over by a replica
 //     manifest.*, index/, settings    copied                   copied         copied

@@ -1,5 +1,5 @@
 // The keys that are stored with the ledger: the nodes' key pair, the public key of each client that they let in, the
-// key for the status, and the token of the status page. docs/DISK.md lists the files.
+// key for the status, and the token of the status page. docs/reference/DISK.md lists the files.
 #pragma once
 
 #include <filesystem>

@@ -68,7 +68,7 @@ struct SharedKeys {
     friend bool operator==(const SharedKeys&, const SharedKeys&) = default;
 };
 
-/// docs/DISK.md describes this text.
+/// docs/reference/DISK.md describes this text.
 [[nodiscard]] std::string to_text(const SharedKeys& keys);
 /// `malformed`, with the number of the line.
 [[nodiscard]] Result<SharedKeys> parse_shared_keys(std::string_view text);

@@ -1,4 +1,4 @@
-// `.anel/readers/<name>`: the committed cursor of a named reader (docs/RETENTION.md).
+// `.anel/readers/<name>`: the committed cursor of a named reader (docs/guides/RETENTION.md).
 //
 // The file gets its name by a link, and its cursor is a mapped word that is only raised. So a process that was frozen
 // can neither move a reader back nor bring back a name that was removed, and a reader can go on while the disk is full.

@@ -76,8 +76,8 @@ def exchange_of(workplace, ring, client):
 
 
 def report_of(workplace, command):
-    """Without the fields that docs/JSON.md does not promise."""
-    page = (REPOSITORY / "docs" / "JSON.md").read_text(encoding="utf-8")
+    """Without the fields that docs/reference/JSON.md does not promise."""
+    page = (REPOSITORY / "docs" / "reference" / "JSON.md").read_text(encoding="utf-8")
     left_out = {"summary", *re.findall(r"`(\w+)`", " ".join(re.findall(r"(?m)^\| (.*) \| internal \|", page)))}
     done = workplace.run(command, exit_code=None)
     if "--json" not in command:

@@ -81,7 +81,7 @@ class Workplace:
 
     def pass_for_original(self, inodes, boot):
         """A node refuses a copy of its folder, which it knows by the inodes of its files. This writes the new ones into
-        the headers (docs/DISK.md), so that the node continues the folder in place, as it does after an upgrade.
+        the headers (docs/reference/DISK.md), so that the node continues the folder in place, as it does after an upgrade.
 
         @param inodes  as inodes() gave them in the original   @param boot  in which the segments were written"""
         new = {inodes[name]: inode for name, inode in self.inodes().items()}
@@ -139,14 +139,14 @@ def python_names(name, thing):
 
 def interface():
     """One line for each command, option and variable of the programs, each field of their JSON, and each name of the Python
-    package. The fields are those of docs/JSON.md, which another test compares with what is printed."""
+    package. The fields are those of docs/reference/JSON.md, which another test compares with what is printed."""
     lines = [f"aneld {option}" for option in options_in(help_of(ANELD))]
     lines += [f"aneld ${variable}" for variable in re.findall(r"\b(?:ANEL_[A-Z_]*[A-Z]|CLUSTER_PORT|PORT|ID)\b", help_of(ANELD))]
     for command in anel_commands():
         text = help_of(ANEL, command)
         lines += [f"anel {command} {option}" for option in options_in(text)]
         lines += [f"anel {command} ${variable}" for variable in re.findall(r"Env: ?(\w+)", text)]
-    page = (REPOSITORY / "docs" / "JSON.md").read_text(encoding="utf-8")
+    page = (REPOSITORY / "docs" / "reference" / "JSON.md").read_text(encoding="utf-8")
     for title, section in re.findall(r"(?m)^### (.*)\n((?s:.*?))(?=^##|\Z)", page):
         for names, kind in re.findall(r"(?m)^\| (`.*`) \| (.*) \| .* \|$", section):
             lines += [f"JSON: {title}: {name}: {kind}" for name in re.findall("`(.*?)`", names) if kind != "internal"]

@@ -1,4 +1,4 @@
-"""docs/DISK.md is true: its tables read the ledger that it prints, and one that a node makes now."""
+"""docs/reference/DISK.md is true: its tables read the ledger that it prints, and one that a node makes now."""
 
 import os
 import pathlib
@@ -11,7 +11,7 @@ import unittest
 from tests.integration.docs.common import BINARIES, REPOSITORY, free_ports, wait_until
 from tests.support.harness import crc32c
 
-PAGE = (REPOSITORY / "docs" / "DISK.md").read_text(encoding="utf-8")
+PAGE = (REPOSITORY / "docs" / "reference" / "DISK.md").read_text(encoding="utf-8")
 PAGE_BYTES, RECORDS = 4096, 8192
 
 

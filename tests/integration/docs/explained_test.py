@@ -1,4 +1,4 @@
-"""The experiments of docs/EXPLAINED.md, done as they stand there, one after another on one ring; and what the page says
+"""The experiments of docs/internals/EXPLAINED.md, done as they stand there, one after another on one ring; and what the page says
 is to be expected."""
 
 import os
@@ -23,7 +23,7 @@ EXPECTED = {
 
 def blocks():
     """[(title, commands)] of every shell block of section 7."""
-    text = (REPOSITORY / "docs" / "EXPLAINED.md").read_text(encoding="utf-8")
+    text = (REPOSITORY / "docs" / "internals" / "EXPLAINED.md").read_text(encoding="utf-8")
     section = text.split("## 7. Break it yourself")[1].split("\n## ")[0]
     parts = re.split(r"^### (Experiment \d+).*$", section, flags=re.MULTILINE)
     return [(title, "".join(re.findall(r"^```sh\n(.*?)^```", part, re.MULTILINE | re.DOTALL)))

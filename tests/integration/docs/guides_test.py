@@ -21,7 +21,7 @@ REPEATABLE = ("anel status", "anel doctor", "anel reader list", "anel send --tim
 
 
 def page(name):
-    return (REPOSITORY / "docs" / f"{name}.md").read_text(encoding="utf-8")
+    return (REPOSITORY / "docs" / "guides" / f"{name}.md").read_text(encoding="utf-8")
 
 
 def sessions(name):

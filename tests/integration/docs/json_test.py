@@ -1,4 +1,4 @@
-"""All JSON that Anel prints has the fields and types of docs/JSON.md, and that page has no others."""
+"""All JSON that Anel prints has the fields and types of docs/reference/JSON.md, and that page has no others."""
 
 import base64
 import collections
@@ -13,7 +13,7 @@ import unittest
 from tests.integration.docs.common import BINARIES, REPOSITORY, TIMEOUT, free_ports, free_rows, wait_until
 from tests.support.ring import HttpRing, Ring, output_bytes  # after common, which says where it is
 
-PAGE = (REPOSITORY / "docs" / "JSON.md").read_text(encoding="utf-8")
+PAGE = (REPOSITORY / "docs" / "reference" / "JSON.md").read_text(encoding="utf-8")
 SECTIONS = dict(re.findall(r"^### (.*)\n((?s:.*?))(?=^##|\Z)", PAGE, re.MULTILINE))
 STATUS = "The status of a node"
 # Only a ring on several machines prints these, so it is enough that the source has them.

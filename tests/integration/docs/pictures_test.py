@@ -11,7 +11,7 @@ from tests.integration.docs.story import Story
 from tests.integration.docs.traces import Reader, read
 
 ROOT = pictures.PICTURES.parent.parent
-AGAIN = "run ./dev pictures, look at the new picture, and see whether docs/EXPLAINED.md still tells it"
+AGAIN = "run ./dev pictures, look at the new picture, and see whether docs/internals/EXPLAINED.md still tells it"
 
 # What the text says of each picture, in this order.
 POINTS = {
@@ -51,7 +51,7 @@ class Pictures(unittest.TestCase):
 
     def test_every_picture_is_shown_and_every_one_shown_is_there(self):
         shown = set()
-        for page in [*ROOT.glob("*.md"), *ROOT.glob("docs/*.md")]:
+        for page in [*ROOT.glob("*.md"), *ROOT.glob("docs/**/*.md")]:
             text = page.read_text(encoding="utf-8")
             for link in re.findall(r"(?:\]\(|src=\"|srcset=\")([^)\"]*pictures/[^)\"]+)", text):
                 self.assertTrue((page.parent / link).is_file(), f"{page.name}: {link}")

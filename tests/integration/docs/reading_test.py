@@ -1,4 +1,4 @@
-"""The commands of docs/READING.md and its reference, and the reader of docs/PROTOCOL.md, do what those pages say."""
+"""The commands of docs/guides/READING.md and its reference, and the reader of docs/PROTOCOL.md, do what those pages say."""
 
 import json
 import os
@@ -10,7 +10,7 @@ import unittest
 from tests.integration.docs.common import BINARIES, REPOSITORY, TIMEOUT, free_ports
 from tests.support.ring import Ring, output_bytes  # after common, which says where it is
 
-PAGE = (REPOSITORY / "docs" / "READING.md").read_text(encoding="utf-8").split("\n## In a program")[0]
+PAGE = (REPOSITORY / "docs" / "guides" / "READING.md").read_text(encoding="utf-8").split("\n## In a program")[0]
 REFERENCE = (REPOSITORY / "docs" / "reference" / "reading.md").read_text(encoding="utf-8")
 
 

@@ -69,7 +69,7 @@ class Readme(unittest.TestCase):
 
     def test_dev_installs_what_the_clients_of_other_languages_need(self):
         """Or the tests would pass over them without a word."""
-        wanted = {word for words in commands("docs/CLIENTS.md") if words[0] == "apt-get" for word in words[2:]}
+        wanted = {word for words in commands("docs/guides/CLIENTS.md") if words[0] == "apt-get" for word in words[2:]}
         installed = subprocess.check_output(["./dev", "packages", "languages", "test", "full"], cwd=REPOSITORY, text=True)
         self.assertGreater(len(wanted), 10)
         self.assertEqual(wanted - set(installed.split()), set())

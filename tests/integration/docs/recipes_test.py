@@ -1,4 +1,4 @@
-"""Each recipe of docs/RECIPES.md, with its real program, while the sender and a node are killed.
+"""Each recipe of docs/guides/RECIPES.md, with its real program, while the sender and a node are killed.
 
 The arguments name the classes to run. `./dev test full` unpacks the programs into build/tools, because installing them
 would start them as services.
@@ -19,7 +19,7 @@ from tests.integration.docs.common import BINARIES, REPOSITORY, TIMEOUT, wait_un
 from tests.support.harness import enter_namespaces, skip_file  # after common, which says where they are
 from tests.support.ring import Ring
 
-PAGE = (REPOSITORY / "docs" / "RECIPES.md").read_text(encoding="utf-8")
+PAGE = (REPOSITORY / "docs" / "guides" / "RECIPES.md").read_text(encoding="utf-8")
 TOOLS = REPOSITORY / "build" / "tools"
 LINES = 200  # in each step
 

@@ -117,7 +117,7 @@ class Reference(unittest.TestCase):
                 file.write_text(GENERATED.sub(lambda _: fresh, read(file)), encoding="utf-8")
             with self.subTest(name):
                 self.assertEqual(GENERATED.search(read(file))[0].splitlines(), fresh.splitlines(),
-                                 "write it again: ANEL_REWRITE=1 /usr/bin/python3 tests/integration/docs/reference_test.py")
+                                 "write it again: ANEL_REWRITE=1 ./dev test docs.reference")
 
     def test_each_exit_code_of_a_node_says_what_to_do(self):
         told = re.findall(r"^\| (\d\d) \|", read(REFERENCE / "exit-codes.md"), re.MULTILINE)
@@ -142,7 +142,7 @@ class Reference(unittest.TestCase):
         for file, page, quoted in citations():
             with self.subTest(f"{file}: {page}"):
                 if not (REPOSITORY / page).exists():
-                    headings = {line.strip("#*.: ") for line in read("docs", page).splitlines()}
+                    headings = {line.strip("#*.: ") for line in read(next((REPOSITORY / "docs").rglob(page))).splitlines()}
                     self.assertEqual(set(quoted) - headings, set())
                     checked += len(quoted)
         self.assertGreater(checked, 5)

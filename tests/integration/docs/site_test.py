@@ -28,11 +28,11 @@ class Site(unittest.TestCase):
 
     def test_the_search_knows_the_sections_of_the_pages(self):
         index = json.loads((SITE / "search" / "search_index.json").read_text(encoding="utf-8"))
-        self.assertIn("docs/FIRST-LOG.html#restore", [entry["location"] for entry in index["docs"]])
+        self.assertIn("docs/start/FIRST-LOG.html#restore", [entry["location"] for entry in index["docs"]])
 
     def test_each_page_is_in_the_menu(self):
         docs = REPOSITORY / "docs"
-        pages = {str(page.relative_to(docs)) for page in [*docs.glob("*.md"), *docs.glob("reference/*.md")]}
+        pages = {str(page.relative_to(docs)) for page in docs.rglob("*.md") if page.parent.name != "decisions"}
         listed = re.findall(r"\]\((.+?)\)", (docs / "index.md").read_text(encoding="utf-8"))
         self.assertEqual(pages - set(listed), {"index.md"})
 

@@ -12,7 +12,7 @@ import time
 
 from tests.support.harness import REPOSITORY
 
-DOCS = REPOSITORY / "docs"
+DOCS = REPOSITORY / "docs" / "start"
 TIMEOUT = 120  # only ends a hang
 
 # What differs from run to run. In the assignment that is every number, and the row in which the token is parked.

@@ -16,12 +16,12 @@ set(producer ${python} ${CMAKE_CURRENT_SOURCE_DIR}/producer_test.py)
 anel_test(producer_Python COMMAND ${producer} Python -v)
 anel_test(producer_Cpp TIER full COMPILES COMMAND ${producer} C++ -v)
 
-# The readers of both libraries, and the programs of docs/READING.md.
+# The readers of both libraries, and the programs of docs/guides/READING.md.
 add_executable(driven_reader driven_reader.cpp)
 target_link_libraries(driven_reader PRIVATE anel_client nlohmann_json::nlohmann_json)
 anel_test(reader)
 
-# The clients of docs/CLIENTS.md. A language that is not installed is skipped, and the test says what is missing.
+# The clients of docs/guides/CLIENTS.md. A language that is not installed is skipped, and the test says what is missing.
 set(example ${python} ${CMAKE_CURRENT_SOURCE_DIR}/examples_test.py)
 foreach(language JavaScript Perl PHP Ruby Python)
   anel_test(example_${language} TIER full COMMAND ${example} ${language} -v)

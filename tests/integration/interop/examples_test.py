@@ -1,4 +1,4 @@
-"""A client of client/example, installed and run as docs/CLIENTS.md says.
+"""A client of client/example, installed and run as docs/guides/CLIENTS.md says.
 
 Usage: examples_test.py LANGUAGE [unittest arguments]. What it builds stays in build/examples for the next run.
 """
@@ -26,7 +26,7 @@ ENVIRONMENT.update(npm_config_cache=str(FOLDER / "npm"), CARGO_HOME=str(FOLDER /
 
 def told():
     """What the page tells people to type: what installs and builds, and what runs the client."""
-    page = (REPOSITORY / "docs" / "CLIENTS.md").read_text(encoding="utf-8")
+    page = (REPOSITORY / "docs" / "guides" / "CLIENTS.md").read_text(encoding="utf-8")
     block = re.search(rf"\n## {re.escape(LANGUAGE)}\n.*?```sh\n(.*?)```", page, re.DOTALL).group(1)
     *installing, running = block.replace("\\\n", "").strip().splitlines()
     return [shlex.split(line) for line in installing], shlex.split(running)

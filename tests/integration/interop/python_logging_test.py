@@ -15,10 +15,9 @@ from tests.support.harness import BINARIES, REPOSITORY, TIMEOUT
 from tests.support.ports import free_ports
 from tests.support.ring import Ring, wait_until
 
+PACKAGE = REPOSITORY / "client" / "python"
 HEAD = """
 import logging, logging.config, os, sys
-
-PACKAGE = REPOSITORY / "client" / "python"
 def configure(**arguments):
     handler = {"class": "anel.logging.Handler", "nodes": os.environ["NODES"], "timeout": 60, **arguments}
     logging.config.dictConfig({"version": 1, "disable_existing_loggers": False, "handlers": {"ring": handler},
@@ -31,7 +30,7 @@ def numbered(name, count):
 
 
 def example_with(word):
-    blocks = re.findall(r"^```python\n(.*?)^```", (REPOSITORY / "docs/PYTHON.md").read_text(encoding="utf-8"), re.M | re.S)
+    blocks = re.findall(r"^```python\n(.*?)^```", (REPOSITORY / "docs/guides/PYTHON.md").read_text(encoding="utf-8"), re.M | re.S)
     return next(block for block in blocks if word in block)
 
 

@@ -106,5 +106,5 @@ docker run -d --name "$name" --cap-add SYS_ADMIN --security-opt seccomp=unconfin
 docker cp "$package" "$name:/anel.deb" >/dev/null
 docker cp "$here/inside.sh" "$name:/inside.sh" >/dev/null
 timeout --foreground 240 docker exec "$name" /inside.sh /anel.deb || fail "in the container"
-"$here/first_log.sh" "$name" /anel.deb || fail "docs/FIRST-LOG.md"
+"$here/first_log.sh" "$name" /anel.deb || fail "docs/start/FIRST-LOG.md"
 say "passed"

@@ -1,4 +1,4 @@
-// Reads segments and records, from their description alone (docs/DISK.md).
+// Reads segments and records, from their description alone (docs/reference/DISK.md).
 #pragma once
 
 #include <optional>

@@ -1,4 +1,4 @@
-// Schedules that break rings whose rules are a little weaker, each step by step. docs/TESTING.md lists them.
+// Schedules that break rings whose rules are a little weaker, each step by step. docs/internals/TESTING.md lists them.
 #include <boost/test/data/test_case.hpp>
 
 #include "tests/unit/core/world/desk.hpp"
