@@ -207,8 +207,8 @@ Result<FeedAnswer> decode_feed_answer(BytesView frame) {
     const auto [kind, fields] = ANEL_TRY(reader.head(feed_protocol_version, "a message of the feed"));
     std::optional<FeedAnswer> answer;
     std::uint32_t later = 0;
-    const auto is = [&, told = kind, count = fields](std::string_view name, std::uint32_t known) {
-        if (told != name || count < known) return false;
+    const auto is = [&, actual = kind, count = fields](std::string_view name, std::uint32_t known) {
+        if (actual != name || count < known) return false;
         later = count - known;
         return true;
     };

@@ -126,7 +126,7 @@ Outcome Shell::send(std::string_view payload, Timestamp timestamp, std::chrono::
     const auto until = end_of_wait(deadline);
     const auto outcome = std::make_shared<std::promise<Outcome>>();
     auto future = outcome->get_future();
-    const auto fulfil = [outcome](const Outcome& told) { outcome->set_value(told); };
+    const auto fulfil = [outcome](const Outcome& result) { outcome->set_value(result); };
     if (const auto taken = push({&payload, 1}, timestamp, fulfil, until); !taken) return taken.error();
     if (future.wait_until(until) == std::future_status::ready) return future.get();
     return Unknown{last_error().value_or(ClientError{Code::timeout, "no ack came in time"})};

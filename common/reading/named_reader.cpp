@@ -29,11 +29,12 @@ ReadResult<void> NamedReader::commit_if_due(const Cursor& done, Instant now) {
     if (now < pass_at_) return {};
     pass_at_ = now + pass_every;
     // Another request would drop the connection on which the answer to the last one is coming.
-    auto told = asked_ && asked_->done ? ask(CommitCursor{*asked_}, {}) : ReadResult<bool>{true};
-    if (told && *told && (!committed_ || committed_->sequence < done.sequence)) told = commit_cursor(done, {});
-    if (told) return {};
-    if (is_final(told.error().fault)) return tl::unexpected{std::move(told.error())};
-    last_error_ = fmt::format("the cursor of the reader {} is not committed: {}", name_, told.error().text);
+    auto confirmed = asked_ && asked_->done ? ask(CommitCursor{*asked_}, {}) : ReadResult<bool>{true};
+    if (confirmed && *confirmed && (!committed_ || committed_->sequence < done.sequence))
+        confirmed = commit_cursor(done, {});
+    if (confirmed) return {};
+    if (is_final(confirmed.error().fault)) return tl::unexpected{std::move(confirmed.error())};
+    last_error_ = fmt::format("the cursor of the reader {} is not committed: {}", name_, confirmed.error().text);
     return {};
 }
 

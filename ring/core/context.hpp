@@ -78,7 +78,7 @@ struct Context {
     }
     /// When that time from now is over.
     [[nodiscard]] Instant after(Duration Timing::*time) const { return now.steady + adapted(time); }
-    void was_too_hasty() { timeout_factor.was_mistaken(now.steady, config.timing.token_timeout); }
+    void note_false_suspicion() { timeout_factor.was_mistaken(now.steady, config.timing.token_timeout); }
     /// How long a silence may last before it ends an epoch that has its token.
     [[nodiscard]] Duration overdue_after() const {
         return std::max(adapted(&Timing::token_timeout), config.timing.silence);
@@ -91,7 +91,7 @@ struct Context {
     void act(Act action) {
         actions.emplace_back(std::move(action));
     }
-    void tell(NodeId to, Control message) { act(SendControl{to, std::move(message)}); }
+    void send(NodeId to, Control message) { act(SendControl{to, std::move(message)}); }
 
     /// Takes the sessions and the end of the ledger from a checkpoint. For Clients::apply_snapshot().
     void jump_to(const Snapshot& snapshot) {

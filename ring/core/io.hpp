@@ -86,10 +86,10 @@ struct BecameDurable {
 /// The ledger has free space again. Comes some time after CheckFreeSpace, if it does.
 struct FreeSpaceFound {};
 /// The living nodes, according to the ledger's register. Comes soon after ReadRegister, and by itself when another node
-/// signs on.
+/// registers.
 struct LivingNodes {
     std::set<NodeId> nodes;   ///< includes frozen nodes, but not those that are still reading the ledger
-    std::uint64_t beats = 0;  ///< changes whenever any node performs a Beat
+    std::uint64_t beats = 0;  ///< changes whenever any node performs a SendHeartbeat
 };
 
 // Outcomes. Each is the answer to one action, and they come in the order of those actions. A ledger of files answers
@@ -161,9 +161,9 @@ struct ReplyClient {
 /// Reads the ledger's register. LivingNodes follows.
 struct ReadRegister {};
 /// Records in the register that a working ring exists, for living nodes that cannot reach it.
-struct Beat {};
+struct SendHeartbeat {};
 /// Takes this node off the register, so that nobody waits for it any more.
-struct SignOff {};
+struct Deregister {};
 /// Ledger::grant, then Ledger::read. Outcome: Granted, or GrantRefused.
 struct AskGrant {
     Epoch highest_named;
@@ -205,9 +205,9 @@ struct ReadSegmentState {
 struct Stop {};
 
 /// At most one action of a step has an outcome. That one is the last, unless the ledger is remote.
-using Action = std::variant<SendControl, BindLink, ConnectLink, CloseLink, SendLink, ReplyClient, ReadRegister, Beat,
-                            SignOff, AskGrant, CatchUp, DecideRound, MakeDurable, RotateSegment, WriteCheckpoint,
-                            CheckFreeSpace, ReadSegmentState, Stop>;
+using Action = std::variant<SendControl, BindLink, ConnectLink, CloseLink, SendLink, ReplyClient, ReadRegister,
+                            SendHeartbeat, Deregister, AskGrant, CatchUp, DecideRound, MakeDurable, RotateSegment,
+                            WriteCheckpoint, CheckFreeSpace, ReadSegmentState, Stop>;
 using Actions = std::vector<Action>;
 
 template <class... Kinds>

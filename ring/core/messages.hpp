@@ -88,9 +88,9 @@ struct Join {
     friend bool operator==(const Join&, const Join&) = default;
 };
 /// Coordinator to members: this is the view of a new epoch.
-struct ViewTold {
+struct NewView {
     View view;
-    friend bool operator==(const ViewTold&, const ViewTold&) = default;
+    friend bool operator==(const NewView&, const NewView&) = default;
 };
 /// Member to coordinator: I have applied all that was decided before this epoch, and both my links work.
 struct Ready {
@@ -133,7 +133,7 @@ struct DurableNotice {
     friend bool operator==(const DurableNotice&, const DurableNotice&) = default;
 };
 
-using Control = std::variant<Call, Answer, RingWorks, Join, ViewTold, Ready, Suspect, Wake, WakeAck, DurableNotice>;
+using Control = std::variant<Call, Answer, RingWorks, Join, NewView, Ready, Suspect, Wake, WakeAck, DurableNotice>;
 
 // --- link messages -------------------------------------------------------------------------------
 

@@ -156,7 +156,7 @@ private:
                     membership_.ring_works_arrived(arrived.from, arrived.incarnation, works);
                 },
                 [&](const Join&) { membership_.join_arrived(arrived.from, arrived.incarnation); },
-                [&](const ViewTold& told) { membership_.view_arrived(arrived.from, told.view); },
+                [&](const NewView& message) { membership_.view_arrived(arrived.from, message.view); },
                 [&](const Ready& ready) { membership_.ready_arrived(arrived.from, ready); },
                 [&](const Suspect& suspect) {
                     membership_.suspect_arrived(arrived.from, arrived.incarnation, suspect);
@@ -179,7 +179,7 @@ private:
                 [&](const DurableNotice& notice) {
                     if (!membership_.is_member(arrived.from, arrived.incarnation)) return;
                     if (operational() && notice.epoch == membership_.view()->epoch) {
-                        token_handler_.results_told(arrived.from, notice.results);
+                        token_handler_.results_arrived(arrived.from, notice.results);
                     }
                     raise_durable(notice.round);
                 },

@@ -32,22 +32,22 @@ public:
     /// @param wanted  none: the lowest one that no living node has
     [[nodiscard]] virtual Result<NodeId> take_id(std::optional<NodeId> wanted) = 0;
     /// From now on the other nodes see this one as alive. A second call changes nothing unless an address differs.
-    [[nodiscard]] virtual Result<void> sign_on(const Registration& own) = 0;
-    /// The others need not wait for this node any more. This is for good: a later sign_on() does nothing.
-    virtual void sign_off() = 0;
+    [[nodiscard]] virtual Result<void> register_node(const Registration& own) = 0;
+    /// The others need not wait for this node any more. This is for good: a later register_node() does nothing.
+    virtual void deregister() = 0;
 
     /// Reads the living nodes again, this one included.
     virtual const Registrations& refresh() = 0;
     [[nodiscard]] virtual const Registrations& known() const = 0;
 
-    /// Becomes readable when another node may have signed on, or a part of the register was removed. Negative if the
-    /// system has no such notifications; then only refresh() shows changes. sign_on() may replace the descriptor.
+    /// Becomes readable when another node may have registered, or a part of the register was removed. Negative if the
+    /// system has no such notifications; then only refresh() shows changes. register_node() may replace the descriptor.
     [[nodiscard]] virtual int descriptor() const = 0;
     /// Whether something has changed since the last call.
     [[nodiscard]] virtual bool take_changes() = 0;
 
     /// Records that this node's ring works.
-    virtual void beat() = 0;
+    virtual void heartbeat() = 0;
     /// Changes with each beat of any node.
     [[nodiscard]] virtual std::uint64_t beats() const = 0;
 };

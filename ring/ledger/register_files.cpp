@@ -164,8 +164,8 @@ bool RegisterFiles::is_in_place() const {
            ::stat(reachable(path_ + "/" + name).c_str(), &there) == 0 && own.st_ino == there.st_ino;
 }
 
-Result<void> RegisterFiles::sign_on(const Registration& own) {
-    if (!self_) return {};  // it has signed off
+Result<void> RegisterFiles::register_node(const Registration& own) {
+    if (!self_) return {};  // it has deregistered
     if (!is_in_place()) {
         const auto ledger = std::filesystem::path{path_}.parent_path();
         if (::access(reachable(ledger).c_str(), F_OK) != 0) {
@@ -190,7 +190,7 @@ Result<void> RegisterFiles::sign_on(const Registration& own) {
     return {};
 }
 
-void RegisterFiles::sign_off() {
+void RegisterFiles::deregister() {
     own_.reset();
     if (self_) files_[self_->value] = Descriptor{};  // and with it the lock
     self_.reset();
@@ -247,7 +247,7 @@ bool RegisterFiles::take_changes() {
 
 /// A beat changes the file's size. That takes no space, and it is exact, unlike the timestamp, which some file systems
 /// store in whole seconds.
-void RegisterFiles::beat() {
+void RegisterFiles::heartbeat() {
     const auto bytes = static_cast<off_t>(beats() + 1) % beat_bytes_max;
     (void)!::ftruncate(beats_.get(), bytes);  // if that fails, others may think this ring is dead, which costs an epoch
 }

@@ -37,7 +37,7 @@ public:
     [[nodiscard]] static Result<RegisterFiles> open(const std::filesystem::path& folder);
     /// For a program that is no node. It only reads.
     [[nodiscard]] static Registrations living_in(const std::filesystem::path& folder);
-    /// Whether a process has an id there, even if it has not signed on.
+    /// Whether a process has an id there, even if it has not registered.
     [[nodiscard]] static bool has_node(const std::filesystem::path& folder);
 
     /// Whether a living node has no line `retention`. Such a node is of release 1.0: it takes a new rotation only at its
@@ -45,13 +45,13 @@ public:
     [[nodiscard]] static bool has_node_of_1_0(const std::filesystem::path& folder);
 
     [[nodiscard]] Result<NodeId> take_id(std::optional<NodeId> wanted) override;
-    [[nodiscard]] Result<void> sign_on(const Registration& own) override;
-    void sign_off() override;
+    [[nodiscard]] Result<void> register_node(const Registration& own) override;
+    void deregister() override;
     const Registrations& refresh() override;
     [[nodiscard]] const Registrations& known() const override { return known_; }
     [[nodiscard]] int descriptor() const override { return watch_.get(); }
     [[nodiscard]] bool take_changes() override;
-    void beat() override;
+    void heartbeat() override;
     [[nodiscard]] std::uint64_t beats() const override;
 
 private:

@@ -22,15 +22,15 @@ constexpr std::chrono::seconds check_folder_every{1};
 Daemon::Daemon(Parts parts, NodeId self, limits::ClientLimits limits, Texts texts)
     : parts_{parts}, ledger_{parts.ledger}, self_{self}, limits_{limits}, texts_{std::move(texts)}, observer_{self} {}
 
-Ending Daemon::run() {
+ExitStatus Daemon::run() {
     reload_keys();
     step(Ticked{});
-    while (!ending_) run_cycle();
-    if (ending_->exit_code == 0) {
+    while (!exit_) run_cycle();
+    if (exit_->exit_code == 0) {
         read_register();  // so that nothing lingers for nodes that have already ended
         parts_.transport.finish(close_linger);
     }
-    return *ending_;
+    return *exit_;
 }
 
 void Daemon::run_cycle() {
@@ -45,13 +45,13 @@ void Daemon::run_cycle() {
                                                  {parts_.keys_descriptor, &ready_.keys},
                                                  {parts_.transport.refusals().descriptor(), &ready_.refusals}});
     if (check_folder_at_ <= steady_now()) check_folder();  // first, because the node may have slept
-    if (ending_) return;
+    if (exit_) return;
     if (ready_.keys || (reload_keys_at_ && *reload_keys_at_ <= steady_now())) reload_keys();
     if (const auto signal = ready_.signals ? parts_.signals.take() : ""; !signal.empty()) stop_asked(signal);
     if (ready_.answers) take_answers();
     if (pause_) check_free_space();
-    if (ending_) return;
-    if (ready_.nodes && parts_.nodes.take_changes()) step(sign_on_and_read());
+    if (exit_) return;
+    if (ready_.nodes && parts_.nodes.take_changes()) step(register_and_read());
     arrived_.clear();
     parts_.transport.receive_from_ring(arrived_);
     if (parts_.transport.newcomer_waits()) read_register();
@@ -71,7 +71,7 @@ void Daemon::run_cycle() {
     if (ready_.refusals) {
         for (const auto& line : parts_.transport.refusals().take_lines()) spdlog::warn("{}", line);
     }
-    if (parts_.transport.metrics_asked()) parts_.transport.tell_metrics(texts_.metrics(report()));
+    if (parts_.transport.metrics_asked()) parts_.transport.send_metrics(texts_.metrics(report()));
     if (ready_.report_requests) {
         if (parts_.ledger_thread != nullptr) read_register();  // nothing announces that a machine has fallen silent
         const auto for_all = report();
@@ -88,7 +88,7 @@ void Daemon::check_folder() {
 void Daemon::reload_keys() {
     const auto keys = parts_.read_keys();
     const auto for_clients = parts_.transport.clients_are(keys);
-    parts_.tell_feed(keys);
+    parts_.set_feed_keys(keys);
     serves_keys_ = for_clients && (!keys.needed || !keys.clients.empty());
     const auto error = for_clients ? "" : for_clients.error().message();
     if (!error.empty() && error != keys_error_) spdlog::error("clients cannot be served here: {}", error);
@@ -107,28 +107,28 @@ void Daemon::read_register() {
     const auto before = parts_.nodes.known();
     parts_.transport.nodes_are(parts_.nodes.refresh());
     if (parts_.nodes.known() == before) return;
-    tell_clients();
+    notify_listeners();
     const auto logged = std::exchange(mismatches_, protocol_mismatches(parts_.nodes.known()));
     for (const auto& line : mismatches_) {
         if (std::ranges::find(logged, line) == logged.end()) spdlog::warn("{}", line);
     }
 }
 
-bool Daemon::tell_nodes(const Connection& client) {
-    NodesReply told{parts_.ledger.id(), {}};
-    for (const auto& [id, node] : parts_.nodes.known()) told.nodes.push_back(node.clients);
-    return parts_.transport.perform(ReplyClient{client, std::move(told)});
+bool Daemon::send_node_list(const Connection& client) {
+    NodesReply reply{parts_.ledger.id(), {}};
+    for (const auto& [id, node] : parts_.nodes.known()) reply.nodes.push_back(node.clients);
+    return parts_.transport.perform(ReplyClient{client, std::move(reply)});
 }
 
-void Daemon::tell_clients() {
-    std::erase_if(listeners_, [&](const Connection& client) { return !tell_nodes(client); });
+void Daemon::notify_listeners() {
+    std::erase_if(listeners_, [&](const Connection& client) { return !send_node_list(client); });
     listeners_max_ = 2 * listeners_.size() + 1024;
 }
 
-/// Signs on in the register, which is how other nodes first see a node that starts, and then reads the register.
-LivingNodes Daemon::sign_on_and_read() {
-    if (const auto signed_on = parts_.nodes.sign_on(parts_.transport.registration()); !signed_on)
-        end(signed_on.error());
+/// Registers this node, which is how other nodes first see a node that starts, and then reads the register.
+LivingNodes Daemon::register_and_read() {
+    if (const auto registered = parts_.nodes.register_node(parts_.transport.registration()); !registered)
+        end(registered.error());
     read_register();
     LivingNodes found{{}, parts_.nodes.beats()};
     for (const auto& [id, node] : parts_.nodes.known()) found.nodes.insert(id);
@@ -157,7 +157,7 @@ void Daemon::take_answers() {
 
 void Daemon::take_clients() {
     if (!parts_.transport.clients_waiting()) return;
-    for (std::size_t bytes = 0; bytes < client_bytes_per_cycle && !ending_;) {
+    for (std::size_t bytes = 0; bytes < client_bytes_per_cycle && !exit_;) {
         auto arrived = parts_.transport.next_from_client();
         if (!arrived) break;
         bytes += arrived->frame.size();
@@ -190,9 +190,9 @@ bool Daemon::answer_question(const ClientArrived& arrived) {
     if (std::holds_alternative<StatusRequest>(*request)) {
         status_asked_.push_back(arrived.connection);
     } else if (std::holds_alternative<NodesRequest>(*request)) {
-        (void)tell_nodes(arrived.connection);
+        (void)send_node_list(arrived.connection);
         if (arrived.connection.takes_news()) listeners_.insert(arrived.connection);
-        if (listeners_.size() > listeners_max_) tell_clients();  // which forgets those that are gone
+        if (listeners_.size() > listeners_max_) notify_listeners();  // which forgets those that are gone
     } else {
         return false;
     }
@@ -226,7 +226,7 @@ Report Daemon::report() const {
 
 void Daemon::step(Input input) {
     pending_.push_back(std::move(input));
-    while (!pending_.empty() && !ending_) {
+    while (!pending_.empty() && !exit_) {
         auto next = std::move(pending_.front());
         pending_.pop_front();
         if (auto* arrived = std::get_if<LinkArrived>(&next); arrived != nullptr) {
@@ -239,43 +239,43 @@ void Daemon::step(Input input) {
         for (auto& action : actions) {
             observer_.saw(action, now);
             std::visit([this](auto& one) { perform(one); }, action);
-            if (ending_) break;
+            if (exit_) break;
         }
         if (may_change_view && !pause_) observer_.after(parts_.node.status(), now);
     }
 }
 
 void Daemon::end(const Error& error) {
-    if (ending_ || pause_) return;
-    if (error.code == ErrorCode::disk_full && parts_.space_check && !told_to_stop_) return pause(error);
-    ending_ = ending_of(error);
-    if (error.code == ErrorCode::id_taken && parts_.may_change_id && !told_to_stop_) {
+    if (exit_ || pause_) return;
+    if (error.code == ErrorCode::disk_full && parts_.space_check && !is_stopping_) return pause(error);
+    exit_ = exit_status_of(error);
+    if (error.code == ErrorCode::id_taken && parts_.may_change_id && !is_stopping_) {
         spdlog::warn("another node has this id, too, so this one takes another id");
-        ending_ = Ending{begin_again, {}};
+        exit_ = ExitStatus{exit_code_restart, {}};
     }
 }
 
 void Daemon::stop_asked(const std::string& signal) {
     spdlog::info("told to stop by {}{}", signal, pause_ ? "" : ": finishing the accepted messages");
-    if (pause_) ending_ = Ending{};
-    else if (!std::exchange(told_to_stop_, true)) step(LeaveAsked{});
+    if (pause_) exit_ = ExitStatus{};
+    else if (!std::exchange(is_stopping_, true)) step(LeaveAsked{});
 }
 
 void Daemon::pause(const Error& cause) {
     pause_ = Pause{parts_.space_check->warning(cause), steady_now() + SpaceCheck::poll_interval};
     spdlog::error("{}", pause_->why);
-    parts_.tell_paused();
+    parts_.on_pause();
     // Without its ledger the core cannot finish what it has accepted. Asked twice, it does not wait for that.
     step(LeaveAsked{});
     step(LeaveAsked{});
 }
 
 void Daemon::check_free_space() {
-    if (ending_ || steady_now() < pause_->poll_at) return;
+    if (exit_ || steady_now() < pause_->poll_at) return;
     pause_->poll_at = steady_now() + SpaceCheck::poll_interval;
-    if (!parts_.space_check->is_there()) return;
+    if (!parts_.space_check->has_space()) return;
     spdlog::info("there is free space again");
-    ending_ = Ending{begin_again, {}};
+    exit_ = ExitStatus{exit_code_restart, {}};
 }
 
 void Daemon::refuse_while_paused(const ClientArrived& arrived) {
@@ -327,16 +327,16 @@ std::string Daemon::with_slow_reader(std::string text) const {
     return held.empty() ? text : text + "; " + held;
 }
 void Daemon::perform(const BindLink& action) { pending_.emplace_back(parts_.transport.perform(action, steady_now())); }
-void Daemon::perform(const ReadRegister&) { pending_.emplace_back(sign_on_and_read()); }
-void Daemon::perform(const Beat&) { parts_.nodes.beat(); }
-void Daemon::perform(const SignOff&) { parts_.nodes.sign_off(); }
+void Daemon::perform(const ReadRegister&) { pending_.emplace_back(register_and_read()); }
+void Daemon::perform(const SendHeartbeat&) { parts_.nodes.heartbeat(); }
+void Daemon::perform(const Deregister&) { parts_.nodes.deregister(); }
 
 void Daemon::ask_ledger(LedgerAction action) {
     // No node takes part in an epoch without one of these two.
     if (std::holds_alternative<AskGrant>(action) || std::holds_alternative<CatchUp>(action)) {
         check_folder();
-        if (!ending_) ask_ledger(CheckContains{parts_.node.status().tip});
-        if (ending_) return;
+        if (!exit_) ask_ledger(CheckContains{parts_.node.status().tip});
+        if (exit_) return;
     }
     if (parts_.ledger_thread != nullptr) return parts_.ledger_thread->ask(std::move(action));
     auto answer = ledger_.perform(std::move(action));
@@ -353,7 +353,7 @@ void Daemon::perform(const MakeDurable& action) {
 void Daemon::perform(const WriteCheckpoint&) { ask_ledger(parts_.node.snapshot()); }
 void Daemon::perform(const Stop&) {
     if (pause_) parts_.transport.close_links();
-    else ending_ = Ending{};
+    else exit_ = ExitStatus{};
 }
 
 }  // namespace anel

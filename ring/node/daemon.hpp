@@ -8,7 +8,7 @@
 #include <optional>
 #include <set>
 
-#include "common/ending.hpp"
+#include "common/exit_status.hpp"
 #include "ring/core/node.hpp"
 #include "ring/core/node_register.hpp"
 #include "ring/core/token/spilled_bids.hpp"
@@ -41,7 +41,7 @@ struct Report {
 using ReportRequest = std::promise<Report>;
 
 /// Used instead of an exit code: the process does not end, but starts the node again.
-inline constexpr int begin_again = -1;
+inline constexpr int exit_code_restart = -1;
 
 class Daemon {
 public:
@@ -56,14 +56,14 @@ public:
         Transport& transport;
         int keys_descriptor;                    ///< readable when the keys of clients may have changed
         std::function<ClientKeys()> read_keys;  ///< which clients have keys now
-        std::function<void(const ClientKeys&)> tell_feed;
+        std::function<void(const ClientKeys&)> set_feed_keys;
         BidStore& bids;
         Signals& signals;
         Mailbox<Result<Input>>& answers;  ///< of the ledger that come later, for example that rounds are durable
         Mailbox<ReportRequest>& report_requests;
         std::optional<SpaceCheck> space_check;  ///< ends a pause; none: the ring shares the disk, and waits as a whole
         bool may_change_id;                     ///< the id was not configured
-        std::function<void()> tell_paused;
+        std::function<void()> on_pause;
         std::function<std::string()> space_held;  ///< says why old files are retained; empty: they are not
     };
     /// How a report is written, for each audience.
@@ -73,8 +73,8 @@ public:
     };
     Daemon(Parts parts, NodeId self, limits::ClientLimits limits, Texts texts);
 
-    /// Runs until the node has left the ring, or must end because of an error, or has to `begin_again`.
-    [[nodiscard]] Ending run();
+    /// Runs until the node has left the ring, or must end because of an error, or has to restart.
+    [[nodiscard]] ExitStatus run();
 
 private:
     struct Ready {
@@ -101,11 +101,11 @@ private:
     void read_register();
     /// Reads which clients have keys, and tells the ports.
     void reload_keys();
-    [[nodiscard]] LivingNodes sign_on_and_read();
+    [[nodiscard]] LivingNodes register_and_read();
     /// @return false: the client is gone, or does not read
-    bool tell_nodes(const Connection& client);
+    bool send_node_list(const Connection& client);
     /// Sends the list of living nodes to the clients that asked for it, so that they survive the loss of this node.
-    void tell_clients();
+    void notify_listeners();
     /// Answers requests about the node rather than the ledger. `status` is answered at the end of the cycle.
     /// @return false: it is another request
     [[nodiscard]] bool answer_question(const ClientArrived& arrived);
@@ -114,8 +114,8 @@ private:
     /// Gives one input to the core, and then the outcomes of the actions that follow from it, before any other input.
     void step(Input input);
     void perform(const ReadRegister& action);
-    void perform(const Beat& action);
-    void perform(const SignOff& action);
+    void perform(const SendHeartbeat& action);
+    void perform(const Deregister& action);
     void perform(const AskGrant& action) { ask_ledger(action); }
     void perform(const CatchUp& action) { ask_ledger(action); }
     void perform(DecideRound& action) { ask_ledger(std::move(action)); }
@@ -161,8 +161,8 @@ private:
     std::vector<Input> arrived_;
     std::deque<Input> pending_;            ///< inputs that step() still has to give to the core
     std::optional<MakeDurable> unsynced_;  ///< the last round of this cycle; one sync serves all before it
-    std::optional<Ending> ending_;
-    bool told_to_stop_ = false;
+    std::optional<ExitStatus> exit_;
+    bool is_stopping_ = false;
     struct Pause {
         std::string why;
         Instant poll_at;

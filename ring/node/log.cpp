@@ -43,7 +43,7 @@ void name_in_log(std::optional<NodeId> id) {
     spdlog::set_formatter(std::move(formatter));
 }
 
-int report_ending(const Ending& ending) {
+int report_exit(const ExitStatus& ending) {
     const auto prefix = priority_prefix(ending.exit_code == 0 ? spdlog::level::info : spdlog::level::err);
     if (!ending.text.empty()) fmt::print(stderr, "{}aneld: {}\n", logs_to_journal() ? prefix : "", ending.text);
     return ending.exit_code;

@@ -4,7 +4,7 @@
 
 #include <optional>
 
-#include "common/ending.hpp"
+#include "common/exit_status.hpp"
 #include "ring/node/settings/settings.hpp"
 
 namespace anel {
@@ -15,6 +15,6 @@ void start_log(const Settings& settings);
 void name_in_log(std::optional<NodeId> id);
 
 /// Prints the last line, which says why the node exits. This needs no start_log(). @return the exit code
-int report_ending(const Ending& ending);
+int report_exit(const ExitStatus& ending);
 
 }  // namespace anel

@@ -7,7 +7,7 @@
 #include <random>
 #include <thread>
 
-#include "common/ending.hpp"
+#include "common/exit_status.hpp"
 #include "common/feed_protocol.hpp"
 #include "common/random_number.hpp"
 #include "common/try.hpp"
@@ -121,7 +121,7 @@ LedgerOptions ledger_options_of(const Settings& settings, SharedHistogram& sync_
 
 /// Opens and reads the ledger, builds the node, and runs its loop. A start after a crash or a power cut takes the same
 /// path (docs/internals/RECOVERY.md). Returns an error if the node could not start.
-Result<Ending> run(Settings settings) {
+Result<ExitStatus> run(Settings settings) {
     keep_freed_memory();
     Signals signals;  // before any thread
     SharedHistogram sync_us;
@@ -157,10 +157,10 @@ Result<Ending> run(Settings settings) {
     const auto landmark = finds_address ? landmark_of(settings) : std::string{};
     const auto own_host = find_own_host(settings, landmark, signals);
     if (!own_host) {
-        return Ending{2,
-                      fmt::format("advertise (ANEL_ADVERTISE): {}; allowed: a name or address at which the others can "
-                                  "reach this node",
-                                  own_host.error().message())};
+        return ExitStatus{
+            2, fmt::format("advertise (ANEL_ADVERTISE): {}; allowed: a name or address at which the others can "
+                           "reach this node",
+                           own_host.error().message())};
     }
     ANEL_TRY(check_advertise(settings, *own_host));
     FeedMetrics feed_metrics;
@@ -227,7 +227,7 @@ Result<Ending> run(Settings settings) {
     std::optional<HealthMonitor> monitor;
     if (ask_copies) monitor.emplace(HealthMonitor::Parts{self, ask_copies, report_requests, context, key, health});
     CursorChecks cursor_checks{settings.data, ledger->id(), ledger_thread ? &*ledger_thread : nullptr};
-    const auto tell_feed = [&](const ClientKeys& keys) {
+    const auto set_feed_keys = [&](const ClientKeys& keys) {
         if (output_feed) output_feed->clients_are(keys);
     };
     Daemon daemon{{.node = node,
@@ -240,14 +240,14 @@ Result<Ending> run(Settings settings) {
                    .transport = *transport,
                    .keys_descriptor = key_sync ? key_sync->descriptor() : clients.descriptor(),
                    .read_keys = read_keys,
-                   .tell_feed = tell_feed,
+                   .set_feed_keys = set_feed_keys,
                    .bids = bids,
                    .signals = signals,
                    .answers = answers,
                    .report_requests = report_requests,
                    .space_check = ask_copies ? std::optional{SpaceCheck{settings}} : std::nullopt,
                    .may_change_id = !settings.id,
-                   .tell_paused = [&] { is_paused = true; },
+                   .on_pause = [&] { is_paused = true; },
                    .space_held = [&] { return retention.seen().held; }},
                   self,
                   settings.node.client_limits,
@@ -256,22 +256,23 @@ Result<Ending> run(Settings settings) {
     notify_ready();
     auto ending = daemon.run();
     if (ending.exit_code != 0 || is_paused) return ending;
-    if (const auto finished = ledger->finish(node.status().tip.round); !finished) return ending_of(finished.error());
+    if (const auto finished = ledger->finish(node.status().tip.round); !finished)
+        return exit_status_of(finished.error());
     spdlog::info("left the ring");
     return ending;
 }
 
 /// Runs the node, and restarts it when it asks for that. With a remote ledger, a start on a full disk waits for space.
-Ending run_lives(const Settings& settings) {
+ExitStatus run_with_restarts(const Settings& settings) {
     while (true) {
         const auto ran = run(settings);
-        if (ran && ran->exit_code == begin_again) continue;
+        if (ran && ran->exit_code == exit_code_restart) continue;
         if (ran) return *ran;
         const SpaceCheck space_check{settings};
         const auto code = ran.error().code;
         const bool lacks_space =
-            code == ErrorCode::disk_full || (code == ErrorCode::folder_unusable && !space_check.is_there());
-        if (settings.ledger.empty() || !lacks_space) return ending_of(ran.error());
+            code == ErrorCode::disk_full || (code == ErrorCode::folder_unusable && !space_check.has_space());
+        if (settings.ledger.empty() || !lacks_space) return exit_status_of(ran.error());
         fmt::print(stderr, "aneld: {}\n", space_check.warning(ran.error()));
         Signals signals;
         const ExitOnSignal meanwhile{signals};
@@ -280,7 +281,7 @@ Ending run_lives(const Settings& settings) {
             FileSystem files;
             (void)prune(files, settings.data, {.now_us = moment_now().wall_us});
             std::this_thread::sleep_for(SpaceCheck::poll_interval);
-        } while (!space_check.is_there());
+        } while (!space_check.has_space());
     }
 }
 
@@ -289,13 +290,13 @@ Ending run_lives(const Settings& settings) {
 
 int main(int argc, char** argv) {
     const auto asked = anel::read_command_line({argv + 1, argv + argc});
-    if (!asked) return anel::report_ending(anel::ending_of(asked.error()));
+    if (!asked) return anel::report_exit(anel::exit_status_of(asked.error()));
     if (!asked->print.empty()) {
         fmt::print("{}", asked->print);
         return 0;
     }
     const anel::PrivilegeGuard guard;
     const auto entered = anel::enter_data_folder(asked->settings.data);  // before any thread
-    const auto ending = entered ? anel::run_lives(asked->settings) : anel::ending_of(entered.error());
-    return anel::report_ending(ending);
+    const auto ending = entered ? anel::run_with_restarts(asked->settings) : anel::exit_status_of(entered.error());
+    return anel::report_exit(ending);
 }

@@ -11,7 +11,7 @@
 
 namespace anel {
 
-bool SpaceCheck::is_there() const {
+bool SpaceCheck::has_space() const {
     if (is_free()) return true;
     FileSystem files;
     auto folders = open_folder_to_read(folder_);

@@ -22,7 +22,7 @@ public:
 
     /// False if space, inodes or the quota are used up, even without the ledger's spares, which this removes then.
     /// Other errors are left to the start, which explains them.
-    [[nodiscard]] bool is_there() const;
+    [[nodiscard]] bool has_space() const;
     /// The warning for operators. @param cause  what could not be written
     [[nodiscard]] std::string warning(const Error& cause) const;
 

@@ -9,7 +9,7 @@
 #include <atomic>
 #include <cerrno>
 
-#include "common/ending.hpp"
+#include "common/exit_status.hpp"
 
 namespace anel {
 namespace {

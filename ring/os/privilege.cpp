@@ -136,8 +136,8 @@ struct stat owner_of(const PathWalk& folder) {
         return status;
     }
     const Descriptor anel{::openat(folder.file(), ledger_folder, O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)};
-    const bool tells = ::fstat(anel.get(), &status) == 0 && (status.st_uid != 0 || is_ledger_of_root(anel.get()));
-    return tells ? status : folder.status();
+    const bool is_decisive = ::fstat(anel.get(), &status) == 0 && (status.st_uid != 0 || is_ledger_of_root(anel.get()));
+    return is_decisive ? status : folder.status();
 }
 
 /// Another user's link may lead only to what that user owns. @param user  whose rights are to be used there

@@ -44,7 +44,7 @@ void ControlPort::receive(std::vector<Input>& inputs) {
     }
 }
 
-void ControlPort::tell_metrics(const std::string& json) {
+void ControlPort::send_metrics(const std::string& json) {
     const auto blob = Blob::copy(json);
     for (const auto& [connection, nonce] : std::exchange(metrics_asked_, {})) {
         // A status page that went away in the meantime does not matter.

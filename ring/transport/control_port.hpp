@@ -23,7 +23,7 @@ public:
     void receive(std::vector<Input>& inputs);
     /// Another node has asked for this node's metrics and waits for them.
     [[nodiscard]] bool metrics_asked() const { return !metrics_asked_.empty(); }
-    void tell_metrics(const std::string& json);
+    void send_metrics(const std::string& json);
     /// The bound port, which the system may have chosen.
     [[nodiscard]] std::uint16_t port() const { return guarded_.port(); }
 

@@ -65,7 +65,7 @@ std::string Links::bind(LinkId id, const std::string& own_host) {
         const auto port = bind_to_any_port(*link, own_host);
         if (!port) return {};
         links_[id] = std::move(link);
-        return tcp_address(own_host, *port) + " " + options_.key.shown;
+        return tcp_address(own_host, *port) + " " + options_.key.public_key;
     } catch (const zmq::error_t&) {
         return {};  // no socket is available now; the core tries again
     }

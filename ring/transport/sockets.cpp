@@ -76,7 +76,7 @@ void admit(zmq::socket_t& socket, const KeyPair& own, const char* whom) {
     if (zmq_setsockopt(socket.handle(), zap_enforce_domain, &enforced, sizeof enforced) != 0) throw zmq::error_t{};
 }
 void show_key(zmq::socket_t& socket, const NodeKeys& keys) {
-    socket.set(zmq::sockopt::curve_publickey, keys.own.shown);
+    socket.set(zmq::sockopt::curve_publickey, keys.own.public_key);
     socket.set(zmq::sockopt::curve_secretkey, keys.own.secret);
     socket.set(zmq::sockopt::curve_serverkey, keys.other);
 }

@@ -48,7 +48,7 @@ Registration Transport::registration() const {
     return {options_.incarnation,
             to_text({host, control_.port()}),
             to_text({host, clients_.port()}),
-            options_.key.shown,
+            options_.key.public_key,
             this_build().version,
             this_build().protocols};
 }

@@ -82,9 +82,9 @@ public:
     /// @return false: the client is gone, or does not read
     bool perform(const ReplyClient& action) { return clients_.reply(action.connection, action.reply); }
 
-    /// Whether another node needs this node's metrics for its status page, and waits for tell_metrics().
+    /// Whether another node needs this node's metrics for its status page, and waits for send_metrics().
     [[nodiscard]] bool metrics_asked() const { return control_.metrics_asked(); }
-    void tell_metrics(const std::string& json) { control_.tell_metrics(json); }
+    void send_metrics(const std::string& json) { control_.send_metrics(json); }
 
     /// After the sockets are closed, messages that are on their way are still sent for this long.
     void finish(std::chrono::milliseconds linger) {

@@ -133,7 +133,7 @@ void Host::live() {
     config.self = node_id_;
     node_.emplace(config, incarnation_, *history, std::mt19937_64{world_.random.number()}, clock_.read(world_.now()));
     site_.living.insert(self_);
-    site_.signed_on();
+    site_.registered();
     kernel_.sleep(1us);
     check_path_at_ = world_.now() + 1s;
     while (true) run_cycle();

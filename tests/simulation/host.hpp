@@ -35,7 +35,7 @@ public:
     /// Somebody sets the wall clock.
     void jump_wall();
     void arrive(Input input);
-    /// Another node has signed on in the register.
+    /// Another node has registered.
     void register_changed();
 
     [[nodiscard]] NodeId node_id() const { return node_id_; }

@@ -19,7 +19,7 @@ void Simulation::run_months(std::uint64_t rounds) {
         run_until(world_.now() + 100ms);
         // Clients come and go for ever; none says bye.
         for (auto& client : clients_) {
-            if (client->at_rest()) client->begin_again(fmt::format("g{}", newcomers++));
+            if (client->at_rest()) client->restart(fmt::format("g{}", newcomers++));
         }
         if (before != judge_.newest()) last_round_at = world_.now();
         if (world_.now() > last_round_at + 10s) {

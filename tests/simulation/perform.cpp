@@ -22,8 +22,8 @@ void Host::perform(Action& action) {
                        mail_.reply(reply.connection, reply.reply);
                    },
                    [&](ReadRegister&) { outcomes_.push_back(living_nodes()); },
-                   [&](Beat&) { ++site_.beats; },
-                   [&](SignOff&) { site_.living.erase(self_); },
+                   [&](SendHeartbeat&) { ++site_.beats; },
+                   [&](Deregister&) { site_.living.erase(self_); },
                    [&](MakeDurable& make) {
                        // What a log has decided is on the disks of most of its servers.
                        if (site_.has_log()) outcomes_.push_back(BecameDurable{make.round});
@@ -47,7 +47,7 @@ LivingNodes Host::living_nodes() const {
 void Host::perform_send(const SendControl& send) {
     const auto* notice = std::get_if<DurableNotice>(&send.message);
     if (notice != nullptr && is_judged()) judge_.vouched(node_id_, notice->round);
-    if (std::holds_alternative<ViewTold>(send.message)) world_.count("views told");
+    if (std::holds_alternative<NewView>(send.message)) world_.count("views told");
     network_.send_control(node_id_, incarnation_, send.to, send.message);
 }
 

@@ -34,7 +34,7 @@ Simulation::Simulation(std::uint64_t seed, const Plan& plan, std::function<void(
             processes->push_back(std::make_unique<Host>(site_, process, network_, mail_));
         }
     }
-    site_.signed_on = [this] {
+    site_.registered = [this] {
         for (auto* processes : {&hosts_, &seconds_}) {
             for (const auto& host : *processes) host->register_changed();
         }

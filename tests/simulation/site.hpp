@@ -29,7 +29,7 @@ struct Site {
 
     // The register of nodes.
     std::set<Process> living{};
-    std::function<void()> signed_on{};
+    std::function<void()> registered{};
     std::uint64_t beats = 0;
 
     bool reader_has_name = false;

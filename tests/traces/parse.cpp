@@ -125,7 +125,7 @@ Control control_of(const Term& term) {
     if (kind == "answer") return Answer{{term.number("call")}, highest, term.text("link")};
     if (kind == "ring_works") return RingWorks{epoch, {term.number("coordinator")}};
     if (kind == "join") return Join{highest};
-    if (kind == "view") return ViewTold{view_of(term.at("view"))};
+    if (kind == "view") return NewView{view_of(term.at("view"))};
     if (kind == "ready") return Ready{epoch};
     if (kind == "suspect") return Suspect{epoch, reason_named(term.text("reason")), {term.number("about")}};
     if (kind == "wake") {

@@ -70,8 +70,8 @@ Term term_of(const Action& action) {
                 return Term{"reply"}("to", term_of(reply.connection))("reply", term_of(reply.reply));
             },
             [](const ReadRegister&) { return Term{"read_register"}; },
-            [](const Beat&) { return Term{"beat"}; },
-            [](const SignOff&) { return Term{"sign_off"}; },
+            [](const SendHeartbeat&) { return Term{"beat"}; },
+            [](const Deregister&) { return Term{"sign_off"}; },
             [](const AskGrant& ask) { return Term{"ask_grant"}("highest", ask.highest_named)("applied", ask.applied); },
             [](const CatchUp& catch_up) { return Term{"catch_up"}("applied", catch_up.applied); },
             [](const DecideRound& decide) {

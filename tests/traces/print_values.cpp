@@ -183,7 +183,7 @@ Term term_of(const Control& message) {
                 return Term{"ring_works"}("epoch", works.epoch)("coordinator", works.coordinator);
             },
             [](const Join& join) { return Term{"join"}("highest", join.highest); },
-            [](const ViewTold& told) { return Term{"view"}("view", term_of(told.view)); },
+            [](const NewView& told) { return Term{"view"}("view", term_of(told.view)); },
             [](const Ready& ready) { return Term{"ready"}("epoch", ready.epoch); },
             [](const Suspect& suspect) {
                 return Term{"suspect"}("epoch", suspect.epoch)("reason", Term{std::string{name_of(suspect.reason)}})(

@@ -49,12 +49,13 @@ void Clients::add_copies(Wake& wake) const {
 void Clients::bid_round_closed(bool disk_full) {
     // They leave the queue first, because a refusal removes the client's later batches from it.
     queue_.take_bid(closed_bid_);
-    std::set<const NodeClient*> told;
+    std::set<const NodeClient*> notified;
     for (const auto& pending : closed_bid_) {
         if (answer_if_decided(pending)) continue;
         const bool of_present_session = pending.session_epoch == pending.client->session_epoch;
         if (pending.kind == Pending::Kind::hello) hellos_.refuse_untaken(pending, disk_full);
-        else if (of_present_session && told.insert(pending.client).second) pushes_.refuse_untaken(pending, disk_full);
+        else if (of_present_session && notified.insert(pending.client).second)
+            pushes_.refuse_untaken(pending, disk_full);
     }
     closed_bid_.clear();
     serve_own_client();
@@ -131,11 +132,11 @@ void Clients::refuse_all(RejectCode code, std::string why) {
                !pending.was_bid;
     });
     own_client_.give_up(unbid == waiting.end() ? std::nullopt : std::optional{unbid->first}, code, why);
-    std::set<const NodeClient*> told;
+    std::set<const NodeClient*> notified;
     for (const auto& pending : waiting) {
         auto& client = *pending.client;
         if (pending.kind == Pending::Kind::hello) client.greeting = NodeClient::Greeting::none;
-        if (!told.insert(&client).second) continue;
+        if (!notified.insert(&client).second) continue;
         pushes_.start_over(client);
         answers_.reject(client, pending.first, code, why);
     }

@@ -163,7 +163,7 @@ void Calling::link_bound(LinkId link, const std::string& address) {
         answer(*offer);
     } else if (phase_ == Phase::calling) {
         for (const auto node : living_) {
-            if (node != context_.config.self) context_.tell(node, Call{call_, context_.highest, disk_full_});
+            if (node != context_.config.self) context_.send(node, Call{call_, context_.highest, disk_full_});
         }
         if (all_answered()) ask_for_epoch();
     }
@@ -171,7 +171,7 @@ void Calling::link_bound(LinkId link, const std::string& address) {
 
 /// Tells the candidate where this node's predecessor may connect, and gives it time before this node calls itself.
 void Calling::answer(const Offer& offer) {
-    context_.tell(offer.candidate, Answer{offer.call, context_.highest, offer.address});
+    context_.send(offer.candidate, Answer{offer.call, context_.highest, offer.address});
     again(context_.adapted(&Timing::answer_backoff));
 }
 
@@ -193,7 +193,7 @@ void Calling::answer_came_late(NodeId from) {
     late_.insert(from);
     if (late_.size() < 2 || 2 * late_.size() < living_.size()) return;
     late_.clear();
-    context_.was_too_hasty();
+    context_.note_false_suspicion();
 }
 
 bool Calling::all_answered() const {

@@ -73,7 +73,7 @@ void Membership::call_arrived(NodeId from, Incarnation incarnation, const Call& 
         if (left_it || call.highest > view_->epoch) {
             seek();
         } else if (stage_ == Stage::entering || token_handler_.token_is_alive()) {
-            tell_ring_works(from);
+            send_ring_works(from);
             return;
         } else {
             callers_.insert(from);  // answered when the holder of the token gives a sign of life
@@ -108,7 +108,7 @@ void Membership::ring_works_arrived(NodeId from, Incarnation incarnation, const 
         view_->has(from, incarnation)) {
         // This node has left that very epoch, and the members have not heard so. They still count it as a member, so
         // they would answer a `join` with the same message for ever. It tells them that the epoch has to end.
-        tell_members(Suspect{view_->epoch, SuspectReason::join, context_.config.self});
+        send_to_members(Suspect{view_->epoch, SuspectReason::join, context_.config.self});
     } else if (!excluded(works.coordinator)) {  // this node would not answer the call of an excluded coordinator
         // After a `join` the ring is stopped until this node has read what was decided without it. So it reads
         // most of that first, and then asks in ask_to_join().
@@ -119,7 +119,7 @@ void Membership::ring_works_arrived(NodeId from, Incarnation incarnation, const 
 
 void Membership::ask_to_join() {
     const auto coordinator = std::exchange(coordinator_to_join_, std::nullopt);
-    if (coordinator) context_.tell(*coordinator, Join{context_.highest});
+    if (coordinator) context_.send(*coordinator, Join{context_.highest});
 }
 
 // --- entering ------------------------------------------------------------------------------------
@@ -148,7 +148,7 @@ void Membership::learn_from_ending(const View& next) {
     const auto ending = std::exchange(ending_, {});
     if (!ending.was_brief || (ending.had_token && !ending.was_silent)) brief_epochs_ = 0;
     else if (ending.was_silent && !ending.link_failed) ++brief_epochs_;
-    if (ending.was_silent && (nobody_is_gone(*view_, next) || brief_epochs_ > 1)) context_.was_too_hasty();
+    if (ending.was_silent && (nobody_is_gone(*view_, next) || brief_epochs_ > 1)) context_.note_false_suspicion();
 }
 
 /// The ledger has granted an epoch to this node, which coordinates it. Nobody uses the epoch if this node was slow
@@ -202,7 +202,7 @@ void Membership::send_link_hello() {
 
 void Membership::send_views() {
     for (const auto& known : view_->members) {
-        if (known.id != context_.config.self && !ready_.contains(known.id)) context_.tell(known.id, ViewTold{*view_});
+        if (known.id != context_.config.self && !ready_.contains(known.id)) context_.send(known.id, NewView{*view_});
     }
 }
 
@@ -219,7 +219,7 @@ void Membership::link_hello_arrived(LinkId link, const LinkHello& hello) {
 void Membership::link_welcome_arrived(LinkId link, const LinkWelcome& welcome) {
     if (late_link_ && link == late_link_->link) {
         // The link works, and this node did not wait long enough.
-        context_.was_too_hasty();
+        context_.note_false_suspicion();
         excluded_.link_works(late_link_->successor);
         context_.act(CloseLink{link});
         late_link_.reset();
@@ -236,7 +236,7 @@ void Membership::ready_if_linked() {
         ready_.insert(context_.config.self);
         start_if_all_ready();
     } else {
-        context_.tell(view_->coordinator, Ready{view_->epoch});
+        context_.send(view_->coordinator, Ready{view_->epoch});
     }
 }
 
@@ -266,13 +266,13 @@ void Membership::token_came() {
 /// They may also be idle in an older epoch, unaware that it is over. So the coordinator sends them RingWorks regularly.
 void Membership::check_missing() {
     const auto now = context_.now.steady;
-    const bool tell = now >= tell_missing_at_;
-    if (tell) tell_missing_at_ = now + context_.config.timing.no_ring_after;
+    const bool is_notice_due = now >= notify_missing_at_;
+    if (is_notice_due) notify_missing_at_ = now + context_.config.timing.no_ring_after;
     bool all_here = true;
     for (const auto node : calling_.living()) {
         if (view_->find(node)) continue;
         all_here = false;
-        if (tell && !excluded(node)) tell_ring_works(node);
+        if (is_notice_due && !excluded(node)) send_ring_works(node);
     }
     if (all_here) beat_at_.reset();
     else if (!beat_at_) beat_at_ = now;
@@ -311,7 +311,7 @@ void Membership::start_overdue() {
 void Membership::suspect(const Suspicion& suspicion) {
     if (!in_epoch()) return;
     const Suspect message{view_->epoch, suspicion.reason, suspicion.about};
-    tell_members(message);
+    send_to_members(message);
     record(message);
     seek();
 }
@@ -319,7 +319,7 @@ void Membership::suspect(const Suspicion& suspicion) {
 void Membership::suspect_arrived(NodeId from, Incarnation incarnation, const Suspect& suspect) {
     if (!view_) return;
     if (suspect.epoch < view_->epoch && in_epoch()) {
-        tell_ring_works(from);
+        send_ring_works(from);
         return;
     }
     if (suspect.epoch != view_->epoch || !view_->has(from, incarnation)) return;
@@ -357,7 +357,7 @@ void Membership::link_dropped(LinkId link) {
         suspect({SuspectReason::link_dropped, successor().id});
     } else if (is_outbound(link) && !accuse_successor()) {
         outbound_failed_ = true;
-        tell_members(Join{view_->epoch});  // if the others have left this epoch, their answers name the new one
+        send_to_members(Join{view_->epoch});  // if the others have left this epoch, their answers name the new one
     }
 }
 
@@ -365,7 +365,7 @@ void Membership::join_arrived(NodeId from, Incarnation incarnation) {
     if (stage_ != Stage::operational || excluded(from)) return;
     if (!coordinates() || view_->has(from, incarnation)) {
         // This node does not admit anybody, or the sender is a member already: it was asleep, or this message is old.
-        tell_ring_works(from);
+        send_ring_works(from);
         return;
     }
     calling_.heard_of(from);
@@ -384,7 +384,7 @@ void Membership::admit(NodeId joiner) {
 
 void Membership::answer_callers() {
     if (!in_epoch()) return;
-    for (const auto caller : std::exchange(callers_, {})) tell_ring_works(caller);
+    for (const auto caller : std::exchange(callers_, {})) send_ring_works(caller);
 }
 
 /// Deadlines have passed while this process did not run, and that is not the fault of others. So it blames nobody, and
@@ -392,7 +392,7 @@ void Membership::answer_callers() {
 void Membership::was_asleep() {
     if (in_epoch()) {
         since_ = context_.now.steady;
-        tell_members(Join{view_->epoch});
+        send_to_members(Join{view_->epoch});
     } else if (phase() == Phase::seeking || phase() == Phase::calling) {
         calling_.ring_lives();
         calling_.again(context_.adapted(&Timing::call_stagger));
@@ -400,8 +400,8 @@ void Membership::was_asleep() {
 }
 
 void Membership::leave() {
-    context_.act(SignOff{});
-    if (in_epoch()) tell_members(Suspect{view_->epoch, SuspectReason::leave, context_.config.self});
+    context_.act(Deregister{});
+    if (in_epoch()) send_to_members(Suspect{view_->epoch, SuspectReason::leave, context_.config.self});
     stage_ = Stage::stopped;
 }
 
@@ -426,7 +426,7 @@ void Membership::ticked() {
                 admit(joiner_);
             } else if (beat_at_ && now >= *beat_at_) {
                 beat_at_ = now + context_.config.timing.ring_beat;
-                context_.act(Beat{});
+                context_.act(SendHeartbeat{});
                 context_.act(ReadRegister{});
                 may_be_over_ = true;
             }
@@ -454,9 +454,9 @@ std::optional<Instant> Membership::next_wakeup() const {
     return soonest;
 }
 
-void Membership::tell_members(const Control& message) {
+void Membership::send_to_members(const Control& message) {
     for (const auto& known : view_->members) {
-        if (known.id != context_.config.self) context_.tell(known.id, message);
+        if (known.id != context_.config.self) context_.send(known.id, message);
     }
 }
 

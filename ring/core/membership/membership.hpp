@@ -66,7 +66,7 @@ public:
     void token_came();
     /// The token is known to be alive. Nodes that called while that was not clear are told that this ring works.
     void answer_callers();
-    /// True once after each Beat: nodes outside this ring may have a newer epoch, so see whether the segment is sealed.
+    /// True once after each SendHeartbeat: nodes outside this ring may have a newer epoch, so see whether the segment is sealed.
     [[nodiscard]] bool take_seal_check() { return std::exchange(may_be_over_, false); }
     /// This process did not run for a while.
     void was_asleep();
@@ -111,8 +111,8 @@ private:
     [[nodiscard]] bool accuse_successor();
     void leave_out(NodeId node);
     void start_overdue();
-    void tell_members(const Control& message);
-    void tell_ring_works(NodeId node) { context_.tell(node, RingWorks{view_->epoch, view_->coordinator}); }
+    void send_to_members(const Control& message);
+    void send_ring_works(NodeId node) { context_.send(node, RingWorks{view_->epoch, view_->coordinator}); }
     void send_link_hello();
     void send_views();
     [[nodiscard]] bool excluded(NodeId node) const { return excluded_.has(node, context_.now.steady); }
@@ -156,7 +156,7 @@ private:
     Instant repeat_at_;                ///< when to send link hello, ready and view again
     std::optional<Instant> admit_at_;  ///< when this coordinator ends the epoch to let `joiner_` in
     NodeId joiner_;                    ///< the first that asked. Others may have done so since
-    Instant tell_missing_at_;          ///< when to send RingWorks again to living nodes outside this ring
+    Instant notify_missing_at_;        ///< when to send RingWorks again to living nodes outside this ring
     bool may_be_over_ = false;
     std::optional<Instant> beat_at_;  ///< some living nodes are not in this ring: when to write the next beat
     std::set<NodeId> callers_;        ///< nodes that called while it was not clear whether the token is alive

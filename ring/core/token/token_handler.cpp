@@ -49,7 +49,7 @@ void TokenHandler::end() {
     lone_bidder_.reset();
     suspicion_.reset();
     undurable_.clear();
-    told_.clear();
+    results_sent_.clear();
 }
 
 void TokenHandler::start() {
@@ -443,7 +443,7 @@ void TokenHandler::wake_arrived(NodeId from, const Wake& wake) {
     gathering_.request_came();
     if (!held_) return;
     // A member whose wake held all its work needs no WakeAck, because it soon gets a DurableNotice.
-    if (stays_here() && !wake.all && !context_.may_be_cut_off()) context_.tell(from, WakeAck{view_.epoch});
+    if (stays_here() && !wake.all && !context_.may_be_cut_off()) context_.send(from, WakeAck{view_.epoch});
 }
 
 void TokenHandler::act_on_work() {
@@ -493,7 +493,7 @@ void TokenHandler::became_durable(Round round) {
     }
     for (const auto& member : view_.members) {
         if (member.id != context_.config.self && (waiting & bit_of(member.id)) != 0) {
-            context_.tell(member.id, DurableNotice{round, view_.epoch, results_for(member.id)});
+            context_.send(member.id, DurableNotice{round, view_.epoch, results_for(member.id)});
         }
     }
 }
@@ -503,24 +503,24 @@ void TokenHandler::became_durable(Round round) {
 std::vector<RoundResult> TokenHandler::results_for(NodeId member) {
     std::vector<RoundResult> results;
     if (!held_) return results;
-    auto& told = told_[member];
+    auto& sent = results_sent_[member];
     std::size_t weight = 0;
     for (const auto& closed : held_->closed) {
-        if (!closed.result || closed.result->round <= told.round) continue;
-        auto rest = rest_after(told, *closed.result);
+        if (!closed.result || closed.result->round <= sent.round) continue;
+        auto rest = rest_after(sent, *closed.result);
         weight += weight_of(rest);
         if (weight > notice_weight_max) {
             reported_.needs_token(member);
             break;
         }
-        told.round = rest.round;
-        told.sequence = Sequence{rest.first.value + rest.count - 1};
+        sent.round = rest.round;
+        sent.sequence = Sequence{rest.first.value + rest.count - 1};
         results.push_back(std::move(rest));
     }
     return results;
 }
 
-void TokenHandler::results_told(NodeId holder, std::vector<RoundResult> results) {
+void TokenHandler::results_arrived(NodeId holder, std::vector<RoundResult> results) {
     if (held_ || results.empty() || results.back().round <= context_.tip.round) return;
     for (auto& result : results) {
         if (result.round <= context_.tip.round) continue;

@@ -38,7 +38,7 @@ struct Suspicion {
 ///    opens the next round. So one lap delivers the result and gathers the next bids.
 /// 5. If no other member had a bid on the token, node 0 holds it: hold_here(). The others have voted "none", and those
 ///    votes count for its next rounds, too. A member that gets work sends a copy to node 0, and gets the result from
-///    it: wake_arrived(), became_durable(), results_told().
+///    it: wake_arrived(), became_durable(), results_arrived().
 ///
 /// With `linger`, a token that rests stays for that long when work comes, and then one lap gathers all work.
 ///
@@ -82,7 +82,7 @@ public:
     /// This node's own sync has reached `round`: tells the members that have messages in the rounds up to there.
     void became_durable(Round round);
     /// The holder has sent the results of rounds that it decided while it held the token.
-    void results_told(NodeId holder, std::vector<RoundResult> results);
+    void results_arrived(NodeId holder, std::vector<RoundResult> results);
 
     /// The reason why the epoch has to end, if one was found since the last call.
     [[nodiscard]] std::optional<Suspicion> take_suspicion() { return std::exchange(suspicion_, std::nullopt); }
@@ -201,8 +201,8 @@ private:
     std::uint64_t segment_bytes_ = 0;
     std::uint64_t checkpoint_bytes_ = 0;
     std::uint64_t checkpoint_rounds_ = 0;
-    bool file_rotated_ = false;   ///< this node began a new output.txt, and no checkpoint covers the rotated file yet
-    std::map<NodeId, Tip> told_;  ///< how far a member was told results without the token
+    bool file_rotated_ = false;  ///< this node began a new output.txt, and no checkpoint covers the rotated file yet
+    std::map<NodeId, Tip> results_sent_;  ///< how far a member was told results without the token
     std::optional<Suspicion> suspicion_;
 };
 

@@ -29,7 +29,7 @@ void TokenWait::wait_if_needed() {
         return;
     }
     wake_at_ = context_.after(&Timing::wake_resend);
-    if (presumed_holder_ != context_.config.self) context_.tell(presumed_holder_, wake());
+    if (presumed_holder_ != context_.config.self) context_.send(presumed_holder_, wake());
 }
 
 void TokenWait::probe() {
@@ -60,7 +60,7 @@ bool TokenWait::ticked() {
         auto message = wake();
         message.all = false;  // the answer to the last wake may be lost, so this one asks for the token itself
         for (const auto& member : view_.members) {
-            if (member.id != context_.config.self) context_.tell(member.id, message);
+            if (member.id != context_.config.self) context_.send(member.id, message);
         }
     }
     return true;

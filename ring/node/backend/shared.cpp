@@ -97,7 +97,7 @@ Result<RegisterFiles> register_in_folder(const Settings& settings, const std::st
     }
     auto files = ANEL_TRY(RegisterFiles::open(settings.data));
     ANEL_TRY(files.take_id(std::nullopt));
-    ANEL_TRY(files.sign_on(at));
+    ANEL_TRY(files.register_node(at));
     return files;
 }
 

@@ -122,12 +122,12 @@ Result<void> copy_output(FileSystem& files, const Moment& moment, const LedgerVi
             return output.read(into, one.base + at);
         };
         const std::uint64_t bytes = (last ? moment.end.output_end : output.end_of(one.number)) - one.base;
-        const bool is_there = last || (!ANEL_TRY(output.is_removed(one)) && ANEL_TRY(output.size_of(one)));
-        if (const auto archive = is_there && !last ? output.archive_of(one) : std::nullopt) {
+        const bool exists = last || (!ANEL_TRY(output.is_removed(one)) && ANEL_TRY(output.size_of(one)));
+        if (const auto archive = exists && !last ? output.archive_of(one) : std::nullopt) {
             const RightsFor writing{to.path};
             ANEL_TRY(copy_whole(files, *archive, to.data.get(), archive_name(one.number)));
             progress("copying", done += bytes, total);
-        } else if (is_there) {
+        } else if (exists) {
             const auto name = last ? output_name : rotated_name(one.number);
             const auto rights = rights_of(from.folders.data.get(), last ? output_name : output.name_of(one));
             const RightsFor writing{to.path};

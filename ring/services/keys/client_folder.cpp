@@ -18,14 +18,14 @@ constexpr auto comes_or_goes = IN_CREATE | IN_CLOSE_WRITE | IN_MOVE | IN_DELETE 
 Result<KeyPair> own_pair(FileSystem& files, const Folders& folders) {
     auto fresh = new_key_pair();
     if (!fresh) return fresh;
-    return server_certificate(files, folders, {fresh->shown, fresh->secret, {}}).map([](const Certificate& pair) {
+    return server_certificate(files, folders, {fresh->public_key, fresh->secret, {}}).map([](const Certificate& pair) {
         return KeyPair{pair.public_key, pair.secret_key};
     });
 }
 
 Result<std::string> status_key(FileSystem& files, const Folders& folders) {
     const auto fresh = ANEL_TRY(new_key_pair());
-    return ANEL_TRY(status_certificate(files, folders, {fresh.shown, fresh.secret, {}})).public_key;
+    return ANEL_TRY(status_certificate(files, folders, {fresh.public_key, fresh.secret, {}})).public_key;
 }
 
 }  // namespace

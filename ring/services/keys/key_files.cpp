@@ -198,29 +198,29 @@ Result<std::string> page_token(FileSystem& files, const std::filesystem::path& d
 Result<bool> keys_are_needed(const Folders& folders) {
     if (!ANEL_TRY(open_clients(folders)).valid()) return false;
     // The nodes' key pair is made with the first key of a client, so it shows that there has been one.
-    return !ANEL_TRY(clients_let_in(folders)).empty() || ANEL_TRY(is_named(folders.anel.get(), server_secret)) ||
+    return !ANEL_TRY(clients_with_keys(folders)).empty() || ANEL_TRY(is_named(folders.anel.get(), server_secret)) ||
            ANEL_TRY(is_named(folders.anel.get(), server_public));
 }
 
-Result<void> let_everybody_in(FileSystem& files, const Folders& folders) {
+Result<void> disable_auth(FileSystem& files, const Folders& folders) {
     remove_abandoned(files, ANEL_TRY(open_clients(folders)).get(), "key");
     if (::unlinkat(folders.anel.get(), clients_folder, AT_REMOVEDIR) != 0)
         return io_failure("open the ring to everybody by removing .anel/clients", errno);
     return fsync_folder(files, folders.anel.get(), ".anel");
 }
 
-Result<std::vector<std::string>> clients_let_in(const Folders& folders) {
+Result<std::vector<std::string>> clients_with_keys(const Folders& folders) {
     return key_names_in(folders.anel.get(), clients_folder, ".anel/clients");
 }
 
 Result<std::vector<ClientFile>> client_files(const Folders& folders) {
-    return with_secret_clients(folders.path / ledger_folder / clients_folder, ANEL_TRY(clients_let_in(folders)));
+    return with_secret_clients(folders.path / ledger_folder / clients_folder, ANEL_TRY(clients_with_keys(folders)));
 }
 
 Result<std::vector<ClientFile>> secret_client_files() { return with_secret_clients({}, {}); }
 
-Result<bool> let_in(FileSystem& files, const Folders& folders, const std::string& name,
-                    const Certificate& certificate) {
+Result<bool> add_key(FileSystem& files, const Folders& folders, const std::string& name,
+                     const Certificate& certificate) {
     const int anel = folders.anel.get();
     const auto write_into = [&](const std::string& folder_name) -> Result<bool> {
         const auto folder = ANEL_TRY(make_folder(files, folders, anel, folder_name.c_str()));
@@ -239,7 +239,7 @@ Result<bool> let_in(FileSystem& files, const Folders& folders, const std::string
     return written ? write_into(clients_folder) : written;  // another first key may have been quicker
 }
 
-Result<bool> shut_out(FileSystem& files, const Folders& folders, const std::string& name) {
+Result<bool> revoke_key(FileSystem& files, const Folders& folders, const std::string& name) {
     const auto folder = ANEL_TRY(open_clients(folders));
     if (!folder.valid()) return false;
     if (files.unlink(folder.get(), file_of(name).c_str()) != 0) {
@@ -254,7 +254,7 @@ Result<void> copy_keys(FileSystem& files, const Folders& from, const Folders& to
     for (const auto* name : {server_secret, server_public, page_secret}) {
         ANEL_TRY(copy_key(files, from.anel.get(), to, to.anel.get(), name));
     }
-    const auto names = ANEL_TRY(clients_let_in(from));
+    const auto names = ANEL_TRY(clients_with_keys(from));
     const auto old = ANEL_TRY(open_clients(from));
     if (!old.valid()) return {};
     const auto fresh =

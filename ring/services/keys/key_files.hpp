@@ -67,9 +67,9 @@ inline constexpr const char* nobody_has_a_key =
 /// empty again: deleting the file of the last client must not let everybody in.
 [[nodiscard]] Result<bool> keys_are_needed(const Folders& folders);
 /// Removes `.anel/clients`, which must be empty, so that the ring serves everybody.
-[[nodiscard]] Result<void> let_everybody_in(FileSystem& files, const Folders& folders);
+[[nodiscard]] Result<void> disable_auth(FileSystem& files, const Folders& folders);
 /// The names of the clients in `.anel/clients`, in order.
-[[nodiscard]] Result<std::vector<std::string>> clients_let_in(const Folders& folders);
+[[nodiscard]] Result<std::vector<std::string>> clients_with_keys(const Folders& folders);
 struct ClientFile {
     std::string name;  ///< of its client
     std::filesystem::path path;
@@ -82,10 +82,10 @@ struct ClientFile {
 /// Only those among the secrets.
 [[nodiscard]] Result<std::vector<ClientFile>> secret_client_files();
 /// False: a client with this name is already let in.
-[[nodiscard]] Result<bool> let_in(FileSystem& files, const Folders& folders, const std::string& name,
-                                  const Certificate& certificate);
+[[nodiscard]] Result<bool> add_key(FileSystem& files, const Folders& folders, const std::string& name,
+                                   const Certificate& certificate);
 /// False: there is no client with this name.
-[[nodiscard]] Result<bool> shut_out(FileSystem& files, const Folders& folders, const std::string& name);
+[[nodiscard]] Result<bool> revoke_key(FileSystem& files, const Folders& folders, const std::string& name);
 
 /// Copies all keys into another `.anel`, which has none.
 [[nodiscard]] Result<void> copy_keys(FileSystem& files, const Folders& from, const Folders& to);

@@ -49,9 +49,9 @@ Result<std::vector<std::string>> show_keys(FileSystem& files, const Folders& fol
         ANEL_TRY(replace_key_file(files, anel, server_public, text_of({.public_key = set.server()})));
         if (!ANEL_TRY(is_named(anel, clients_folder))) ANEL_TRY(make_folder(files, folders, anel, clients_folder));
     }
-    const auto there = ANEL_TRY(clients_let_in(folders));
+    const auto there = ANEL_TRY(clients_with_keys(folders));
     for (const auto& name : there) {
-        if (set.key_of(name).empty() && ANEL_TRY(shut_out(files, folders, name))) changed.push_back(name);
+        if (set.key_of(name).empty() && ANEL_TRY(revoke_key(files, folders, name))) changed.push_back(name);
     }
     const auto clients = ANEL_TRY(open_if_there(anel, clients_folder, ".anel/clients"));
     for (const auto& [key, entry] : set.entries) {
@@ -59,7 +59,7 @@ Result<std::vector<std::string>> show_keys(FileSystem& files, const Folders& fol
         const auto text = text_of(certificate_of(key, entry));
         if (ANEL_TRY(replace_key_file(files, clients.get(), entry.name + ".key", text))) changed.push_back(entry.name);
     }
-    if (!set.is_closed() && clients.valid()) ANEL_TRY(let_everybody_in(files, folders));
+    if (!set.is_closed() && clients.valid()) ANEL_TRY(disable_auth(files, folders));
     return changed;
 }
 
@@ -104,9 +104,9 @@ Result<KeyPair> read_ring_pair(const Folders& folders, const std::string& server
         return failure(pair.error().code, fmt::format("it lacks the ring's secret key ({})", pair.error().message()),
                        hint);
     }
-    std::array<char, 41> shown{};
-    if (!pair->secret_key.empty() && zmq_curve_public(shown.data(), pair->secret_key.c_str()) == 0 &&
-        shown.data() == server) {
+    std::array<char, 41> derived{};
+    if (!pair->secret_key.empty() && zmq_curve_public(derived.data(), pair->secret_key.c_str()) == 0 &&
+        derived.data() == server) {
         return KeyPair{server, pair->secret_key};
     }
     return failure(ErrorCode::bad_configuration, fmt::format("{} is not the ring's secret key", path.string()), hint);

@@ -26,7 +26,7 @@ constexpr std::chrono::seconds start_quietly_for{2};
 template <class Find>
 Result<std::string> public_key_by(Find find, FileSystem& files, const Folders& folders) {
     const auto fresh = ANEL_TRY(new_key_pair());
-    return ANEL_TRY(find(files, folders, Certificate{fresh.shown, fresh.secret, {}})).public_key;
+    return ANEL_TRY(find(files, folders, Certificate{fresh.public_key, fresh.secret, {}})).public_key;
 }
 
 /// The number of a folder's line. A node that starts again there replaces its line, so nobody waits for the old one.
@@ -97,8 +97,9 @@ Result<void> KeySync::read_folder() {
         return {};
     }
     if (!ANEL_TRY(keys_are_needed(folders_))) return {};
-    const auto shown = read_certificate(folders_.path / ledger_folder / server_public);
-    const auto server = shown ? shown->public_key : ANEL_TRY(public_key_by(server_certificate, files_, folders_));
+    const auto published = read_certificate(folders_.path / ledger_folder / server_public);
+    const auto server =
+        published ? published->public_key : ANEL_TRY(public_key_by(server_certificate, files_, folders_));
     brought_.entries[server] = {std::string{closing_entry}, server};
     const auto clients = ANEL_TRY(client_files(folders_));
     for (const auto& file : clients) {
@@ -177,7 +178,7 @@ void KeySync::add_changes(SharedKeys& keys, const std::map<std::string, KeySet>&
     // Keys among the secrets stay with their machine, but they close the whole ring.
     const auto server = public_key_by(server_certificate, files_, folders_);
     if (const auto fresh = new_key_pair(); fresh && server)
-        keys.set.entries[fresh->shown] = {std::string{closing_entry}, *server};
+        keys.set.entries[fresh->public_key] = {std::string{closing_entry}, *server};
 }
 
 /// A node that writes reports the newest version. So one that has lagged for as long as keys hold has not
@@ -199,7 +200,7 @@ void KeySync::drop_silent_nodes(SharedKeys& keys) {
 
 KeyHolder KeySync::own_line(const SharedKeys& keys) {
     KeyHolder own{options_.self.value, keys.version};
-    if (pair_ && pair_->shown != keys.set.server()) pair_.reset();
+    if (pair_ && pair_->public_key != keys.set.server()) pair_.reset();
     if (keys.set.is_closed()) {
         own.status_key = public_key_by(status_certificate, files_, folders_).value_or("");
         auto pair = read_ring_pair(folders_, keys.set.server());

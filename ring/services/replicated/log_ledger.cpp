@@ -236,14 +236,14 @@ Result<bool> LogLedger::try_append(Lock& lock, std::size_t count,
     return there > 0;
 }
 
-void LogLedger::read_on(Lock& lock, std::uint64_t before, unsigned& in_vain) {
-    const auto again = std::min(again_after * (1 << std::min(in_vain, 4U)), again_at_most);
+void LogLedger::read_on(Lock& lock, std::uint64_t before, unsigned& failed_attempts) {
+    const auto again = std::min(again_after * (1 << std::min(failed_attempts, 4U)), again_at_most);
     if (moved_.wait_for(lock, again, [&] { return position_ > before || !check(); })) {
-        in_vain = 0;
+        failed_attempts = 0;
         return;
     }
     sure_at_.reset();
-    if (++in_vain % tries_before_barrier == 0) append_barrier(lock);
+    if (++failed_attempts % tries_before_barrier == 0) append_barrier(lock);
 }
 
 std::optional<std::uint64_t> LogLedger::append_barrier(Lock& lock) {
@@ -267,7 +267,7 @@ Result<void> LogLedger::commit(SegmentNumber segment, RoundRecord&& record) {
     // The token may have been faster than the log.
     moved_.wait(lock, [&] { return copy_.end().round.next() >= round || is_fenced() || !check(); });
     std::optional<RoundParts> parts;
-    unsigned in_vain = 0;
+    unsigned failed_attempts = 0;
     while (true) {
         ANEL_TRY(check());
         if (is_fenced()) return failure(ErrorCode::fenced, "another node was granted an epoch");
@@ -296,14 +296,14 @@ Result<void> LogLedger::commit(SegmentNumber segment, RoundRecord&& record) {
             // the way of the next row of parts as the barrier was, and so on. So the missing ones go one by one.
             went_on = ANEL_TRY(try_append(lock, parts->entry(next_part_, link_)));
         }
-        if (!went_on) read_on(lock, before, in_vain);
+        if (!went_on) read_on(lock, before, failed_attempts);
     }
 }
 
 Result<Grant> LogLedger::grant(Epoch highest_named) {
     Lock lock{mutex_};
     const auto writer = env().random();
-    unsigned in_vain = 0;
+    unsigned failed_attempts = 0;
     while (true) {
         ANEL_TRY(check());
         if (writer_ == writer) return Grant{.epoch = epoch_, .segment = {granted_}};
@@ -315,7 +315,7 @@ Result<Grant> LogLedger::grant(Epoch highest_named) {
         grant.writer = writer;
         const auto before = position_;
         if (ANEL_TRY(try_append(lock, encode(grant)))) continue;
-        read_on(lock, before, in_vain);
+        read_on(lock, before, failed_attempts);
     }
 }
 

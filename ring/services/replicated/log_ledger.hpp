@@ -76,8 +76,8 @@ private:
     [[nodiscard]] Result<bool> try_append(Lock& lock, std::size_t count,
                                           const std::function<Blob(std::size_t, const LogLink&)>& entry_after);
     /// Waits until more than `before` was read, or an append is due again.
-    /// @param in_vain  counts the waits in a row in which nothing was read
-    void read_on(Lock& lock, std::uint64_t before, unsigned& in_vain);
+    /// @param failed_attempts  counts the waits in a row in which nothing was read
+    void read_on(Lock& lock, std::uint64_t before, unsigned& failed_attempts);
     /// Appends a barrier wherever the log ends, and fails the ledger if that is before what was read here.
     /// @return its position; none: no answer came
     std::optional<std::uint64_t> append_barrier(Lock& lock);

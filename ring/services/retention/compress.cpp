@@ -22,9 +22,9 @@
 namespace anel {
 namespace {
 
-/// A file that failed waits this many times as long as the attempt took, and at least `put_off_min`.
-constexpr int put_off_factor = 50;
-constexpr std::chrono::seconds put_off_min{2};
+/// A file that failed waits this many times as long as the attempt took, and at least `backoff_min`.
+constexpr int backoff_factor = 50;
+constexpr std::chrono::seconds backoff_min{2};
 
 /// One attempt to compress one file. Its steps fail with `fenced` if there is nothing to do here any more.
 class Compression {
@@ -226,27 +226,27 @@ Result<std::set<std::uint64_t, std::greater<>>> list_plain_files(FileSystem& fil
 
 }  // namespace
 
-Result<CompressReport> compress_rotated(FileSystem& files, const std::filesystem::path& folder, PutOff& put_off,
+Result<CompressReport> compress_rotated(FileSystem& files, const std::filesystem::path& folder, Backoff& backoff,
                                         const std::function<bool()>& go_on) {
     const auto folders = ANEL_TRY(open_folder_to_read(folder));
     const auto plain = ANEL_TRY(list_plain_files(files, folders.data.get()));
-    std::erase_if(put_off, [&](const auto& one) { return !plain.contains(one.first) || one.second <= env().now(); });
+    std::erase_if(backoff, [&](const auto& one) { return !plain.contains(one.first) || one.second <= env().now(); });
     CompressReport report;
-    if (plain.size() == put_off.size()) return report;
+    if (plain.size() == backoff.size()) return report;
     const auto ledger = ANEL_TRY(open_to_read(files, folder));
     const auto& manifest = ledger.output.manifest();
     bool waits_for_others = true;
     for (const auto number : plain) {
         const bool is_due = number < manifest.back().number && !ANEL_TRY(ledger.output.is_expired(number)) &&
                             ledger.mark && ledger.mark->segment.value >= manifest.after(number).segment;
-        if (!is_due || put_off.contains(number) || !go_on()) continue;
+        if (!is_due || backoff.contains(number) || !go_on()) continue;
         const auto begun = env().now();
         const auto done = Compression{files, ledger, number, go_on}.run(waits_for_others);
         if (done) report.archived.push_back(number);
         if (done || done.error().code == ErrorCode::fenced) continue;
         if (!status_at(folders.data.get(), rotated_name(number).c_str())) continue;  // and its checksums with it
         const auto now = env().now();
-        put_off[number] = now + std::max<Env::Time::duration>(put_off_min, (now - begun) * put_off_factor);
+        backoff[number] = now + std::max<Env::Time::duration>(backoff_min, (now - begun) * backoff_factor);
         report.failed[number] = {done.error().code,
                                  fmt::format("{} is not compressed: {}", rotated_name(number), done.error().message())};
     }

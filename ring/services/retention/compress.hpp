@@ -12,7 +12,7 @@
 namespace anel {
 
 /// When a file that could not be compressed is tried again, by its number.
-using PutOff = std::map<std::uint64_t, Env::Time>;
+using Backoff = std::map<std::uint64_t, Env::Time>;
 
 struct CompressReport {
     std::vector<std::uint64_t> archived;    ///< numbers of the files
@@ -23,10 +23,10 @@ struct CompressReport {
 /// comes first, because it will be retained longest. A file that another process is working on is left to that one.
 ///
 /// An error: the folder or its ledger cannot be opened.
-/// @param put_off  kept by the caller from one call to the next, so that a file that keeps failing costs little time
+/// @param backoff  kept by the caller from one call to the next, so that a file that keeps failing costs little time
 /// @param go_on    called every few milliseconds of work; false: give up, and leave the file as it is
 [[nodiscard]] Result<CompressReport> compress_rotated(
-    FileSystem& files, const std::filesystem::path& folder, PutOff& put_off,
+    FileSystem& files, const std::filesystem::path& folder, Backoff& backoff,
     const std::function<bool()>& go_on = [] { return true; });
 
 }  // namespace anel

@@ -141,7 +141,7 @@ void RetentionThread::publish(Seen seen) {
 void RetentionThread::make_archives(const std::stop_token& stop) {
     if (Clock::now() < compress_at_) return;
     compress_at_ = Clock::now() + rest_max / 2;
-    const auto report = compress_rotated(files_, folder_, put_off_, [&] {
+    const auto report = compress_rotated(files_, folder_, backoff_, [&] {
         tend(stop);
         return !stop.stop_requested() && settings_.compress != Compress::off;
     });

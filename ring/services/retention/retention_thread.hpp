@@ -65,7 +65,7 @@ private:
     FolderChecks checks_;
     Clock::time_point check_at_{};
     std::atomic<std::uint64_t> damaged_ = 0;  ///< from check_again(); 0: none
-    PutOff put_off_;
+    Backoff backoff_;
     Clock::time_point compress_at_{};
     std::map<std::uint64_t, std::string> not_compressed_;  ///< why each such file stays plain, by its number
     std::string compress_error_;  ///< why the last call could compress nothing at all; empty: it could

@@ -22,7 +22,7 @@ namespace fs = std::filesystem;
 
 constexpr auto package_settings = "/etc/anel/aneld.env";
 
-bool is_there(const fs::path& path) { return ::access(path.c_str(), F_OK) == 0; }
+bool path_exists(const fs::path& path) { return ::access(path.c_str(), F_OK) == 0; }
 
 /// Adds the lines NAME=VALUE of one of systemd's environment files.
 Variables with_file(Variables variables, const fs::path& path) {
@@ -47,8 +47,8 @@ Variables package_variables() { return with_file({{"ANEL_DATA", "/var/lib/anel"}
 
 std::string default_data_folder() {
     if (auto folder = variable("ANEL_DATA"); !folder.empty()) return folder;
-    if (is_there("shared_data/")) return "shared_data";
-    if (is_there(".anel") || is_there("output.txt") || !is_there(package_settings)) return ".";
+    if (path_exists("shared_data/")) return "shared_data";
+    if (path_exists(".anel") || path_exists("output.txt") || !path_exists(package_settings)) return ".";
     return package_variables()["ANEL_DATA"];
 }
 
@@ -70,11 +70,11 @@ std::string package_file_of(std::string_view id) { return fmt::format("/etc/anel
 std::vector<Variables> package_nodes() {
     const AsCaller caller;  // as for systemd, /etc/anel may be closed to the nodes' user
     std::vector<Variables> nodes;
-    if (!is_there(package_settings)) return nodes;
+    if (!path_exists(package_settings)) return nodes;
     const auto shared = package_variables();
     for (std::size_t number = 0; number < limits::nodes_max; ++number) {
         const auto id = std::to_string(number);
-        if (is_there(package_file_of(id))) nodes.emplace_back(with_file(shared, package_file_of(id)))["ID"] = id;
+        if (path_exists(package_file_of(id))) nodes.emplace_back(with_file(shared, package_file_of(id)))["ID"] = id;
     }
     return nodes;
 }

@@ -205,7 +205,7 @@ Findings check_network(const std::vector<Settings>& nodes, const std::vector<std
     const auto running = ask_running(settings, timeout_ms);
     const auto& living = running.living;
     // On several machines, only the node itself knows its id and the other nodes.
-    const bool knows_all = settings.ledger.empty() || running.told_by_own;
+    const bool knows_all = settings.ledger.empty() || running.is_from_own_node;
     const auto name = [&](NodeId node) { return knows_all ? fmt::format("node {}", node.value) : "this node"; };
     auto findings = check_ports(settings, running.own ? std::optional{name(*running.own)} : std::nullopt);
     for (const auto& other : std::span{nodes}.subspan(1)) {
@@ -218,7 +218,7 @@ Findings check_network(const std::vector<Settings>& nodes, const std::vector<std
     for (std::size_t index = 0; const auto& [node, at] : living) {
         const auto& answer = running.answers[index++];
         findings.push_back(
-            judge_living(name(node), at, answer, running.told_by_own && node != running.own, timeout_ms));
+            judge_living(name(node), at, answer, running.is_from_own_node && node != running.own, timeout_ms));
         repeat_warnings(answer, findings);
         if (!answer.status) continue;
         expected = std::max(expected, parse_number(field_of(*answer.status, "nodes_expected")).value_or(0));

@@ -11,7 +11,7 @@ struct RunningNodes {
     std::vector<NodeAnswer> answers;  ///< of each of them, in the order of their ids
     std::optional<NodeId> own;        ///< the one that has the ports of these settings
     /// On several machines: this folder's node has listed the living nodes. The folder's register has only that node.
-    bool told_by_own = false;
+    bool is_from_own_node = false;
 };
 
 /// Finds the living nodes of the ring, and asks each for its status.

@@ -51,7 +51,7 @@ Result<Certificate> make_certificate(const KeyOptions& options) {
     if ((options.ids + options.rights).find_first_of("\"\r\n") != std::string::npos)
         return refusal("--ids and --rights must not contain quotes or line ends");
     auto pair = ANEL_TRY(new_key_pair());
-    Certificate made{pair.shown, pair.secret, {}};
+    Certificate made{pair.public_key, pair.secret, {}};
     made.metadata["ids"] = options.ids.empty() ? fmt::format("{0}, {0}/*", options.name) : options.ids;
     if (!options.rights.empty()) made.metadata["rights"] = options.rights;
     if (!options.rate.empty()) made.metadata["rate"] = options.rate;
@@ -80,7 +80,7 @@ Result<std::optional<KeySet>> ring_keys_of(const Folders& folders) {
 }
 
 /// @param to  where the command prints its result
-void tell_holders(std::FILE* to, const SharedKeys& keys) {
+void print_holders(std::FILE* to, const SharedKeys& keys) {
     std::set<std::uint64_t> nodes;
     for (const auto& [index, holder] : keys.nodes) {
         nodes.insert(holder.node);
@@ -96,14 +96,14 @@ auto name_is_taken(const std::string& name) {
 }
 
 /// @param ring  the keys so far   @return the ring's keys with the new one
-Result<SharedKeys> let_into_ring(FileSystem& files, const Folders& folders, const KeySet& ring, const std::string& name,
-                                 const Certificate& certificate) {
+Result<SharedKeys> add_key_to_ring(FileSystem& files, const Folders& folders, const KeySet& ring,
+                                   const std::string& name, const Certificate& certificate) {
     if (!ring.key_of(name).empty()) return name_is_taken(name);
     const auto& server = certificate.metadata.at("server");
     KeySet change;
     change.entries[certificate.public_key] = entry_of(name, server, ANEL_TRY(rights_of(certificate, name)));
     const auto closing = ANEL_TRY(new_key_pair());
-    change.entries[closing.shown] = {std::string{closing_entry}, server};
+    change.entries[closing.public_key] = {std::string{closing_entry}, server};
     auto keys = ANEL_TRY(change_ring_keys(files, folders, change));
     if (keys.set.entries.contains(certificate.public_key)) return keys;
     if (!keys.set.key_of(name).empty()) return name_is_taken(name);
@@ -115,7 +115,7 @@ Result<SharedKeys> let_into_ring(FileSystem& files, const Folders& folders, cons
 Result<std::string> server_key_of(FileSystem& files, const Folders& folders, const std::optional<KeySet>& ring) {
     if (ring && ring->is_closed()) return ring->server();
     const auto fresh = ANEL_TRY(new_key_pair());
-    auto server = server_certificate(files, folders, {fresh.shown, fresh.secret, {}});
+    auto server = server_certificate(files, folders, {fresh.public_key, fresh.secret, {}});
     if (server) return server->public_key;
     if (ring) server.error().hint = "run the command on a machine that has the ring's secret key";
     return forward_error(server);
@@ -123,7 +123,7 @@ Result<std::string> server_key_of(FileSystem& files, const Folders& folders, con
 
 Result<int> make_key(FileSystem& files, const KeyOptions& options) {
     auto certificate = ANEL_TRY(make_certificate(options));
-    const Certificate shown{certificate.public_key, {}, certificate.metadata};
+    const Certificate public_part{certificate.public_key, {}, certificate.metadata};
     auto folders = ANEL_TRY(open_data_folder(options.data, std::nullopt));
     folders.anel = ANEL_TRY(make_folder(files, folders, folders.data.get(), ledger_folder));
     auto ring = ANEL_TRY(ring_keys_of(folders));
@@ -138,8 +138,8 @@ Result<int> make_key(FileSystem& files, const KeyOptions& options) {
         if (!is_new) return name_is_taken(options.name);
         return SharedKeys{};
     };
-    const auto added = ring ? let_into_ring(files, folders, *ring, options.name, certificate)
-                            : let_in(files, folders, options.name, shown).and_then(into_folder);
+    const auto added = ring ? add_key_to_ring(files, folders, *ring, options.name, certificate)
+                            : add_key(files, folders, options.name, public_part).and_then(into_folder);
     if (!added && added.error().code != ErrorCode::unreachable) {
         const AsCaller caller;
         if (!prints) ::unlink(reachable(path).c_str());
@@ -150,7 +150,7 @@ Result<int> make_key(FileSystem& files, const KeyOptions& options) {
     if (!added) return tl::unexpected{added.error()};
     std::FILE* to = prints ? stderr : stdout;
     if (is_first) fmt::print(to, "This is the first key: from now on the ring serves only clients with a key.\n");
-    if (ring) tell_holders(to, *added);
+    if (ring) print_holders(to, *added);
     if (!is_named(folders.anel.get(), "ledger").value_or(true)) {
         fmt::print(to,
                    "There is no ledger in {} yet. The key will apply to the ring that starts there, unless that is "
@@ -210,7 +210,7 @@ Result<int> remove_from_ring(FileSystem& files, const Folders& folders, const Ke
         if (!closing.empty()) change.removed.insert(closing);
     }
     const auto keys = ANEL_TRY(change_ring_keys(files, folders, change));
-    tell_holders(stdout, keys);
+    print_holders(stdout, keys);
     return exit_success;
 }
 
@@ -225,9 +225,9 @@ Result<int> remove_key(FileSystem& files, const Folders& folders, const KeyOptio
     if (const auto ring = ANEL_TRY(ring_keys_of(folders))) return remove_from_ring(files, folders, *ring, options);
     const bool is_last = all.size() == 1 && all.front().name == options.name && !all.front().is_secret;
     if (is_last && !options.open) return is_the_last(options.name);
-    const bool removed = ANEL_TRY(shut_out(files, folders, options.name));
+    const bool removed = ANEL_TRY(revoke_key(files, folders, options.name));
     if (!removed) return has_no_key(options.name);
-    if (is_last) ANEL_TRY(let_everybody_in(files, folders));
+    if (is_last) ANEL_TRY(disable_auth(files, folders));
     const auto gone = std::ranges::find(all, options.name, &ClientFile::name);
     const auto left = ANEL_TRY(client_files(folders));
     for (const auto& file : left) {
@@ -268,7 +268,7 @@ int run(const KeyOptions& options) {
 }  // namespace
 
 std::vector<std::string> clients_in(const std::filesystem::path& data) {
-    return open_key_folders(data).and_then(clients_let_in).value_or(std::vector<std::string>{});
+    return open_key_folders(data).and_then(clients_with_keys).value_or(std::vector<std::string>{});
 }
 
 void print_restored_keys(const std::filesystem::path& data) {

@@ -25,11 +25,11 @@ constexpr std::chrono::milliseconds key_poll_interval{20};
 template <class Awaited>
 Result<std::string> wait_for_keys(std::chrono::seconds timeout, Awaited awaited) {
     const auto begun = std::chrono::steady_clock::now();
-    for (bool told = false;; std::this_thread::sleep_for(key_poll_interval)) {
+    for (bool has_warned = false;; std::this_thread::sleep_for(key_poll_interval)) {
         auto what = ANEL_TRY(awaited());
         const auto waited = std::chrono::steady_clock::now() - begun;
         if (what.empty() || waited > timeout) return what;
-        if (waited > key_waits_quietly && !std::exchange(told, true))
+        if (waited > key_waits_quietly && !std::exchange(has_warned, true))
             fmt::print(stderr, "anel key: waiting for {}\n", what);
     }
 }

@@ -58,7 +58,7 @@ private:
     /// Asks until there is an answer. A watch also waits for nodes to come back, and for a ring's first start.
     /// @return none: the program has to stop
     template <class Ask>
-    auto insist(const Ask& ask) -> std::invoke_result_t<Ask> {
+    auto retry(const Ask& ask) -> std::invoke_result_t<Ask> {
         while (!must_stop()) {
             auto answer = ask();
             if (answer && !*answer) continue;
@@ -77,11 +77,11 @@ private:
     void warn(const std::string& text) const { fmt::print(stderr, "anel {}: {}\n", options_.command, text); }
 
     ReadResult<std::optional<Bounds>> find(const Search& search) {
-        return insist([&] { return options_.source->find(search, read_slice); });
+        return retry([&] { return options_.source->find(search, read_slice); });
     }
     /// The next messages, perhaps none yet; nothing: the program has to stop.
     ReadResult<std::optional<std::span<const RoundText>>> next(Tailer& tailer) {
-        return insist([&]() -> ReadResult<std::optional<std::span<const RoundText>>> {
+        return retry([&]() -> ReadResult<std::optional<std::span<const RoundText>>> {
             const auto rounds = ANEL_TRY(tailer.next(read_slice));
             if (!rounds.empty() || tailer.has_caught_up()) has_warned_ = false;
             return rounds;
@@ -90,7 +90,7 @@ private:
 
     ReadResult<void> print_position() {
         Tailer tailer{*options_.source, {.start = Selection::End{}}};
-        if (!ANEL_TRY(insist([&] { return tailer.start(read_slice); }))) return {};
+        if (!ANEL_TRY(retry([&] { return tailer.start(read_slice); }))) return {};
         const auto& bounds = tailer.bounds();
         const auto cursor = to_text(tailer.cursor());
         if (options_.format == RowFormat::json) {
@@ -123,12 +123,12 @@ private:
                                 "--client: this output has the format classic, whose lines do not name their clients; "
                                 "the format jsonl does");
         }
-        if (named_ && !ANEL_TRY(insist([&] { return named_->fetch(read_slice); }))) return {};
+        if (named_ && !ANEL_TRY(retry([&] { return named_->fetch(read_slice); }))) return {};
         if (named_) selection_.resume(named_->committed());
         if (options_.last_messages && !std::holds_alternative<Cursor>(selection_.start))
             ANEL_TRY(go_back(*options_.last_messages));
         Tailer tailer{*options_.source, selection_};
-        if (!ANEL_TRY(insist([&] { return tailer.start(read_slice); }))) return {};
+        if (!ANEL_TRY(retry([&] { return tailer.start(read_slice); }))) return {};
         if (named_ && !ANEL_TRY(take_name(tailer.cursor(), tailer.bounds()))) return {};
         shown_ = tailer.cursor();
         const auto& found = tailer.bounds();
@@ -305,7 +305,7 @@ private:
                                 fmt::format("the reader {} cannot begin with sequence {}: {}", named_->name(),
                                             start.sequence.next().value, not_there(bounds)));
         }
-        if (!ANEL_TRY(insist([&] { return named_->commit_cursor(start, read_slice); }))) return false;
+        if (!ANEL_TRY(retry([&] { return named_->commit_cursor(start, read_slice); }))) return false;
         if (is_new) {
             warn(fmt::format("the reader {} is new, and begins with sequence {}", named_->name(),
                              start.sequence.next().value));

@@ -36,16 +36,16 @@ struct SignFlags {
 Result<void> make_signing_key(const SignFlags& flags) {
     const auto key = ANEL_TRY(signing::SigningKey::make(flags.new_key));
     const auto public_file = flags.signing_key + ".pub";
-    const auto is_there = [](const std::string& path) {
+    const auto already_exists = [](const std::string& path) {
         return failure(ErrorCode::bad_configuration, fmt::format("{} is there already, and no key is replaced", path),
                        "name another file");
     };
-    if (ANEL_TRY(is_named(AT_FDCWD, public_file))) return is_there(public_file);
+    if (ANEL_TRY(is_named(AT_FDCWD, public_file))) return already_exists(public_file);
     const auto public_text = key.public_key().text();
     FileSystem files;
     if (!ANEL_TRY(create_file(files, flags.signing_key, key.secret_text() + "\n", 0600)))
-        return is_there(flags.signing_key);
-    if (!ANEL_TRY(create_file(files, public_file, public_text + "\n", 0644))) return is_there(public_file);
+        return already_exists(flags.signing_key);
+    if (!ANEL_TRY(create_file(files, public_file, public_text + "\n", 0644))) return already_exists(public_file);
     if (flags.json) print_json_line({{"public_key", public_text}});
     else fmt::print("{}\n", public_text);
     return {};
@@ -185,10 +185,10 @@ private:
     /// If this fails, retention only waits until the next run.
     void commit_cursor() {
         if (!is_named_) return;
-        const auto told = named_.commit_cursor(signer_.signed_cursor(), 10 * slice);
-        if (told && *told) return;
+        const auto confirmed = named_.commit_cursor(signer_.signed_cursor(), 10 * slice);
+        if (confirmed && *confirmed) return;
         fmt::print(stderr, "anel sign: the reader {} could not commit its cursor: {}\n", flags_.reader,
-                   told ? "no node answers" : told.error().text);
+                   confirmed ? "no node answers" : confirmed.error().text);
     }
 
     /// Prints an error once, when it begins. An empty text means that it is over.

@@ -22,7 +22,7 @@ template <> inline constexpr Shape shape_of<Call>{3, "call"};
 template <> inline constexpr Shape shape_of<Answer>{3, "answer"};
 template <> inline constexpr Shape shape_of<RingWorks>{2, "ring_works"};
 template <> inline constexpr Shape shape_of<Join>{1, "join"};
-template <> inline constexpr Shape shape_of<ViewTold>{1, "view"};
+template <> inline constexpr Shape shape_of<NewView>{1, "view"};
 template <> inline constexpr Shape shape_of<Ready>{1, "ready"};
 template <> inline constexpr Shape shape_of<Suspect>{3, "suspect"};
 template <> inline constexpr Shape shape_of<Wake>{4, "wake"};

@@ -18,7 +18,7 @@ void Client::start() {
     tick();
 }
 
-void Client::begin_again(std::string id) {
+void Client::restart(std::string id) {
     id_ = std::move(id);
     name_ = id_;
     start();

@@ -35,7 +35,7 @@ public:
     /// Done, and it will do nothing more by itself.
     [[nodiscard]] bool at_rest() const { return done() && !ticking_; }
     /// Another client takes its place.
-    void begin_again(std::string id);
+    void restart(std::string id);
     [[nodiscard]] std::string describe() const;
 
 private:

@@ -71,8 +71,8 @@ void Operator::prune() {
 
 void Operator::compress() {
     run_retention("compress", [this](FileSystem& files, const std::string& folder) -> Result<void> {
-        PutOff put_off;
-        const auto report = ANEL_TRY(compress_rotated(files, folder, put_off));
+        Backoff backoff;
+        const auto report = ANEL_TRY(compress_rotated(files, folder, backoff));
         if (!report.archived.empty()) world_.strike(Fault::archived);
         if (!report.failed.empty()) return tl::unexpected{report.failed.begin()->second};
         return {};

@@ -180,8 +180,8 @@ BOOST_AUTO_TEST_CASE(views_of_another_incarnation_and_suspicions_of_an_older_epo
         if (member.id == NodeId{1}) member.incarnation = {999};
     }
     const auto from = view.coordinator;
-    ring.step(NodeId{1}, ControlArrived{from, Incarnation{1}, ViewTold{view}});
-    ring.step(NodeId{1}, ControlArrived{from, Incarnation{1}, ViewTold{*before.view}});
+    ring.step(NodeId{1}, ControlArrived{from, Incarnation{1}, NewView{view}});
+    ring.step(NodeId{1}, ControlArrived{from, Incarnation{1}, NewView{*before.view}});
     ring.step(NodeId{1},
               ControlArrived{NodeId{2}, Incarnation{3},
                              Suspect{Epoch{before.view->epoch.value - 1}, SuspectReason::token_overdue, NodeId{0}}});

@@ -62,12 +62,12 @@ BOOST_AUTO_TEST_CASE(a_merged_result_does_what_its_rounds_do_however_many_of_the
     auto merged = rounds[1];
     for (const std::size_t next : {2U, 3U, 4U}) BOOST_REQUIRE(merge(merged, rounds[next]));
     Stand one_by_one;
-    one_by_one.token_handler.results_told({0}, rounds);
+    one_by_one.token_handler.results_arrived({0}, rounds);
     BOOST_REQUIRE_EQUAL(one_by_one.context.tip.round.value, 5U);
     for (int has = 0; has <= 5; ++has) {
         Stand stand;
-        stand.token_handler.results_told({0}, {rounds.begin(), rounds.begin() + has});
-        stand.token_handler.results_told({0}, {merged});
+        stand.token_handler.results_arrived({0}, {rounds.begin(), rounds.begin() + has});
+        stand.token_handler.results_arrived({0}, {merged});
         BOOST_TEST((stand.context.tip == one_by_one.context.tip) == (has > 0));
         BOOST_TEST((stand.context.sessions.by_idleness() == one_by_one.context.sessions.by_idleness()) == (has > 0));
     }
@@ -151,7 +151,7 @@ BOOST_AUTO_TEST_CASE(a_member_that_is_told_results_is_served_unless_it_missed_on
         SessionEntry after = *stand.context.sessions.find("id");
         after.last = {1};
         after.round = {stand.context.tip.round.value + 1 + missed};
-        stand.token_handler.results_told({0}, {{{1}, after.round, {1}, 1, 0, 10, {{"id", after, {}}}}});
+        stand.token_handler.results_arrived({0}, {{{1}, after.round, {1}, 1, 0, 10, {{"id", after, {}}}}});
         BOOST_TEST(stand.clients.has_work() == (missed != 0));
         stand.wait(stand.context.config.timing.wake_resend);
         BOOST_TEST(stand.acts<SendControl>().empty() == (missed == 0));

@@ -57,8 +57,8 @@ struct Ledger {
     [[nodiscard]] fs::path archive(std::uint64_t file) const { return folder.path() / archive_name(file); }
 
     CompressReport compress(FileSystem& files) const {
-        PutOff put_off;
-        const auto report = compress_rotated(files, folder.path(), put_off);
+        Backoff backoff;
+        const auto report = compress_rotated(files, folder.path(), backoff);
         BOOST_REQUIRE_MESSAGE(report.has_value(), why(report));
         return *report;
     }
@@ -212,8 +212,8 @@ BOOST_AUTO_TEST_CASE(a_power_cut_leaves_the_plain_file_or_the_archive_and_never_
     disk.put(ledger.folder.path());
     disk.record();
     FileSystem files;
-    PutOff put_off;
-    BOOST_REQUIRE(compress_rotated(files, disk.folder(), put_off).value().archived == Numbers{1});
+    Backoff backoff;
+    BOOST_REQUIRE(compress_rotated(files, disk.folder(), backoff).value().archived == Numbers{1});
     const auto packed = content_of(disk.folder() / archive_name(1));
     testing::Dice dice{1};
     for (const auto& [cut, vouched] : disk.take_moments()) {
@@ -276,16 +276,16 @@ BOOST_AUTO_TEST_CASE(changed_or_cut_text_is_not_compressed_and_is_not_tried_agai
     flip(ledger.plain(1), 30);
     flip(ledger.plain(2), 30);
     fs::resize_file(ledger.plain(4), 30);
-    PutOff put_off;
-    const auto report = compress_rotated(ledger.disk, ledger.folder.path(), put_off).value();
+    Backoff backoff;
+    const auto report = compress_rotated(ledger.disk, ledger.folder.path(), backoff).value();
     BOOST_TEST(report.archived == Numbers{3});
     BOOST_TEST(report.failed.size() == 3U);
     BOOST_TEST(report.failed.at(2).message().starts_with("output.000002.txt is not compressed: its text is not what"));
     BOOST_TEST(ledger.names() == (Names{rotated_name(1), rotated_name(2), archive_name(3), rotated_name(4)}));
-    put_off.at(1) = put_off.at(4) = Env::Time::max();
-    put_off.at(2) = {};
+    backoff.at(1) = backoff.at(4) = Env::Time::max();
+    backoff.at(2) = {};
     flip(ledger.plain(2), 30);
-    const auto again = compress_rotated(ledger.disk, ledger.folder.path(), put_off).value();
+    const auto again = compress_rotated(ledger.disk, ledger.folder.path(), backoff).value();
     BOOST_TEST(again.archived == Numbers{2});
     BOOST_TEST(again.failed.empty());
 }
@@ -296,9 +296,9 @@ BOOST_AUTO_TEST_CASE(a_full_disk_or_a_node_that_ends_leaves_the_plain_file_as_it
         const Armed full{"archive.write=error:ENOSPC@2"};
         BOOST_TEST((ledger.compress().failed.at(1).code == ErrorCode::disk_full));
     }
-    PutOff put_off;
+    Backoff backoff;
     int calls = 0;
-    BOOST_TEST(compress_rotated(ledger.disk, ledger.folder.path(), put_off, [&] { return ++calls < 3; }).has_value());
+    BOOST_TEST(compress_rotated(ledger.disk, ledger.folder.path(), backoff, [&] { return ++calls < 3; }).has_value());
     BOOST_TEST(ledger.names() == Names{rotated_name(1)});
     ledger.check_whole();
 }

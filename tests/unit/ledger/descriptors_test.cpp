@@ -51,7 +51,7 @@ BOOST_AUTO_TEST_CASE(whatever_the_ledger_must_open_waits_for_a_free_descriptor) 
     BOOST_TEST(survives_a_shortage([&] { return open_inner_folders(folders); }));
     BOOST_TEST(survives_a_shortage([&] { return open_data_folder(folder.path(), std::nullopt); }));
     BOOST_TEST(survives_a_shortage([&] { return open_folder_to_read(folder.path()); }));
-    BOOST_TEST(survives_a_shortage([&] { return clients_let_in(folders); }));
+    BOOST_TEST(survives_a_shortage([&] { return clients_with_keys(folders); }));
     BOOST_TEST(survives_a_shortage([&] { return this_boot(); }));
     BOOST_TEST(survives_a_shortage([&] { return RegisterFiles::open(folder.path()); }));
     BOOST_TEST(survives_a_shortage([&] { return nodes.take_id(std::nullopt); }));

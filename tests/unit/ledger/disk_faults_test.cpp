@@ -35,7 +35,7 @@ public:
         return done ? std::nullopt : error_;
     }
     [[nodiscard]] std::size_t refused() const { return refused_; }
-    [[nodiscard]] std::size_t put_off() const { return put_off_; }
+    [[nodiscard]] std::size_t backoff() const { return backoff_; }
 
 private:
     bool ended(const Error& error) {
@@ -137,7 +137,7 @@ private:
             return ended(sync_error_);
         }
         const auto path = site_.disk.folder() / ".anel/checkpoint" / std::to_string(site_.book.rounds());
-        put_off_ += std::filesystem::exists(path) ? 0 : 1;
+        backoff_ += std::filesystem::exists(path) ? 0 : 1;
         return true;
     }
 
@@ -149,7 +149,7 @@ private:
     SegmentNumber segment_;
     std::optional<Error> error_;
     std::size_t refused_ = 0;
-    std::size_t put_off_ = 0;
+    std::size_t backoff_ = 0;
 };
 
 /// What each of these calls is known to fail with.
@@ -190,7 +190,7 @@ std::string name_of(FileCall::Kind call) {
 }
 
 struct Sum {
-    std::size_t faults = 0, went_on = 0, refused = 0, put_off = 0, ended = 0;
+    std::size_t faults = 0, went_on = 0, refused = 0, backoff = 0, ended = 0;
 };
 
 /// The error says what went wrong in one line, and is one of those that end a node.
@@ -221,7 +221,7 @@ void one_fault(const Fault& fault, FileCall::Kind call, anel::testing::Dice& dic
         ++sum.faults;
         sum.ended += error ? 1 : 0;
         sum.refused += driver.refused() > 0 ? 1 : 0;
-        sum.put_off += driver.put_off() > 0 ? 1 : 0;
+        sum.backoff += driver.backoff() > 0 ? 1 : 0;
         sum.went_on += error ? 0 : 1;
     }
     BOOST_TEST(!disk.synced_again());
@@ -246,7 +246,7 @@ std::vector<FileCall::Kind> calls_of_a_healthy_life() {
     Driver driver{site};
     const auto error = driver.run();
     BOOST_REQUIRE(!error);
-    BOOST_REQUIRE_EQUAL(driver.refused() + driver.put_off(), 0U);
+    BOOST_REQUIRE_EQUAL(driver.refused() + driver.backoff(), 0U);
     return disk.calls();
 }
 
@@ -270,11 +270,11 @@ BOOST_AUTO_TEST_CASE(each_call_fails_in_each_way_and_nothing_vouched_for_is_lost
     fmt::print(
         "{} faults of the disk: {} nodes ended, {} went on; {} had refused rounds, {} put a checkpoint off "
         "(ANEL_SEED={})\n",
-        sum.faults, sum.ended, sum.went_on, sum.refused, sum.put_off, anel::testing::seed());
+        sum.faults, sum.ended, sum.went_on, sum.refused, sum.backoff, anel::testing::seed());
     BOOST_TEST(sum.faults > 300U);
     BOOST_TEST(sum.ended > 100U);
     BOOST_TEST(sum.refused > 30U);
-    BOOST_TEST(sum.put_off > 10U);
+    BOOST_TEST(sum.backoff > 10U);
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -44,7 +44,7 @@ BOOST_AUTO_TEST_CASE(no_power_cut_closes_a_ring_without_its_first_key) {
     auto folders = open_data_folder(disk.folder(), std::nullopt).value();
     BOOST_REQUIRE(make_inner_folders(files, folders));
     disk.record();
-    BOOST_REQUIRE(let_in(files, folders, "alice", pair_of('a')).value());
+    BOOST_REQUIRE(add_key(files, folders, "alice", pair_of('a')).value());
     testing::Dice dice{1};
     for (const auto& [cut, vouched] : disk.take_moments()) {
         for (const auto& outcome : cut.telling_outcomes([&](std::size_t limit) { return dice.roll(limit); }, 20)) {
@@ -81,7 +81,7 @@ BOOST_AUTO_TEST_CASE(only_the_owner_of_the_folder_can_read_the_secret_key) {
     const Folders folders = open(folder);
     FileSystem files;
     BOOST_REQUIRE(server_certificate(files, folders, pair_of('a')).has_value());
-    BOOST_REQUIRE(let_in(files, folders, "alice", {pair_of('b').public_key}).value());
+    BOOST_REQUIRE(add_key(files, folders, "alice", {pair_of('b').public_key}).value());
     const auto secret = status_of(folder.path() / ".anel/server.key_secret");
     BOOST_TEST((secret.st_mode & 0777U) == 0600U);
 }
@@ -90,15 +90,15 @@ BOOST_AUTO_TEST_CASE(a_client_is_let_in_once_and_shut_out_once) {
     const Folder folder;
     const Folders folders = open(folder);
     FileSystem files;
-    BOOST_TEST(clients_let_in(folders).value().empty());
-    BOOST_TEST(!shut_out(files, folders, "alice").value());
-    BOOST_TEST(let_in(files, folders, "bob", {pair_of('b').public_key}).value());
-    BOOST_TEST(let_in(files, folders, "alice", {pair_of('a').public_key}).value());
-    BOOST_TEST(!let_in(files, folders, "alice", {pair_of('c').public_key}).value());
+    BOOST_TEST(clients_with_keys(folders).value().empty());
+    BOOST_TEST(!revoke_key(files, folders, "alice").value());
+    BOOST_TEST(add_key(files, folders, "bob", {pair_of('b').public_key}).value());
+    BOOST_TEST(add_key(files, folders, "alice", {pair_of('a').public_key}).value());
+    BOOST_TEST(!add_key(files, folders, "alice", {pair_of('c').public_key}).value());
     BOOST_TEST(read_certificate(folder.path() / ".anel/clients/alice.key")->public_key == pair_of('a').public_key);
-    BOOST_TEST((clients_let_in(folders).value() == std::vector<std::string>{"alice", "bob"}));
-    BOOST_TEST(shut_out(files, folders, "alice").value());
-    BOOST_TEST((clients_let_in(folders).value() == std::vector<std::string>{"bob"}));
+    BOOST_TEST((clients_with_keys(folders).value() == std::vector<std::string>{"alice", "bob"}));
+    BOOST_TEST(revoke_key(files, folders, "alice").value());
+    BOOST_TEST((clients_with_keys(folders).value() == std::vector<std::string>{"bob"}));
 }
 
 // Else the ring would serve everybody after a restore or a repair.
@@ -109,7 +109,7 @@ BOOST_AUTO_TEST_CASE(a_backup_has_the_keys_and_a_new_ledger_keeps_them) {
     const Folders folders = open(folder);
     FileSystem files;
     const auto pair = server_certificate(files, folders, pair_of('s'));
-    BOOST_REQUIRE(let_in(files, folders, "alice", {pair_of('a').public_key}).value());
+    BOOST_REQUIRE(add_key(files, folders, "alice", {pair_of('a').public_key}).value());
 
     const auto copied = backup(folder.path(), copy.path());
     BOOST_REQUIRE_MESSAGE(copied, why(copied));
@@ -118,7 +118,7 @@ BOOST_AUTO_TEST_CASE(a_backup_has_the_keys_and_a_new_ledger_keeps_them) {
     BOOST_REQUIRE_MESSAGE(adopted, why(adopted));
     BOOST_TEST(adopted->adopted);
     const Folders restored = open(copy);
-    BOOST_TEST((clients_let_in(restored).value() == std::vector<std::string>{"alice"}));
+    BOOST_TEST((clients_with_keys(restored).value() == std::vector<std::string>{"alice"}));
     BOOST_TEST((server_certificate(files, restored, pair_of('x')).value() == *pair));
     BOOST_TEST((status_of(copy.path() / ".anel/server.key_secret").st_mode & 0777U) == 0600U);
 }

@@ -24,14 +24,14 @@ struct Registered {
         BOOST_REQUIRE_MESSAGE(taken, why(taken));
         id = *taken;
     }
-    void sign_on() {
+    void register_node() {
         own = {Incarnation{id.value + 7},
                "127.0.0.1:6000",
                "[::1]:5000",
                "rq:rM>}U?@Lns47E1%kR.o@n%FcmmsL/@{H8]yf7",
                "1.0.0",
                {7, 8}};
-        BOOST_REQUIRE(nodes->sign_on(own).has_value());
+        BOOST_REQUIRE(nodes->register_node(own).has_value());
     }
     std::optional<RegisterFiles> nodes;
     NodeId id;
@@ -57,7 +57,7 @@ BOOST_AUTO_TEST_CASE(a_line_that_a_later_release_adds_hides_no_node) {
     const Folder folder;
     Registered later{folder};
     Registered looking{folder};
-    later.sign_on();
+    later.register_node();
     const auto path = folder.path() / ".anel" / "nodes" / "0";
     std::string entry;
     std::getline(std::ifstream{path}, entry, '\0');
@@ -70,9 +70,9 @@ BOOST_AUTO_TEST_CASE(a_node_that_has_signed_off_does_not_come_back_under_any_id)
     const Folder folder;
     Registered seven{folder, NodeId{7}};
     Registered eight{folder, NodeId{8}};
-    seven.sign_on();
-    seven.nodes->sign_off();
-    seven.sign_on();
+    seven.register_node();
+    seven.nodes->deregister();
+    seven.register_node();
     BOOST_TEST(eight.nodes->refresh().empty());
     BOOST_TEST(!std::filesystem::exists(folder.path() / ".anel" / "nodes" / "0"));
 }
@@ -94,9 +94,9 @@ BOOST_AUTO_TEST_CASE(nodes_see_each_other_from_sign_on_to_the_end_of_their_lives
     const Folder folder;
     Registered zero{folder};
     std::optional<Registered> one{folder};
-    zero.sign_on();
+    zero.register_node();
     BOOST_TEST((zero.nodes->refresh() == Registrations{{zero.id, zero.own}}));
-    one->sign_on();
+    one->register_node();
     const Registrations both{{zero.id, zero.own}, {one->id, one->own}};
     BOOST_TEST((zero.nodes->refresh() == both));
     BOOST_TEST((one->nodes->refresh() == both));
@@ -105,8 +105,8 @@ BOOST_AUTO_TEST_CASE(nodes_see_each_other_from_sign_on_to_the_end_of_their_lives
     // The next one with this id has said nothing yet, and what is left of the last one is not taken for it.
     one.emplace(folder);
     BOOST_TEST((zero.nodes->refresh() == Registrations{{zero.id, zero.own}}));
-    one->sign_on();
-    one->nodes->sign_off();
+    one->register_node();
+    one->nodes->deregister();
     BOOST_TEST((zero.nodes->refresh() == Registrations{{zero.id, zero.own}}));
 }
 
@@ -114,12 +114,12 @@ BOOST_AUTO_TEST_CASE(a_register_that_somebody_removed_is_made_again_by_the_nodes
     const Folder folder;
     Registered zero{folder};
     Registered one{folder};
-    zero.sign_on();
-    one.sign_on();
+    zero.register_node();
+    one.register_node();
     std::filesystem::remove_all(folder.path() / ".anel" / "nodes");
-    zero.sign_on();
+    zero.register_node();
     BOOST_TEST((zero.nodes->refresh() == Registrations{{zero.id, zero.own}}));
-    one.sign_on();
+    one.register_node();
     const Registrations both{{zero.id, zero.own}, {one.id, one.own}};
     BOOST_TEST((zero.nodes->refresh() == both));
     BOOST_TEST((one.nodes->refresh() == both));
@@ -129,10 +129,10 @@ BOOST_AUTO_TEST_CASE(an_entry_that_somebody_has_written_over_is_written_again) {
     const Folder folder;
     Registered zero{folder};
     Registered one{folder};
-    zero.sign_on();
+    zero.register_node();
     std::ofstream{folder.path() / ".anel" / "nodes" / "0"} << "of an earlier life";
     BOOST_TEST(one.nodes->refresh().empty());
-    zero.sign_on();
+    zero.register_node();
     BOOST_TEST((one.nodes->refresh() == Registrations{{zero.id, zero.own}}));
 }
 
@@ -140,32 +140,32 @@ BOOST_AUTO_TEST_CASE(a_node_whose_file_was_removed_before_it_started_is_seen) {
     const Folder folder;
     Registered zero{folder};
     std::optional<Registered> one{folder};
-    zero.sign_on();
-    one->sign_on();
+    zero.register_node();
+    one->register_node();
     BOOST_TEST(zero.nodes->refresh().size() == 2U);
     one.reset();
     std::filesystem::remove(folder.path() / ".anel" / "nodes" / "1");
     one.emplace(folder);
-    one->sign_on();
+    one->register_node();
     BOOST_TEST((zero.nodes->refresh() == Registrations{{zero.id, zero.own}, {one->id, one->own}}));
 }
 
 BOOST_AUTO_TEST_CASE(a_node_hears_of_another_one_that_signs_on_and_of_a_register_that_is_removed) {
     const Folder folder;
     Registered zero{folder};
-    zero.sign_on();
+    zero.register_node();
     (void)zero.nodes->take_changes();
     BOOST_TEST(!zero.nodes->take_changes());
     Registered one{folder};
-    one.sign_on();
+    one.register_node();
     BOOST_TEST(zero.nodes->take_changes());
-    one.nodes->beat();
+    one.nodes->heartbeat();
     BOOST_TEST(!zero.nodes->take_changes());
     std::filesystem::remove_all(folder.path() / ".anel" / "nodes");
     BOOST_TEST(zero.nodes->take_changes());
-    zero.sign_on();
+    zero.register_node();
     (void)zero.nodes->take_changes();
-    one.sign_on();
+    one.register_node();
     BOOST_TEST(zero.nodes->take_changes());
 }
 
@@ -175,7 +175,7 @@ BOOST_AUTO_TEST_CASE(each_beat_of_one_node_is_seen_by_the_others) {
     const Registered one{folder};
     for (int beat = 0; beat < 5000; ++beat) {
         const auto before = one.nodes->beats();
-        zero.nodes->beat();
+        zero.nodes->heartbeat();
         BOOST_REQUIRE(one.nodes->beats() != before);
     }
 }

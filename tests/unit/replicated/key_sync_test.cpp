@@ -67,7 +67,8 @@ public:
     [[nodiscard]] ClientKeys serves_by() { return node_->read(); }
     [[nodiscard]] bool lets_in(const std::string& key) { return serves_by().at_client_port(key) != nullptr; }
     void give(const KeyPair& pair) {
-        std::ofstream{folder_.path() / ledger_folder / server_secret} << anel::text_of({pair.shown, pair.secret, {}});
+        std::ofstream{folder_.path() / ledger_folder / server_secret}
+            << anel::text_of({pair.public_key, pair.secret, {}});
     }
     void ask_for(const KeySet& change) { BOOST_REQUIRE(add_key_change(files, folders, change)); }
     [[nodiscard]] bool has_passed_on() {
@@ -99,7 +100,7 @@ struct RingWithKeys {
         one.give(ring);
     }
     [[nodiscard]] KeySet adding(const std::string& key, const std::string& name) const {
-        return {.entries = {{key, {name, ring.shown}}, {closing, {std::string{closing_entry}, ring.shown}}}};
+        return {.entries = {{key, {name, ring.public_key}}, {closing, {std::string{closing_entry}, ring.public_key}}}};
     }
     const KeyPair ring = *new_key_pair();
     const std::string closing = std::string(40, 'c');
@@ -116,7 +117,7 @@ BOOST_FIXTURE_TEST_SUITE(keys_of_a_ring, RingWithKeys)
 
 BOOST_AUTO_TEST_CASE(their_text_is_read_as_it_was_written_and_no_part_of_it_is) {
     auto set = adding(alice, "alice");
-    set.entries[bob] = entry_of("bob", ring.shown, {.ids = {"a\tb", "bob/*"}, .read = false, .rate = 50'000});
+    set.entries[bob] = entry_of("bob", ring.public_key, {.ids = {"a\tb", "bob/*"}, .read = false, .rate = 50'000});
     set.removed = {std::string(40, 'r')};
     const SharedKeys keys{7, set, {{8, {0, 7, bob, ""}}, {~0ULL, {2, 6, "", "a trouble"}}}};
     const auto text = to_text(keys);
@@ -128,7 +129,7 @@ BOOST_AUTO_TEST_CASE(their_text_is_read_as_it_was_written_and_no_part_of_it_is) 
 BOOST_AUTO_TEST_CASE(of_two_operators_at_once_the_first_gets_a_name_and_gives_the_ring_its_key) {
     auto set = adding(alice, "alice");
     set.merge(adding(bob, "alice"));
-    set.merge({.entries = {{bob, {"bob", new_key_pair()->shown}}}});
+    set.merge({.entries = {{bob, {"bob", new_key_pair()->public_key}}}});
     BOOST_TEST((set == adding(alice, "alice")));
 }
 
@@ -143,7 +144,7 @@ BOOST_AUTO_TEST_CASE(a_node_that_was_away_has_the_present_keys_when_it_has_start
     zero.change({.removed = {alice}});
     one.start();
     BOOST_TEST((!one.lets_in(alice) && one.lets_in(bob)));
-    BOOST_TEST((clients_let_in(one.folders).value() == std::vector<std::string>{"bob"}));
+    BOOST_TEST((clients_with_keys(one.folders).value() == std::vector<std::string>{"bob"}));
 }
 
 BOOST_AUTO_TEST_CASE(a_node_that_is_cut_off_serves_nobody_by_the_time_that_the_ring_stops_waiting_for_it) {
@@ -224,8 +225,8 @@ BOOST_AUTO_TEST_CASE(a_machine_without_the_rings_secret_key_serves_nobody_until_
 }
 
 BOOST_AUTO_TEST_CASE(only_a_ring_that_has_never_had_keys_takes_those_of_a_folder) {
-    BOOST_REQUIRE(let_in(zero.files, zero.folders, "alice", {alice}));
-    BOOST_REQUIRE(let_in(one.files, one.folders, "bob", {bob}));
+    BOOST_REQUIRE(add_key(zero.files, zero.folders, "alice", {alice}));
+    BOOST_REQUIRE(add_key(one.files, one.folders, "bob", {bob}));
     zero.start();
     one.start();
     BOOST_TEST((one.lets_in(alice) && !one.lets_in(bob)));
@@ -238,7 +239,7 @@ BOOST_AUTO_TEST_CASE(files_that_are_removed_by_hand_open_nothing_and_come_back) 
     std::filesystem::remove_all(zero.folders.path / ledger_folder / clients_folder, ignored);
     wait_until([&] {
         BOOST_REQUIRE(zero.serves_by().needed);
-        return !clients_let_in(zero.folders).value_or(std::vector<std::string>{}).empty();
+        return !clients_with_keys(zero.folders).value_or(std::vector<std::string>{}).empty();
     });
 }
 

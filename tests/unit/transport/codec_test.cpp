@@ -43,7 +43,7 @@ BOOST_AUTO_TEST_CASE(the_largest_view_fits_a_control_message) {
         view.members.push_back({NodeId{id}, Incarnation{UINT64_MAX}, std::string(limits::address_bytes_max, 'x')});
     }
     const ControlFrame frame =
-        ControlEnvelope{NodeId{63}, Incarnation{UINT64_MAX}, Incarnation{UINT64_MAX}, ViewTold{view}};
+        ControlEnvelope{NodeId{63}, Incarnation{UINT64_MAX}, Incarnation{UINT64_MAX}, NewView{view}};
     BOOST_TEST((decode_control(encode_control(frame)).value() == frame));
 }
 

@@ -122,7 +122,7 @@ BOOST_AUTO_TEST_CASE(a_message_with_a_forbidden_value_in_a_field_is_refused) {
     const Member zero{NodeId{0}, Incarnation{1}, "a"};
     const Member one{NodeId{1}, Incarnation{1}, "b"};
     const auto told = [&](NodeId coordinator, std::vector<Member> members) {
-        return control(ViewTold{View{Epoch{1}, coordinator, SegmentNumber{1}, std::move(members)}});
+        return control(NewView{View{Epoch{1}, coordinator, SegmentNumber{1}, std::move(members)}});
     };
     BOOST_TEST(told(NodeId{0}, {zero, one}));
     BOOST_TEST(!told(NodeId{0}, {}));

@@ -56,7 +56,8 @@ struct LinkWorld {
         set.wait(20ms);
         admission.receive();
         if (admission.waits_for_register()) {
-            admission.nodes_are({{NodeId{1}, {.incarnation = {}, .nodes = {}, .clients = {}, .key = key_here.shown}}});
+            admission.nodes_are(
+                {{NodeId{1}, {.incarnation = {}, .nodes = {}, .clients = {}, .key = key_here.public_key}}});
         }
         here.receive(at_here);
         there.receive(at_there);
@@ -76,7 +77,7 @@ struct LinkWorld {
     /// A bare socket of the node whose links are `here`.
     Socket connected_to(const std::string& address) {
         auto socket =
-            open_socket(context, SocketKind::link_out, bytes_max, slow_heartbeat, {key_here, key_there.shown});
+            open_socket(context, SocketKind::link_out, bytes_max, slow_heartbeat, {key_here, key_there.public_key});
         socket.raw().connect(address.substr(0, address.find(' ')));
         return socket;
     }
@@ -206,7 +207,7 @@ BOOST_AUTO_TEST_CASE(connecting_to_nobody_or_to_no_number_is_a_drop) {
     here.connect(LinkId{2}, address);
     BOOST_REQUIRE(until([&] { return !at_here.empty(); }));
     BOOST_TEST(of<LinkDropped>(at_here)[0].link.value == 2);
-    const auto key = " " + key_there.shown;
+    const auto key = " " + key_there.public_key;
     for (const auto& bad : {std::string{}, "tcp://localhost:5000" + key, "inproc://x" + key, "tcp://127.0.0.1:0" + key,
                             std::string{"tcp://127.0.0.1:5000"}, std::string{"tcp://127.0.0.1:5000 nokey"}}) {
         at_here.clear();

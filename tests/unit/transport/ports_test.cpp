@@ -374,7 +374,7 @@ BOOST_AUTO_TEST_CASE(a_port_that_needs_keys_and_has_no_key_pair_is_closed_until_
     const auto plain = client(context, zmq::socket_type::dealer, zero.client_port);
     BOOST_REQUIRE(until({&zero}, [&] { return zero.transport->counters().connections == 1; }));
     const auto key = *new_key_pair();
-    ClientKeys keys{.needed = true, .clients = {{key.shown, {"alice", {.ids = {"*"}}}}}, .own = {}};
+    ClientKeys keys{.needed = true, .clients = {{key.public_key, {"alice", {.ids = {"*"}}}}}, .own = {}};
     BOOST_TEST(!zero.transport->clients_are(keys));
     BOOST_TEST(zero.transport->counters().connections == 0U);
     zero.turn();
@@ -382,7 +382,7 @@ BOOST_AUTO_TEST_CASE(a_port_that_needs_keys_and_has_no_key_pair_is_closed_until_
 
     keys.own = *new_key_pair();
     testing::wait_until([&] { return zero.transport->clients_are(keys).has_value(); });
-    auto alice = open_socket(context, SocketKind::control_peer, 1000, {0ms, 0ms}, {key, keys.own->shown});
+    auto alice = open_socket(context, SocketKind::control_peer, 1000, {0ms, 0ms}, {key, keys.own->public_key});
     alice.raw().connect(tcp_address("127.0.0.1", zero.client_port));
     alice.raw().send(zmq::str_buffer("hello"), zmq::send_flags::none);
     BOOST_TEST(until({&zero}, [&] { return !zero.clients.empty(); }));
@@ -391,9 +391,9 @@ BOOST_AUTO_TEST_CASE(a_port_that_needs_keys_and_has_no_key_pair_is_closed_until_
 BOOST_AUTO_TEST_CASE(with_keys_a_client_that_sets_a_routing_id_is_not_heard) {
     auto zero = make(0, 10);
     const auto key = *new_key_pair();
-    const ClientKeys keys{.needed = true, .clients = {{key.shown, {"alice", {}}}}, .own = *new_key_pair()};
+    const ClientKeys keys{.needed = true, .clients = {{key.public_key, {"alice", {}}}}, .own = *new_key_pair()};
     testing::wait_until([&] { return zero.transport->clients_are(keys).has_value(); });
-    auto alice = open_socket(context, SocketKind::control_peer, 1000, {0ms, 0ms}, {key, keys.own->shown});
+    auto alice = open_socket(context, SocketKind::control_peer, 1000, {0ms, 0ms}, {key, keys.own->public_key});
     alice.raw().set(zmq::sockopt::routing_id, "alice");
     alice.raw().connect(tcp_address("127.0.0.1", zero.client_port));
     alice.raw().send(zmq::str_buffer("hello"), zmq::send_flags::none);

@@ -75,7 +75,7 @@ BOOST_AUTO_TEST_CASE(a_message_tells_its_connection_even_if_the_socket_was_asked
 BOOST_AUTO_TEST_CASE(only_sockets_that_connect_send_heartbeats) {
     zmq::context_t context;
     const Heartbeat heartbeat{.every = 1000ms, .timeout = 3000ms};
-    const NodeKeys keys{*new_key_pair(), new_key_pair()->shown};
+    const NodeKeys keys{*new_key_pair(), new_key_pair()->public_key};
     for (const auto kind :
          {SocketKind::client_port, SocketKind::feed_port, SocketKind::control_port, SocketKind::link_in}) {
         auto bound = open_socket(context, kind, 1000, heartbeat, keys);
@@ -93,7 +93,7 @@ BOOST_AUTO_TEST_CASE(only_sockets_that_connect_send_heartbeats) {
 
 BOOST_AUTO_TEST_CASE(sockets_between_nodes_speak_curve_and_none_opens_without_keys) {
     zmq::context_t context;
-    const NodeKeys keys{*new_key_pair(), new_key_pair()->shown};
+    const NodeKeys keys{*new_key_pair(), new_key_pair()->public_key};
     for (const auto kind :
          {SocketKind::control_port, SocketKind::control_peer, SocketKind::link_in, SocketKind::link_out}) {
         auto socket = open_socket(context, kind, 1000, {}, keys);
@@ -110,7 +110,7 @@ BOOST_AUTO_TEST_CASE(a_node_without_a_zap_handler_lets_nobody_in) {
                                            std::pair{SocketKind::control_port, SocketKind::control_peer}}) {
         auto bound = open_socket(context, bound_kind, 1000, {}, {key, {}});
         bound.raw().bind("tcp://127.0.0.1:*");
-        auto other = open_socket(context, kind, 1000, {}, {*new_key_pair(), key.shown});
+        auto other = open_socket(context, kind, 1000, {}, {*new_key_pair(), key.public_key});
         Monitor monitor{context, other.raw()};
         other.raw().connect(bound.raw().get(zmq::sockopt::last_endpoint));
         zmq::message_t frame{std::string{"?"}};
@@ -130,7 +130,7 @@ BOOST_AUTO_TEST_CASE(neither_a_port_nor_a_link_ends_a_handshake_that_is_only_slo
     const auto key = *new_key_pair();
     for (const auto kind : {SocketKind::client_port, SocketKind::feed_port, SocketKind::control_port,
                             SocketKind::link_in, SocketKind::link_out}) {
-        auto socket = open_socket(context, kind, 1000, {}, {key, key.shown});
+        auto socket = open_socket(context, kind, 1000, {}, {key, key.public_key});
         BOOST_TEST(socket.raw().get(zmq::sockopt::handshake_ivl) >= 30'000);
         BOOST_TEST(socket.raw().get(zmq::sockopt::connect_timeout) == 0);
     }
@@ -140,7 +140,8 @@ BOOST_AUTO_TEST_CASE(links_have_a_thread_of_libzmq_to_themselves) {
     zmq::context_t context{socket_threads};
     const auto key = *new_key_pair();
     const auto threads_of = [&](SocketKind kind) {
-        const auto threads = open_socket(context, kind, 1000, {}, {key, key.shown}).raw().get(zmq::sockopt::affinity);
+        const auto threads =
+            open_socket(context, kind, 1000, {}, {key, key.public_key}).raw().get(zmq::sockopt::affinity);
         BOOST_TEST(threads != 0U);  // which would mean all of them
         return threads;
     };

@@ -22,7 +22,7 @@ struct ZapWorld {
     RefusalLog refusals;
     ZapHandler handler{context, refusals};
     Socket libzmq{zmq::socket_t{context, zmq::socket_type::req}};
-    std::string key = new_key_pair()->shown;
+    std::string key = new_key_pair()->public_key;
 
     ZapWorld() { libzmq.raw().connect("inproc://zeromq.zap.01"); }
 
@@ -86,10 +86,10 @@ BOOST_AUTO_TEST_CASE(the_key_of_a_life_that_ended_is_refused) {
     ask_for(key);
     take_turn();
     BOOST_TEST(status() == "200");
-    handler.nodes_are(registered(new_key_pair()->shown));
+    handler.nodes_are(registered(new_key_pair()->public_key));
     ask_for(key);
     take_turn();
-    handler.nodes_are(registered(new_key_pair()->shown));
+    handler.nodes_are(registered(new_key_pair()->public_key));
     BOOST_TEST(status() == "300");
 }
 

@@ -58,7 +58,7 @@ struct SecondConnection {
     }
 };
 
-/// A node signs on only when it has found its stream. So if one is alive and there is no stream, the servers have lost
+/// A node registers only when it has found its stream. So if one is alive and there is no stream, the servers have lost
 /// it.
 Result<void> check_no_node_lives(NatsRegister& nodes, const EngineAddress& address) {
     if (!nodes.hears_any_node()) return {};

@@ -14,7 +14,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr auto tell_every = 500ms;
+constexpr auto announce_interval = 500ms;
 constexpr auto news_within = 25ms;
 constexpr auto silent_max = 2s;
 /// All living nodes are heard within this time.
@@ -30,20 +30,20 @@ NatsRegister::NatsRegister(std::shared_ptr<NatsConnection> connection, std::stri
 }
 
 void NatsRegister::run(const std::stop_token& stop) {
-    auto told_at = Clock::time_point{};
+    auto announced_at = Clock::time_point{};
     std::unique_lock lock{mutex_};
     while (!stop.stop_requested()) {
         const auto now = Clock::now();
-        if (self_ && (has_news_ || now >= told_at + tell_every)) {
+        if (self_ && (has_news_ || now >= announced_at + announce_interval)) {
             has_news_ = false;
-            told_at = now;
+            announced_at = now;
             lock.unlock();
-            tell("lives");
+            announce("lives");
             lock.lock();
         }
         if (std::exchange(beats_now_, false) && self_) {
             lock.unlock();
-            tell("beats");
+            announce("beats");
             lock.lock();
         }
         lock.unlock();
@@ -52,10 +52,10 @@ void NatsRegister::run(const std::stop_token& stop) {
         if (came) take(text_of(came.get()));
     }
     lock.unlock();
-    tell("leaves");
+    announce("leaves");
 }
 
-void NatsRegister::tell(std::string_view what) {
+void NatsRegister::announce(std::string_view what) {
     std::string text;
     {
         const std::lock_guard lock{mutex_};
@@ -66,9 +66,9 @@ void NatsRegister::tell(std::string_view what) {
 }
 
 void NatsRegister::take(std::string_view text) {
-    const auto told = parse_announcement(text);
-    if (!told) return;
-    const auto& [what, node, number, registration, ledger] = *told;
+    const auto announcement = parse_announcement(text);
+    if (!announcement) return;
+    const auto& [what, node, number, registration, ledger] = *announcement;
     if (ledger_ && ledger != *ledger_) return;
     heard_something_.notify_all();
     if (what == "beats") {
@@ -78,7 +78,7 @@ void NatsRegister::take(std::string_view text) {
     } else if (node == self_) {
         lost_ = lost_ || (what == "lives" && number < number_);
         has_news_ = true;  // if this node keeps the id, the other one should hear so
-        changes_.put({});  // if not, the next sign_on() fails
+        changes_.put({});  // if not, the next register_node() fails
     } else if (what == "leaves") {
         heard_.erase(node);
         changes_.put({});
@@ -143,9 +143,9 @@ Result<NodeId> NatsRegister::take_id(std::optional<NodeId> wanted) {
     }
 }
 
-Result<void> NatsRegister::sign_on(const Registration& own) {
+Result<void> NatsRegister::register_node(const Registration& own) {
     const std::lock_guard lock{mutex_};
-    if (!self_) return {};  // it has signed off
+    if (!self_) return {};  // it has deregistered
     if (lost_)
         return failure(ErrorCode::id_taken, fmt::format("id = {}: another living node has it, too", self_->value));
     has_news_ = has_news_ || !(own_ == own);
@@ -153,8 +153,8 @@ Result<void> NatsRegister::sign_on(const Registration& own) {
     return {};
 }
 
-void NatsRegister::sign_off() {
-    tell("leaves");
+void NatsRegister::deregister() {
+    announce("leaves");
     const std::lock_guard lock{mutex_};
     self_.reset();
 }
@@ -169,7 +169,7 @@ const Registrations& NatsRegister::refresh() {
     return known_;
 }
 
-void NatsRegister::beat() {
+void NatsRegister::heartbeat() {
     const std::lock_guard lock{mutex_};
     beats_now_ = true;
 }

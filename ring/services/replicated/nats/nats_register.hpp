@@ -28,13 +28,13 @@ public:
     /// not.
     [[nodiscard]] Result<NodeId> take_id(std::optional<NodeId> wanted) override;
     /// `id_taken`: a node with a lower number has this id, too. One of the two was paused for long.
-    [[nodiscard]] Result<void> sign_on(const Registration& own) override;
-    void sign_off() override;
+    [[nodiscard]] Result<void> register_node(const Registration& own) override;
+    void deregister() override;
     const Registrations& refresh() override;
     [[nodiscard]] const Registrations& known() const override { return known_; }
     [[nodiscard]] int descriptor() const override { return changes_.descriptor(); }
     [[nodiscard]] bool take_changes() override { return !changes_.take().empty(); }
-    void beat() override;
+    void heartbeat() override;
     [[nodiscard]] std::uint64_t beats() const override;
 
 private:
@@ -50,12 +50,12 @@ private:
     /// Waits until all living nodes have been heard on the present connection.
     void hear_all(std::unique_lock<std::mutex>& lock);
     void take(std::string_view text);
-    void tell(std::string_view what);
+    void announce(std::string_view what);
     [[nodiscard]] bool is_taken(NodeId node) const;
 
     std::shared_ptr<NatsConnection> connection_;
     NatsSubscriber subscriber_;
-    Mailbox<std::monostate> changes_;  ///< another node has signed on, come back, or left
+    Mailbox<std::monostate> changes_;  ///< another node has registered, come back, or left
     mutable std::mutex mutex_;         ///< guards all but known_
     std::condition_variable heard_something_;
     std::map<NodeId, Heard> heard_;  ///< other nodes

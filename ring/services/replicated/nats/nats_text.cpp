@@ -66,23 +66,25 @@ std::optional<StreamDescription> parse_description(std::string_view text) {
     return about;
 }
 
-std::string to_text(const Announcement& told) {
+std::string to_text(const Announcement& announcement) {
     const auto word = [](const std::string& text) { return text.empty() ? "-" : text; };
-    return fmt::format("{} {} {:016x} {:016x} {} {} {} {:016x} {} {}", told.what, told.id.value, told.number,
-                       told.node.incarnation.value, word(told.node.nodes), word(told.node.clients), word(told.node.key),
-                       told.ledger.value, word(told.node.version),
-                       word(fmt::to_string(fmt::join(told.node.protocols, ","))));
+    return fmt::format("{} {} {:016x} {:016x} {} {} {} {:016x} {} {}", announcement.what, announcement.id.value,
+                       announcement.number, announcement.node.incarnation.value, word(announcement.node.nodes),
+                       word(announcement.node.clients), word(announcement.node.key), announcement.ledger.value,
+                       word(announcement.node.version),
+                       word(fmt::to_string(fmt::join(announcement.node.protocols, ","))));
 }
 
 std::optional<Announcement> parse_announcement(std::string_view text) {
     std::istringstream words{std::string{text}};
-    Announcement told;
+    Announcement announcement;
     std::string protocols;
-    words >> told.what >> told.id.value >> std::hex >> told.number >> told.node.incarnation.value >> told.node.nodes >>
-        told.node.clients >> told.node.key >> told.ledger.value >> told.node.version >> protocols;
-    told.node.protocols = parse_numbers(protocols);
-    if (!words || told.id.value >= limits::nodes_max) return std::nullopt;
-    return told;
+    words >> announcement.what >> announcement.id.value >> std::hex >> announcement.number >>
+        announcement.node.incarnation.value >> announcement.node.nodes >> announcement.node.clients >>
+        announcement.node.key >> announcement.ledger.value >> announcement.node.version >> protocols;
+    announcement.node.protocols = parse_numbers(protocols);
+    if (!words || announcement.id.value >= limits::nodes_max) return std::nullopt;
+    return announcement;
 }
 
 JetStreamAnswer parse_answer(std::string_view text) {

@@ -32,7 +32,7 @@ struct Announcement {
     Registration node;
     LedgerId ledger{};
 };
-[[nodiscard]] std::string to_text(const Announcement& told);
+[[nodiscard]] std::string to_text(const Announcement& announcement);
 [[nodiscard]] std::optional<Announcement> parse_announcement(std::string_view text);
 
 /// What JetStream answers to an append, or to a request to its API.

@@ -64,7 +64,7 @@ struct SmallRing {
         NodeConfig config;
         Incarnation incarnation;
         std::optional<Node> node;
-        bool signed_off = false;
+        bool deregistered = false;
         bool stopped = false;  ///< it said Stop
         std::map<std::string, std::vector<ClientReply>> replies;
         std::size_t steps = 0;
@@ -116,7 +116,7 @@ struct SmallRing {
     void boot(std::uint64_t id) {
         auto& host = hosts[{id}];
         host.incarnation = {++lives};
-        host.stopped = host.signed_off = false;
+        host.stopped = host.deregistered = false;
         host.node.emplace(host.config, host.incarnation, ledger.read({}), std::mt19937_64{lives}, moment());
         for (const auto& [other, unused] : hosts) {
             if (other.value != id) post(other, living());
@@ -126,7 +126,7 @@ struct SmallRing {
     [[nodiscard]] LivingNodes living() const {
         LivingNodes found{frozen, ledger.beats};
         for (const auto& [id, host] : hosts) {
-            if (host.node && !host.signed_off) found.nodes.insert(id);
+            if (host.node && !host.deregistered) found.nodes.insert(id);
         }
         return found;
     }
@@ -249,12 +249,12 @@ struct SmallRing {
         post(id, living());
         return {};
     }
-    std::optional<Input> act(NodeId, Host&, const Beat&) {
+    std::optional<Input> act(NodeId, Host&, const SendHeartbeat&) {
         ++ledger.beats;
         return {};
     }
-    std::optional<Input> act(NodeId, Host& host, const SignOff&) {
-        host.signed_off = true;
+    std::optional<Input> act(NodeId, Host& host, const Deregister&) {
+        host.deregistered = true;
         return {};
     }
     std::optional<Input> act(NodeId id, Host&, const AskGrant& ask) {

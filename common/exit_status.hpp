@@ -7,7 +7,7 @@
 
 namespace anel {
 
-struct Ending {
+struct ExitStatus {
     int exit_code = 0;
     std::string text;  ///< empty if the node was asked to stop
 };
@@ -36,6 +36,8 @@ struct Ending {
     return 12;
 }
 
-[[nodiscard]] inline Ending ending_of(const Error& error) { return {exit_code_of(error.code), error.message()}; }
+[[nodiscard]] inline ExitStatus exit_status_of(const Error& error) {
+    return {exit_code_of(error.code), error.message()};
+}
 
 }  // namespace anel
