@@ -1,4 +1,4 @@
-// How a node ends: an exit code for each kind of reason, and a line that says what happened.
+// How a node exits: an exit code for each kind of reason, and a line that says what happened.
 #pragma once
 
 #include <string>
@@ -30,6 +30,8 @@ struct ExitStatus {
         case ErrorCode::too_large:
         case ErrorCode::unsupported: return 11;
         case ErrorCode::fenced:
+        case ErrorCode::try_again:
+        case ErrorCode::cancelled:
         case ErrorCode::newer_epoch:
         case ErrorCode::output_full: return 12;
     }

@@ -14,7 +14,9 @@ enum class ErrorCode {
     malformed,            ///< bytes that are not what they should be
     too_large,            ///< well formed, but larger than a limit
     unsupported,          ///< a version or a kind that this program does not know
-    fenced,               ///< the segment is sealed, or another node was first
+    fenced,               ///< this node has lost the right to write: the segment is sealed, or taken
+    try_again,            ///< the ring changed the files while they were read, so start over
+    cancelled,            ///< the work is no longer needed, or another process does it
     newer_epoch,          ///< the ledger has a newer epoch than the caller knows
     disk_full,            ///< there is no space, and nothing was decided
     output_full,          ///< the output has to continue in a new file first, and nothing was decided

@@ -39,7 +39,10 @@ Result<void> CheckpointThread::catch_up(SegmentNumber newest) {
         // A round that is not durable may still be lost, and then its text must not be written.
         auto walk = sync_.wait_durable(newest, written).and_then([&] { return walk_to(written, mark); });
         // If the ring has moved on meanwhile, the next checkpoint writes the text.
-        if (!walk) return walk.error().code == ErrorCode::fenced ? Result<void>{} : forward_error(walk);
+        if (!walk) {
+            const auto code = walk.error().code;
+            return code == ErrorCode::fenced || code == ErrorCode::try_again ? Result<void>{} : forward_error(walk);
+        }
     }
     output_.opened_before({});
     return {};
@@ -119,7 +122,7 @@ Result<void> CheckpointThread::write(Job& job) {
         if (previous && previous->round >= round) return {};
         auto walk = walk_to(round, previous);
         if (walk) return finish(*walk, previous, std::move(job.snapshot));
-        if (walk.error().code != ErrorCode::fenced) return forward_error(walk);
+        if (walk.error().code != ErrorCode::try_again) return forward_error(walk);
         if (ANEL_TRY(view_.newest_mark()) == previous) {
             return ledger_damaged(
                 fmt::format("the journal in {} after the newest checkpoint is missing", view_.folders.path.string()),
@@ -249,7 +252,7 @@ Result<CheckpointThread::Walk> CheckpointThread::walk_to(Round round, const std:
         const bool at_end = walk.position.slots == slots;
         const bool at_newest = walk.journal.at_newest();
         if (walk.position.round == round && (at_newest || !at_end)) return walk;
-        if (at_newest) return fenced("the journal ends before the round of the checkpoint");
+        if (at_newest) return try_again("the journal ends before the round of the checkpoint");
         const std::uint64_t hash = walk.position.hash;
         walk.segment = ANEL_TRY(walk.journal.next());
         auto begin = ANEL_TRY(walk.segment->position_at(0));

@@ -76,7 +76,7 @@ Result<bool> FileLedger::read_rounds(Round applied, SegmentNumber from, History&
         // The newest ones are open, and already know where their records are.
         const auto known = segments_.find(number);
         auto segment = known != segments_.end() ? Result<Segment*>{known->second.get()} : walk.next();
-        if (!segment && segment.error().code == ErrorCode::fenced) return false;
+        if (!segment && segment.error().code == ErrorCode::try_again) return false;
         if (!segment) return forward_error(segment);
         if (*segment == nullptr) return false;  // one is missing between others
         ANEL_TRY(read_segment(**segment, applied, history));

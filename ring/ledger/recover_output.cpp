@@ -16,7 +16,10 @@ Result<void> FileLedger::for_each_text(SegmentNumber last, Round end, const Text
     const Round after = mark ? mark->round : Round{0};
     JournalWalk walk{view(), mark ? mark->segment : SegmentNumber{1}};
     while (true) {
-        Segment* segment = ANEL_TRY(walk.next());
+        auto next = walk.next();
+        // A checkpoint has trimmed what this node is recovering, so the ring has moved on without it.
+        if (!next && next.error().code == ErrorCode::try_again) return fenced("{}", next.error().cause);
+        Segment* segment = ANEL_TRY(std::move(next));
         if (segment == nullptr || segment->number() > last) return {};
         const auto& header = segment->header();
         ANEL_TRY(for_each_filler(header.gap_begin, header.base_offset, visit));

@@ -13,6 +13,9 @@ template <class... Args>
 [[nodiscard]] tl::unexpected<Error> fenced(fmt::format_string<Args...> text, Args&&... args) {
     return failure(ErrorCode::fenced, fmt::format(text, std::forward<Args>(args)...));
 }
+[[nodiscard]] inline tl::unexpected<Error> try_again(std::string cause) {
+    return failure(ErrorCode::try_again, std::move(cause));
+}
 [[nodiscard]] inline tl::unexpected<Error> ledger_damaged(std::string cause, Hint hint = {}) {
     return failure(ErrorCode::ledger_damaged, std::move(cause), std::move(hint));
 }

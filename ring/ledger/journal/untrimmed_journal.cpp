@@ -76,7 +76,7 @@ Result<Segment*> JournalWalk::next() {
     }
     // Nothing follows it: either it is the newest, or a checkpoint has trimmed it and more since the walk began.
     if (!segment_ || ANEL_TRY(view_.is_trimmed(segment_->number()))) {
-        return fenced("segment {} was trimmed meanwhile", next_.value - 1);
+        return try_again(fmt::format("segment {} was trimmed meanwhile", next_.value - 1));
     }
     at_newest_ = true;
     return segment_.get();

@@ -43,7 +43,7 @@ struct UntrimmedJournal {
 class JournalWalk {
 public:
     JournalWalk(const LedgerView& view, SegmentNumber first) : view_{view}, next_{first} {}
-    /// The next segment, for reading; nullptr after the newest. `fenced`: the journal was trimmed here meanwhile.
+    /// The next segment, for reading; nullptr after the newest. `try_again`: the journal was trimmed here meanwhile.
     [[nodiscard]] Result<Segment*> next();
     /// The segment that next() returned last had no successor.
     [[nodiscard]] bool at_newest() const { return at_newest_; }

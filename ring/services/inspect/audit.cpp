@@ -20,7 +20,7 @@ public:
     Auditor(const LedgerView& view, OutputReader& output, AuditScope scope, AuditReport& report)
         : scope_{scope}, view_{view}, output_{output}, report_{report} {}
 
-    /// `fenced`: the ring has moved on meanwhile, so start again. Any other error is damage that ends the pass.
+    /// `try_again`: the ring has moved on meanwhile, so start again. Any other error is damage that ends the pass.
     Result<void> run(const Progress& progress) {
         report_.adopted_bytes = at_.output_end = journal_begin_.offset = view_.file.identity().adopted_bytes;
         untrimmed_ = ANEL_TRY(find_untrimmed_journal(view_));
@@ -39,7 +39,7 @@ private:
     Result<void> open_newer_files() {
         if (untrimmed_.newest.value == 0 || !output_.has_newest()) return {};
         auto segment = ANEL_TRY(view_.open_segment(untrimmed_.newest, Access::read));
-        if (!segment) return fenced("the newest segment was trimmed meanwhile");
+        if (!segment) return try_again("the newest segment was trimmed meanwhile");
         return output_.open_up_to(segment->header().output);
     }
 
@@ -65,7 +65,7 @@ private:
         checkpoint_ = ANEL_TRY(newest_checkpoint(view_.files, view_.folders, view_.id()));
         if (checkpoint_) report_.checkpoint = checkpoint_->mark.round;
         if (checkpoint_ ? checkpoint_->mark == untrimmed_.mark : !untrimmed_.mark) return {};
-        if (ANEL_TRY(view_.newest_mark()) != untrimmed_.mark) return fenced("another checkpoint was made meanwhile");
+        if (ANEL_TRY(view_.newest_mark()) != untrimmed_.mark) return try_again("another checkpoint was made meanwhile");
         report_sessions(checkpoint_is_damaged(view_.folders).value().message());
         return {};
     }
@@ -208,7 +208,7 @@ private:
             found = ANEL_TRY(difference(record.text, header.output_offset));
         }
         if (found && last && ANEL_TRY(view_.open_segment(segment.number().next(), Access::read))) {
-            return fenced("a grant has decided meanwhile whether the last record counts");
+            return try_again("a grant has decided meanwhile whether the last record counts");
         }
         const bool is_foreign = found && ANEL_TRY(contradicts(record.text, header.output_offset));
         if (!found || at_.output_end <= ANEL_TRY(output_.size())) {
@@ -342,7 +342,7 @@ Result<AuditReport> audit(const LedgerView& view, OutputReader& output, AuditSco
     for (int attempt = 0; attempt < attempts; ++attempt) {
         AuditReport report;
         const auto pass = Auditor{view, output, scope, report}.run(progress);
-        if (!pass && pass.error().code == ErrorCode::fenced) continue;
+        if (!pass && pass.error().code == ErrorCode::try_again) continue;
         if (!pass && pass.error().code == ErrorCode::unsupported) return tl::unexpected{pass.error()};
         const auto explained = explain_findings(view, output, report);
         return concluded(std::move(report), pass ? explained : pass);

@@ -55,7 +55,7 @@ Result<Moment> hold_moment(const LedgerView& view, OutputReader& output) {
         JournalWalk walk{view, untrimmed.lowest};
         auto segment = walk.next();
         for (; segment && *segment != nullptr; segment = walk.next()) moment.segments.push_back(walk.take());
-        if (!segment && segment.error().code != ErrorCode::fenced) return forward_error(segment);
+        if (!segment && segment.error().code != ErrorCode::try_again) return forward_error(segment);
         if (!segment || !ANEL_TRY(hold_newest_file(view, output, moment))) continue;
         for (const auto& one : moment.segments) moment.end = moment.ends.emplace_back(ANEL_TRY(one->tip()));
         // A file that still waited for its name may have got it since, and rounds, too.

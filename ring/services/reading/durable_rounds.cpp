@@ -15,7 +15,7 @@ Result<void> DurableRounds::refresh(Evidence evidence) {
         auto tailed = tail_journal(evidence);
         if (tailed) return forget_indexed();
         newest_.reset();
-        if (tailed.error().code != ErrorCode::fenced) return tailed;
+        if (tailed.error().code != ErrorCode::try_again) return tailed;
     }
     return failure(ErrorCode::io_failed, "the journal is trimmed faster than it can be read");
 }
@@ -75,7 +75,7 @@ Result<void> DurableRounds::begin_at_checkpoint() {
     const auto untrimmed = ANEL_TRY(find_untrimmed_journal(view_));
     if (untrimmed.newest.value == 0) return {};  // nothing was ever decided
     newest_ = ANEL_TRY(view_.open_segment(untrimmed.lowest, Access::read));
-    if (!newest_) return fenced("segment {} was trimmed meanwhile", untrimmed.lowest.value);
+    if (!newest_) return try_again(fmt::format("segment {} was trimmed meanwhile", untrimmed.lowest.value));
     const auto mark = untrimmed.mark.value_or(CheckpointMark{});
     recent_.clear();
     last_ = {.first = mark.sequence.next(),
@@ -95,7 +95,7 @@ Result<void> DurableRounds::tail_journal(Evidence evidence) {
         auto next = may_be_closed ? ANEL_TRY(view_.open_segment(segment.number().next(), Access::read)) : nullptr;
         if (!next) {
             if (may_be_closed && ANEL_TRY(view_.is_trimmed(segment.number()))) {
-                return fenced("segment {} was trimmed meanwhile", segment.number().value);
+                return try_again(fmt::format("segment {} was trimmed meanwhile", segment.number().value));
             }
             const std::uint64_t slots = ANEL_TRY(readable_slots(evidence));
             ANEL_TRY(take_slots(segment, slots));

@@ -76,7 +76,7 @@ public:
 private:
     [[nodiscard]] Result<void> sync(const Segment& segment);
     [[nodiscard]] Result<void> begin_at_checkpoint();
-    /// `fenced`: the journal was trimmed meanwhile.
+    /// `try_again`: the journal was trimmed meanwhile.
     [[nodiscard]] Result<void> tail_journal(Evidence evidence);
     /// How many slots of the newest segment this reader may take.
     [[nodiscard]] Result<std::uint64_t> readable_slots(Evidence evidence);

@@ -22,6 +22,8 @@
 namespace anel {
 namespace {
 
+tl::unexpected<Error> cancelled(const char* why) { return failure(ErrorCode::cancelled, why); }
+
 /// A file that failed waits this many times as long as the attempt took, and at least `backoff_min`.
 constexpr int backoff_factor = 50;
 constexpr std::chrono::seconds backoff_min{2};
@@ -57,17 +59,17 @@ private:
     /// Opens the plain file and locks it, so that the other nodes do not do the same work.
     Result<void> take_plain() {
         const auto status = status_at(data_, plain_name_.c_str());
-        if (!status || !status->is_regular) return fenced("it is gone");
+        if (!status || !status->is_regular) return cancelled("the file was removed");
         // Only a descriptor that may write can free the file in steps. A file of another user has to do without.
         auto found = open_existing(files_, data_, plain_name_, O_RDWR | O_NOFOLLOW);
         if (!found) found = open_existing(files_, data_, plain_name_, O_RDONLY | O_NOFOLLOW);
         plain_ = ANEL_TRY(std::move(found));
         const int fd = plain_.get();
-        if (!plain_.valid()) return fenced("it is gone");
+        if (!plain_.valid()) return cancelled("the file was removed");
         // A reader's lock must not stop us. Then several nodes may do the work, and each archive is as good as the others.
         if (lock_range(fd, LockKind::exclusive, compression_byte) != Lock::taken &&
             is_write_locked(fd, compression_byte)) {
-            return fenced("another process has it");
+            return cancelled("another process is compressing the file");
         }
         return check_named(plain_.get(), plain_name_);
     }
@@ -79,7 +81,7 @@ private:
         // `unzstd --rm` is about to remove the archive, so the file that it has made must stay.
         const auto plain_created = ANEL_TRY(identity_of(plain_.get(), plain_name_)).created_ns;
         if (plain_created > ANEL_TRY(identity_of(other.get(), archive_name_)).created_ns)
-            return fenced("it was unpacked");
+            return cancelled("the file was unpacked from its archive");
         // A `zstd` that is interrupted removes whatever has the name of its archive, so that must not be ours.
         auto reader = ANEL_TRY(ArchiveReader::open(other.get(), archive_name_, bytes_));
         if (ANEL_TRY(reader.is_complete(other.get()))) return {};
@@ -144,12 +146,12 @@ private:
     Result<void> name_archive() {
         const auto hidden = temporary_archive_name(file_.number);
         files_.unlink(data_, hidden.c_str());  // a crash may have left it
-        if (!ANEL_TRY(archive_->publish(hidden))) return fenced("another process has it");
+        if (!ANEL_TRY(archive_->publish(hidden))) return cancelled("another process is compressing the file");
         // Check for another archive again, because compression takes a while.
         auto named = check_other_archive().and_then([this] { return check_named(plain_.get(), plain_name_); });
         fail_points::pass("archive.before_rename");
         if (named && files_.rename(data_, hidden.c_str(), archive_name_.c_str()) != 0) {
-            named = errno == ENOENT ? fenced("it is gone") : io_failure("name " + archive_name_, errno);
+            named = errno == ENOENT ? cancelled("the file was removed") : io_failure("name " + archive_name_, errno);
         }
         if (!named) files_.unlink(data_, hidden.c_str());
         return named;
@@ -176,13 +178,13 @@ private:
 
     /// Checks that the work is to go on.
     Result<void> check_wanted() {
-        if (!go_on_()) return fenced("the caller ends");
+        if (!go_on_()) return cancelled("the caller is stopping");
         return check_named(plain_.get(), plain_name_);  // a removed file takes space for as long as it is open
     }
 
     Result<void> check_named(int fd, const std::string& name) const {
         const auto status = ANEL_TRY(status_of(fd, name));
-        return status_if_same(data_, name.c_str(), status.inode) ? Result<void>{} : fenced("it is gone");
+        return status_if_same(data_, name.c_str(), status.inode) ? Result<void>{} : cancelled("the file was removed");
     }
 
     [[nodiscard]] std::string path_of(const std::string& name) const { return (folders_.path / name).string(); }
@@ -243,7 +245,7 @@ Result<CompressReport> compress_rotated(FileSystem& files, const std::filesystem
         const auto begun = env().now();
         const auto done = Compression{files, ledger, number, go_on}.run(waits_for_others);
         if (done) report.archived.push_back(number);
-        if (done || done.error().code == ErrorCode::fenced) continue;
+        if (done || done.error().code == ErrorCode::cancelled) continue;
         if (!status_at(folders.data.get(), rotated_name(number).c_str())) continue;  // and its checksums with it
         const auto now = env().now();
         backoff[number] = now + std::max<Env::Time::duration>(backoff_min, (now - begun) * backoff_factor);
