@@ -79,6 +79,8 @@ struct ClientArrived {
 };
 /// SIGTERM: this node should finish the requests that it accepted, and leave the ring.
 struct LeaveAsked {};
+/// This node must leave the ring at once, without finishing the requests that it accepted.
+struct LeaveForced {};
 /// Every round up to `round` is durable. This node's own sync has shown it.
 struct BecameDurable {
     Round round;
@@ -127,8 +129,8 @@ struct SegmentStateRead {
 };
 
 using Input = std::variant<Ticked, ControlArrived, LinkBound, LinkArrived, LinkDropped, ClientArrived, LeaveAsked,
-                           BecameDurable, FreeSpaceFound, LivingNodes, Granted, GrantRefused, CaughtUp, RoundWritten,
-                           RoundRefused, OutputFull, Rotated, SegmentStateRead>;
+                           LeaveForced, BecameDurable, FreeSpaceFound, LivingNodes, Granted, GrantRefused, CaughtUp,
+                           RoundWritten, RoundRefused, OutputFull, Rotated, SegmentStateRead>;
 
 // --- actions -------------------------------------------------------------------------------------
 

@@ -220,14 +220,12 @@ private:
         token_handler_.request_arrived();
         work_waits_ = true;
     }
-    /// A node that is asked a second time leaves at once, without finishing what it has accepted.
-    void handle(const LeaveAsked&) {
-        if (leave_until_) {
-            leave_until_ = context_.now.steady;
-            return;
-        }
-        leave_until_ = context_.now.steady + context_.config.linger + context_.config.timing.leave_timeout;
-        clients_.refuse_new(RejectCode::shutting_down, leaving_text);
+    void handle(const LeaveAsked&) { leave_within(context_.config.linger + context_.config.timing.leave_timeout); }
+    void handle(const LeaveForced&) { leave_within({}); }
+    void leave_within(Duration timeout) {
+        const Instant deadline = context_.now.steady + timeout;
+        if (!leave_until_) clients_.refuse_new(RejectCode::shutting_down, leaving_text);
+        leave_until_ = std::min(leave_until_.value_or(deadline), deadline);
     }
     void handle(const BecameDurable& durable) {
         raise_durable(durable.round);

@@ -265,9 +265,7 @@ void Daemon::pause(const Error& cause) {
     pause_ = Pause{parts_.space_check->warning(cause), steady_now() + SpaceCheck::poll_interval};
     spdlog::error("{}", pause_->why);
     parts_.on_pause();
-    // Without its ledger the core cannot finish what it has accepted. Asked twice, it does not wait for that.
-    step(LeaveAsked{});
-    step(LeaveAsked{});
+    step(LeaveForced{});  // without its ledger the core cannot finish what it has accepted
 }
 
 void Daemon::check_free_space() {

@@ -216,6 +216,7 @@ Input input_of(const Term& term) {
         return ClientArrived{connection_of(term.text("from")), Blob::of(frame_of(term.at("frame")))};
     }
     if (kind == "leave") return LeaveAsked{};
+    if (kind == "leave_now") return LeaveForced{};
     if (kind == "durable") return BecameDurable{{term.number("round")}};
     if (kind == "free_space_found") return FreeSpaceFound{};
     if (kind == "living") {

@@ -23,6 +23,7 @@ Term term_of(const Input& input) {
                                                                            term_of_frame(arrived.frame.bytes()));
             },
             [](const LeaveAsked&) { return Term{"leave"}; },
+            [](const LeaveForced&) { return Term{"leave_now"}; },
             [](const BecameDurable& durable) { return Term{"durable"}("round", durable.round); },
             [](const FreeSpaceFound&) { return Term{"free_space_found"}; },
             [](const LivingNodes& found) {
