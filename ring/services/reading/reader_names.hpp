@@ -15,6 +15,10 @@
 
 namespace anel {
 
+/// The namespace of signers, and the default reader name of `anel sign`. A node warns when a reader with this prefix
+/// falls behind. docs/reference/audit.md documents the convention, and 1.x keeps it.
+inline constexpr std::string_view signer_name_prefix = "signer";
+
 namespace limits {
 
 inline constexpr std::size_t reader_names_max = 128;        ///< in one folder

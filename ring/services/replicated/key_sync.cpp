@@ -181,8 +181,8 @@ void KeySync::add_changes(SharedKeys& keys, const std::map<std::string, KeySet>&
         keys.set.entries[fresh->public_key] = {std::string{closing_entry}, *server};
 }
 
-/// A node that writes reports the newest version. So one that has lagged for as long as keys hold has not
-/// written for that long, and serves nobody. The extra tenth is for clocks that run at different speeds.
+/// Drops the nodes whose lease on the keys has expired. Each renewal reports the newest version, so a node that has
+/// reported an old one for a whole lease has not renewed, and has closed its ports. The extra tenth allows for clock drift.
 void KeySync::drop_silent_nodes(SharedKeys& keys) {
     const auto now = Clock::now();
     std::map<std::uint64_t, Lagging> still;

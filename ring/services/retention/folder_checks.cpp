@@ -12,7 +12,7 @@ namespace {
 
 constexpr std::size_t damaged_messages_max = 16;
 
-bool is_signer(const ReaderName& reader) { return reader.name.starts_with("signer"); }
+bool is_signer(const ReaderName& reader) { return reader.name.starts_with(signer_name_prefix); }
 
 bool has_cursor(const std::map<std::string, Sequence>& cursors, const ReaderName& reader) {
     const auto found = cursors.find(reader.name);

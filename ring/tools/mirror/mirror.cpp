@@ -103,7 +103,9 @@ ReadResult<bool> Mirror::update() {
     const auto oldest = ANEL_TRY(reader_.output().oldest()).number;
     if (!state_) {
         state_ = {cursor, oldest, 0};
-        ANEL_TRY(save().map_error([&](Error error) { return state_.reset(), error; }));
+        const auto saved = save();
+        if (!saved) state_.reset();  // nothing may be copied before a state is on disk, so the next update starts over
+        ANEL_TRY(saved);
     }
     state_->cursor = cursor;
     ANEL_TRY(remove_before(oldest));

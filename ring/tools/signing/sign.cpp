@@ -9,6 +9,7 @@
 #include "ring/os/durable_file.hpp"
 #include "ring/os/privilege.hpp"
 #include "ring/os/systemd.hpp"
+#include "ring/services/reading/reader_names.hpp"
 #include "ring/services/signing/signer.hpp"
 #include "ring/tools/cli/commands.hpp"
 #include "ring/tools/cli/moved_folder.hpp"
@@ -25,7 +26,7 @@ struct SignFlags {
     std::string signing_key;
     std::string new_key;
     std::string key_file;
-    std::string reader = "signer";
+    std::string reader{signer_name_prefix};
     std::optional<std::int64_t> first;
     std::uint64_t interval_ms = 1000;
     bool unnamed = false;
