@@ -12,8 +12,8 @@ add_library(ring_settings STATIC
   settings/setting_table.cpp settings/settings.cpp settings/variables.cpp)
 target_link_libraries(ring_settings PUBLIC common ring_core ring_ledger ring_transport PRIVATE ring_engines CLI11::CLI11 fmt::fmt ${toml_library})
 
-add_library(ring_daemon STATIC ack_timer.cpp daemon.cpp ledger_calls.cpp log.cpp observer.cpp cursor_checks.cpp space_check.cpp)
-target_link_libraries(ring_daemon PUBLIC common ring_core ring_transport ring_settings PRIVATE ring_reading fmt::fmt spdlog::spdlog)
+add_library(ring_daemon STATIC ack_timer.cpp daemon.cpp ledger_calls.cpp observer.cpp cursor_checks.cpp space_check.cpp)
+target_link_libraries(ring_daemon PUBLIC common ring_core ring_transport ring_settings PRIVATE ring_reading fmt::fmt)
 
 add_executable(aneld main.cpp backend/shared.cpp)
-target_link_libraries(aneld PRIVATE ring_daemon ring_feed ring_ledger ring_replicated ring_status fmt::fmt spdlog::spdlog)
+target_link_libraries(aneld PRIVATE ring_daemon ring_feed ring_ledger ring_replicated ring_status fmt::fmt)

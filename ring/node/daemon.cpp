@@ -1,11 +1,10 @@
 #include "ring/node/daemon.hpp"
 
-#include <spdlog/spdlog.h>
-
 #include <algorithm>
 
 #include "ring/core/version.hpp"
 #include "ring/os/clock.hpp"
+#include "ring/os/log.hpp"
 
 namespace anel {
 namespace {
@@ -69,7 +68,7 @@ void Daemon::run_cycle() {
     }
     observer_.saw(parts_.transport.counters(), steady_now());
     if (ready_.refusals) {
-        for (const auto& line : parts_.transport.refusals().take_lines()) spdlog::warn("{}", line);
+        for (const auto& line : parts_.transport.refusals().take_lines()) log_warning("{}", line);
     }
     if (parts_.transport.metrics_asked()) parts_.transport.send_metrics(texts_.metrics(report()));
     if (ready_.report_requests) {
@@ -91,12 +90,12 @@ void Daemon::reload_keys() {
     parts_.set_feed_keys(keys);
     serves_keys_ = for_clients && (!keys.needed || !keys.clients.empty());
     const auto error = for_clients ? "" : for_clients.error().message();
-    if (!error.empty() && error != keys_error_) spdlog::error("clients cannot be served here: {}", error);
+    if (!error.empty() && error != keys_error_) log_error("clients cannot be served here: {}", error);
     keys_error_ = error;
     const bool is_open = parts_.transport.is_open();
     if (is_open && !was_open_) {
-        spdlog::warn("anyone who can reach {} may push, because no client has a key (anel key new)",
-                     parts_.transport.registration().clients);
+        log_warning("anyone who can reach {} may push, because no client has a key (anel key new)",
+                    parts_.transport.registration().clients);
     }
     was_open_ = is_open;
     reload_keys_at_.reset();
@@ -110,7 +109,7 @@ void Daemon::read_register() {
     notify_listeners();
     const auto logged = std::exchange(mismatches_, protocol_mismatches(parts_.nodes.known()));
     for (const auto& line : mismatches_) {
-        if (std::ranges::find(logged, line) == logged.end()) spdlog::warn("{}", line);
+        if (std::ranges::find(logged, line) == logged.end()) log_warning("{}", line);
     }
 }
 
@@ -250,20 +249,20 @@ void Daemon::end(const Error& error) {
     if (error.code == ErrorCode::disk_full && parts_.space_check && !is_stopping_) return pause(error);
     exit_ = exit_status_of(error);
     if (error.code == ErrorCode::id_taken && parts_.may_change_id && !is_stopping_) {
-        spdlog::warn("another node has this id, too, so this one takes another id");
+        log_warning("another node has this id, too, so this one takes another id");
         exit_ = ExitStatus{exit_code_restart, {}};
     }
 }
 
 void Daemon::stop_asked(const std::string& signal) {
-    spdlog::info("told to stop by {}{}", signal, pause_ ? "" : ": finishing the accepted messages");
+    log_info("told to stop by {}{}", signal, pause_ ? "" : ": finishing the accepted messages");
     if (pause_) exit_ = ExitStatus{};
     else if (!std::exchange(is_stopping_, true)) step(LeaveAsked{});
 }
 
 void Daemon::pause(const Error& cause) {
     pause_ = Pause{parts_.space_check->warning(cause), steady_now() + SpaceCheck::poll_interval};
-    spdlog::error("{}", pause_->why);
+    log_error("{}", pause_->why);
     parts_.on_pause();
     step(LeaveForced{});  // without its ledger the core cannot finish what it has accepted
 }
@@ -272,7 +271,7 @@ void Daemon::check_free_space() {
     if (exit_ || steady_now() < pause_->poll_at) return;
     pause_->poll_at = steady_now() + SpaceCheck::poll_interval;
     if (!parts_.space_check->has_space()) return;
-    spdlog::info("there is free space again");
+    log_info("there is free space again");
     exit_ = ExitStatus{exit_code_restart, {}};
 }
 

@@ -1,9 +1,8 @@
 #include "ring/node/ledger_calls.hpp"
 
-#include <spdlog/spdlog.h>
-
 #include "common/try.hpp"
 #include "ring/os/clock.hpp"
+#include "ring/os/log.hpp"
 
 namespace anel {
 
@@ -83,7 +82,7 @@ LedgerCalls::Outcome LedgerCalls::refuse_round(std::string_view what, const Erro
 }
 
 void LedgerCalls::log_refusal(std::string_view what, const Error& error) {
-    if (refusal_log_.may_log(steady_now())) spdlog::warn("{}: {}", what, error.message());
+    if (refusal_log_.may_log(steady_now())) log_warning("{}: {}", what, error.message());
 }
 
 LedgerThread::LedgerThread(Ledger& ledger, Mailbox<Result<Input>>& answers)

@@ -1,7 +1,6 @@
 // The program of a node: reads the settings, puts the parts together, and runs until the node has left the ring.
 #include <fmt/format.h>
 #include <malloc.h>
-#include <spdlog/spdlog.h>
 
 #include <atomic>
 #include <random>
@@ -15,13 +14,13 @@
 #include "ring/ledger/bid_files.hpp"
 #include "ring/node/backend/shared.hpp"
 #include "ring/node/daemon.hpp"
-#include "ring/node/log.hpp"
 #include "ring/node/settings/command_line.hpp"
 #include "ring/node/settings/ledger_settings.hpp"
 #include "ring/node/settings/memory.hpp"
 #include "ring/node/settings/own_address.hpp"
 #include "ring/node/slow_start.hpp"
 #include "ring/os/clock.hpp"
+#include "ring/os/log.hpp"
 #include "ring/os/power_cut_risk.hpp"
 #include "ring/os/privilege.hpp"
 #include "ring/os/systemd.hpp"
@@ -89,7 +88,7 @@ Result<void> fit_connections(Settings& settings) {
     if (!most) return tl::unexpected{most.error()};
     if (settings.feed_port != 0) *most = *most / (readers_part + 1) * readers_part;
     if (settings.connections > *most) {
-        spdlog::warn(
+        log_warning(
             "the limit of open files allows {} client connections, and memory_bytes would allow {}; raise the limit "
             "with ulimit -n or LimitNOFILE",
             *most, settings.connections);
@@ -127,8 +126,8 @@ Result<ExitStatus> run(Settings settings) {
     SharedHistogram sync_us;
     Mailbox<Result<Input>> answers;
     const auto ledger_options = ledger_options_of(settings, sync_us, answers);
-    start_log(settings);
-    for (const auto& line : unknown_variables(own_variables())) spdlog::warn("{}", line);
+    start_log(settings.log_level, settings.id);
+    for (const auto& line : unknown_variables(own_variables())) log_warning("{}", line);
     // The servers of a remote ledger may need minutes, and this node must react to signals meanwhile.
     std::optional<ExitOnSignal> until_loop;
     if (settings.node.remote_ledger) until_loop.emplace(signals);
@@ -146,12 +145,12 @@ Result<ExitStatus> run(Settings settings) {
     name_in_log(self);
     if (slow) slow->waits_for("the rest of the log, from the servers of ANEL_LEDGER");
     if (nodes->descriptor() < 0) {
-        spdlog::warn(
+        log_warning(
             "no inotify watch is available, so this node is slow to notice new nodes; raise "
             "fs.inotify.max_user_instances");
     }
     const auto risk = power_cut_risk(settings.data);
-    if (!risk.empty()) spdlog::warn("{}", risk);
+    if (!risk.empty()) log_warning("{}", risk);
     ANEL_TRY(fit_connections(settings));
     const bool finds_address = is_any_host(settings.bind) && settings.advertise.empty();
     const auto landmark = finds_address ? landmark_of(settings) : std::string{};
@@ -222,8 +221,8 @@ Result<ExitStatus> run(Settings settings) {
     BidFiles bids{files, settings.data, self};
     Node node{settings.node, process.incarnation, history, std::mt19937_64{random_number()}, moment_now()};
     const auto at = transport->registration();
-    spdlog::info("anel {} incarnation {:016x}: clients at {}, nodes at {}, ledger {} up to round {}", version_text(),
-                 process.incarnation.value, at.clients, at.nodes, settings.data, history.tip.round.value);
+    log_info("anel {} incarnation {:016x}: clients at {}, nodes at {}, ledger {} up to round {}", version_text(),
+             process.incarnation.value, at.clients, at.nodes, settings.data, history.tip.round.value);
     std::optional<HealthMonitor> monitor;
     if (ask_copies) monitor.emplace(HealthMonitor::Parts{self, ask_copies, report_requests, context, key, health});
     CursorChecks cursor_checks{settings.data, ledger->id(), ledger_thread ? &*ledger_thread : nullptr};
@@ -258,7 +257,7 @@ Result<ExitStatus> run(Settings settings) {
     if (ending.exit_code != 0 || is_paused) return ending;
     if (const auto finished = ledger->finish(node.status().tip.round); !finished)
         return exit_status_of(finished.error());
-    spdlog::info("left the ring");
+    log_info("left the ring");
     return ending;
 }
 

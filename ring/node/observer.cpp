@@ -1,6 +1,6 @@
 #include "ring/node/observer.hpp"
 
-#include <spdlog/spdlog.h>
+#include "ring/os/log.hpp"
 
 namespace anel {
 namespace {
@@ -38,14 +38,14 @@ void Observer::saw(const Input& input, Moment now) {
                            reason_ = fmt::format("node {} reports on node {}: {}", arrived.from.value,
                                                  suspect->about.value, name_of(suspect->reason));
                        }
-                       spdlog::debug("control message {} from node {}", arrived.message.index(), arrived.from.value);
+                       log_debug("control message {} from node {}", arrived.message.index(), arrived.from.value);
                    },
                    [&](const LinkArrived& arrived) {
                        if (const auto* token = std::get_if<Token>(&arrived.message)) token_came(*token, now.steady);
                    },
                    [&](const LinkDropped& dropped) {
                        reason_ = "a link dropped";
-                       spdlog::debug("link {} dropped", dropped.link.value);
+                       log_debug("link {} dropped", dropped.link.value);
                    },
                    [&](const ClientArrived& arrived) {
                        ++counters_.client_frames;
@@ -54,11 +54,11 @@ void Observer::saw(const Input& input, Moment now) {
                    [&](const LeaveAsked&) { reason_ = "this node leaves"; },
                    [&](const Granted& granted) {
                        ++counters_.grants;
-                       spdlog::debug("granted epoch {}", granted.grant.epoch.value);
+                       log_debug("granted epoch {}", granted.grant.epoch.value);
                    },
                    [&](const GrantRefused& refused) {
                        ++counters_.grants_refused;
-                       spdlog::debug("grant refused, the ledger has epoch {}", refused.newest.value);
+                       log_debug("grant refused, the ledger has epoch {}", refused.newest.value);
                    },
                    [&](const RoundRefused& refused) {
                        const bool fenced = refused.why == DecideRefusal::fenced;
@@ -113,8 +113,8 @@ void Observer::client_refused(RejectCode code, const std::string& text, Instant 
     if (code != RejectCode::malformed && code != RejectCode::too_large) return;
     ++counters_.unusable;
     if (const auto others = refused_log_.may_log(now)) {
-        spdlog::warn("a client's request was refused, {}: {}; {} others since the last such line", name_of(code), text,
-                     *others);
+        log_warning("a client's request was refused, {}: {}; {} others since the last such line", name_of(code), text,
+                    *others);
     }
 }
 
@@ -142,14 +142,14 @@ void Observer::saw(const TransportCounters& counters, Instant now) {
     const auto cut = guard.cut - logged_.guard.cut;
     if (refused + cut > 0 && guard_log_.may_log(now)) {
         if (refused > 0)
-            spdlog::warn("too many connections at a port: {} were closed; {} clients are connected", refused,
-                         connections);
-        if (cut > 0) spdlog::warn("too much memory: closed all {} connections of clients and readers", cut);
+            log_warning("too many connections at a port: {} were closed; {} clients are connected", refused,
+                        connections);
+        if (cut > 0) log_warning("too much memory: closed all {} connections of clients and readers", cut);
         logged_.guard = guard;
     }
     if (clients.malformed != logged_.clients.malformed && dropped_log_.may_log(now)) {
-        spdlog::warn("{} messages from clients were dropped: a request is one frame, or one after an empty frame",
-                     clients.malformed - std::exchange(logged_.clients.malformed, clients.malformed));
+        log_warning("{} messages from clients were dropped: a request is one frame, or one after an empty frame",
+                    clients.malformed - std::exchange(logged_.clients.malformed, clients.malformed));
     }
 }
 
@@ -183,23 +183,23 @@ bool Observer::may_change_view(const Input& input) const {
 
 void Observer::after(const NodeStatus& status, Moment now) {
     const auto epoch = status.view ? std::optional{status.view->epoch} : std::nullopt;
-    if (epoch_ && epoch != epoch_) spdlog::info("epoch {} ends: {}", epoch_->value, reason_);
+    if (epoch_ && epoch != epoch_) log_info("epoch {} ends: {}", epoch_->value, reason_);
     if (status.view && epoch != epoch_) {
         ++counters_.views;
         auto& seen = views_.emplace_back();
         seen = {status.view->epoch, status.view->coordinator, {}, reason_, now.wall_us};
         for (const auto& member : status.view->members) seen.members.push_back(member.id);
         if (views_.size() > views_kept) views_.pop_front();
-        spdlog::info("epoch {}: nodes {}, coordinator {}; why: {}", status.view->epoch.value,
-                     names_of(status.view->members), status.view->coordinator.value, reason_);
+        log_info("epoch {}: nodes {}, coordinator {}; why: {}", status.view->epoch.value,
+                 names_of(status.view->members), status.view->coordinator.value, reason_);
         reason_ = "a node wants a new epoch";  // if this one ends and no other reason was seen
     }
-    if (status.phase != phase_) spdlog::debug("{}", name_of(status.phase));
+    if (status.phase != phase_) log_debug("{}", name_of(status.phase));
     const bool without_ring = status.refuses_all && !status.leaving;
     if (without_ring && !without_ring_ && status.readiness == Readiness::no_ledger) {
-        spdlog::warn("the servers that store the ledger (ANEL_LEDGER) do not answer, so clients are told to wait");
+        log_warning("the servers that store the ledger (ANEL_LEDGER) do not answer, so clients are told to wait");
     } else if (without_ring && !without_ring_) {
-        spdlog::warn("this node is in no ring, so clients are told to try another node; anel doctor shows why");
+        log_warning("this node is in no ring, so clients are told to try another node; anel doctor shows why");
     }
     without_ring_ = without_ring;
     epoch_ = epoch;

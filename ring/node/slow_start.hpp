@@ -1,13 +1,13 @@
 // Says in the log what a node is waiting for when its start takes long.
 #pragma once
 
-#include <spdlog/spdlog.h>
-
 #include <atomic>
 #include <chrono>
 #include <condition_variable>
 #include <mutex>
 #include <thread>
+
+#include "ring/os/log.hpp"
 
 namespace anel {
 
@@ -25,7 +25,7 @@ private:
         std::condition_variable_any never;
         for (std::chrono::seconds pause{5};; pause = std::chrono::seconds{30}) {
             if (never.wait_for(lock, stop, pause, [&] { return stop.stop_requested(); })) return;
-            spdlog::info("still starting: it waits for {}", what_.load());
+            log_info("still starting: it waits for {}", what_.load());
         }
     }
 

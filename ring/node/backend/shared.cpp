@@ -1,11 +1,11 @@
 #include "ring/node/backend/shared.hpp"
 
 #include <fmt/format.h>
-#include <spdlog/spdlog.h>
 
 #include "common/endpoint.hpp"
 #include "common/try.hpp"
 #include "ring/node/settings/own_address.hpp"
+#include "ring/os/log.hpp"
 #include "ring/services/replicated/log_ledger.hpp"
 #include "ring/services/replicated/own_log.hpp"
 #include "ring/services/replicated/shared_rotation.hpp"
@@ -18,7 +18,7 @@ Result<OutputRotation> rotation_of_ring(SharedValue& value, const Folders& folde
     constexpr int attempts = 3;
     auto shared = share_rotation(value, folders);
     for (int attempt = 1; !shared && attempt < attempts; ++attempt) shared = share_rotation(value, folders);
-    if (!shared) spdlog::warn("this node rotates as its own folder says: {}", shared.error().message());
+    if (!shared) log_warning("this node rotates as its own folder says: {}", shared.error().message());
     FileSystem files;
     return read_rotation(files, folders);
 }

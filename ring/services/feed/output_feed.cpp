@@ -1,13 +1,13 @@
 #include "ring/services/feed/output_feed.hpp"
 
 #include <fmt/format.h>
-#include <spdlog/spdlog.h>
 
 #include <algorithm>
 #include <atomic>
 #include <thread>
 
 #include "common/try.hpp"
+#include "ring/os/log.hpp"
 #include "ring/services/feed/waiting_readers.hpp"
 #include "ring/services/reading/folder_reader.hpp"
 #include "ring/services/reading/round_watch.hpp"
@@ -123,7 +123,7 @@ private:
         for (auto& keys : news_.take()) options_.keys = std::move(keys);
         const auto open = port_.clients_are(options_.keys);
         if (!open && open.error().message() != last_error_)
-            spdlog::error("readers cannot be served here: {}", open.error().message());
+            log_error("readers cannot be served here: {}", open.error().message());
         last_error_ = open ? "" : open.error().message();
     }
 

@@ -1,11 +1,11 @@
 #include "ring/services/keys/client_folder.hpp"
 
-#include <spdlog/spdlog.h>
 #include <sys/inotify.h>
 
 #include <algorithm>
 
 #include "common/try.hpp"
+#include "ring/os/log.hpp"
 #include "ring/os/privilege.hpp"
 #include "ring/services/keys/key_files.hpp"
 
@@ -36,11 +36,11 @@ ClientKeys ClientFolder::read() {
     std::vector<std::string> problems;
     auto keys = scan(problems);
     if (problems != problems_) {
-        for (const auto& problem : problems) spdlog::warn("{}", problem);
+        for (const auto& problem : problems) log_warning("{}", problem);
     }
     if (problems.empty() && !problems_.empty()) {
-        if (keys.needed) spdlog::info("the keys are in order now; clients that have one: {}", keys.clients.size());
-        else spdlog::info("the ring needs no keys now");
+        if (keys.needed) log_info("the keys are in order now; clients that have one: {}", keys.clients.size());
+        else log_info("the ring needs no keys now");
     }
     problems_ = std::move(problems);
     return keys;

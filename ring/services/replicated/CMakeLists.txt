@@ -8,8 +8,8 @@ add_subdirectory(nats)
 add_library(ring_replicated STATIC copy_thread.cpp find_start.cpp local_copy.cpp log_entry.cpp log_ledger.cpp
                                    log_ledger_trust.cpp log_search.cpp own_log.cpp round_parts.cpp shared_rotation.cpp)
 target_link_libraries(ring_replicated PUBLIC common ring_core ring_engines ring_ledger
-                                      PRIVATE ring_inspect PkgConfig::xxhash PkgConfig::zstd fmt::fmt spdlog::spdlog)
+                                      PRIVATE ring_inspect PkgConfig::xxhash PkgConfig::zstd fmt::fmt)
 
 # The keys of such a ring, which the engine stores beside the log.
 target_sources(ring_replicated PRIVATE key_sync.cpp)
-target_link_libraries(ring_replicated PUBLIC ring_keys PRIVATE spdlog::spdlog Threads::Threads)
+target_link_libraries(ring_replicated PUBLIC ring_keys PRIVATE Threads::Threads)

@@ -2,7 +2,6 @@
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
-#include <spdlog/spdlog.h>
 
 #include <algorithm>
 #include <functional>
@@ -11,6 +10,7 @@
 #include "common/random_number.hpp"
 #include "common/try.hpp"
 #include "ring/ledger/journal/segment.hpp"
+#include "ring/os/log.hpp"
 
 namespace anel {
 namespace {
@@ -123,11 +123,11 @@ std::chrono::milliseconds KeySync::turn() {
     engine_answers_ = done.has_value();
     if (!done) {
         if (Clock::now() > warn_at_ && is_new_error(engine_error_, done.error().message()))
-            spdlog::warn("no client is served until this node knows the ring's present keys: {}", engine_error_);
+            log_warning("no client is served until this node knows the ring's present keys: {}", engine_error_);
         return every / 4;
     }
     if (!*done) return std::chrono::milliseconds{1 + random_number() % 20};
-    if (is_new_error(engine_error_, "")) spdlog::info("this node knows the ring's present keys");
+    if (is_new_error(engine_error_, "")) log_info("this node knows the ring's present keys");
     return every;
 }
 
@@ -156,7 +156,7 @@ Result<bool> KeySync::cycle() {
     const bool writes = after != before || !changes.empty() || begun >= renew_at_;
     if (writes) {
         if (!ANEL_TRY(value_.replace(seen.position, to_text(after)))) return false;
-        if (went_back) spdlog::warn("the servers had older keys than this folder, and have the newer ones again now");
+        if (went_back) log_warning("the servers had older keys than this folder, and have the newer ones again now");
         known_ = after.set;
         renew_at_ = begun + options_.hold / key_writes_per_hold;
         hold_until(begun + options_.hold);
@@ -172,7 +172,7 @@ void KeySync::add_changes(SharedKeys& keys, const std::map<std::string, KeySet>&
         with_it.set.merge(change);
         if (change.entries.empty() || to_text(with_it).size() + holders_bytes <= value_.bytes_max())
             keys = std::move(with_it);
-        else spdlog::error("a new key is refused: the servers take no more than {} bytes of keys", value_.bytes_max());
+        else log_error("a new key is refused: the servers take no more than {} bytes of keys", value_.bytes_max());
     }
     if (secrets.empty() || keys.set.is_closed()) return;
     // Keys among the secrets stay with their machine, but they close the whole ring.
@@ -210,8 +210,8 @@ KeyHolder KeySync::own_line(const SharedKeys& keys) {
         if (!pair_) own.warning = pair.error().message();
     }
     if (is_new_error(pair_error_, own.warning)) {
-        if (own.warning.empty()) spdlog::info("this node serves clients again");
-        else spdlog::error("this node serves nobody: {}", own.warning);
+        if (own.warning.empty()) log_info("this node serves clients again");
+        else log_error("this node serves nobody: {}", own.warning);
     }
     return own;
 }
@@ -260,10 +260,10 @@ void KeySync::store(const SharedKeys& keys, const std::map<std::string, KeySet>&
         ANEL_TRY(write_shared_keys(files_, folders_, keys));
         const auto changed = ANEL_TRY(show_keys(files_, folders_, keys.set));
         if (!changed.empty() && keys.set == stored_.set) {
-            spdlog::warn("the files of {} in .anel/clients were put back: on several machines, use anel key",
-                         fmt::join(changed, ", "));
+            log_warning("the files of {} in .anel/clients were put back: on several machines, use anel key",
+                        fmt::join(changed, ", "));
         } else if (!changed.empty()) {
-            spdlog::info("the ring has changed the keys of {}", fmt::join(changed, ", "));
+            log_info("the ring has changed the keys of {}", fmt::join(changed, ", "));
         }
         stored_ = keys;
         for (const auto& [name, change] : changes) ANEL_TRY(remove_key_change(files_, folders_, name));

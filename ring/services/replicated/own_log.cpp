@@ -1,10 +1,10 @@
 #include "ring/services/replicated/own_log.hpp"
 
 #include <fmt/format.h>
-#include <spdlog/spdlog.h>
 
 #include "common/random_number.hpp"
 #include "common/try.hpp"
+#include "ring/os/log.hpp"
 
 namespace anel {
 
@@ -51,7 +51,7 @@ Result<Engine> open_own_log(const EngineAddress& address, const LocalCopy* copy,
         const auto mismatch = ANEL_TRY(mismatch_of(copy->folders(), copy->id(), address.name, on_servers));
         if (!mismatch) return engine;
         if (!mismatch->passes) return failure(mismatch->code, mismatch->text);
-        spdlog::warn("ledger (ANEL_LEDGER): {}", mismatch->text);
+        log_warning("ledger (ANEL_LEDGER): {}", mismatch->text);
     }
 }
 

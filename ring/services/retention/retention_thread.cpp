@@ -1,13 +1,14 @@
 #include "ring/services/retention/retention_thread.hpp"
 
 #include <fcntl.h>
-#include <spdlog/spdlog.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <functional>
 #include <utility>
+
+#include "ring/os/log.hpp"
 
 namespace anel {
 namespace {
@@ -115,7 +116,7 @@ Result<PruneReport> RetentionThread::scan(Seen& seen, const std::stop_token& sto
     for (const auto& [file, why] : not_compressed_) options.not_compressible.insert(file);
     auto report = ANEL_TRY(prune(files_, folder_, options));
     for (const auto& file : report.removed) {
-        spdlog::info("retention has removed {}, up to sequence {}", rotated_name(file.number), file.last.value);
+        log_info("retention has removed {}, up to sequence {}", rotated_name(file.number), file.last.value);
     }
     if (report.slowest) seen.held = report.held_text();
     const bool is_oversized = report.obstacle == PruneReport::Obstacle::oversized;
@@ -132,7 +133,7 @@ void RetentionThread::publish(Seen seen) {
         // A slow reader holds back one file after the other.
         if (line.starts_with(held_back) && Clock::now() < log_held_at_) continue;
         if (line.starts_with(held_back)) log_held_at_ = Clock::now() + 1min;
-        spdlog::warn("{}", line);
+        log_warning("{}", line);
     }
     const std::lock_guard lock{mutex_};
     std::swap(seen_, seen);
@@ -150,9 +151,9 @@ void RetentionThread::make_archives(const std::stop_token& stop) {
     for (const auto& [file, error] : report->failed) {
         // The status names only the oldest such file, and that is logged with it.
         const bool is_new = std::exchange(not_compressed_[file], error.message()) != error.message();
-        if (is_new && file != not_compressed_.begin()->first) spdlog::warn("{}", error.message());
+        if (is_new && file != not_compressed_.begin()->first) log_warning("{}", error.message());
     }
-    for (const auto file : report->archived) spdlog::info("{} has become {}", rotated_name(file), archive_name(file));
+    for (const auto file : report->archived) log_info("{} has become {}", rotated_name(file), archive_name(file));
 }
 
 }  // namespace anel

@@ -15,4 +15,4 @@ add_library(ring_status STATIC
   status_page.cpp ${page_source})
 target_link_libraries(ring_status
   PUBLIC common ring_daemon ring_http ring_retention nlohmann_json::nlohmann_json
-  PRIVATE ring_ledger fmt::fmt spdlog::spdlog prometheus-cpp::core Threads::Threads)
+  PRIVATE ring_ledger fmt::fmt prometheus-cpp::core Threads::Threads)

@@ -1,12 +1,11 @@
 #include "ring/services/status/health_monitor.hpp"
 
-#include <spdlog/spdlog.h>
-
 #include <algorithm>
 #include <chrono>
 #include <future>
 
 #include "ring/core/version.hpp"
+#include "ring/os/log.hpp"
 #include "ring/transport/metrics_asker.hpp"
 
 namespace anel {
@@ -42,9 +41,9 @@ void HealthMonitor::run(const std::stop_token& stop) {
         parts_.shown.set(health_);
         const auto warnings = health_.warnings();
         for (const auto& line : warnings) {
-            if (std::ranges::find(before, line) == before.end()) spdlog::warn("{}", line);
+            if (std::ranges::find(before, line) == before.end()) log_warning("{}", line);
         }
-        if (warnings.empty() && !before.empty()) spdlog::info("the warnings about servers or other nodes are over");
+        if (warnings.empty() && !before.empty()) log_info("the warnings about servers or other nodes are over");
         never.wait_until(lock, stop, next_poll, [] { return false; });
     }
 }

@@ -6,7 +6,6 @@
 //   Otherwise it falls back to today's version.
 //
 // With LATER_DROPS_TODAY in its environment it does not speak today's version any more.
-#include <spdlog/spdlog.h>
 
 #include <algorithm>
 #include <atomic>
@@ -17,6 +16,7 @@
 #include "common/feed_protocol.hpp"
 #include "common/try.hpp"
 #include "ring/core/version.hpp"
+#include "ring/os/log.hpp"
 #include "ring/transport/wire/codec.hpp"
 
 namespace anel {
@@ -63,7 +63,7 @@ Result<Bytes> from_ring(BytesView frame) {
     const auto version = std::to_integer<std::uint64_t>(message.at(1));
     if (!speaks(this_build(), version)) return failure(ErrorCode::unsupported, "unknown ring protocol version");
     static std::atomic<std::uint64_t> heard = 0;
-    if (heard.exchange(version) != version) spdlog::info("heard ring protocol {}", version);
+    if (heard.exchange(version) != version) anel::log_info("heard ring protocol {}", version);
     if (version != next_version) return message;
     message.at(1) = std::byte{ring_protocol_version};
     add_to_length(message, -1);

@@ -1,12 +1,12 @@
 // Connects to NATS, and finds or makes the stream of a ledger.
 #include <fmt/format.h>
-#include <spdlog/spdlog.h>
 
 #include <functional>
 #include <thread>
 #include <utility>
 
 #include "common/try.hpp"
+#include "ring/os/log.hpp"
 #include "ring/services/replicated/nats/nats.hpp"
 #include "ring/services/replicated/nats/nats_check.hpp"
 #include "ring/services/replicated/nats/nats_copies.hpp"
@@ -139,8 +139,8 @@ Result<Engine> open_nats(const EngineAddress& address, const std::optional<LogSt
     ANEL_TRY(check_hosts(address));
     Engine engine;
     engine.warnings =
-        std::make_shared<Warnings>([](const std::string& text) { spdlog::warn("ledger (ANEL_LEDGER): {}", text); },
-                                   [](const std::string& text) { spdlog::info("no longer true: {}", text); });
+        std::make_shared<Warnings>([](const std::string& text) { log_warning("ledger (ANEL_LEDGER): {}", text); },
+                                   [](const std::string& text) { log_info("no longer true: {}", text); });
     auto for_log = std::make_unique<NatsConnection>(address, engine.warnings);
     SecondConnection other;
     const auto open_second = [&] { return other.open(address, engine.warnings); };

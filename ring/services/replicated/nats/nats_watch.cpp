@@ -1,12 +1,12 @@
 #include "ring/services/replicated/nats/nats_watch.hpp"
 
 #include <fmt/format.h>
-#include <spdlog/spdlog.h>
 
 #include <condition_variable>
 #include <mutex>
 #include <utility>
 
+#include "ring/os/log.hpp"
 #include "ring/services/replicated/nats/nats.hpp"
 
 namespace anel {
@@ -40,7 +40,7 @@ void NatsWatch::refresh() {
     const auto verdict = judge_servers(pages_, address_, *stream);
     if (!verdict.none_says) warnings.set("settings", verdict.unsafe);
     if (std::exchange(all_said_, verdict.unknown.empty()) && !all_said_) {
-        spdlog::warn("ledger (ANEL_LEDGER): {}", verdict.unknown);
+        log_warning("ledger (ANEL_LEDGER): {}", verdict.unknown);
     }
 }
 

@@ -1,9 +1,11 @@
-#include "ring/node/log.hpp"
+#include "ring/os/log.hpp"
 
 #include <fmt/format.h>
 #include <spdlog/pattern_formatter.h>
 #include <spdlog/sinks/stdout_sinks.h>
 #include <spdlog/spdlog.h>
+
+#include <array>
 
 #include "ring/os/systemd.hpp"
 
@@ -28,11 +30,18 @@ public:
 
 }  // namespace
 
-void start_log(const Settings& settings) {
+void write_log(LogLevel level, fmt::string_view format, fmt::format_args arguments) {
+    constexpr std::array levels{spdlog::level::debug, spdlog::level::info, spdlog::level::warn, spdlog::level::err};
+    const auto wanted = levels.at(static_cast<std::size_t>(level));
+    auto* log = spdlog::default_logger_raw();
+    if (log->should_log(wanted)) log->log(wanted, spdlog::string_view_t{fmt::vformat(format, arguments)});
+}
+
+void start_log(const std::string& level, std::optional<NodeId> id) {
     auto log = std::make_shared<spdlog::logger>("aneld", std::make_shared<spdlog::sinks::stderr_sink_mt>());
-    log->set_level(spdlog::level::from_str(settings.log_level));
+    log->set_level(spdlog::level::from_str(level));
     spdlog::set_default_logger(std::move(log));
-    name_in_log(settings.id);
+    name_in_log(id);
 }
 
 void name_in_log(std::optional<NodeId> id) {
@@ -43,10 +52,10 @@ void name_in_log(std::optional<NodeId> id) {
     spdlog::set_formatter(std::move(formatter));
 }
 
-int report_exit(const ExitStatus& ending) {
-    const auto prefix = priority_prefix(ending.exit_code == 0 ? spdlog::level::info : spdlog::level::err);
-    if (!ending.text.empty()) fmt::print(stderr, "{}aneld: {}\n", logs_to_journal() ? prefix : "", ending.text);
-    return ending.exit_code;
+int report_exit(const ExitStatus& status) {
+    const auto prefix = priority_prefix(status.exit_code == 0 ? spdlog::level::info : spdlog::level::err);
+    if (!status.text.empty()) fmt::print(stderr, "{}aneld: {}\n", logs_to_journal() ? prefix : "", status.text);
+    return status.exit_code;
 }
 
 }  // namespace anel
