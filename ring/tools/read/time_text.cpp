@@ -1,8 +1,8 @@
 #include "ring/tools/read/time_text.hpp"
 
+#include <algorithm>
 #include <chrono>
 #include <ctime>
-#include <regex>
 
 #include "common/lines.hpp"
 
@@ -21,27 +21,56 @@ std::optional<WallTime> parse_ago(std::string_view text, WallTime now) {
     return now - std::min(WallTime{*count} * seconds[unit], now / second_us) * second_us;
 }
 
+/// Removes the start of `text` if it has this shape, in which a 0 stands for any digit. @return what was removed
+std::string_view take(std::string_view& text, std::string_view shape) {
+    const auto start = text.substr(0, shape.size());
+    const auto fits = [](char wanted, char found) {
+        return wanted == '0' ? found >= '0' && found <= '9' : found == wanted;
+    };
+    if (!std::ranges::equal(shape, start, fits)) return {};
+    text.remove_prefix(start.size());
+    return start;
+}
+std::string_view take_any(std::string_view& text, std::initializer_list<std::string_view> shapes) {
+    for (const auto shape : shapes) {
+        if (const auto taken = take(text, shape); !taken.empty()) return taken;
+    }
+    return {};
+}
+/// 0 if the part is missing.
+int digits_at(std::string_view part, std::size_t at, std::size_t count = 2) {
+    return at < part.size() ? parse_number<int>(part.substr(at, count)).value_or(0) : 0;
+}
+
+/// A date, a time and a zone as in RFC 3339. Seconds, time and zone may be left out; without a zone it is local time.
 std::optional<WallTime> parse_date(std::string_view text) {
-    static const std::regex form{R"((\d{4})-(\d\d)-(\d\d)(?:[Tt ](\d\d):(\d\d)(?::(\d\d)(?:\.(\d{1,9}))?)?)?)"
-                                 R"( ?(?:([Zz]|UTC)|([+-])(\d\d):?(\d\d))?)"};
-    std::match_results<std::string_view::const_iterator> part;
-    if (!std::regex_match(text.begin(), text.end(), part, form)) return std::nullopt;
-    const auto number = [&](std::size_t index) { return parse_number<int>(part.str(index)).value_or(0); };
-    const std::chrono::year_month_day date = std::chrono::year{number(1)} / number(2) / number(3);
-    if (!date.ok() || number(4) > 23 || number(5) > 59 || number(6) > 60) return std::nullopt;
-    if (number(10) > 23 || number(11) > 59) return std::nullopt;
+    const auto date = take(text, "0000-00-00");
+    const auto time = take_any(text, {"T00:00", "t00:00", " 00:00"});
+    const auto second = time.empty() ? time : take(text, ":00");
+    std::string fraction{second.empty() ? second : take(text, ".0")};
+    while (!fraction.empty() && fraction.size() < 10 && text.find_first_of("0123456789") == 0)
+        fraction += take(text, "0");
+    take(text, " ");
+    const auto offset = take_any(text, {"+00:00", "-00:00", "+0000", "-0000"});
+    const bool has_zone = !offset.empty() || !take_any(text, {"Z", "z", "UTC"}).empty();
+    if (date.empty() || !text.empty()) return std::nullopt;
+
     std::tm fields{};
-    fields.tm_year = number(1) - 1900;
-    fields.tm_mon = number(2) - 1;
-    fields.tm_mday = number(3);
-    fields.tm_hour = number(4);
-    fields.tm_min = number(5);
-    fields.tm_sec = number(6);
+    fields.tm_year = digits_at(date, 0, 4) - 1900;
+    fields.tm_mon = digits_at(date, 5) - 1;
+    fields.tm_mday = digits_at(date, 8);
+    fields.tm_hour = digits_at(time, 1);
+    fields.tm_min = digits_at(time, 4);
+    fields.tm_sec = digits_at(second, 1);
     fields.tm_isdst = -1;
-    const WallTime ahead_of_utc = (part[9] == "-" ? -1 : 1) * (number(10) * 3600 + number(11) * 60);
-    const WallTime seconds =
-        part[8].matched || part[9].matched ? ::timegm(&fields) - ahead_of_utc : std::mktime(&fields);
-    return seconds * second_us + *parse_number<WallTime>((part.str(7) + "000000").substr(0, 6));
+    const int offset_hours = digits_at(offset, 1);
+    const int offset_minutes = digits_at(offset, offset.size() - 2);
+    if (!(std::chrono::year{fields.tm_year + 1900} / (fields.tm_mon + 1) / fields.tm_mday).ok()) return std::nullopt;
+    if (fields.tm_hour > 23 || fields.tm_min > 59 || fields.tm_sec > 60) return std::nullopt;
+    if (offset_hours > 23 || offset_minutes > 59) return std::nullopt;
+    const WallTime ahead_of_utc = (offset.starts_with('-') ? -1 : 1) * (offset_hours * 3600 + offset_minutes * 60);
+    const WallTime seconds = has_zone ? ::timegm(&fields) - ahead_of_utc : std::mktime(&fields);
+    return seconds * second_us + digits_at(fraction + "0000000", 1, 6);
 }
 
 }  // namespace
