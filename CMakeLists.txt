@@ -37,7 +37,6 @@ pkg_check_modules(zmq REQUIRED IMPORTED_TARGET libzmq)
 set_target_properties(PkgConfig::zmq PROPERTIES INTERFACE_INCLUDE_DIRECTORIES ${zmq_INCLUDEDIR} INTERFACE_COMPILE_OPTIONS "")
 find_package(fmt REQUIRED)
 find_package(spdlog REQUIRED)
-find_package(CLI11 REQUIRED)
 find_package(nlohmann_json REQUIRED)
 find_package(Threads REQUIRED)
 # The C++ version of msgpack-c has headers only. We search for them directly, because the name of its CMake package
@@ -83,6 +82,7 @@ endif()
 if(ANEL_TESTS)
   enable_testing()
   find_package(Boost CONFIG REQUIRED COMPONENTS unit_test_framework)
+  find_package(CLI11 REQUIRED)  # for the simulator and the bench
   add_subdirectory(tests)
 endif()
 

@@ -43,7 +43,7 @@ COPY LICENSE build/release/bin/anel* /opt/anel/
 FROM base AS build
 RUN apt-get update \
     && apt-get install -y --no-install-recommends g++ cmake ninja-build pkg-config libzmq3-dev cppzmq-dev \
-        libmsgpack-cxx-dev libboost-dev libfmt-dev libspdlog-dev libcli11-dev libexpected-dev \
+        libmsgpack-cxx-dev libboost-dev libfmt-dev libspdlog-dev libexpected-dev \
         nlohmann-json3-dev libxxhash-dev prometheus-cpp-dev libnats-dev libssl-dev libzstd-dev \
         zlib1g-dev libtomlplusplus-dev \
     && rm -rf /var/lib/apt/lists/*

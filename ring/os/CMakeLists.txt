@@ -1,6 +1,6 @@
 # The operating system as Anel uses it: durable files, locks, privileges, the clock, the log, cgroups and systemd.
 add_library(ring_os STATIC
-  cgroup.cpp crc32c.cpp durable_file.cpp env.cpp file_lock.cpp files.cpp folder.cpp folder_errors.cpp folder_lock.cpp
+  arguments.cpp cgroup.cpp crc32c.cpp durable_file.cpp env.cpp file_lock.cpp files.cpp folder.cpp folder_errors.cpp folder_lock.cpp
   log.cpp mapped_page.cpp path_walk.cpp power_cut_risk.cpp privilege.cpp systemd.cpp)
 # Their short private names would clash with those of other files.
 set_source_files_properties(path_walk.cpp privilege.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)

@@ -46,5 +46,5 @@ target_sources(anel PRIVATE read/chosen_source.cpp signing/prove.cpp signing/sig
                             signing/verify_signed.cpp)
 target_link_libraries(anel PRIVATE ring_signing)
 target_link_libraries(anel PRIVATE
-  anel_client anel_local_ring anel_sources anel_ask anel_doctor ring_inspect ring_retention CLI11::CLI11
+  anel_client anel_local_ring anel_sources anel_ask anel_doctor ring_inspect ring_retention
   PkgConfig::zmq nlohmann_json::nlohmann_json)

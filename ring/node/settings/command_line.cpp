@@ -2,18 +2,18 @@
 
 #include <fmt/format.h>
 
-#include <CLI/CLI.hpp>
-#include <algorithm>
-
 #include "common/try.hpp"
 #include "ring/core/version.hpp"
-#include "ring/node/settings/help_text.hpp"
+#include "ring/os/arguments.hpp"
 #include "ring/os/cgroup.hpp"
 #include "ring/services/replicated/engine_address.hpp"
 
 namespace anel {
 namespace {
 
+constexpr const char* description =
+    "aneld, a node of the ring: accepts messages from clients and writes them to output.txt, together with the other "
+    "nodes.";
 constexpr const char* footer =
     R"(Each setting can also be given in the file, where --token-timeout-ms is called token_timeout_ms, or by the environment
 variable in brackets. --print-config shows the defaults. A ledger stores its settings, and all nodes go by those;
@@ -38,39 +38,30 @@ Settings defaults_here() {
 
 }  // namespace
 
-Result<CommandLine> read_command_line(std::vector<std::string> arguments, const Variables& variables) {
-    CLI::App app{
-        "aneld, a node of the ring: accepts messages from clients and writes them to output.txt, together with the "
-        "other nodes.",
-        "aneld"};
-    app.footer(footer);
-    app.formatter_fn(help_text);
+Result<CommandLine> read_command_line(const std::vector<std::string>& arguments, const Variables& variables) {
     std::string file;
+    bool version = false;
     bool print_config = false;
-    app.set_help_flag("-h,--help", "Print this and exit");
-    app.set_version_flag("--version", "aneld " + version_text(), "Print the version and exit");
-    app.add_option("--config", file, "A TOML file of settings (ANEL_CONFIG)")->type_name("FILE");
-    app.add_flag("--print-config", print_config, "Print all settings as such a file and exit");
+    std::vector<Option> options{{"--version", &version, "Print the version and exit"},
+                                {"--config", &file, "A TOML file of settings (ANEL_CONFIG)", "FILE"},
+                                {"--print-config", &print_config, "Print all settings as such a file and exit"}};
     Values flags;
     for (const auto& setting : setting_table()) {
-        app.add_option_function<std::string>(
-               flag_of(setting.name), [&flags, &setting](const std::string& value) { flags[setting.name] = value; },
-               fmt::format("{}: {} ({})", setting.help, setting.allowed, setting.environment))
-            ->type_name("")
-            ->group(setting.scope == Setting::Scope::node ? "Settings" : "Settings of a new ledger");
+        const auto store = [&flags, &setting](const std::string& value) { flags[setting.name] = value; };
+        options.push_back({.name = flag_of(setting.name),
+                           .destination = store,
+                           .help = fmt::format("{}: {} ({})", setting.help, setting.allowed, setting.environment),
+                           .heading = setting.scope == Setting::Scope::node ? "Settings" : "Settings of a new ledger"});
     }
-    try {
-        std::reverse(arguments.begin(), arguments.end());  // CLI11 takes a vector in reverse order
-        app.parse(std::move(arguments));
-    } catch (const CLI::CallForHelp&) {
-        return CommandLine{{}, app.help()};
-    } catch (const CLI::CallForVersion&) {
-        return CommandLine{{}, app.version() + "\n"};
-    } catch (const CLI::ParseError& error) {
-        std::string what = error.what();  // it repeats the value of a mistyped flag
+    const auto request = parse_arguments(options, arguments);
+    if (!request) {
+        auto what = request.error().message();  // it may repeat the value of a mistyped flag
         if (what.find("://") != what.npos) what = hide_passwords(what);
         return failure(ErrorCode::bad_configuration, fmt::format("{}; aneld --help lists what is allowed", what));
     }
+    if (*request == Request::help)
+        return CommandLine{{}, fmt::format("{}\n{}\n{}\n", description, options_help("aneld", options), footer)};
+    if (version) return CommandLine{{}, "aneld " + version_text() + "\n"};
 
     std::vector<Source> sources{{"flag", std::move(flags)}, {"environment", values_of(variables)}};
     if (file.empty() && variables.contains("ANEL_CONFIG")) file = variables.at("ANEL_CONFIG");

@@ -14,7 +14,7 @@ struct CommandLine {
 };
 
 /// @param arguments  without the program's name.
-[[nodiscard]] Result<CommandLine> read_command_line(std::vector<std::string> arguments,
+[[nodiscard]] Result<CommandLine> read_command_line(const std::vector<std::string>& arguments,
                                                     const Variables& variables = own_variables());
 
 }  // namespace anel

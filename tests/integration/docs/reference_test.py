@@ -37,11 +37,11 @@ def helps():
 
 
 def option(row):
-    """One item of a list. CLI11 prints the options that one excludes in any order, and a default as =5 or as [5]."""
+    """One item of a list."""
     left, text = (row[:30], row[30:]) if "\n" not in row else row.split("\n")
     left, *related = re.split(r" (Needs|Excludes): ", left.strip())
     left, variable = re.fullmatch(r"(.*?)(?: \(Env:(\w+)\))?", left).groups()
-    left, default = re.fullmatch(r"(.*?)(?:(?:=| \[)([^ \]]+)\]?)?", " ".join(left.replace("REQUIRED", "").split())).groups()
+    left, default = re.fullmatch(r"(.*?)(?:=(\S+))?", " ".join(left.replace("REQUIRED", "").split())).groups()
     notes = [escaped(text.strip()), "REQUIRED" in row and "Required", default and f"Default: {default}",
              variable and f"Variable: `{variable}`"]
     for kind, names in zip(related[::2], related[1::2]):

@@ -1,0 +1,54 @@
+// The command line of a program as a table of options. The parser, --help and the completion scripts all come from it.
+//
+// We use no library here, because any argument may be a message: CLI11 interprets values such as "[1,2]" and "++", and
+// getopt_long takes "-5" for an option and accepts abbreviations, which a new option would then break.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <span>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "common/result.hpp"
+
+namespace anel {
+
+/// Where the value of an option goes. A bool makes it a flag, and a vector lets it repeat. A std::optional stays empty
+/// if the option is not given.
+using Destination =
+    std::variant<bool*, std::string*, std::vector<std::string>*, int*, double*, std::uint64_t*,
+                 std::optional<std::uint64_t>*, std::optional<std::int64_t>*, std::function<void(const std::string&)>>;
+
+/// An option, a flag or a positional argument.
+struct Option {
+    std::string name;  ///< "--nodes", or without dashes for a positional argument
+    Destination destination;
+    std::string help;
+    std::string value_name{};  ///< what --help calls the value: "FILE", "start|end|N"
+    bool required = false;
+    bool show_default = false;            ///< --help shows the value that the destination starts with
+    std::string variable{};               ///< the environment variable that is read if the option is not given
+    std::vector<std::string> one_of{};    ///< the allowed values; empty: any
+    std::vector<std::string> excludes{};  ///< names of options that cannot be given with this one
+    std::string needs{};                  ///< the name of an option that must be given with this one
+    std::string heading = "Options";      ///< under which --help lists it
+};
+
+enum class Request { run, help };
+
+/// Stores the arguments in the destinations of `options`. After "--" every argument is positional.
+/// @return `help` if -h or --help is among them; then nothing is stored. The error names the argument that is wrong.
+[[nodiscard]] Result<Request> parse_arguments(std::span<const Option> options, std::span<const std::string> arguments);
+
+/// The usage line and the options, for --help. docs/manual/manual.awk makes the man pages from this layout.
+/// @param program  for example "anel send"   @param operand  what the usage line ends with, if anything
+[[nodiscard]] std::string options_help(const std::string& program, std::span<const Option> options,
+                                       const std::string& operand = {});
+
+/// One row of --help, in two columns.
+[[nodiscard]] std::string help_row(const std::string& left, const std::string& help);
+
+}  // namespace anel
