@@ -71,7 +71,7 @@ private:
     /// The steps of write() that follow the walk.
     [[nodiscard]] Result<void> finish(const Walk& walk, const std::optional<CheckpointMark>& previous,
                                       Snapshot snapshot);
-    /// Walks from the previous checkpoint to `round`. `fenced`: a part of the journal is gone, usually because another
+    /// Walks from the previous checkpoint to `round`. `try_again`: a part of the journal is gone, usually because another
     /// node made a newer checkpoint meanwhile.
     [[nodiscard]] Result<Walk> walk_to(Round round, const std::optional<CheckpointMark>& previous);
     [[nodiscard]] Result<Walk> begin_walk(const std::optional<CheckpointMark>& previous);

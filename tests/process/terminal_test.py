@@ -16,7 +16,7 @@ import urllib.request
 
 import zmq
 
-from tests.support.harness import anel_commands  # after common, which says where it is
+from tests.support.harness import anel_commands
 from tests.support.process import (BINARIES, TIMEOUT, TIMEOUT_MS, Output, Ring, free_ports, free_rows, main,
                                    output_bytes, push_text, unittest, wait_until)
 

@@ -8,7 +8,7 @@ prefix=$sysroot/usr/local
 # The libraries of which Debian has a static archive, or only headers. They come from this machine's release, so that
 # they fit its compiler.
 packaged=(libc6-dev libssl-dev libsodium-dev libzstd-dev zlib1g-dev libxxhash-dev
-    libboost-dev libmsgpack-cxx-dev libcli11-dev libexpected-dev nlohmann-json3-dev)
+    libboost-dev libmsgpack-cxx-dev libexpected-dev nlohmann-json3-dev)
 # The others are built from the source packages of Debian 13, in this order. Debian's archive of libzmq would need
 # Kerberos, of which there is none.
 compiled=(zeromq3 cppzmq fmtlib spdlog prometheus-cpp tomlplusplus nats.c)

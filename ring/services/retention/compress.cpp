@@ -28,7 +28,7 @@ tl::unexpected<Error> cancelled(const char* why) { return failure(ErrorCode::can
 constexpr int backoff_factor = 50;
 constexpr std::chrono::seconds backoff_min{2};
 
-/// One attempt to compress one file. Its steps fail with `fenced` if there is nothing to do here any more.
+/// One attempt to compress one file. Its steps fail with `cancelled` if there is nothing to do here any more.
 class Compression {
 public:
     Compression(FileSystem& files, const OpenedLedger& ledger, std::uint64_t number, const std::function<bool()>& go_on)

@@ -9,7 +9,7 @@ import subprocess
 import unittest
 
 from tests.integration.docs.common import BINARIES, REPOSITORY, TIMEOUT, wait_until
-from tests.support.harness import anel_commands  # after common, which says where they are
+from tests.support.harness import anel_commands
 from tests.support.ring import HttpRing
 
 REFERENCE = REPOSITORY / "docs" / "reference"
