@@ -15,5 +15,5 @@ target_link_libraries(ring_settings PUBLIC common ring_core ring_ledger ring_tra
 add_library(ring_daemon STATIC ack_timer.cpp daemon.cpp ledger_calls.cpp observer.cpp cursor_checks.cpp space_check.cpp)
 target_link_libraries(ring_daemon PUBLIC common ring_core ring_transport ring_settings PRIVATE ring_reading fmt::fmt)
 
-add_executable(aneld main.cpp backend/shared.cpp)
+add_executable(aneld main.cpp backend/backends.cpp backend/folder_backend.cpp backend/replicated_backend.cpp)
 target_link_libraries(aneld PRIVATE ring_daemon ring_feed ring_ledger ring_replicated ring_status fmt::fmt)

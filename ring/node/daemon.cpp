@@ -19,7 +19,14 @@ constexpr std::chrono::seconds check_folder_every{1};
 }  // namespace
 
 Daemon::Daemon(Parts parts, NodeId self, limits::ClientLimits limits, Texts texts)
-    : parts_{parts}, ledger_{parts.ledger}, self_{self}, limits_{limits}, texts_{std::move(texts)}, observer_{self} {}
+    : parts_{parts},
+      nodes_{parts.backend.nodes()},
+      ledger_{parts.backend.ledger()},
+      space_check_{parts.backend.space_check()},
+      self_{self},
+      limits_{limits},
+      texts_{std::move(texts)},
+      observer_{self} {}
 
 ExitStatus Daemon::run() {
     reload_keys();
@@ -40,8 +47,8 @@ void Daemon::run_cycle() {
                                                  {parts_.answers.descriptor(), &ready_.answers},
                                                  {parts_.cursor_checks.verdicts().descriptor(), &ready_.cursor_checks},
                                                  {parts_.report_requests.descriptor(), &ready_.report_requests},
-                                                 {parts_.nodes.descriptor(), &ready_.nodes},
-                                                 {parts_.keys_descriptor, &ready_.keys},
+                                                 {nodes_.descriptor(), &ready_.nodes},
+                                                 {parts_.backend.keys_descriptor(), &ready_.keys},
                                                  {parts_.transport.refusals().descriptor(), &ready_.refusals}});
     if (check_folder_at_ <= steady_now()) check_folder();  // first, because the node may have slept
     if (exit_) return;
@@ -50,7 +57,7 @@ void Daemon::run_cycle() {
     if (ready_.answers) take_answers();
     if (pause_) check_free_space();
     if (exit_) return;
-    if (ready_.nodes && parts_.nodes.take_changes()) step(register_and_read());
+    if (ready_.nodes && nodes_.take_changes()) step(register_and_read());
     arrived_.clear();
     parts_.transport.receive_from_ring(arrived_);
     if (parts_.transport.newcomer_waits()) read_register();
@@ -80,12 +87,12 @@ void Daemon::run_cycle() {
 
 void Daemon::check_folder() {
     check_folder_at_ = steady_now() + check_folder_every;
-    if (const auto same = parts_.check_path(); !same) return end(same.error());
-    if (parts_.reload_rotation) parts_.node.set_rotation(parts_.reload_rotation());
+    if (const auto same = parts_.backend.check_path(); !same) return end(same.error());
+    parts_.node.set_rotation(parts_.backend.reload_rotation());
 }
 
 void Daemon::reload_keys() {
-    const auto keys = parts_.read_keys();
+    const auto keys = parts_.backend.read_keys();
     const auto for_clients = parts_.transport.clients_are(keys);
     parts_.set_feed_keys(keys);
     serves_keys_ = for_clients && (!keys.needed || !keys.clients.empty());
@@ -103,19 +110,19 @@ void Daemon::reload_keys() {
 }
 
 void Daemon::read_register() {
-    const auto before = parts_.nodes.known();
-    parts_.transport.nodes_are(parts_.nodes.refresh());
-    if (parts_.nodes.known() == before) return;
+    const auto before = nodes_.known();
+    parts_.transport.nodes_are(nodes_.refresh());
+    if (nodes_.known() == before) return;
     notify_listeners();
-    const auto logged = std::exchange(mismatches_, protocol_mismatches(parts_.nodes.known()));
+    const auto logged = std::exchange(mismatches_, protocol_mismatches(nodes_.known()));
     for (const auto& line : mismatches_) {
         if (std::ranges::find(logged, line) == logged.end()) log_warning("{}", line);
     }
 }
 
 bool Daemon::send_node_list(const Connection& client) {
-    NodesReply reply{parts_.ledger.id(), {}};
-    for (const auto& [id, node] : parts_.nodes.known()) reply.nodes.push_back(node.clients);
+    NodesReply reply{parts_.backend.ledger().id(), {}};
+    for (const auto& [id, node] : nodes_.known()) reply.nodes.push_back(node.clients);
     return parts_.transport.perform(ReplyClient{client, std::move(reply)});
 }
 
@@ -126,11 +133,11 @@ void Daemon::notify_listeners() {
 
 /// Registers this node, which is how other nodes first see a node that starts, and then reads the register.
 LivingNodes Daemon::register_and_read() {
-    if (const auto registered = parts_.nodes.register_node(parts_.transport.registration()); !registered)
+    if (const auto registered = nodes_.register_node(parts_.transport.registration()); !registered)
         end(registered.error());
     read_register();
-    LivingNodes found{{}, parts_.nodes.beats()};
-    for (const auto& [id, node] : parts_.nodes.known()) found.nodes.insert(id);
+    LivingNodes found{{}, nodes_.beats()};
+    for (const auto& [id, node] : nodes_.known()) found.nodes.insert(id);
     return found;
 }
 
@@ -138,8 +145,8 @@ bool Daemon::is_from_stranger(const Input& input) {
     const auto* arrived = std::get_if<ControlArrived>(&input);
     if (arrived == nullptr) return false;
     const auto is_known = [&] {
-        const auto node = parts_.nodes.known().find(arrived->from);
-        return node != parts_.nodes.known().end() && node->second.incarnation == arrived->incarnation;
+        const auto node = nodes_.known().find(arrived->from);
+        return node != nodes_.known().end() && node->second.incarnation == arrived->incarnation;
     };
     if (is_known()) return false;
     read_register();  // it may have started since
@@ -210,14 +217,14 @@ Report Daemon::report() const {
     }
     if (!keys_error_.empty()) warnings.push_back("clients cannot be served here: " + keys_error_);
     return {std::move(node),
-            parts_.ledger.id(),
+            parts_.backend.ledger().id(),
             observer_.counters(),
             observer_.histograms(),
             parts_.node.held_token().value_or(observer_.token()),
             observer_.views(),
             parts_.transport.counters(),
             parts_.transport.refusals().counters(),
-            parts_.nodes.known(),
+            nodes_.known(),
             parts_.transport.keys_needed(),
             parts_.transport.is_open(),
             std::move(warnings)};
@@ -246,7 +253,7 @@ void Daemon::step(Input input) {
 
 void Daemon::end(const Error& error) {
     if (exit_ || pause_) return;
-    if (error.code == ErrorCode::disk_full && parts_.space_check && !is_stopping_) return pause(error);
+    if (error.code == ErrorCode::disk_full && space_check_ && !is_stopping_) return pause(error);
     exit_ = exit_status_of(error);
     if (error.code == ErrorCode::id_taken && parts_.may_change_id && !is_stopping_) {
         log_warning("another node has this id, too, so this one takes another id");
@@ -261,7 +268,7 @@ void Daemon::stop_asked(const std::string& signal) {
 }
 
 void Daemon::pause(const Error& cause) {
-    pause_ = Pause{parts_.space_check->warning(cause), steady_now() + SpaceCheck::poll_interval};
+    pause_ = Pause{space_check_->warning(cause), steady_now() + SpaceCheck::poll_interval};
     log_error("{}", pause_->why);
     parts_.on_pause();
     step(LeaveForced{});  // without its ledger the core cannot finish what it has accepted
@@ -270,7 +277,7 @@ void Daemon::pause(const Error& cause) {
 void Daemon::check_free_space() {
     if (exit_ || steady_now() < pause_->poll_at) return;
     pause_->poll_at = steady_now() + SpaceCheck::poll_interval;
-    if (!parts_.space_check->has_space()) return;
+    if (!space_check_->has_space()) return;
     log_info("there is free space again");
     exit_ = ExitStatus{exit_code_restart, {}};
 }
@@ -308,7 +315,7 @@ void Daemon::perform(ReplyClient& action) {
     auto* ack = std::get_if<Ack>(&action.reply);
     const auto holder = ack != nullptr ? parts_.node.holder_hint() : std::nullopt;
     if (holder && listeners_.contains(action.connection)) {
-        const auto& living = parts_.nodes.known();
+        const auto& living = nodes_.known();
         if (const auto found = living.find(*holder); found != living.end()) ack->holder = found->second.clients;
     }
     const auto explain = [this](auto* refusal) {
@@ -325,8 +332,8 @@ std::string Daemon::with_slow_reader(std::string text) const {
 }
 void Daemon::perform(const BindLink& action) { pending_.emplace_back(parts_.transport.perform(action, steady_now())); }
 void Daemon::perform(const ReadRegister&) { pending_.emplace_back(register_and_read()); }
-void Daemon::perform(const SendHeartbeat&) { parts_.nodes.heartbeat(); }
-void Daemon::perform(const Deregister&) { parts_.nodes.deregister(); }
+void Daemon::perform(const SendHeartbeat&) { nodes_.heartbeat(); }
+void Daemon::perform(const Deregister&) { nodes_.deregister(); }
 
 void Daemon::ask_ledger(LedgerAction action) {
     // No node takes part in an epoch without one of these two.

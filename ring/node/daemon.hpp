@@ -12,6 +12,7 @@
 #include "ring/core/node.hpp"
 #include "ring/core/node_register.hpp"
 #include "ring/core/token/spilled_bids.hpp"
+#include "ring/node/backend.hpp"
 #include "ring/node/cursor_checks.hpp"
 #include "ring/node/ledger_calls.hpp"
 #include "ring/node/observer.hpp"
@@ -47,22 +48,16 @@ class Daemon {
 public:
     struct Parts {
         Node& node;
-        Ledger& ledger;
-        LedgerThread* ledger_thread;                      ///< none: the ledger answers at once
-        std::function<Result<void>()> check_path;         ///< whether the data folder is still where the node found it
-        std::function<OutputRotation()> reload_rotation;  ///< empty: the rotation never changes
+        Backend& backend;
+        LedgerThread* ledger_thread;  ///< none: the ledger answers at once
         CursorChecks& cursor_checks;
-        NodeRegister& nodes;
         Transport& transport;
-        int keys_descriptor;                    ///< readable when the keys of clients may have changed
-        std::function<ClientKeys()> read_keys;  ///< which clients have keys now
         std::function<void(const ClientKeys&)> set_feed_keys;
         BidStore& bids;
         Signals& signals;
         Mailbox<Result<Input>>& answers;  ///< of the ledger that come later, for example that rounds are durable
         Mailbox<ReportRequest>& report_requests;
-        std::optional<SpaceCheck> space_check;  ///< ends a pause; none: the ring shares the disk, and waits as a whole
-        bool may_change_id;                     ///< the id was not configured
+        bool may_change_id;  ///< the id was not configured
         std::function<void()> on_pause;
         std::function<std::string()> space_held;  ///< says why old files are retained; empty: they are not
     };
@@ -143,7 +138,9 @@ private:
     void refuse_while_paused(const ClientArrived& arrived);
 
     Parts parts_;
+    NodeRegister& nodes_;
     LedgerCalls ledger_;
+    std::optional<SpaceCheck> space_check_;  ///< ends a pause; none: this node never pauses
     NodeId self_;
     limits::ClientLimits limits_;
     Texts texts_;

@@ -12,20 +12,18 @@
 #include "common/try.hpp"
 #include "ring/core/version.hpp"
 #include "ring/ledger/bid_files.hpp"
-#include "ring/node/backend/shared.hpp"
+#include "ring/node/backend.hpp"
 #include "ring/node/daemon.hpp"
 #include "ring/node/settings/command_line.hpp"
 #include "ring/node/settings/ledger_settings.hpp"
 #include "ring/node/settings/memory.hpp"
 #include "ring/node/settings/own_address.hpp"
-#include "ring/node/slow_start.hpp"
 #include "ring/os/clock.hpp"
 #include "ring/os/log.hpp"
 #include "ring/os/power_cut_risk.hpp"
 #include "ring/os/privilege.hpp"
 #include "ring/os/systemd.hpp"
 #include "ring/services/feed/output_feed.hpp"
-#include "ring/services/keys/client_folder.hpp"
 #include "ring/services/keys/key_files.hpp"
 #include "ring/services/status/health_monitor.hpp"
 #include "ring/services/status/status_page.hpp"
@@ -118,169 +116,187 @@ LedgerOptions ledger_options_of(const Settings& settings, SharedHistogram& sync_
     return options;
 }
 
-/// Opens and reads the ledger, builds the node, and runs its loop. A start after a crash or a power cut takes the same
-/// path (docs/internals/RECOVERY.md). Returns an error if the node could not start.
-Result<ExitStatus> run(Settings settings) {
-    keep_freed_memory();
-    Signals signals;  // before any thread
-    SharedHistogram sync_us;
-    Mailbox<Result<Input>> answers;
-    const auto ledger_options = ledger_options_of(settings, sync_us, answers);
-    start_log(settings.log_level, settings.id);
-    for (const auto& line : unknown_variables(own_variables())) log_warning("{}", line);
-    // The servers of a remote ledger may need minutes, and this node must react to signals meanwhile.
-    std::optional<ExitOnSignal> until_loop;
-    if (settings.node.remote_ledger) until_loop.emplace(signals);
-    std::optional<SlowStart> slow;
-    if (!settings.ledger.empty()) slow.emplace("its data folder to be read");
-    const auto shared =
-        ANEL_TRY(slow ? share_log(settings, ledger_options, *slow) : share_folder(settings, ledger_options));
-    const auto& ledger = shared.ledger;
-    const auto& nodes = shared.nodes;
-    const auto& ask_copies = shared.ask_copies;
-    const auto& key_sync = shared.key_sync;
-    const auto self = settings.node.self = shared.self;
-    settings.node.format = shared.format;
-    settings.node.rotation = shared.rotation;
-    name_in_log(self);
-    if (slow) slow->waits_for("the rest of the log, from the servers of ANEL_LEDGER");
-    if (nodes->descriptor() < 0) {
-        log_warning(
-            "no inotify watch is available, so this node is slow to notice new nodes; raise "
-            "fs.inotify.max_user_instances");
-    }
-    const auto risk = power_cut_risk(settings.data);
-    if (!risk.empty()) log_warning("{}", risk);
-    ANEL_TRY(fit_connections(settings));
+/// The address at which the other nodes reach this one, and the landmark by which it was found.
+struct OwnAddress {
+    std::string host;
+    std::string landmark;
+};
+Result<OwnAddress> find_own_address(const Settings& settings, Signals& signals) {
     const bool finds_address = is_any_host(settings.bind) && settings.advertise.empty();
     const auto landmark = finds_address ? landmark_of(settings) : std::string{};
-    const auto own_host = find_own_host(settings, landmark, signals);
-    if (!own_host) {
-        return ExitStatus{
-            2, fmt::format("advertise (ANEL_ADVERTISE): {}; allowed: a name or address at which the others can "
-                           "reach this node",
-                           own_host.error().message())};
+    const auto host = find_own_host(settings, landmark, signals);
+    if (!host) {
+        return failure(ErrorCode::bad_configuration,
+                       fmt::format("advertise (ANEL_ADVERTISE): {}; allowed: a name or address at which the others can "
+                                   "reach this node",
+                                   host.error().message()));
     }
-    ANEL_TRY(check_advertise(settings, *own_host));
-    FeedMetrics feed_metrics;
-    SharedHealth health;
-    std::atomic<bool> is_paused = false;
-    const auto warnings = [&] { return shared.warnings->all(); };
-    const auto check_settings = [own = settings](const OutputSettings& stored) mutable {
-        if (own.ledger.empty()) own.node.rotation = stored.rotation_in_force();  // the main loop reloads it
-        return warnings_about(own, stored);
-    };
-    RetentionThread retention{settings.data, check_settings};
-    const ProcessInfo process{
-        settings, Incarnation{random_number()}, moment_now(), sync_us, feed_metrics, warnings, health, retention, risk};
-
-    const auto key = ANEL_TRY(new_key_pair());
-    zmq::context_t context{socket_threads};
-    ClientFolder clients{settings.data};
-    const auto read_keys = [&] { return key_sync ? shared.read_ring_keys() : clients.read(); };
-    auto options = transport_options(settings, process.incarnation, key, *own_host);
-    options.client_keys = read_keys();
-    options.landmark = landmark;
-    const auto transport = ANEL_TRY(Transport::open(context, options));
-    std::optional<RegisterFiles> folder_register;
-    if (ask_copies)
-        folder_register = ANEL_TRY(register_in_folder(settings, options.bind_host, transport->registration()));
-
-    Mailbox<ReportRequest> report_requests;
-    StatusPage page{process, report_requests, context, key};
-    if (settings.http_port != 0) ANEL_TRY(page.start(transport->refusals()));
-    const auto history = ANEL_TRY(ledger->read(Round{}));
-    until_loop.reset();
-    slow.reset();
-    std::optional<LedgerThread> ledger_thread;
-    if (settings.node.remote_ledger) ledger_thread.emplace(*ledger, answers);
-    CursorsAhead::AskLog ask_log;
-    if (ledger_thread) ask_log = [&](auto found) { ledger_thread->ask(FindLastRound{std::move(found)}); };
-    std::unique_ptr<OutputFeed> output_feed;
-    if (settings.feed_port != 0) {
-        output_feed = ANEL_TRY(OutputFeed::start(
-            context,
-            {.folder = settings.data,
-             .at = {options.bind_host, settings.feed_port},
-             .now = steady_now,
-             .connections = settings.connections / readers_part,
-             .bytes_under_way = std::min<std::size_t>(limits::feed_bytes_under_way_max, settings.unread_bytes / 2),
-             .ask_log = ask_log,
-             .keys = read_keys(),
-             .needs_key = settings.read_access == ReadAccess::restricted,
-             .metrics = feed_metrics,
-             .guard = transport->guard(),
-             .why_stale = [&]() -> std::string_view {
-                 if (is_paused) return "its disk is full";
-                 return health.now().reaches_quorum() ? "" : "it reaches no majority of the servers";
-             },
-             .found_damage = [&](Sequence first) { retention.check_again(first); }}));
-    }
-
-    FileSystem files;
-    BidFiles bids{files, settings.data, self};
-    Node node{settings.node, process.incarnation, history, std::mt19937_64{random_number()}, moment_now()};
-    const auto at = transport->registration();
-    log_info("anel {} incarnation {:016x}: clients at {}, nodes at {}, ledger {} up to round {}", version_text(),
-             process.incarnation.value, at.clients, at.nodes, settings.data, history.tip.round.value);
-    std::optional<HealthMonitor> monitor;
-    if (ask_copies) monitor.emplace(HealthMonitor::Parts{self, ask_copies, report_requests, context, key, health});
-    CursorChecks cursor_checks{settings.data, ledger->id(), ledger_thread ? &*ledger_thread : nullptr};
-    const auto set_feed_keys = [&](const ClientKeys& keys) {
-        if (output_feed) output_feed->clients_are(keys);
-    };
-    Daemon daemon{{.node = node,
-                   .ledger = *ledger,
-                   .ledger_thread = ledger_thread ? &*ledger_thread : nullptr,
-                   .check_path = shared.check_path,
-                   .reload_rotation = shared.reload_rotation,
-                   .cursor_checks = cursor_checks,
-                   .nodes = *nodes,
-                   .transport = *transport,
-                   .keys_descriptor = key_sync ? key_sync->descriptor() : clients.descriptor(),
-                   .read_keys = read_keys,
-                   .set_feed_keys = set_feed_keys,
-                   .bids = bids,
-                   .signals = signals,
-                   .answers = answers,
-                   .report_requests = report_requests,
-                   .space_check = ask_copies ? std::optional{SpaceCheck{settings}} : std::nullopt,
-                   .may_change_id = !settings.id,
-                   .on_pause = [&] { is_paused = true; },
-                   .space_held = [&] { return retention.seen().held; }},
-                  self,
-                  settings.node.client_limits,
-                  {.status = [&](const Report& report) { return status_json(report, process); },
-                   .metrics = [&](const Report& report) { return metrics_json(report, process); }}};
-    notify_ready();
-    auto ending = daemon.run();
-    if (ending.exit_code != 0 || is_paused) return ending;
-    if (const auto finished = ledger->finish(node.status().tip.round); !finished)
-        return exit_status_of(finished.error());
-    log_info("left the ring");
-    return ending;
+    ANEL_TRY(check_advertise(settings, *host));
+    return OwnAddress{*host, landmark};
 }
 
-/// Runs the node, and restarts it when it asks for that. With a remote ledger, a start on a full disk waits for space.
+/// The parts of a node, from its start until it exits or restarts. They stop in the reverse order of the members.
+class RunningNode {
+public:
+    explicit RunningNode(Settings settings) : settings_{std::move(settings)}, backend_{make_backend(settings_)} {}
+
+    /// A start after a crash or a power cut takes the same path (docs/internals/RECOVERY.md).
+    /// @return an error if the node could not start
+    Result<ExitStatus> run() {
+        ANEL_TRY(open_backend());
+        ANEL_TRY(open_ports());
+        const auto history = ANEL_TRY(backend_->ledger().read(Round{}));
+        threads_ = backend_->start_threads(answers_, {settings_.node.self, report_requests_, context_, key_, health_});
+        if (settings_.feed_port != 0) feed_ = ANEL_TRY(OutputFeed::start(context_, feed_options()));
+        return run_loop(history);
+    }
+
+private:
+    Result<void> open_backend() {
+        const auto opened = ANEL_TRY(backend_->open(ledger_options_of(settings_, sync_us_, answers_), signals_));
+        settings_.node.self = opened.self;
+        settings_.node.format = opened.format;
+        settings_.node.rotation = opened.rotation;
+        name_in_log(opened.self);
+        if (backend_->nodes().descriptor() < 0) {
+            log_warning(
+                "no inotify watch is available, so this node is slow to notice new nodes; raise "
+                "fs.inotify.max_user_instances");
+        }
+        power_cut_risk_ = power_cut_risk(settings_.data);
+        if (!power_cut_risk_.empty()) log_warning("{}", power_cut_risk_);
+        return {};
+    }
+
+    /// Also starts retention, which the status page reports on.
+    Result<void> open_ports() {
+        ANEL_TRY(fit_connections(settings_));
+        const auto address = ANEL_TRY(find_own_address(settings_, signals_));
+        retention_.emplace(settings_.data, [this, own = settings_](const OutputSettings& stored) mutable {
+            own.node.rotation = backend_->rotation_for(stored);
+            return warnings_about(own, stored);
+        });
+        process_.emplace(ProcessInfo{settings_, Incarnation{random_number()}, moment_now(), sync_us_, feed_metrics_,
+                                     [this] { return backend_->warnings(); }, health_, *retention_, power_cut_risk_});
+        key_ = ANEL_TRY(new_key_pair());
+        auto options = transport_options(settings_, process_->incarnation, key_, address.host);
+        options.client_keys = backend_->read_keys();
+        options.landmark = address.landmark;
+        bind_host_ = options.bind_host;
+        transport_ = ANEL_TRY(Transport::open(context_, options));
+        ANEL_TRY(backend_->record_address(bind_host_, transport_->registration()));
+        page_.emplace(*process_, report_requests_, context_, key_);
+        return settings_.http_port != 0 ? page_->start(transport_->refusals()) : Result<void>{};
+    }
+
+    FeedOptions feed_options() {
+        CursorsAhead::AskLog ask_log;
+        if (auto* ledger = threads_->ledger())
+            ask_log = [ledger](auto found) { ledger->ask(FindLastRound{std::move(found)}); };
+        return {.folder = settings_.data,
+                .at = {bind_host_, settings_.feed_port},
+                .now = steady_now,
+                .connections = settings_.connections / readers_part,
+                .bytes_under_way = std::min<std::size_t>(limits::feed_bytes_under_way_max, settings_.unread_bytes / 2),
+                .ask_log = ask_log,
+                .keys = backend_->read_keys(),
+                .needs_key = settings_.read_access == ReadAccess::restricted,
+                .metrics = feed_metrics_,
+                .guard = transport_->guard(),
+                .why_stale = [this]() -> std::string_view {
+                    if (is_paused_) return "its disk is full";
+                    return health_.now().reaches_quorum() ? "" : "it reaches no majority of the servers";
+                },
+                .found_damage = [this](Sequence first) { retention_->check_again(first); }};
+    }
+
+    ExitStatus run_loop(const History& history) {
+        const auto self = settings_.node.self;
+        FileSystem files;
+        BidFiles bids{files, settings_.data, self};
+        Node node{settings_.node, process_->incarnation, history, std::mt19937_64{random_number()}, moment_now()};
+        const auto at = transport_->registration();
+        log_info("anel {} incarnation {:016x}: clients at {}, nodes at {}, ledger {} up to round {}", version_text(),
+                 process_->incarnation.value, at.clients, at.nodes, settings_.data, history.tip.round.value);
+        CursorChecks cursor_checks{settings_.data, backend_->ledger().id(), threads_->ledger()};
+        const auto set_feed_keys = [this](const ClientKeys& keys) {
+            if (feed_) feed_->clients_are(keys);
+        };
+        Daemon daemon{{.node = node,
+                       .backend = *backend_,
+                       .ledger_thread = threads_->ledger(),
+                       .cursor_checks = cursor_checks,
+                       .transport = *transport_,
+                       .set_feed_keys = set_feed_keys,
+                       .bids = bids,
+                       .signals = signals_,
+                       .answers = answers_,
+                       .report_requests = report_requests_,
+                       .may_change_id = !settings_.id,
+                       .on_pause = [this] { is_paused_ = true; },
+                       .space_held = [this] { return retention_->seen().held; }},
+                      self,
+                      settings_.node.client_limits,
+                      {.status = [this](const Report& report) { return status_json(report, *process_); },
+                       .metrics = [this](const Report& report) { return metrics_json(report, *process_); }}};
+        notify_ready();
+        auto status = daemon.run();
+        if (status.exit_code != 0 || is_paused_) return status;
+        const auto finished = backend_->ledger().finish(node.status().tip.round);
+        if (!finished) return exit_status_of(finished.error());
+        log_info("left the ring");
+        return status;
+    }
+
+    Settings settings_;
+    Signals signals_;  ///< before any thread
+    SharedHistogram sync_us_;
+    Mailbox<Result<Input>> answers_;
+    std::unique_ptr<Backend> backend_;
+    std::string power_cut_risk_;
+    FeedMetrics feed_metrics_;
+    SharedHealth health_;
+    std::atomic<bool> is_paused_ = false;
+    std::optional<RetentionThread> retention_;
+    std::optional<ProcessInfo> process_;
+    KeyPair key_;
+    zmq::context_t context_{socket_threads};
+    std::string bind_host_;
+    std::unique_ptr<Transport> transport_;
+    Mailbox<ReportRequest> report_requests_;
+    std::optional<StatusPage> page_;
+    std::unique_ptr<Backend::Threads> threads_;
+    std::unique_ptr<OutputFeed> feed_;
+};
+
+/// Waits until a node that could not start for lack of space can try again.
+void wait_for_space(const Settings& settings, const SpaceCheck& space_check) {
+    Signals signals;
+    const ExitOnSignal meanwhile{signals};
+    do {
+        // The retention limit may be new, or a reader that blocked it may be gone. The next start reports errors.
+        FileSystem files;
+        (void)prune(files, settings.data, {.now_us = moment_now().wall_us});
+        std::this_thread::sleep_for(SpaceCheck::poll_interval);
+    } while (!space_check.has_space());
+}
+
+/// Runs the node, and restarts it when it asks for that.
 ExitStatus run_with_restarts(const Settings& settings) {
+    keep_freed_memory();
+    const auto space_check = make_backend(settings)->space_check();
     while (true) {
-        const auto ran = run(settings);
+        start_log(settings.log_level, settings.id);
+        for (const auto& line : unknown_variables(own_variables())) log_warning("{}", line);
+        const auto ran = RunningNode{settings}.run();
         if (ran && ran->exit_code == exit_code_restart) continue;
         if (ran) return *ran;
-        const SpaceCheck space_check{settings};
         const auto code = ran.error().code;
-        const bool lacks_space =
-            code == ErrorCode::disk_full || (code == ErrorCode::folder_unusable && !space_check.has_space());
-        if (settings.ledger.empty() || !lacks_space) return exit_status_of(ran.error());
-        fmt::print(stderr, "aneld: {}\n", space_check.warning(ran.error()));
-        Signals signals;
-        const ExitOnSignal meanwhile{signals};
-        do {
-            // The retention limit may be new, or a reader that blocked it may be gone. The next start reports errors.
-            FileSystem files;
-            (void)prune(files, settings.data, {.now_us = moment_now().wall_us});
-            std::this_thread::sleep_for(SpaceCheck::poll_interval);
-        } while (!space_check.has_space());
+        const bool lacks_space = space_check && (code == ErrorCode::disk_full ||
+                                                 (code == ErrorCode::folder_unusable && !space_check->has_space()));
+        if (!lacks_space) return exit_status_of(ran.error());
+        fmt::print(stderr, "aneld: {}\n", space_check->warning(ran.error()));
+        wait_for_space(settings, *space_check);
     }
 }
 
@@ -296,6 +312,6 @@ int main(int argc, char** argv) {
     }
     const anel::PrivilegeGuard guard;
     const auto entered = anel::enter_data_folder(asked->settings.data);  // before any thread
-    const auto ending = entered ? anel::run_with_restarts(asked->settings) : anel::exit_status_of(entered.error());
-    return anel::report_exit(ending);
+    const auto status = entered ? anel::run_with_restarts(asked->settings) : anel::exit_status_of(entered.error());
+    return anel::report_exit(status);
 }

@@ -26,8 +26,10 @@ bool names_unreached(const std::string& metrics, NodeId self) {
 
 }  // namespace
 
-HealthMonitor::HealthMonitor(Parts parts)
-    : parts_{std::move(parts)}, thread_{[this](const std::stop_token& stop) { run(stop); }} {}
+HealthMonitor::HealthMonitor(MonitorParts parts, AskCopies ask_copies)
+    : parts_{std::move(parts)}, ask_copies_{std::move(ask_copies)}, thread_{[this](const std::stop_token& stop) {
+          run(stop);
+      }} {}
 
 void HealthMonitor::run(const std::stop_token& stop) {
     std::mutex mutex;
@@ -36,7 +38,7 @@ void HealthMonitor::run(const std::stop_token& stop) {
     while (!stop.stop_requested()) {
         const auto next_poll = std::chrono::steady_clock::now() + poll_period;
         const auto before = health_.warnings();
-        health_.saw(parts_.ask_copies());
+        health_.saw(ask_copies_());
         if (const auto report = ask_loop(stop)) ask_outsiders(*report);
         parts_.shown.set(health_);
         const auto warnings = health_.warnings();

@@ -15,24 +15,26 @@
 
 namespace anel {
 
+/// What the monitor needs of its node.
+struct MonitorParts {
+    NodeId self;
+    Mailbox<ReportRequest>& report_requests;
+    zmq::context_t& context;
+    KeyPair key;  ///< of this node: the others answer only nodes
+    SharedHealth& shown;
+};
+
 class HealthMonitor {
 public:
-    struct Parts {
-        NodeId self;
-        AskCopies ask_copies;
-        Mailbox<ReportRequest>& report_requests;
-        zmq::context_t& context;
-        KeyPair key;  ///< of this node: the others answer only nodes
-        SharedHealth& shown;
-    };
-    explicit HealthMonitor(Parts parts);
+    HealthMonitor(MonitorParts parts, AskCopies ask_copies);
 
 private:
     void run(const std::stop_token& stop);
     [[nodiscard]] std::optional<Report> ask_loop(const std::stop_token& stop) const;
     void ask_outsiders(const Report& report);
 
-    Parts parts_;
+    MonitorParts parts_;
+    AskCopies ask_copies_;
     ClusterHealth health_;
     std::jthread thread_;  ///< last, because it uses the other members
 };

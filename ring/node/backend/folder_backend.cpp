@@ -1,0 +1,57 @@
+// A ring on one machine: all nodes share the data folder.
+#include "common/try.hpp"
+#include "ring/ledger/register_files.hpp"
+#include "ring/node/backend/backends.hpp"
+#include "ring/services/keys/client_folder.hpp"
+
+namespace anel {
+namespace {
+
+class FolderBackend final : public Backend {
+public:
+    explicit FolderBackend(const Settings& settings) : wanted_id_{settings.id} {}
+
+    Result<Opened> open(const LedgerOptions& options, Signals&) override {
+        ledger_ = ANEL_TRY(FileLedger::open(options));
+        nodes_ = ANEL_TRY(RegisterFiles::open(options.folder));
+        const auto self = ANEL_TRY(nodes_->take_id(wanted_id_));
+        clients_.emplace(options.folder);
+        return Opened{self, ledger_->format(), ledger_->rotation()};
+    }
+    std::unique_ptr<Threads> start_threads(Mailbox<Result<Input>>&, const MonitorParts&) override {
+        return std::make_unique<Threads>();
+    }
+
+    Ledger& ledger() override { return *ledger_; }
+    NodeRegister& nodes() override { return *nodes_; }
+
+    Result<void> check_path() override {
+        ANEL_TRY(ledger_->check_path());
+        ledger_->leave_removed_output();
+        return {};
+    }
+    OutputRotation reload_rotation() override {
+        FileSystem files;
+        // The retention thread reports settings that cannot be read.
+        if (const auto stored = read_settings(files, ledger_->folders())) ledger_->set_rotation(rotation_for(*stored));
+        return ledger_->rotation();
+    }
+    OutputRotation rotation_for(const OutputSettings& stored) const override { return stored.rotation_in_force(); }
+
+    ClientKeys read_keys() override { return clients_->read(); }
+    int keys_descriptor() const override { return clients_->descriptor(); }
+
+private:
+    std::optional<NodeId> wanted_id_;
+    std::unique_ptr<FileLedger> ledger_;
+    std::optional<RegisterFiles> nodes_;
+    std::optional<ClientFolder> clients_;
+};
+
+}  // namespace
+
+std::unique_ptr<Backend> make_folder_backend(const Settings& settings) {
+    return std::make_unique<FolderBackend>(settings);
+}
+
+}  // namespace anel

@@ -1,0 +1,154 @@
+// A ring on several machines: the servers of ANEL_LEDGER store the log, and the data folder is this node's replica.
+#include <fmt/format.h>
+
+#include "common/endpoint.hpp"
+#include "common/try.hpp"
+#include "ring/ledger/register_files.hpp"
+#include "ring/node/backend/backends.hpp"
+#include "ring/node/backend/slow_start.hpp"
+#include "ring/node/settings/own_address.hpp"
+#include "ring/os/log.hpp"
+#include "ring/services/replicated/engine.hpp"
+#include "ring/services/replicated/key_sync.hpp"
+#include "ring/services/replicated/log_ledger.hpp"
+#include "ring/services/replicated/own_log.hpp"
+#include "ring/services/replicated/shared_rotation.hpp"
+#include "ring/services/status/health_monitor.hpp"
+
+namespace anel {
+namespace {
+
+/// If the servers do not tell, the folder's rotation will do: no promise depends on where files begin.
+Result<OutputRotation> rotation_of_ring(SharedValue& value, const Folders& folders) {
+    constexpr int attempts = 3;
+    auto shared = share_rotation(value, folders);
+    for (int attempt = 1; !shared && attempt < attempts; ++attempt) shared = share_rotation(value, folders);
+    if (!shared) log_warning("this node rotates as its own folder says: {}", shared.error().message());
+    FileSystem files;
+    return read_rotation(files, folders);
+}
+
+class ReplicatedThreads final : public Backend::Threads {
+public:
+    ReplicatedThreads(Ledger& ledger, Mailbox<Result<Input>>& answers, const MonitorParts& parts, AskCopies ask_copies)
+        : ledger_{ledger, answers}, monitor_{parts, std::move(ask_copies)} {}
+    LedgerThread* ledger() override { return &ledger_; }
+
+private:
+    LedgerThread ledger_;
+    HealthMonitor monitor_;
+};
+
+class ReplicatedBackend final : public Backend {
+public:
+    explicit ReplicatedBackend(Settings settings) : settings_{std::move(settings)} {}
+
+    Result<Opened> open(const LedgerOptions& options, Signals& signals) override {
+        exit_on_signal_.emplace(signals);
+        slow_.emplace("its data folder to be read");
+        const auto format = ANEL_TRY(open_ledger(options));
+        slow_->waits_for("the servers of ANEL_LEDGER to pass on its claim to an id");
+        self_ = ANEL_TRY(nodes_->take_id(settings_.id));
+        slow_->waits_for("the ring's keys, from the servers of ANEL_LEDGER");
+        key_sync_ = ANEL_TRY(KeySync::start(*keys_, {.folder = settings_.data, .self = self_, .warnings = warnings_}));
+        slow_->waits_for("the rest of the log, from the servers of ANEL_LEDGER");
+        return Opened{self_, format, rotation_};
+    }
+
+    /// The registry is on the servers, so the node also registers in its folder, where `anel doctor` looks.
+    Result<void> record_address(const std::string& bind_host, const Registration& own) override {
+        auto nearby = own;
+        for (auto* address : {&nearby.nodes, &nearby.clients}) {
+            *address = to_text({host_nearby(bind_host), parse_endpoint(*address).value_or(Endpoint{}).port});
+        }
+        in_folder_ = ANEL_TRY(RegisterFiles::open(settings_.data));
+        ANEL_TRY(in_folder_->take_id(std::nullopt));
+        return in_folder_->register_node(nearby);
+    }
+
+    std::unique_ptr<Threads> start_threads(Mailbox<Result<Input>>& answers, const MonitorParts& monitor) override {
+        exit_on_signal_.reset();
+        slow_.reset();
+        return std::make_unique<ReplicatedThreads>(*ledger_, answers, monitor, ask_copies_);
+    }
+
+    Ledger& ledger() override { return *ledger_; }
+    NodeRegister& nodes() override { return *nodes_; }
+
+    Result<void> check_path() override { return replica_->check_path(); }
+    /// A node takes the ring's rotation once, at its start.
+    OutputRotation reload_rotation() override { return rotation_; }
+    OutputRotation rotation_for(const OutputSettings&) const override { return rotation_; }
+
+    /// A living node that serves nobody cannot be asked why, so this also records the key warnings of other nodes.
+    ClientKeys read_keys() override {
+        auto keys = key_sync_->read();
+        for (NodeId node{0}; node.value < limits::nodes_max; node = node.next()) {
+            const auto warning = keys.warnings.find(node.value);
+            const bool applies = warning != keys.warnings.end() && node != self_ && nodes_->known().contains(node);
+            warnings_->set(
+                fmt::format("keys of {}", node.value),
+                applies ? std::optional{Error{ErrorCode::bad_configuration, warning->second}} : std::nullopt);
+        }
+        return keys;
+    }
+    int keys_descriptor() const override { return key_sync_->descriptor(); }
+
+    std::optional<SpaceCheck> space_check() const override { return SpaceCheck{settings_}; }
+    std::vector<std::string> warnings() const override { return warnings_->all(); }
+
+private:
+    /// Opens the replica, connects to the servers, and reads what the replica lacks. @return the ledger's format
+    Result<OutputFormat> open_ledger(const LedgerOptions& options) {
+        const auto own = ANEL_TRY(LocalCopy::id_of(options.folder).map_error(with_hint_for_replica));
+        LocalCopy::Options copy_options{.folder = options.folder,
+                                        .id = own.value_or(LedgerId{}),
+                                        .format = options.format,
+                                        .settings = options.settings,
+                                        .checkpoint_bytes = settings_.node.checkpoint_bytes,
+                                        .checkpoint_rounds = settings_.node.checkpoint_rounds,
+                                        .sync_took = options.sync_took,
+                                        .boot = {}};
+        std::unique_ptr<LocalCopy> copy;
+        if (own) copy = ANEL_TRY(LocalCopy::open(copy_options).map_error(with_hint_for_replica));
+        slow_->waits_for("the servers of ANEL_LEDGER");
+        auto engine = ANEL_TRY(open_own_log(*parse_engine_address(settings_.ledger), copy.get(), options.format));
+        copy_options.id = engine.start.id;
+        copy_options.format = engine.format;
+        if (!copy) copy = ANEL_TRY(LocalCopy::open(copy_options));
+        rotation_ = ANEL_TRY(rotation_of_ring(*engine.rotation, copy->folders()));
+        replica_ = copy.get();
+        slow_->waits_for("the servers of ANEL_LEDGER to take an entry, and to give out earlier ones");
+        ledger_ = ANEL_TRY(LogLedger::open(std::move(engine.log), std::move(copy), engine.start,
+                                           {.rotation = rotation_, .durable = options.durable}));
+        nodes_ = std::move(engine.nodes);
+        warnings_ = engine.warnings;
+        watch_ = engine.watch;
+        ask_copies_ = engine.ask_copies;
+        keys_ = std::move(engine.keys);
+        return engine.format;
+    }
+
+    Settings settings_;
+    NodeId self_{};
+    OutputRotation rotation_{};
+    std::optional<ExitOnSignal> exit_on_signal_;  ///< until the main loop runs
+    std::optional<SlowStart> slow_;               ///< for as long
+    std::unique_ptr<Ledger> ledger_;
+    LocalCopy* replica_ = nullptr;  ///< the ledger owns it
+    std::unique_ptr<NodeRegister> nodes_;
+    std::shared_ptr<Warnings> warnings_;
+    std::shared_ptr<void> watch_;  ///< keeps the warnings about the servers up to date
+    AskCopies ask_copies_;
+    std::unique_ptr<SharedValue> keys_;
+    std::unique_ptr<KeySync> key_sync_;
+    std::optional<RegisterFiles> in_folder_;
+};
+
+}  // namespace
+
+std::unique_ptr<Backend> make_replicated_backend(const Settings& settings) {
+    return std::make_unique<ReplicatedBackend>(settings);
+}
+
+}  // namespace anel
