@@ -1,9 +1,11 @@
 cmake_minimum_required(VERSION 3.25)
 project(anel VERSION 1.0.0 DESCRIPTION "A durable token ring on ZeroMQ" LANGUAGES C CXX)
 
-option(ANEL_WERROR "Treat warnings as errors" $ENV{ANEL_WERROR})
-option(ANEL_TESTS "Build the tests" ON)
-option(ANEL_PACKAGING "Build man pages, completions and what packages need" ON)
+include(CMakeDependentOption)
+option(ANEL_PROGRAMS "Build aneld and anel; off: only the C++ client library" ${PROJECT_IS_TOP_LEVEL})
+cmake_dependent_option(ANEL_TESTS "Build the tests" ON ANEL_PROGRAMS OFF)
+cmake_dependent_option(ANEL_PACKAGING "Build man pages, completions and what packages need" ON ANEL_PROGRAMS OFF)
+option(ANEL_WERROR "Treat warnings as errors" OFF)
 set(ANEL_COMMIT "" CACHE STRING "The commit that --version names; empty: git knows it")
 set(ANEL_SANITIZE "" CACHE STRING "Sanitizers, comma separated: address,undefined or thread")
 
@@ -18,16 +20,18 @@ set(CMAKE_UNITY_BUILD_BATCH_SIZE 16)
 
 # A compiler takes up to 1.2 GiB, and Ninja would start more of them than there are processors. So only as many run at once
 # as fit into the memory of the machine, with 1 GiB left for everything else.
-cmake_host_system_information(RESULT memory_mib QUERY TOTAL_PHYSICAL_MEMORY)
-math(EXPR compilers "(${memory_mib} - 1024) / 1229")
-if(compilers LESS 1)
-  set(compilers 1)
+if(PROJECT_IS_TOP_LEVEL)
+  cmake_host_system_information(RESULT memory_mib QUERY TOTAL_PHYSICAL_MEMORY)
+  math(EXPR compilers "(${memory_mib} - 1024) / 1229")
+  if(compilers LESS 1)
+    set(compilers 1)
+  endif()
+  set_property(GLOBAL PROPERTY JOB_POOLS compilers=${compilers})
+  set(CMAKE_JOB_POOL_COMPILE compilers)
 endif()
-set_property(GLOBAL PROPERTY JOB_POOLS compilers=${compilers})
-set(CMAKE_JOB_POOL_COMPILE compilers)
 
 # Files that are compiled as one are included by their whole paths, which must not get into __FILE__.
-add_compile_options(-fmacro-prefix-map=${CMAKE_SOURCE_DIR}/=)
+add_compile_options(-fmacro-prefix-map=${PROJECT_SOURCE_DIR}/=)
 
 include(GNUInstallDirs)
 find_package(PkgConfig REQUIRED)
@@ -35,9 +39,12 @@ pkg_check_modules(zmq REQUIRED IMPORTED_TARGET libzmq)
 # zmq.h needs none of the flags of libzmq's own dependencies. One of them is -isystem, which CMake 3.25 puts in another
 # place from its second run on; then everything that uses ZeroMQ would be compiled again.
 set_target_properties(PkgConfig::zmq PROPERTIES INTERFACE_INCLUDE_DIRECTORIES ${zmq_INCLUDEDIR} INTERFACE_COMPILE_OPTIONS "")
-find_package(fmt REQUIRED)
-find_package(spdlog REQUIRED)
-find_package(nlohmann_json REQUIRED)
+if(NOT TARGET fmt::fmt)  # a parent project may bring its own
+  find_package(fmt REQUIRED)
+endif()
+if(NOT TARGET tl::expected)
+  find_package(tl-expected REQUIRED)
+endif()
 find_package(Threads REQUIRED)
 # The C++ version of msgpack-c has headers only. We search for them directly, because the name of its CMake package
 # changes between releases, and on Debian 12 the C library has a package of the same name.
@@ -71,10 +78,16 @@ else()
     target_compile_options(anel_flags INTERFACE $<$<CXX_COMPILER_ID:GNU>:-Wno-tsan>)
   endif()
 endif()
-target_include_directories(anel_flags INTERFACE ${CMAKE_SOURCE_DIR})
+target_include_directories(anel_flags INTERFACE ${PROJECT_SOURCE_DIR})
 
 add_subdirectory(common)
 add_subdirectory(client)
+if(NOT ANEL_PROGRAMS)
+  return()
+endif()
+
+find_package(spdlog REQUIRED)
+find_package(nlohmann_json REQUIRED)
 add_subdirectory(ring)
 if(ANEL_PACKAGING)
   add_subdirectory(docs/manual)

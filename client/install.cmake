@@ -2,18 +2,6 @@
 # find_package(anel) and pkg-config need. The rest of the tree is internal.
 include(CMakePackageConfigHelpers)
 include(GNUInstallDirs)
-find_package(tl-expected REQUIRED)
-
-# One archive: users need not know that the client protocol is a separate library here.
-add_library(anel_library STATIC $<TARGET_OBJECTS:anel_client> $<TARGET_OBJECTS:common>)
-# It may become part of somebody's shared library. None of its symbols is meant to be replaced at run time.
-set_target_properties(anel_client common PROPERTIES POSITION_INDEPENDENT_CODE ON)
-foreach(target anel_client common)
-  target_compile_options(${target} PRIVATE -fno-semantic-interposition)
-endforeach()
-set_target_properties(anel_library PROPERTIES OUTPUT_NAME anel EXPORT_NAME client LINKER_LANGUAGE CXX)
-target_compile_features(anel_library INTERFACE cxx_std_20)
-target_link_libraries(anel_library INTERFACE PkgConfig::zmq fmt::fmt tl::expected Threads::Threads)
 
 set(config_folder ${CMAKE_INSTALL_LIBDIR}/cmake/anel)
 install(TARGETS anel_library EXPORT anel ARCHIVE DESTINATION ${CMAKE_INSTALL_LIBDIR} COMPONENT development

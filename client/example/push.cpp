@@ -20,8 +20,7 @@ int main(int argc, char** argv) {
     };
     Client client{options};
     for (std::string line; std::getline(std::cin, line);) {
-        const auto now = duration_cast<microseconds>(system_clock::now().time_since_epoch());
-        if (!client.post(line, now.count())) return 1;  // refused: too large, say
+        if (!client.post(line)) return 1;  // refused: too large, say
     }
     return client.close(hours{1}, OnClose::end_session) && all_durable ? 0 : 1;
 }

@@ -7,15 +7,15 @@ add_library(ring_core STATIC
   token/gathering.cpp token/spilled_bids.cpp token/results.cpp token/round_builder.cpp token/token_handler.cpp
   token/waking.cpp)
 target_link_libraries(ring_core PRIVATE PkgConfig::xxhash)
-target_link_libraries(ring_core PUBLIC common)
+target_link_libraries(ring_core PUBLIC anel_common)
 
 # The version and the commit are known to one small file, so that a new commit compiles nothing else. ANEL_COMMIT is for
 # sources without their history. `git archive` writes the commit into the next line.
 set(commit "$Format:%h$")
 if(ANEL_COMMIT)
   set(commit ${ANEL_COMMIT})
-elseif(EXISTS ${CMAKE_SOURCE_DIR}/.git)
-  execute_process(COMMAND git describe --always --dirty --exclude=* WORKING_DIRECTORY ${CMAKE_SOURCE_DIR}
+elseif(EXISTS ${PROJECT_SOURCE_DIR}/.git)
+  execute_process(COMMAND git describe --always --dirty --exclude=* WORKING_DIRECTORY ${PROJECT_SOURCE_DIR}
                   OUTPUT_VARIABLE commit OUTPUT_STRIP_TRAILING_WHITESPACE ERROR_QUIET)
 endif()
 if(NOT commit MATCHES "^[0-9a-f]")
@@ -24,4 +24,4 @@ endif()
 add_library(ring_version STATIC this_build.cpp version.cpp)
 set_source_files_properties(this_build.cpp PROPERTIES
   COMPILE_DEFINITIONS "ANEL_VERSION=\"${PROJECT_VERSION}\";ANEL_COMMIT=\"${commit}\"")
-target_link_libraries(ring_version PUBLIC common)
+target_link_libraries(ring_version PUBLIC anel_common)

@@ -10,10 +10,10 @@ endif()
 add_library(ring_settings STATIC
   settings/command_line.cpp settings/ledger_settings.cpp settings/memory.cpp settings/own_address.cpp settings/quantity.cpp
   settings/setting_table.cpp settings/settings.cpp settings/variables.cpp)
-target_link_libraries(ring_settings PUBLIC common ring_core ring_ledger ring_transport PRIVATE ring_engines fmt::fmt ${toml_library})
+target_link_libraries(ring_settings PUBLIC anel_common ring_core ring_ledger ring_transport PRIVATE ring_engines fmt::fmt ${toml_library})
 
 add_library(ring_daemon STATIC ack_timer.cpp daemon.cpp ledger_calls.cpp observer.cpp cursor_checks.cpp space_check.cpp)
-target_link_libraries(ring_daemon PUBLIC common ring_core ring_transport ring_settings PRIVATE ring_reading fmt::fmt)
+target_link_libraries(ring_daemon PUBLIC anel_common ring_core ring_transport ring_settings PRIVATE ring_reading fmt::fmt)
 
 add_executable(aneld main.cpp backend/backends.cpp backend/folder_backend.cpp backend/replicated_backend.cpp)
 target_link_libraries(aneld PRIVATE ring_daemon ring_feed ring_ledger ring_replicated ring_status fmt::fmt)

@@ -4,4 +4,4 @@ add_library(ring_os STATIC
   log.cpp mapped_page.cpp path_walk.cpp power_cut_risk.cpp privilege.cpp systemd.cpp)
 # Their short private names would clash with those of other files.
 set_source_files_properties(path_walk.cpp privilege.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
-target_link_libraries(ring_os PUBLIC common Threads::Threads PRIVATE spdlog::spdlog)
+target_link_libraries(ring_os PUBLIC anel_common Threads::Threads PRIVATE spdlog::spdlog)

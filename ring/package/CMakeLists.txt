@@ -9,26 +9,26 @@ function(install_for_debian)
 endfunction()
 # The same for a folder of the source tree. Patterns may follow.
 function(install_folder_for_debian folder destination)
-  install(DIRECTORY ${CMAKE_SOURCE_DIR}/${folder} DESTINATION ${destination} COMPONENT debian EXCLUDE_FROM_ALL ${ARGN}
+  install(DIRECTORY ${PROJECT_SOURCE_DIR}/${folder} DESTINATION ${destination} COMPONENT debian EXCLUDE_FROM_ALL ${ARGN}
           PATTERN __pycache__ EXCLUDE)
 endfunction()
 install_for_debian(FILES ${debian}/aneld@.service ${debian}/anel-signer.service DESTINATION lib/systemd/system)
 install_for_debian(PROGRAMS ${debian}/check-mount DESTINATION libexec/anel)
 install_for_debian(FILES ${debian}/aneld.env ${debian}/aneld-0.env ${debian}/aneld-1.env ${debian}/aneld-2.env
                    DESTINATION /etc/anel)
-install_for_debian(FILES ${CMAKE_SOURCE_DIR}/compose/observe/alarms.yml ${debian}/prometheus.yml
+install_for_debian(FILES ${PROJECT_SOURCE_DIR}/compose/observe/alarms.yml ${debian}/prometheus.yml
                    DESTINATION ${CMAKE_INSTALL_DATADIR}/anel)
 install_for_debian(FILES ${debian}/copyright DESTINATION ${documents})
 install_folder_for_debian(client/python/anel lib/python3/dist-packages)
 # The pages, and the examples that they link to, lie as in the source tree, so that the links work.
-file(GLOB top_pages ${CMAKE_SOURCE_DIR}/*.md)
-install_for_debian(FILES ${top_pages} ${CMAKE_SOURCE_DIR}/LICENSE DESTINATION ${documents})
+file(GLOB top_pages ${PROJECT_SOURCE_DIR}/*.md)
+install_for_debian(FILES ${top_pages} ${PROJECT_SOURCE_DIR}/LICENSE DESTINATION ${documents})
 install_folder_for_debian(docs ${documents} FILES_MATCHING REGEX "[.](md|svg|png)$" PATTERN manual EXCLUDE)
 install_folder_for_debian(compose ${documents})
 install_folder_for_debian(client/example ${documents}/client)
 add_custom_command(OUTPUT changelog.gz
-                   COMMAND ${GZIP} -9nc ${CMAKE_SOURCE_DIR}/CHANGELOG.md > changelog.gz
-                   DEPENDS ${CMAKE_SOURCE_DIR}/CHANGELOG.md VERBATIM)
+                   COMMAND ${GZIP} -9nc ${PROJECT_SOURCE_DIR}/CHANGELOG.md > changelog.gz
+                   DEPENDS ${PROJECT_SOURCE_DIR}/CHANGELOG.md VERBATIM)
 add_custom_target(debian_documents DEPENDS changelog.gz)
 add_dependencies(manuals debian_documents)
 install_for_debian(FILES ${CMAKE_CURRENT_BINARY_DIR}/changelog.gz DESTINATION ${documents})

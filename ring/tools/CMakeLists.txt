@@ -6,7 +6,7 @@ add_library(anel_command STATIC
   export/export_folder.cpp
   read/client_filter.cpp read/cursor_file.cpp read/rows.cpp read/time_text.cpp
   status/status_view.cpp)
-target_link_libraries(anel_command PUBLIC anel_flags common ring_inspect ring_version fmt::fmt nlohmann_json::nlohmann_json PkgConfig::xxhash)
+target_link_libraries(anel_command PUBLIC anel_flags anel_common ring_inspect ring_version fmt::fmt nlohmann_json::nlohmann_json PkgConfig::xxhash)
 
 # Asking nodes for their status: `anel status` and `anel doctor` do it.
 add_library(anel_ask STATIC status/ask_nodes.cpp)

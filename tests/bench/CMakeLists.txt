@@ -7,7 +7,7 @@ endif()
 anel_program_of_full(bench_load load/main.cpp load/meter.cpp load/conversation.cpp load/redis.cpp load/nats.cpp
                      load/etcd.cpp load/anel.cpp load/library.cpp load/processes.cpp load/files.cpp load/pair.cpp
                      load/delays.cpp)
-target_link_libraries(bench_load PRIVATE anel_client common PkgConfig::zmq fmt::fmt CLI11::CLI11
+target_link_libraries(bench_load PRIVATE anel_client anel_common PkgConfig::zmq fmt::fmt CLI11::CLI11
                                          nlohmann_json::nlohmann_json Threads::Threads)
 
 anel_program_of_full(bench_pipeline pipeline/main.cpp pipeline/server.cpp pipeline/log.cpp)

@@ -3,7 +3,7 @@ find_package(Boost CONFIG REQUIRED COMPONENTS context)
 pkg_check_modules(zstd_of_judge REQUIRED IMPORTED_TARGET libzstd)
 # The unit tests of the ledger cut the power of the same disk.
 add_library(simulated_disk STATIC system/disk.cpp system/disk_images.cpp system/page_cache.cpp system/power_cut.cpp)
-target_link_libraries(simulated_disk PUBLIC common ring_ledger)
+target_link_libraries(simulated_disk PUBLIC anel_common ring_ledger)
 add_library(simulation STATIC
   clients/client.cpp clients/reader.cpp clients/story_client.cpp
   faults/fault_kinds.cpp faults/faults.cpp faults/operator.cpp faults/operator_restores.cpp faults/plan.cpp faults/vandal.cpp
@@ -12,7 +12,7 @@ add_library(simulation STATIC
   judge/judge_retention.cpp judge/judge_rounds.cpp judge/log_watch.cpp
   system/fiber.cpp system/kernel.cpp system/kernel_calls.cpp system/servers.cpp
   stories.cpp workers.cpp world.cpp)
-target_link_libraries(simulation PUBLIC common ring_core ring_ledger simulated_disk trace_text fmt::fmt
+target_link_libraries(simulation PUBLIC anel_common ring_core ring_ledger simulated_disk trace_text fmt::fmt
                                  PRIVATE ring_daemon ring_inspect ring_retention ring_reading ring_replicated Boost::context
                                          PkgConfig::xxhash PkgConfig::zstd_of_judge)
 

@@ -1,6 +1,6 @@
 # The trace language, shared with the simulator, and the traces that drive one node each.
 add_library(trace_text STATIC term.cpp print.cpp print_values.cpp parse.cpp)
-target_link_libraries(trace_text PUBLIC common ring_core fmt::fmt)
+target_link_libraries(trace_text PUBLIC anel_common ring_core fmt::fmt)
 
 add_executable(trace_runner runner.cpp)
 target_link_libraries(trace_runner PRIVATE trace_text ring_core)

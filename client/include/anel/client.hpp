@@ -19,7 +19,7 @@ namespace anel::client {
 
 class Shell;  ///< not part of the interface
 
-/// Receives the outcome of one message.
+/// Receives the outcome of one message. It must not throw: nothing catches that, so the program would end.
 using Callback = std::function<void(const Outcome&)>;
 
 /// What happens to the session when the client closes.
@@ -32,7 +32,7 @@ enum class OnClose {
 /// timeout counts as 0, and the client must not be destroyed there.
 ///
 ///     anel::client::Client client{{.nodes = {"127.0.0.1:5000", "127.0.0.1:5001"}, .client_id = "tea"}};
-///     auto outcome = client.send("hello", 1, std::chrono::seconds{10});
+///     auto outcome = client.send("hello", std::chrono::seconds{10});
 ///     if (std::holds_alternative<anel::client::Durable>(outcome)) ...
 ///
 /// It connects to one node at a time, says hello, and pushes in batches. Messages that are not acked are sent again.
@@ -74,6 +74,21 @@ public:
     /// The cheapest way to send one or many messages: it checks the window once. It
     /// stops before a message that is too large. Post that one alone to learn why. For an empty span, count() is 0.
     [[nodiscard]] tl::expected<Taken, Refused> post(std::span<const std::string_view> payloads, Timestamp timestamp);
+
+    /// The same calls with the current time as the timestamp.
+    [[nodiscard]] Outcome send(std::string_view payload, std::chrono::milliseconds timeout) {
+        return send(payload, timestamp_now(), timeout);
+    }
+    [[nodiscard]] std::future<Outcome> push(std::string_view payload) { return push(payload, timestamp_now()); }
+    [[nodiscard]] tl::expected<Ordinal, Refused> push(std::string_view payload, Callback callback) {
+        return push(payload, timestamp_now(), std::move(callback));
+    }
+    [[nodiscard]] tl::expected<Ordinal, Refused> post(std::string_view payload) {
+        return post(payload, timestamp_now());
+    }
+    [[nodiscard]] tl::expected<Taken, Refused> post(std::span<const std::string_view> payloads) {
+        return post(payloads, timestamp_now());
+    }
 
     /// Waits until the window has capacity. @return false if the timeout passed first.
     [[nodiscard]] bool wait_for_capacity(std::chrono::milliseconds timeout);

@@ -1,6 +1,7 @@
 // The options of the client library.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <filesystem>
 #include <functional>
@@ -13,13 +14,19 @@
 
 namespace anel::client {
 
+/// The default timestamp of a message: microseconds since 1970.
+[[nodiscard]] inline Timestamp timestamp_now() {
+    return std::chrono::duration_cast<std::chrono::microseconds>(std::chrono::system_clock::now().time_since_epoch())
+        .count();
+}
+
 /// What push() does when the window is full.
 enum class WhenFull {
     block,   ///< it waits until the window has capacity
     refuse,  ///< it returns at once with `would_block`
 };
 
-/// Only `nodes` has to be set: Options{.nodes = {"127.0.0.1:5000"}}.
+/// Only `nodes` has to be set: Options{.nodes = {"127.0.0.1:5000"}}. The callbacks must not throw.
 struct Options {
     std::vector<std::string> nodes;  ///< "host:port" each; tried in this order, beginning with `first_node`
     std::string client_id{};         ///< 1 to 64 bytes; empty: a random one

@@ -44,7 +44,7 @@ struct Progress {
 ///     const auto count = producer.resume(30s);  // how many of them the ring has
 ///     if (!count) return fail(count.error());
 ///     for (auto number = *count + 1; number <= rows(); ++number) {
-///         if (!producer.post(number, row(number), now())) break;
+///         if (!producer.post(number, row(number))) break;
 ///     }
 ///     if (producer.flush(30s)) save(producer.progress().state);
 ///
@@ -81,6 +81,14 @@ public:
     [[nodiscard]] tl::expected<std::size_t, Refused> post(std::uint64_t first,
                                                           std::span<const std::string_view> payloads,
                                                           Timestamp timestamp);
+    /// The same two calls with the current time as the timestamp.
+    [[nodiscard]] tl::expected<void, Refused> post(std::uint64_t number, std::string_view payload) {
+        return post(number, payload, timestamp_now());
+    }
+    [[nodiscard]] tl::expected<std::size_t, Refused> post(std::uint64_t first,
+                                                          std::span<const std::string_view> payloads) {
+        return post(first, payloads, timestamp_now());
+    }
     /// Waits until the window has capacity, or the producer has ended. @return false if the timeout passed first.
     [[nodiscard]] bool wait_for_capacity(std::chrono::milliseconds timeout);
     /// Waits until all messages are durable. @return `timeout`, or why the producer has ended.

@@ -10,13 +10,13 @@ anel_test(rolling_machines TIER full COMMAND ${rolling} SeveralMachines)
 
 # A node as a later release might be: the objects of aneld, in which later_release.cpp replaces a few functions. It calls
 # today's, which are compiled once more under other names. Of two definitions the linker takes the first.
-set(root ${CMAKE_SOURCE_DIR}/)
+set(root ${PROJECT_SOURCE_DIR}/)
 add_library(todays_functions OBJECT ${root}common/client_protocol.cpp ${root}common/feed_protocol.cpp
                                     ${root}ring/core/version.cpp ${root}ring/transport/wire/codec.cpp)
 foreach(name encode encode_control decode_control encode_link decode_link protocol_mismatches)
   target_compile_definitions(todays_functions PRIVATE ${name}=todays_${name})
 endforeach()
-target_link_libraries(todays_functions PRIVATE common msgpack::cxx)
+target_link_libraries(todays_functions PRIVATE anel_common msgpack::cxx)
 add_executable(later_aneld $<TARGET_OBJECTS:aneld> later_release.cpp)
 target_link_libraries(later_aneld PRIVATE todays_functions $<TARGET_PROPERTY:aneld,LINK_LIBRARIES>)
 target_link_options(later_aneld PRIVATE -Wl,--allow-multiple-definition)

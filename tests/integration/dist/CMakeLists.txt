@@ -2,7 +2,7 @@
 if(ANEL_SANITIZE)
   return()
 endif()
-anel_test(make TIER release COMPILES COMMAND ${CMAKE_SOURCE_DIR}/dev dist)
+anel_test(make TIER release COMPILES COMMAND ${PROJECT_SOURCE_DIR}/dev dist)
 set_tests_properties(dist.make PROPERTIES FIXTURES_SETUP dist)
 function(dist_test name)
   anel_test(${name} TIER release ${ARGN})

@@ -35,7 +35,7 @@ target_link_libraries(unit_ledger PRIVATE ring_inspect ring_retention ring_core 
 target_compile_definitions(unit_ledger PRIVATE BOOST_TEST_DYN_LINK)
 anel_test(ledger SANITIZED COMMAND unit_ledger --run_test=!a_crash:!after_a_power_cut:!disk_faults:!@backups)
 # Each call of a whole life dies, fails or loses its power. A sanitizer would take hours, and sees the same code above.
-set(in_memory ${CMAKE_SOURCE_DIR}/tests/unit/in_memory.sh $<TARGET_FILE:unit_ledger>)
+set(in_memory ${PROJECT_SOURCE_DIR}/tests/unit/in_memory.sh $<TARGET_FILE:unit_ledger>)
 anel_test(ledger.crashes COMMAND ${in_memory} --run_test=a_crash)
 anel_test(ledger.power_cuts COMMAND ${in_memory} --run_test=after_a_power_cut:!@adopted)
 anel_test(ledger.disk_faults COMMAND ${in_memory} --run_test=disk_faults)

@@ -4,7 +4,7 @@ target_link_libraries(fuzzed_parsers PUBLIC anel_client anel_command ring_feed r
   ring_replicated ring_signing ring_transport PkgConfig::xxhash fmt::fmt nlohmann_json::nlohmann_json)
 
 if(NOT ANEL_SANITIZE MATCHES fuzzer)
-  anel_test(parsers TIER release COMPILES COMMAND ${CMAKE_SOURCE_DIR}/dev fuzz 60)
+  anel_test(parsers TIER release COMPILES COMMAND ${PROJECT_SOURCE_DIR}/dev fuzz 60)
   # The second tier compiles them, so that they keep up with the code. Warnings are left to clang.
   target_compile_options(fuzzed_parsers PRIVATE -O0 -w)
   add_dependencies(full fuzzed_parsers)
@@ -15,5 +15,5 @@ add_executable(fuzz main.cpp no_checksums.cpp ../../unit/transport/random_messag
 target_link_libraries(fuzz PRIVATE fuzzed_parsers)
 target_link_options(fuzz PRIVATE -fsanitize=fuzzer)
 # no_checksums.cpp replaces it, so it has to stay a piece of its own in the library.
-set_source_files_properties(${CMAKE_SOURCE_DIR}/ring/os/crc32c.cpp
-  DIRECTORY ${CMAKE_SOURCE_DIR}/ring/os PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+set_source_files_properties(${PROJECT_SOURCE_DIR}/ring/os/crc32c.cpp
+  DIRECTORY ${PROJECT_SOURCE_DIR}/ring/os PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)

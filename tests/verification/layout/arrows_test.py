@@ -99,7 +99,7 @@ class Arrows(unittest.TestCase):
         self.assertEqual(matching(calls_of(self.BUILD / "ring/core/libring_core.a"), IMPURE_SYMBOLS + FILE_SYMBOLS), [])
 
     def test_common_calls_no_socket_clock_thread_or_chance(self):
-        self.assertEqual(matching(calls_of(self.BUILD / "common/libcommon.a"), IMPURE_SYMBOLS), [])
+        self.assertEqual(matching(calls_of(self.BUILD / "common/libanel_common.a"), IMPURE_SYMBOLS), [])
 
     def test_the_symbols_of_a_library_that_is_not_pure_are_found(self):
         found = matching(calls_of(self.BUILD / "ring/transport/libring_transport.a"), IMPURE_SYMBOLS)
