@@ -16,7 +16,7 @@ set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 # Most of the time that a file takes to compile goes into headers and templates that its neighbours have, too. So all
 # presets but `dev` compile neighbours as one (CMAKE_UNITY_BUILD).
-set(CMAKE_UNITY_BUILD_BATCH_SIZE 16)
+set(CMAKE_UNITY_BUILD_BATCH_SIZE 20)
 
 # A compiler takes up to 1.2 GiB, and Ninja would start more of them than there are processors. So only as many run at once
 # as fit into the memory of the machine, with 1 GiB left for everything else.

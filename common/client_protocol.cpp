@@ -388,7 +388,7 @@ Bytes encode(const ClientReply& reply) {
             },
             [](const Byed& byed) { return message(protocol, "bye", byed.client_id); },
             [](const StatusReply& status) { return message(protocol, "status", status.json); },
-            [](const NodesReply& reply) { return message(protocol, "nodes", reply.ledger, reply.nodes); },
+            [](const NodesReply& list) { return message(protocol, "nodes", list.ledger, list.nodes); },
             [&](const TextOk& ok) { return plain(fmt::format("OK {}", ok.sequence.value)); },
             [&](const TextError& error) { return plain(fmt::format("ERR {} {}", name_of(error.code), error.text)); },
         },

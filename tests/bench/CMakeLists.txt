@@ -16,7 +16,7 @@ target_link_libraries(bench_pipeline PRIVATE anel_flags ring_core ring_inspect P
 # A ring alone: `./dev bench throughput`, `failover` and so on.
 anel_program_of_full(bench_ring ring/main.cpp ring/failover.cpp ring/idle.cpp ring/latency.cpp ring/load.cpp ring/ring.cpp
                      ring/summary.cpp ring/throughput.cpp)
-target_link_libraries(bench_ring PRIVATE anel_local_ring anel_client anel_ask CLI11::CLI11)
+target_link_libraries(bench_ring PRIVATE anel_tools CLI11::CLI11)
 
 # Counts allocations and copies of the nodes of a test. Of x86 alone, as it copies by hand.
 if(CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)

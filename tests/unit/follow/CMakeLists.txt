@@ -1,5 +1,5 @@
 # The source of `anel send --follow`, on real files and without a ring.
 add_executable(unit_follow main.cpp log_names_test.cpp model_test.cpp writers_test.cpp)
 find_package(ZLIB REQUIRED)
-target_link_libraries(unit_follow PRIVATE anel_sources ZLIB::ZLIB PkgConfig::zstd Boost::unit_test_framework)
+target_link_libraries(unit_follow PRIVATE anel_streams ZLIB::ZLIB PkgConfig::zstd Boost::unit_test_framework)
 anel_test(follow SANITIZED COMMAND unit_follow)
