@@ -6,14 +6,14 @@
 #include <sys/prctl.h>
 #include <sys/syscall.h>
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
+#include <climits>
 #include <list>
 #include <mutex>
 #include <optional>
 
-#include <algorithm>
-#include <climits>
 #include "common/assert.hpp"
 #include "ring/os/folder.hpp"
 #include "ring/os/path_walk.hpp"
@@ -136,8 +136,10 @@ struct stat owner_of(const PathWalk& folder) {
         return status;
     }
     const Descriptor anel{::openat(folder.file(), ledger_folder, O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)};
-    const bool is_decisive = ::fstat(anel.get(), &status) == 0 && (status.st_uid != 0 || is_ledger_of_root(anel.get()));
-    return is_decisive ? status : folder.status();
+    if (::fstat(anel.get(), &status) != 0) return folder.status();
+    // Without a ledger it may be any folder that was renamed. Even so, it gives fewer rights than a folder of root.
+    const bool is_user_below_root = folder.status().st_uid == 0 && status.st_uid != 0;
+    return ledger_owner(anel.get()) || is_user_below_root ? status : folder.status();
 }
 
 /// Another user's link may lead only to what that user owns. @param user  whose rights are to be used there
@@ -203,6 +205,8 @@ Result<std::optional<Credentials>> credentials_for(const struct stat& owned, con
         "run it as that user, or give it the capabilities SETUID and SETGID");
 }
 
+void add_to_umask(mode_t rights) { ::umask(::umask(0777) | rights); }
+
 int open_without_links(int folder, std::string_view name, int flags, mode_t mode) {
     if (const auto slash = name.find('/'); slash != name.npos) {
         const std::string first{name.substr(0, slash)};
@@ -263,6 +267,7 @@ Result<void> add_target_folder(const fs::path& folder) {
     const AsCaller caller;
     const PathWalk walk{folder};
     ANEL_TRY(check_links(walk, folder));
+    add_to_umask(S_IWGRP | S_IWOTH);  // a copy takes its mode from a file that the data folder's owner can chmod
     add_place(walk, {.name = name_of_place(folder), .is_target = true});
     return {};
 }
@@ -316,12 +321,22 @@ int open_guarded(int folder, const char* name, int flags, mode_t mode) {
 
 bool refuses_links() { return guard != nullptr && std::ranges::any_of(guard->places, &Place::is_guarded); }
 
-bool is_ledger_of_root(int folder) {
+std::optional<uid_t> ledger_owner(int folder) {
     struct stat own {};
     struct stat ledger {};
-    return ::fstat(folder, &own) == 0 && own.st_uid == 0 &&
-           ::fstatat(folder, "ledger", &ledger, AT_SYMLINK_NOFOLLOW) == 0 && S_ISREG(ledger.st_mode) &&
-           ledger.st_uid == 0;
+    const bool has_ledger = ::fstat(folder, &own) == 0 &&
+                            ::fstatat(folder, "ledger", &ledger, AT_SYMLINK_NOFOLLOW) == 0 && S_ISREG(ledger.st_mode) &&
+                            ledger.st_uid == own.st_uid;
+    return has_ledger ? std::optional{own.st_uid} : std::nullopt;
+}
+
+void restrict_umask_to(const fs::path& data_folder) {
+    const auto allows = [&](const char* name, mode_t right) {
+        struct stat status {};
+        return ::stat(reachable(data_folder / name).c_str(), &status) != 0 || (status.st_mode & right) != 0;
+    };
+    if (!allows(".", S_IXGRP) || !allows("output.txt", S_IRGRP)) add_to_umask(S_IRWXG);
+    if (!allows(".", S_IXOTH) || !allows("output.txt", S_IROTH)) add_to_umask(S_IRWXO);
 }
 
 }  // namespace anel

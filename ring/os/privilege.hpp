@@ -13,6 +13,7 @@
 #include <sys/types.h>
 
 #include <filesystem>
+#include <optional>
 
 #include "common/result.hpp"
 
@@ -92,7 +93,12 @@ struct RightsFor : RightsScope {
 /// Whether open_guarded() refuses links.
 [[nodiscard]] bool refuses_links();
 
-/// Whether this open folder, such as `.anel`, is root's and has a ledger of root. No other user can make it so.
-[[nodiscard]] bool is_ledger_of_root(int folder);
+/// The uid of this open folder, such as `.anel`, if it holds a ledger of the same user. The owner of a data folder can
+/// give any folder in it that name, but cannot put another user's ledger into it.
+[[nodiscard]] std::optional<uid_t> ledger_owner(int folder);
+
+/// Closes the files that this process creates from now on to those who cannot read the data folder's output.
+/// For commands that copy messages to another folder.
+void restrict_umask_to(const std::filesystem::path& data_folder);
 
 }  // namespace anel

@@ -260,6 +260,55 @@ class DataFolder(AsRoot):
         self.must("repair data")
         self.assertEqual({path.stat().st_uid for path in moved}, {0})
 
+    def test_repair_gives_away_no_private_file_that_the_owner_has_named_like_output(self):
+        (self.data / "output.000009.txt").touch(0o600)
+        self.run_command("repair data")
+        self.assertEqual((self.data / "output.000009.txt").stat().st_uid, 0)
+
+    def moved_in(self, name, user):
+        """A folder of another user that the owner has renamed. @return a file in it"""
+        (self.data / name).mkdir()
+        (self.data / name / "note").write_text(SECRET)
+        give(self.data / name, user)
+        return self.data / name / "note"
+
+    def test_reset_of_a_ledger_of_root_keeps_a_folder_that_the_owner_has_renamed(self):
+        give(self.data, 0)
+        os.chown(self.data, OWNER, OWNER)
+        note = self.moved_in(".anel.old-7", 0)
+        self.assertIn("holds no ledger", self.must("reset data --yes", 1))
+        self.assertTrue(note.exists())
+        shutil.rmtree(note.parent)
+        self.must("reset data --yes")
+        self.assertEqual(os.listdir(self.data), [])
+
+    def test_the_owner_cannot_choose_the_uid_by_renaming_another_users_folder(self):
+        self.data.chmod(0o777)
+        shutil.rmtree(self.data / ".anel")
+        note = self.moved_in(".anel", STRANGER)
+        for line in COMMANDS:
+            self.run_command(line)
+            self.assertEqual(os.listdir(note.parent), ["note"], line)
+
+    def test_copies_of_a_closed_log_are_closed_whatever_the_umask(self):
+        self.data.chmod(0o750)
+        (self.data / "output.txt").chmod(0o666)
+        self.addCleanup(os.umask, os.umask(0))
+        for name in "backup", "mirror", "export":
+            target = self.out / name
+            target.mkdir(0o755)
+            if name == "mirror":
+                with subprocess.Popen([ANEL, name, self.data, target]) as mirror:
+                    wait_until((target / "output.txt").exists, "the mirror has begun")
+                    mirror.terminate()
+            else:
+                self.must(f"{name} data out/{name}")
+            files = [path for path in below(target) if path.is_file()]
+            self.assertTrue(files)
+            for path in files:
+                self.assertFalse(path.stat().st_mode & 0o022, f"others can write {path}")
+                self.assertFalse(path.stat().st_mode & 0o004 and target.stat().st_mode & 0o001, f"all can read {path}")
+
     def test_a_folder_of_a_later_format_keeps_its_owners(self):
         with open(self.data / ".anel/ledger", "r+b") as file:
             file.seek(4096 + 8)

@@ -202,7 +202,13 @@ Result<void> make_empty_folder(FileSystem& files, const std::filesystem::path& t
                        fmt::format("{} cannot hold a backup: it must be an empty folder, or the name of a new one{}",
                                    target.string(), problem ? " (" + problem.message() + ")" : ""));
     }
-    if (made) {
+    if (!made) {
+        // An existing folder must not be more open than the original. Some file systems, such as FAT, have no modes.
+        const Descriptor folder{open_at(AT_FDCWD, target.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
+        const mode_t rights = rights_of(folder.get(), ".");
+        const mode_t allowed = rights_of(AT_FDCWD, original) | S_IRWXU;
+        if ((rights & ~allowed) != 0) ::fchmod(folder.get(), rights & allowed);
+    } else {
         const auto parent = ANEL_TRY(open_folder_to_read(target / ".."));
         ANEL_TRY(fsync_folder(files, parent.data.get(), "the name of the copy"));
     }

@@ -75,7 +75,7 @@ void visit_files_of_root(const std::filesystem::path& folder, const Visit& visit
         // The folder's owner can give any entry a name of the ring. No node needs an old ledger, so that stays as it is.
         if (name.starts_with(".anel.old") && !is_closed_to_others(top)) continue;
         const auto entry = open_entry(data, name);
-        visitor.walk(entry.get(), top, is_closed_to_others(top) || is_ledger_of_root(entry.get()));
+        visitor.walk(entry.get(), top, is_closed_to_others(top) || ledger_owner(entry.get()) == 0U);
     }
     if (top.st_uid == 0) visit(data, visitor.owner, true);
 }

@@ -196,6 +196,7 @@ int run(const ExportFlags& flags) {
     warn_if_moved("export", flags.folder);
     FileWatch arrivals;
     arrivals.add(reachable(flags.folder), IN_CREATE | IN_MOVED_TO);
+    restrict_umask_to(flags.folder);
     const auto target = ExportFolder::open(flags.target, flags.row_format());
     if (!target) return fail("export", target.error());
     for (Exporter exporter{flags, *target};; arrivals.wait(check_interval)) {

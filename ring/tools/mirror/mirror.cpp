@@ -36,6 +36,7 @@ Mirror::Mirror(const std::filesystem::path& folder, std::filesystem::path target
 
 Result<std::unique_ptr<Mirror>> Mirror::open(const std::filesystem::path& folder, const std::filesystem::path& target,
                                              Warn warn) {
+    restrict_umask_to(folder);
     ANEL_TRY(add_target_folder(target));
     const AsCaller caller;
     if (const auto error = make_durable_folder(target)) return refuse_target(target, error.message());
