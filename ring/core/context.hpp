@@ -73,11 +73,11 @@ struct Context {
 
     TimeoutFactor timeout_factor{};
     /// One of the times of `config.timing`, or more for a while after this machine has proved too slow for them.
-    [[nodiscard]] Duration adapted(Duration Timing::*time) const {
+    [[nodiscard]] Duration adapted(Duration Timing::* time) const {
         return config.timing.*time * timeout_factor.times(now.steady, config.timing.token_timeout);
     }
     /// When that time from now is over.
-    [[nodiscard]] Instant after(Duration Timing::*time) const { return now.steady + adapted(time); }
+    [[nodiscard]] Instant after(Duration Timing::* time) const { return now.steady + adapted(time); }
     void note_false_suspicion() { timeout_factor.was_mistaken(now.steady, config.timing.token_timeout); }
     /// How long a silence may last before it ends an epoch that has its token.
     [[nodiscard]] Duration overdue_after() const {

@@ -174,8 +174,7 @@ Result<void> CheckpointThread::check_folder() const {
 }
 
 Result<std::optional<std::uint32_t>> CheckpointThread::crc_of_output(const ByteRange& bytes) {
-    return crc_of_text(
-        ahead_, [this](auto into, auto at) { return output_.read(into, at); }, bytes);
+    return crc_of_text(ahead_, [this](auto into, auto at) { return output_.read(into, at); }, bytes);
 }
 
 Result<void> CheckpointThread::check_tail(const Walk& walk, const std::optional<CheckpointMark>& previous) {

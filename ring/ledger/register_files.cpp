@@ -157,8 +157,8 @@ Result<void> RegisterFiles::write(int fd, NodeId node, std::string text) const {
 }
 
 bool RegisterFiles::is_in_place() const {
-    struct stat own {};
-    struct stat there {};
+    struct stat own{};
+    struct stat there{};
     const auto name = std::to_string(self_->value);
     return ::fstat(files_[self_->value].get(), &own) == 0 &&
            ::stat(reachable(path_ + "/" + name).c_str(), &there) == 0 && own.st_ino == there.st_ino;
@@ -253,7 +253,7 @@ void RegisterFiles::heartbeat() {
 }
 
 std::uint64_t RegisterFiles::beats() const {
-    struct stat status {};
+    struct stat status{};
     return ::fstat(beats_.get(), &status) == 0 ? static_cast<std::uint64_t>(status.st_size) : 0;
 }
 

@@ -67,9 +67,10 @@ std::optional<Reject> refusal_of_cursor(const HelloRequest& hello, FolderReader&
 }  // namespace
 
 CursorChecks::CursorChecks(std::filesystem::path folder, LedgerId ledger, LedgerThread* remote)
-    : folder_{std::move(folder)}, ledger_{ledger}, remote_{remote}, thread_{[this](const std::stop_token& stop) {
-          run(stop);
-      }} {}
+    : folder_{std::move(folder)},
+      ledger_{ledger},
+      remote_{remote},
+      thread_{[this](const std::stop_token& stop) { run(stop); }} {}
 
 bool CursorChecks::takes(const ClientArrived& arrived) {
     auto hello = decode_hello_with_cursor(arrived.frame.bytes());

@@ -99,9 +99,7 @@ void Observer::saw(const Action& action, Moment now) {
                        }
                        if (std::holds_alternative<Busy>(reply.reply)) ++counters_.busys;
                    },
-                   [&](const DecideRound& decide) {
-                       deciding_ = {decide.record.count, decide.record.text.size()};
-                   },
+                   [&](const DecideRound& decide) { deciding_ = {decide.record.count, decide.record.text.size()}; },
                    [&](const WriteCheckpoint&) { ++counters_.checkpoints; },
                    [](const auto&) {},
                },

@@ -31,7 +31,7 @@ public:
         sigaddset(&wanted, SIGTERM);
         sigaddset(&wanted, SIGINT);
         // Under nohup the signal is ignored. Blocking it would undo that.
-        struct sigaction hangup {};
+        struct sigaction hangup{};
         sigaction(SIGHUP, nullptr, &hangup);
         if (hangup.sa_handler != SIG_IGN) sigaddset(&wanted, SIGHUP);
         pthread_sigmask(SIG_BLOCK, &wanted, nullptr);

@@ -21,7 +21,7 @@ bool SpaceCheck::has_space() const {
 
 bool SpaceCheck::is_free() const {
     // A failed trial allocation holds the last free blocks for a moment, and a server on the same disk may need them.
-    struct statvfs mount {};
+    struct statvfs mount{};
     if (::statvfs(reachable(folder_).c_str(), &mount) == 0 && mount.f_bavail * mount.f_frsize < bytes_) return false;
     FileSystem files;
     const auto folders = open_folder_to_read(folder_);

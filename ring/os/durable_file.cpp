@@ -59,7 +59,7 @@ Result<NewFile> NewFile::create(FileSystem& files, int folder, Options options) 
 }
 
 Result<NewFile> NewFile::create_like(int original, FileSystem& files, int folder, Options options) {
-    struct stat status {};
+    struct stat status{};
     if (::fstat(original, &status) != 0) return io_failure("make " + options.what, errno);
     options.mode = S_IRUSR | S_IWUSR;  // whoever opened it before the change of its mode could read on
     auto file = ANEL_TRY(create(files, folder, options));

@@ -9,7 +9,7 @@ namespace anel {
 namespace {
 
 struct flock request_for(LockKind kind, LockRange range) {
-    struct flock request {};
+    struct flock request{};
     request.l_type = kind == LockKind::shared ? F_RDLCK : F_WRLCK;
     request.l_whence = SEEK_SET;
     request.l_start = range.start;

@@ -28,7 +28,7 @@ namespace anel {
 std::optional<FileStatus> status_at(int fd, const char* name) {
     const auto path = fd == AT_FDCWD ? reachable(name) : std::filesystem::path{};
     if (fd == AT_FDCWD) name = path.c_str();
-    struct statx got {};
+    struct statx got{};
     if (env().status(fd, name, AT_EMPTY_PATH, STATX_TYPE | STATX_MODE | STATX_NLINK | STATX_INO | STATX_SIZE, got) != 0)
         return {};
     return FileStatus{.bytes = got.stx_size,
@@ -125,7 +125,7 @@ bool FileSystem::has_alone(int fd) {
 }
 
 bool no_inodes_left(int fd) {
-    struct statvfs system {};
+    struct statvfs system{};
     // btrfs has no fixed number of inodes, and reports 0 for both.
     return ::fstatvfs(fd, &system) == 0 && system.f_files != 0 && system.f_favail == 0;
 }
@@ -287,7 +287,7 @@ Result<bool> link_file(FileSystem& files, int fd, int folder, const std::string&
 }
 
 Result<bool> is_named(int folder, const std::string& name) {
-    struct statx status {};
+    struct statx status{};
     if (env().status(folder, name.c_str(), AT_SYMLINK_NOFOLLOW, STATX_TYPE, status) == 0) return true;
     if (errno == ENOENT) return false;
     return io_failure(fmt::format("look for {}", name), errno);
@@ -359,7 +359,7 @@ Result<void> Reservation::ensure(FileSystem& files, int fd, std::uint64_t from, 
 }
 
 Result<FileIdentity> identity_of(int fd, std::string_view what) {
-    struct statx status {};
+    struct statx status{};
     if (env().status(fd, "", AT_EMPTY_PATH, STATX_INO | STATX_BTIME, status) != 0) {
         return io_failure(fmt::format("stat {}", what), errno);
     }

@@ -94,13 +94,13 @@ tl::unexpected<Error> unusable(std::string cause, Hint hint) {
 }
 
 bool is_mount(int folder, const std::string& name) {
-    struct statx status {};
+    struct statx status{};
     return ::statx(folder, name.c_str(), AT_SYMLINK_NOFOLLOW, STATX_TYPE, &status) == 0 &&
            (status.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0;
 }
 
 bool is_on_share(const std::filesystem::path& path) {
-    struct statfs system {};
+    struct statfs system{};
     return ::statfs(reachable(path).c_str(), &system) == 0 && unfit_name(static_cast<long>(system.f_type)) != nullptr;
 }
 
@@ -131,8 +131,8 @@ Result<Folders> open_data_folder(const std::filesystem::path& path, std::optiona
         }
     }
     folders.data = Descriptor{fd};
-    struct statfs system {};
-    struct statvfs mount {};
+    struct statfs system{};
+    struct statvfs mount{};
     if (::fstatfs(fd, &system) != 0 || ::fstatvfs(fd, &mount) != 0) {
         return unusable(fmt::format("cannot stat the file system of {}: {}", name, std::strerror(errno)));
     }

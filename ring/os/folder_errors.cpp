@@ -40,7 +40,7 @@ bool may_write(const struct stat& status) {
 
 struct Part {
     std::string name;
-    struct stat status {};
+    struct stat status{};
 };
 
 /// The first part of a ledger whose owner or mode keeps this process from writing. The folder itself comes first.
@@ -77,7 +77,7 @@ Error unusable_folder(std::string cause, std::string hint) {
 
 Error not_allowed(const std::filesystem::path& folder) {
     const auto name = folder.string();
-    struct stat status {};
+    struct stat status{};
     if (::stat(reachable(folder).c_str(), &status) != 0) {
         return unusable_folder(fmt::format("data folder {} cannot be reached by uid {}", name, ::geteuid()),
                                "a folder above it is closed to that user (chmod o+x), or SELinux refuses it (give the "

@@ -30,7 +30,7 @@ extern "C" void on_sigbus(int) {
 }
 
 bool handle_sigbus() {
-    struct sigaction action {};
+    struct sigaction action{};
     action.sa_handler = on_sigbus;
     action.sa_flags = SA_NODEFER;  // the handler may be left by a jump, and the signal must come again
     return ::sigaction(SIGBUS, &action, nullptr) == 0;

@@ -19,7 +19,7 @@ namespace {
 bool is_other_user(uid_t uid) {
     // In a user namespace, the machine's root may have another number.
     static const uid_t system = [] {
-        struct stat top {};
+        struct stat top{};
         return ::stat("/", &top) == 0 ? top.st_uid : 0;
     }();
     return uid != 0 && uid != system && uid != ::geteuid();
@@ -77,7 +77,7 @@ void PathWalk::walk(const std::filesystem::path& path) {
 void PathWalk::step(const std::filesystem::path& name) {
     may_link_owners_pass_ = may_link_owners_pass_ && may_link_owners(S_IXOTH);
     Descriptor next{::openat(file_.get(), name.c_str(), O_PATH | O_NOFOLLOW | O_CLOEXEC)};
-    struct stat status {};
+    struct stat status{};
     if (!next.valid() || ::fstat(next.get(), &status) != 0) error_ = errno;
     // In a sticky folder such as /tmp, only the owners of the folder and of the entry can replace it.
     const bool is_stuck = (status_.st_mode & S_ISVTX) != 0 && error_ == 0 && !is_other_user(status.st_uid) &&
@@ -91,7 +91,7 @@ void PathWalk::step(const std::filesystem::path& name) {
 
 void PathWalk::follow(const Descriptor& link, const struct stat& status, const std::filesystem::path& name) {
     constexpr int links_max = 40;  // as in Linux
-    struct statfs system {};
+    struct statfs system{};
     // The text of /proc/PID/fd/1 or /proc/PID/root is no path, and no mode says who may follow them.
     const bool is_magic = ::fstatfs(link.get(), &system) == 0 && system.f_type == PROC_SUPER_MAGIC;
     if (is_magic && !link_owners_.empty()) may_link_owners_pass_ = false;

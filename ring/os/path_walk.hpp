@@ -54,7 +54,7 @@ private:
 
     Descriptor file_;
     Descriptor folder_;  ///< the one before `file_`
-    struct stat status_ {};
+    struct stat status_{};
     std::vector<Account> link_owners_;
     int links_ = 0;
     int error_ = 0;

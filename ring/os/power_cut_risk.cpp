@@ -51,8 +51,8 @@ std::string option_risk(const std::filesystem::path& folder, std::string_view op
 }  // namespace
 
 std::string power_cut_risk(const std::filesystem::path& folder) {
-    struct statfs system {};
-    struct stat status {};
+    struct statfs system{};
+    struct stat status{};
     const auto path = reachable(folder);
     if (::statfs(path.c_str(), &system) != 0 || ::stat(path.c_str(), &status) != 0) return {};
     if (system.f_type == TMPFS_MAGIC) {

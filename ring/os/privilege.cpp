@@ -130,7 +130,7 @@ std::string below(const Place& place, std::string_view path) {
 
 /// The status of whatever tells the owner of a data folder: `.anel`, or else the folder.
 struct stat owner_of(const PathWalk& folder) {
-    struct stat status {};
+    struct stat status{};
     if (folder.error() != 0) {
         status.st_uid = guard->caller.account.uid;
         return status;
@@ -154,7 +154,7 @@ Result<void> check_links(const PathWalk& walk, const fs::path& path, std::option
 }
 
 bool is_same_folder(const struct stat& one, int other) {
-    struct stat status {};
+    struct stat status{};
     return ::fstat(other, &status) == 0 && status.st_dev == one.st_dev && status.st_ino == one.st_ino;
 }
 
@@ -162,7 +162,7 @@ bool is_same_folder(const struct stat& one, int other) {
 int pin(Place& place) {
     const std::lock_guard lock{guard->pinning};
     const auto is_pinned = [&] {
-        struct stat named {};
+        struct stat named{};
         return ::stat(place.name.c_str(), &named) == 0 && is_same_folder(named, place.pinned.get());
     };
     if (is_pinned()) return place.pinned.get();
@@ -278,7 +278,7 @@ Result<fs::path> add_target_file(const fs::path& file) {
     auto path = file;
     for (int links = 0; links < links_max; ++links) {
         const Descriptor link{::open(path.c_str(), O_PATH | O_NOFOLLOW | O_CLOEXEC)};
-        struct stat status {};
+        struct stat status{};
         std::array<char, PATH_MAX + 1> target{};
         if (::fstat(link.get(), &status) != 0 || ::readlinkat(link.get(), "", target.data(), PATH_MAX) < 0) break;
         if (guard != nullptr && status.st_uid != 0 && status.st_uid != guard->caller.account.uid) {
@@ -322,8 +322,8 @@ int open_guarded(int folder, const char* name, int flags, mode_t mode) {
 bool refuses_links() { return guard != nullptr && std::ranges::any_of(guard->places, &Place::is_guarded); }
 
 std::optional<uid_t> ledger_owner(int folder) {
-    struct stat own {};
-    struct stat ledger {};
+    struct stat own{};
+    struct stat ledger{};
     const bool has_ledger = ::fstat(folder, &own) == 0 &&
                             ::fstatat(folder, "ledger", &ledger, AT_SYMLINK_NOFOLLOW) == 0 && S_ISREG(ledger.st_mode) &&
                             ledger.st_uid == own.st_uid;
@@ -332,7 +332,7 @@ std::optional<uid_t> ledger_owner(int folder) {
 
 void restrict_umask_to(const fs::path& data_folder) {
     const auto allows = [&](const char* name, mode_t right) {
-        struct stat status {};
+        struct stat status{};
         return ::stat(reachable(data_folder / name).c_str(), &status) != 0 || (status.st_mode & right) != 0;
     };
     if (!allows(".", S_IXGRP) || !allows("output.txt", S_IRGRP)) add_to_umask(S_IRWXG);

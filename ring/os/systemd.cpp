@@ -38,7 +38,7 @@ void notify_ready() {
 }
 
 bool logs_to_journal() {
-    struct stat status {};
+    struct stat status{};
     return ::fstat(STDERR_FILENO, &status) == 0 &&
            variable("JOURNAL_STREAM") == fmt::format("{}:{}", status.st_dev, status.st_ino);
 }

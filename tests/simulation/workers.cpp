@@ -50,7 +50,7 @@ std::vector<WorkerResult> run_workers(unsigned count, const std::function<int(st
     }
     stop_asked = &shared_by_workers<std::atomic<bool>>();
     // A second signal ends a worker that does not come to the end of its world.
-    struct sigaction action {};
+    struct sigaction action{};
     action.sa_handler = note_stop_signal;
     action.sa_flags = static_cast<int>(SA_RESTART | SA_RESETHAND);
     ::sigaction(SIGINT, &action, nullptr);

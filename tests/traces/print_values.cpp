@@ -155,9 +155,8 @@ Term term_of(const History& history) {
         Term snapshot;
         snapshot("round", history.snapshot->round)("sequence", history.snapshot->sequence);
         snapshot("wall", history.snapshot->wall_us);
-        snapshot("sessions", list_of(history.snapshot->sessions, [](const auto& each) {
-                     return term_of_change({each.first, each.second, {}});
-                 }));
+        snapshot("sessions", list_of(history.snapshot->sessions,
+                                     [](const auto& each) { return term_of_change({each.first, each.second, {}}); }));
         term("snapshot", std::move(snapshot));
     }
     if (!history.rounds.empty()) {

@@ -49,7 +49,7 @@ bool is_still_segment(int fd, std::uint64_t number) {
 
 /// When the file was made, in seconds since 1970. None: it is gone, or its file system does not tell.
 std::optional<std::int64_t> creation_time_of(int folder, std::uint64_t number) {
-    struct statx status {};
+    struct statx status{};
     const int failed = env().status(folder, std::to_string(number).c_str(), AT_SYMLINK_NOFOLLOW, STATX_BTIME, status);
     if (failed != 0 || (status.stx_mask & STATX_BTIME) == 0) return std::nullopt;
     return status.stx_btime.tv_sec;

@@ -20,7 +20,7 @@ namespace anel {
 Result<void> OutputWriter::check_next() const {
     ANEL_TRY(check(0));
     const auto rotated = rotated_name(newest().number);
-    struct statx status {};
+    struct statx status{};
     const bool exists = env().status(data_, rotated.c_str(), AT_SYMLINK_NOFOLLOW, STATX_INO, status) == 0;
     if (exists && status.stx_ino != identity().inode) {
         return modified_externally(fmt::format("{} is in the way: output.txt gets that name when a new file is started",

@@ -132,7 +132,7 @@ Setting word(Names names, std::vector<std::pair<string_view, Value>> words, Fiel
 }
 
 /// Where to listen.
-Setting address(Names names, std::string Settings::*field, std::string help) {
+Setting address(Names names, std::string Settings::* field, std::string help) {
     const auto set = [field](Settings& settings, string_view text) {
         settings.*field = text;
         return text == "*" || text == "localhost" || is_numeric_host(settings.*field);

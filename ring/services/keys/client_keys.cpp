@@ -9,20 +9,15 @@ namespace {
 /// A reject with the request's client id and first sequence. Empty: it names no client, or the core will refuse it.
 Reject addressed_to_sender(const std::optional<ClientRequest>& request) {
     if (!request) return {};
-    return std::visit(Overloaded{
-                          [](const HelloRequest& hello) {
-                              return Reject{hello.client_id, {}, {}, {}};
-                          },
-                          [](const PushRequest& push) {
-                              return Reject{std::string{push.client_id}, push.first, {}, {}};
-                          },
-                          [](const ByeRequest& bye) {
-                              return Reject{bye.client_id, {}, {}, {}};
-                          },
-                          [](const StatusRequest&) { return Reject{}; },
-                          [](const NodesRequest&) { return Reject{}; },
-                      },
-                      *request);
+    return std::visit(
+        Overloaded{
+            [](const HelloRequest& hello) { return Reject{hello.client_id, {}, {}, {}}; },
+            [](const PushRequest& push) { return Reject{std::string{push.client_id}, push.first, {}, {}}; },
+            [](const ByeRequest& bye) { return Reject{bye.client_id, {}, {}, {}}; },
+            [](const StatusRequest&) { return Reject{}; },
+            [](const NodesRequest&) { return Reject{}; },
+        },
+        *request);
 }
 
 std::optional<ClientReply> refusal_unless_status(BytesView request, RejectCode code, const char* why) {

@@ -62,8 +62,8 @@ Result<void> sync_cursor(FileSystem& files, int fd, const std::string& name) {
 
 /// A reader may run as another user than retention, which writes to its file. So the folder's writers may write it.
 void share_with_writers(int fd, int folder) {
-    struct stat own {};
-    struct stat above {};
+    struct stat own{};
+    struct stat above{};
     if (::fstat(fd, &own) != 0 || ::fstat(folder, &above) != 0) return;
     const mode_t rights = ::fchown(fd, own.st_uid, above.st_gid) == 0 ? S_IWGRP | S_IWOTH : S_IWOTH;
     ::fchmod(fd, own.st_mode | (above.st_mode & rights));

@@ -22,7 +22,7 @@ struct DiskSpace {
 };
 
 [[nodiscard]] inline DiskSpace disk_space_at(int fd) {
-    struct statvfs system {};
+    struct statvfs system{};
     if (::fstatvfs(fd, &system) != 0 || system.f_blocks == 0) return {};
     return {system.f_blocks * system.f_frsize, system.f_bavail * system.f_frsize};
 }

@@ -27,9 +27,9 @@ bool names_unreached(const std::string& metrics, NodeId self) {
 }  // namespace
 
 HealthMonitor::HealthMonitor(MonitorParts parts, AskCopies ask_copies)
-    : parts_{std::move(parts)}, ask_copies_{std::move(ask_copies)}, thread_{[this](const std::stop_token& stop) {
-          run(stop);
-      }} {}
+    : parts_{std::move(parts)},
+      ask_copies_{std::move(ask_copies)},
+      thread_{[this](const std::stop_token& stop) { run(stop); }} {}
 
 void HealthMonitor::run(const std::stop_token& stop) {
     std::mutex mutex;

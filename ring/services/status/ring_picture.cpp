@@ -105,7 +105,7 @@ RingPicture::Buckets RingPicture::grown(const std::string& histogram) const {
 
 /// The slope of the straight line that fits the counter best (least squares). The first and the last picture alone
 /// would not do: with one round of five messages each second, the rate would jump with each round that comes or goes.
-Json RingPicture::rate(std::uint64_t Basis::*counter, std::uint64_t first_epoch) const {
+Json RingPicture::rate(std::uint64_t Basis::* counter, std::uint64_t first_epoch) const {
     const auto& last = recent_.back();
     const auto first = std::ranges::find_if(recent_, [&](const Basis& one) { return one.epoch >= first_epoch; });
     if (last.at - first->at < rate_time_min) return nullptr;

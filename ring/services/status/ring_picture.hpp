@@ -47,7 +47,7 @@ private:
     /// What was added to a histogram in the last seconds, on all nodes together.
     [[nodiscard]] Buckets grown(const std::string& histogram) const;
     /// By how much a counter grew per second, in the pictures from this epoch on; null: these cover too short a time.
-    [[nodiscard]] Json rate(std::uint64_t Basis::*counter, std::uint64_t first_epoch) const;
+    [[nodiscard]] Json rate(std::uint64_t Basis::* counter, std::uint64_t first_epoch) const;
     /// The part of a picture that the charts keep.
     [[nodiscard]] Json point_of(std::uint64_t pending, Moment now) const;
 

@@ -23,7 +23,7 @@ volatile std::sig_atomic_t signal_seen = 0;
 void remember(int) { signal_seen = 1; }
 
 void set_handler(int flags) {
-    struct sigaction action {};
+    struct sigaction action{};
     action.sa_handler = remember;
     action.sa_flags = flags;
     sigemptyset(&action.sa_mask);

@@ -36,14 +36,14 @@ Descriptor open_entry(int folder, const std::string& name) {
 }
 
 struct Visitor {
-    struct stat owner {};
+    struct stat owner{};
     const Visit& visit;
     bool trusts_name_count = are_hard_links_protected();
 
     /// A folder comes after its files, so its new owner cannot change it while we are in there.
     /// @param is_restored  root has put it there as a part of a ledger
     void walk(int file, const struct stat& parent, bool is_restored) const {
-        struct stat status {};
+        struct stat status{};
         if (::fstat(file, &status) != 0) return;
         const bool is_folder = S_ISDIR(status.st_mode);
         const mode_t open_to_all = is_folder ? S_IROTH | S_IXOTH : S_IROTH;
@@ -59,7 +59,7 @@ struct Visitor {
 
 void visit_files_of_root(const std::filesystem::path& folder, const Visit& visit) {
     const auto folders = open_folder_to_read(folder);
-    struct stat top {};
+    struct stat top{};
     if (!folders || ::fstat(folders->data.get(), &top) != 0 || !check_not_newer(*folders)) return;
     const AsCaller caller;  // from here on only folders are read
     const int data = folders->data.get();

@@ -23,7 +23,7 @@ bool synchronised() {
 
 /// When output.txt of this data folder was last written, in microseconds since 1970. None: there is no such file.
 std::optional<std::int64_t> last_written_us(const std::string& folder) {
-    struct stat status {};
+    struct stat status{};
     if (::stat(reachable(folder + "/output.txt").c_str(), &status) != 0) return std::nullopt;
     return std::int64_t{status.st_mtim.tv_sec} * 1'000'000 + status.st_mtim.tv_nsec / 1000;
 }

@@ -10,7 +10,7 @@ namespace {
 
 /// A secret of the platform belongs to root, and a node reads it through its group.
 void check_who_reads(const std::filesystem::path& path, Findings& findings) {
-    struct stat status {};
+    struct stat status{};
     const bool is_mounted = path == secret_ring_key;
     if (::stat(reachable(path).c_str(), &status) != 0 || (status.st_mode & (is_mounted ? 0007U : 0077U)) == 0) return;
     const auto hint = is_mounted ? "mount it with mode 0440 (defaultMode), and the node's group (fsGroup)"

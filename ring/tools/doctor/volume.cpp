@@ -43,8 +43,8 @@ std::string file_system_named(long magic) {
 }
 
 Finding kind_of(const std::string& folder, const Folders& folders) {
-    struct statfs system {};
-    struct stat status {};
+    struct statfs system{};
+    struct stat status{};
     if (::fstatfs(folders.data.get(), &system) != 0 || ::fstat(folders.data.get(), &status) != 0) {
         return {Level::fail, "volume", folder, fmt::format("cannot be examined: {}", std::strerror(errno))};
     }
@@ -54,7 +54,7 @@ Finding kind_of(const std::string& folder, const Folders& folders) {
 }
 
 Finding free_space_of(const std::string& folder, FileSystem& files, const Folders& folders, const Settings& settings) {
-    struct statvfs mount {};
+    struct statvfs mount{};
     if (::fstatvfs(folders.data.get(), &mount) != 0) {
         return {Level::fail, "space", folder, fmt::format("cannot be examined: {}", std::strerror(errno))};
     }

@@ -94,9 +94,8 @@ Result<SharedKeys> change_ring_keys(FileSystem& files, const Folders& folders, c
     }
     return wait_until_passed_on(folders, *name)
         .and_then([&] { return wait_for_all_nodes(folders); })
-        .map_error([](const Error& error) {
-            return Error{ErrorCode::unreachable, "not done yet: " + error.message()};
-        });
+        .map_error(
+            [](const Error& error) { return Error{ErrorCode::unreachable, "not done yet: " + error.message()}; });
 }
 
 }  // namespace anel::command

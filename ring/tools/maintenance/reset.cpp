@@ -37,7 +37,7 @@ Result<void> remove_entry(const Folders& folders, const std::string& name) {
     const int data = folders.data.get();
     const auto path = (folders.path / name).string();
     const Descriptor folder{::openat(data, name.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)};
-    struct stat top {};
+    struct stat top{};
     const bool has_owners_rights =
         !refuses_links() || (::fstat(data, &top) == 0 && top.st_uid != 0 && top.st_uid == ::geteuid());
     if (folder.valid() && (has_owners_rights || ledger_owner(folder.get()))) {

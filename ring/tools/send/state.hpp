@@ -101,7 +101,7 @@ public:
     FileEntry& change(std::uint64_t key) { return files_[*changed_.insert(key).first]; }
     /// Changes one field, unless it has this value.
     template <class T>
-    void set(std::uint64_t key, T FileEntry::*field, const std::type_identity_t<T>& value) {
+    void set(std::uint64_t key, T FileEntry::* field, const std::type_identity_t<T>& value) {
         if (at(key).*field != value) change(key).*field = value;
     }
     void erase(std::uint64_t key) { files_.erase(*changed_.insert(key).first); }

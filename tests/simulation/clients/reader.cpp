@@ -23,8 +23,7 @@ void Reader::start() {
     };
     // A copy is no replica of the log before its node has said so in the folder.
     if (site_.has_log() && !station.folder->is_in_use()) return again();
-    program_ = &site_.kernel.spawn(
-        name_, station, Program::Role::tool, [this, &station] { follow(station); }, again);
+    program_ = &site_.kernel.spawn(name_, station, Program::Role::tool, [this, &station] { follow(station); }, again);
 }
 
 void Reader::restart() {

@@ -56,7 +56,7 @@ void store_part(SimFile& file, const FileCall& call) {
 }
 
 bool has_name(int fd) {
-    struct stat status {};
+    struct stat status{};
     return ::fstat(fd, &status) == 0 && status.st_nlink > 0;
 }
 
@@ -125,13 +125,13 @@ SharedFile Disk::with_inode(std::uint64_t inode, bool is_folder) {
 }
 
 SharedFile Disk::real_file(int fd, const char* name) {
-    struct stat status {};
+    struct stat status{};
     if (::fstatat(fd, name, &status, AT_EMPTY_PATH) != 0) return nullptr;
     return with_inode(status.st_ino, S_ISDIR(status.st_mode));
 }
 
 SharedFile Disk::new_file(int fd, const char* name) {
-    struct stat status {};
+    struct stat status{};
     if (::fstatat(fd, name, &status, AT_EMPTY_PATH) == 0) by_inode_.erase(status.st_ino);
     return real_file(fd, name);
 }

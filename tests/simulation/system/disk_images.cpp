@@ -61,7 +61,7 @@ void Disk::make_real(const SharedFile& file, const std::string& path, std::map<c
         const auto written = ::write(fd.get(), file->bytes.data(), file->bytes.size());
         ANEL_ASSERT(written == std::ssize(file->bytes));
     }
-    struct stat status {};
+    struct stat status{};
     const int found = ::stat((path_ / path).c_str(), &status);
     ANEL_ASSERT(found == 0);
     by_inode_[status.st_ino] = file;

@@ -123,7 +123,7 @@ BOOST_AUTO_TEST_CASE(a_client_ends_without_waiting_for_a_lookup_and_the_lookup_w
     // Time for a look-up to do what it should not. Were it too short, no good client would fail for it.
     std::this_thread::sleep_for(100ms);
     for (const auto& file : others) {
-        struct stat status {};
+        struct stat status{};
         BOOST_REQUIRE(::fstat(file.get(), &status) == 0);
         BOOST_TEST(status.st_size == 0);
     }

@@ -77,7 +77,7 @@ private:
         create_directories(path(name).parent_path());
         // While it is open, no later file gets its inode.
         const auto& file = files_.emplace_back(::open(path(name).c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0644));
-        struct stat status {};
+        struct stat status{};
         BOOST_REQUIRE(::fstat(file.get(), &status) == 0);
         written_ = std::chrono::seconds{status.st_mtim.tv_sec} + std::chrono::nanoseconds{status.st_mtim.tv_nsec};
     }

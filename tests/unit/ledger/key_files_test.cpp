@@ -31,7 +31,7 @@ Folders open(const Folder& folder) {
 }
 
 struct stat status_of(const std::filesystem::path& path) {
-    struct stat status {};
+    struct stat status{};
     BOOST_REQUIRE(::stat(path.c_str(), &status) == 0);
     return status;
 }

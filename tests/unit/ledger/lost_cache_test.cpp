@@ -91,7 +91,7 @@ BOOST_FIXTURE_TEST_CASE(no_epoch_begins_while_a_paused_holder_may_write_the_text
 
 BOOST_FIXTURE_TEST_CASE(a_read_lock_on_the_segment_stops_neither_a_holder_nor_a_grant, ThreeRounds) {
     const Descriptor reader{::open(segment.c_str(), O_RDONLY | O_CLOEXEC)};
-    struct flock all {};
+    struct flock all{};
     all.l_type = F_RDLCK;
     BOOST_REQUIRE(::fcntl(reader.get(), F_OFD_SETLK, &all) == 0);
     must_append(*holder, {1}, make_round(4));

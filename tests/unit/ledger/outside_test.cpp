@@ -136,9 +136,7 @@ BOOST_AUTO_TEST_CASE(outside_changes_while_the_ring_runs_are_noticed_before_the_
         {"output.txt shortened", [](const fs::path& at) { fs::resize_file(at / "output.txt", 7); },
          ErrorCode::modified_externally, "output.txt was shortened to 7 bytes", "anel repair /"},
         {"output.txt appended to",
-         [](const fs::path& at) {
-             std::ofstream{at / "output.txt", std::ios::app} << "mine\n";
-         },
+         [](const fs::path& at) { std::ofstream{at / "output.txt", std::ios::app} << "mine\n"; },
          ErrorCode::modified_externally, "somebody else wrote after them", "truncate -s "},
         {"segment removed", [](const fs::path& at) { fs::remove(at / ".anel/journal/6"); },
          ErrorCode::modified_externally, ".anel/journal/6 was removed while the ring ran", "put it back"},

@@ -197,7 +197,7 @@ BOOST_AUTO_TEST_CASE(rotated_files_take_no_more_space_than_their_text_and_little
     Ring ring{folder, nullptr};
     ring.turn(false);
     const auto space_of = [&](const char* name) {
-        struct stat status {};
+        struct stat status{};
         BOOST_REQUIRE(::stat((folder.path() / name).c_str(), &status) == 0);
         return std::pair{status.st_blocks * 512, status.st_size};
     };

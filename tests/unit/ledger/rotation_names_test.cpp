@@ -117,8 +117,8 @@ public:
         BOOST_REQUIRE(::inotify_add_watch(events_.get(), newest_.c_str(), IN_MOVE_SELF) > 0);
     }
     ssize_t write(int fd, const iovec* pieces, int count, off_t offset) override {
-        struct stat written {};
-        struct stat named {};
+        struct stat written{};
+        struct stat named{};
         const std::lock_guard lock{mutex_};
         if (::fstat(fd, &written) != 0 || ::stat(newest_.c_str(), &named) != 0) {
             ++failed_polls_;

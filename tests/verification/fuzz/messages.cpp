@@ -7,8 +7,8 @@
 #include "ring/services/replicated/engine_address.hpp"
 #include "ring/services/replicated/nats/nats_text.hpp"
 #include "ring/services/replicated/round_parts.hpp"
-#include "tests/verification/fuzz/target.hpp"
 #include "tests/unit/transport/random_messages.hpp"
+#include "tests/verification/fuzz/target.hpp"
 
 namespace anel::fuzz {
 namespace {

@@ -37,7 +37,7 @@ std::vector<std::filesystem::path> matching_folders(const std::filesystem::path&
 }
 
 bool is_link(int folder, const std::string& name) {
-    struct stat status {};
+    struct stat status{};
     return ::fstatat(folder, name.c_str(), &status, AT_SYMLINK_NOFOLLOW) == 0 && S_ISLNK(status.st_mode);
 }
 
@@ -63,7 +63,7 @@ Result<Descriptor> open_source_file(const std::filesystem::path& path, int flags
 }
 
 Result<bool> LogFile::stat(int descriptor) {
-    struct statx status {};
+    struct statx status{};
     const bool is_open = descriptor >= 0;
     if (::statx(is_open ? descriptor : AT_FDCWD, is_open ? "" : path.c_str(), AT_EMPTY_PATH,
                 STATX_BASIC_STATS | STATX_BTIME, &status) != 0) {
@@ -182,9 +182,8 @@ LogListing LogFolders::list(Role least) {
     const auto by_identity = [](const LogFile& file) {
         return std::pair{file.identity.inode, file.identity.created_ns};
     };
-    std::ranges::sort(listing.files, std::greater{}, [&](const LogFile& file) {
-        return std::pair{by_identity(file), file.role};
-    });
+    std::ranges::sort(listing.files, std::greater{},
+                      [&](const LogFile& file) { return std::pair{by_identity(file), file.role}; });
     listing.files.erase(std::ranges::unique(listing.files, {}, by_identity).begin(), listing.files.end());
     listing.created = std::exchange(created_, 0);
     return listing;
