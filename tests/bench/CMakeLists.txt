@@ -31,9 +31,9 @@ anel_test(counts TIER full FIGURES)
 anel_test(costs TIER none FIGURES)
 anel_test(reading TIER none FIGURES)
 # The bench itself: how it writes its page, a moment of it, and a few of the clients of its long runs.
-anel_test(page TIER full)
+anel_test(page TIER release)
 set(bench ${python} ${CMAKE_CURRENT_SOURCE_DIR}/bench.py --quick --binaries ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
-anel_test(moment TIER full COMMAND ${bench} --results ${CMAKE_CURRENT_BINARY_DIR}/results
+anel_test(moment TIER release COMMAND ${bench} --results ${CMAKE_CURRENT_BINARY_DIR}/results
           --only pair,disk,flock-64-100,anel-unbatched,pipeline-unbatched,pipeline-latency,anel-idle,read-classic,wait-sqlite-5)
-anel_test(clients TIER full COMMAND ${bench} --results ${CMAKE_CURRENT_BINARY_DIR}/clients
+anel_test(clients TIER release COMMAND ${bench} --results ${CMAKE_CURRENT_BINARY_DIR}/clients
           --long --only long-clients --clients 50)

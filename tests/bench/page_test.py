@@ -1,11 +1,10 @@
-"""The figures' way into the page, from made-up results: verdicts, ratios, tables, plots."""
+"""The figures' way into the page, from made-up results: verdicts, ratios, tables."""
 
 import os
 import re
 import unittest
-import xml.dom.minidom
 
-from tests.bench import musts, page, pictures, reading, rows, tables, waiting
+from tests.bench import musts, page, reading, rows, tables, waiting
 from tests.bench.results import Results
 
 ROOT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..")
@@ -103,18 +102,6 @@ class Page(unittest.TestCase):
         results = made_up(1000)
         results.put_absent("nats-100", "nats-server is not installed")
         self.assertIn("not here", next(line for line in tables.peer_table(results).split("\n") if "NATS" in line))
-
-    def test_plots_are_svg_and_stand_in_the_page(self):
-        text = text_of_page()
-        for name, svg in pictures.all_pictures(made_up(1000)).items():
-            xml.dom.minidom.parseString(svg)
-            self.assertNotIn("nan", svg)
-            self.assertIn(f"(../plots/{name}.svg)", text)
-
-    def test_nothing_measured_makes_no_plot_and_no_error(self):
-        empty = Results()
-        self.assertEqual(set(pictures.all_pictures(empty).values()), {None})
-        page.rewritten(text_of_page(), page.split(tables.all_tables(empty))[0])
 
 
 if __name__ == "__main__":

@@ -78,15 +78,32 @@ class Life(unittest.TestCase):
                 with Dealer(ring, (victim + 1) % 3, f"client-{victim}", 1 + victim) as client:
                     client.hello()
                     first = 1
-                    ring.nodes[victim].kill()
-                    for _ in range(20):
+                    for number in range(20):
                         batch = [[first + index, b"%d-%d" % (victim, first + index)] for index in range(10)]
+                        if number == 10:  # with a batch in flight
+                            client.push(first, batch)
+                            ring.nodes[victim].kill()
                         self.push_until_acked(client, first, batch)
                         acked += [payload for _, payload in batch]
                         first += 10
                 ring.nodes[victim].start()
                 ring.wait_healthy()
             self.check_output(ring, acked)
+
+    def test_a_ring_with_the_shipped_timeouts_goes_on_without_a_frozen_node(self):
+        class ShippedRing(Ring):
+            DEFAULTS = {}
+
+        with ShippedRing(BINARIES, nodes=3) as ring, Dealer(ring, 1, "client", 1) as client:
+            ring.wait_healthy()
+            client.hello()
+            self.push_until_acked(client, 1, [[1, b"before"]])
+            ring.nodes[0].pause()
+            self.push_until_acked(client, 2, [[2, b"meanwhile"]])
+            ring.nodes[0].resume()
+            ring.wait_healthy()
+            self.push_until_acked(client, 3, [[3, b"after"]])
+            self.check_output(ring, [b"before", b"meanwhile", b"after"])
 
     def push_until_acked(self, client, first, batch):
         deadline = time.monotonic() + TIMEOUT

@@ -21,11 +21,11 @@ add_executable(later_aneld $<TARGET_OBJECTS:aneld> later_release.cpp)
 target_link_libraries(later_aneld PRIVATE todays_functions $<TARGET_PROPERTY:aneld,LINK_LIBRARIES>)
 target_link_options(later_aneld PRIVATE -Wl,--allow-multiple-definition)
 
-# Programs that were written for the C++ library of each release still compile.
-file(GLOB programs */program.cpp)
-add_library(earlier_programs OBJECT ${programs})
-target_include_directories(earlier_programs PRIVATE ${root}client/include ${root}common/include)
-set_target_properties(earlier_programs PROPERTIES UNITY_BUILD OFF)
+# The program that was written for the C++ library of each release still compiles, links and runs.
+foreach(release 1.0)
+  add_executable(program_of_${release} ${release}/program.cpp)
+  target_link_libraries(program_of_${release} PRIVATE anel::client)
+endforeach()
 
 add_executable(ring_messages ring_messages.cpp ../../unit/transport/random_messages.cpp)
 target_link_libraries(ring_messages PRIVATE ring_wire msgpack::cxx)

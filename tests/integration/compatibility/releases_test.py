@@ -11,6 +11,7 @@ import unittest
 
 from tests.integration.compatibility.exchanges import CLIENTS, asking, decoded, serving
 from tests.integration.compatibility.workplace import FORMATS, RELEASES, RING_MESSAGES, Workplace, documents, interface
+from tests.support.process import BINARIES, Ring, free_ports
 
 THIS_BOOT = pathlib.Path("/proc/sys/kernel/random/boot_id").read_text(encoding="ascii").strip()
 WRITTEN = "line 1\nline 2: olá\nrow 1\nhas two lines\nline 3\nline 4: olá\nrow 2\nhas two lines\nlog 1\n"
@@ -118,8 +119,15 @@ class Releases(unittest.TestCase):
 
     def test_no_command_option_variable_field_or_name_of_the_python_package_is_gone(self):
         present = set(interface())
-        for release in RELEASES:
+        for release in RELEASES[1:]:  # of 0.9, which was never published, only the data is kept
             self.assertEqual(set((release / "interface.txt").read_text().splitlines()) - present, set(), release.name)
+
+    def test_a_program_for_the_library_of_each_release_sends_and_reads(self):
+        for release in RELEASES[1:]:
+            [feed] = free_ports(1)
+            with self.subTest(release.name), Ring(BINARIES, nodes=1, settings={"ANEL_FEED_PORT": str(feed)}) as ring:
+                subprocess.run([f"{BINARIES}/program_of_{release.name}", ring.addresses(), f"127.0.0.1:{feed}"], check=True)
+                self.assertEqual(ring.output().messages, [b"sent", b"a", b"b"])
 
 
 if __name__ == "__main__":

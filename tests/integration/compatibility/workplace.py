@@ -21,7 +21,7 @@ from tests.support.readers import ANEL, RingWithFeeds
 
 FORMATS = ("classic", "jsonl")
 RING_MESSAGES = pathlib.Path(ANELD).with_name("ring_messages")
-RELEASES = sorted((path.parent for path in HERE.glob("*/interface.txt")), key=lambda one: list(map(int, one.name.split("."))))
+RELEASES = sorted((path.parent for path in HERE.glob("*/jsonl.json")), key=lambda one: list(map(int, one.name.split("."))))
 
 
 class Workplace:

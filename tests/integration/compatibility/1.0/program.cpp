@@ -1,4 +1,5 @@
-// Uses every name of the C++ library as release 0.9 had it. It is only compiled, and must never be changed.
+// Uses every name of the C++ library as release 1.0 had it, and must never be changed. The functions are compiled and
+// linked; main() runs against a ring. Usage: program NODES FEEDS
 #include <anel/client.hpp>
 #include <anel/producer.hpp>
 #include <anel/reader.hpp>
@@ -112,4 +113,20 @@ void reader() {
     errors(unreadable);
     is<optional<anel::Sequence>>(unreadable.resume);
     errors(reader.last_error().value());
+}
+
+int main(int, char** argv) {
+    const auto nodes = parse_nodes(argv[1]).value();
+    Client sender{{.nodes = nodes, .client_id = "tea"}};
+    if (!std::holds_alternative<Durable>(sender.send("sent", 1, 2min))) return 1;
+
+    const auto save = [](const string&) -> tl::expected<void, string> { return {}; };
+    Producer rows{{.nodes = nodes, .client_id = "rows"}, {.save_state = save}};
+    if (rows.resume(2min).value() != 0 || !rows.post(1, payloads, 2) || !rows.flush(2min)) return 2;
+
+    auto feed = Reader::open({.feeds = parse_nodes(argv[2]).value()}).value();
+    for (const auto* expected : {"sent", "a", "b"}) {
+        if (feed.next(2min).value().value().payload != expected) return 3;
+    }
+    return 0;
 }
