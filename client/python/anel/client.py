@@ -22,14 +22,28 @@ os.register_at_fork(after_in_child=_this_process.clear)
 
 
 class _Condition(threading.Condition):
-    """A condition that enters and leaves its lock without running Python code.
+    """A condition that enters and leaves its lock without running Python code."""
 
-    A signal handler can raise an exception in any Python code, for example on Ctrl-C. That would leave a future locked,
-    and the client's thread would wait for it for ever.
+    def __init__(self) -> None:
+        self.lock = threading.RLock()
+        super().__init__(self.lock)
+
+    __enter__ = property(attrgetter("lock.__enter__"))  # type: ignore[assignment]
+    __exit__ = property(attrgetter("lock.__exit__"))  # type: ignore[assignment]
+
+
+class _Future(Future[Durable]):
+    """A running future that Ctrl-C cannot leave locked.
+
+    A signal handler can raise an exception in any Python code, and so between the steps of `Condition.__enter__`. The
+    client's thread would then wait for that lock for ever. `Future` has no public way to choose its condition. If a
+    later Python renames the attribute, this is an ordinary future.
     """
 
-    __enter__ = property(attrgetter("_lock.__enter__"))  # type: ignore[assignment]
-    __exit__ = property(attrgetter("_lock.__exit__"))  # type: ignore[assignment]
+    def __init__(self) -> None:
+        super().__init__()
+        self._condition = _Condition()
+        self.set_running_or_notify_cancel()
 
 
 class Client(Threaded):
@@ -73,9 +87,7 @@ class Client(Threaded):
         @raise Refused: `too_large`, `would_block` (the window is still full), or why the session ended.
         """
         check_process(self._process)
-        future: Future[Durable] = Future()
-        future.set_running_or_notify_cancel()
-        future._condition.__class__ = _Condition  # type: ignore[attr-defined]
+        future = _Future()
         self._accept(packed(text, time), future, timeout)
         return future
 
