@@ -4,15 +4,18 @@
 #
 # Registers FOLDER.NAME, with its tier as a label. Without a COMMAND it runs NAME_test.py or NAME_test.sh of the folder.
 #   TIER       `quick` if none is named; `none`: only `./dev bench --limits` runs it
-#   SANITIZED  it also runs with the address sanitizer, one tier later, and with the thread sanitizer in `release`
+#   SANITIZED  it also runs with the address sanitizer, one tier later, and with the thread sanitizer: a unit test in `full`,
+#              any other in `release`
 #   FIGURES    it reports figures, whose limits `./dev bench --limits` demands
 #   COMPILES   it runs a compiler, so no other test runs beside it
 #   LOCK       no other test with this lock runs beside it
 function(anel_test name)
   cmake_parse_arguments(PARSE_ARGV 1 test "SANITIZED;FIGURES;COMPILES" "TIER;LOCK" COMMAND)
+  file(RELATIVE_PATH folder ${PROJECT_SOURCE_DIR}/tests ${CMAKE_CURRENT_SOURCE_DIR})
+  string(REGEX REPLACE "^(integration/|verification/)?([^/]+).*" "\\2" folder ${folder})
   if(ANEL_SANITIZE AND NOT test_SANITIZED)
     return()
-  elseif(ANEL_SANITIZE MATCHES thread OR (ANEL_SANITIZE AND test_TIER))
+  elseif((ANEL_SANITIZE MATCHES thread AND NOT folder STREQUAL unit) OR (ANEL_SANITIZE AND test_TIER))
     set(labels release)
   elseif(ANEL_SANITIZE)
     set(labels full)
@@ -32,8 +35,14 @@ function(anel_test name)
     set(test_COMMAND ${script}.sh ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
   endif()
 
-  file(RELATIVE_PATH folder ${PROJECT_SOURCE_DIR}/tests ${CMAKE_CURRENT_SOURCE_DIR})
-  string(REGEX REPLACE "^(integration/|verification/)?([^/]+).*" "\\2" folder ${folder})
+  # A test that is one of our programs needs no other, so that running it alone builds little.
+  list(GET test_COMMAND 0 program)
+  if(TARGET ${program})
+    list(APPEND labels target=${program})
+  elseif(test_COMMAND MATCHES "<TARGET_FILE:([a-z_]+)>")
+    list(APPEND labels target=${CMAKE_MATCH_1})
+  endif()
+
   add_test(NAME ${folder}.${name} COMMAND ${test_COMMAND} WORKING_DIRECTORY ${CMAKE_BINARY_DIR})
   set_tests_properties(${folder}.${name} PROPERTIES
     LABELS "${labels}" SKIP_RETURN_CODE 77 RUN_SERIAL ${test_COMPILES} RESOURCE_LOCK "${test_LOCK}"

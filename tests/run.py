@@ -1,18 +1,19 @@
 """Builds and runs the tests of a tier, and says what came of them. docs/internals/TESTING.md has more.
 
   ./dev test            everything that proves the ring on one machine
-  ./dev test full       that, each real part once, and the address sanitizer
-  ./dev test release    that, the other Debian, models, mutants, fuzzers, campaigns and the thread sanitizer
+  ./dev test full       that, each real part once, the address sanitizer, and the unit tests with the thread sanitizer
+  ./dev test release    that, the other Debian, models, mutants, fuzzers and campaigns; --part runs it piece by piece
 
 Names after the tier choose tests: `unit` is all unit tests, `process.life` is one test, `asan:unit.core` is one with the
 address sanitizer, and `asan:` is all of those.
 
-Exit codes: 0 no test failed, 1 a test or the build failed, 2 usage, 130 interrupted.
+Exit codes: 0 no test failed, 1 a test or the build failed, or --strict met a skip, 2 usage, 130 interrupted.
 """
 
 import argparse
 import contextlib
 import ctypes
+import fnmatch
 import json
 import os
 import pathlib
@@ -29,10 +30,32 @@ from dataclasses import dataclass
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
 BUILD = ROOT / "build"
+ALLOWED_SKIPS = ROOT / "tests" / "allowed_skips.txt"
 LEFT_BEHIND = BUILD / "failed"  # the folders of tests that failed
-# Each tier adds the tests with its label, and perhaps a preset. `limits` is `./dev bench --limits`.
-TIERS = {"quick": "release", "full": "asan", "release": "tsan"}
-FOR_TESTS = ("ANEL_SEED", "ANEL_TURNS", "ANEL_WERROR", "ANEL_ENGINE_DIR", "ANEL_REWRITE", "ANEL_POWER_CUT_SAMPLES")
+# Each tier adds the tests with its label, from these presets. `limits` is `./dev bench --limits`.
+TIERS = {"quick": ["release"], "full": ["release", "asan", "tsan"], "release": ["release", "asan", "tsan"]}
+# What `release` adds, in parts that are meant to take half an hour at most on two cores.
+PARTS = {
+    "compose": ["compose.audit", "compose.sidecars", "compose.campaign", "compose.share", "compose.secure",
+                "compose.three_machines", "compose.first.classic_store"],
+    "images": ["compose.from_sources", "compose.first.from_sources"],
+    "engine": ["engine"],
+    "power": ["kernels.power_campaign", "kernels.power_nats"],
+    "arm64": ["kernels.arm64"],
+    "chaos": ["chaos", "unit", "process", "simulation.many_large_rings", "simulation.more_months_of_one_epoch"],
+    **{f"simulation-{number}": [f"simulation.campaign.{number}"] for number in (1, 2)},
+    **{f"mutants-{number}": [f"mutants.all.{number}"] for number in (1, 2, 3, 4, 5)},
+    "model": ["model"],
+    "fuzz": ["fuzz"],
+    "programs": ["package", "interop", "docs", "bench"],
+    "newest": ["install"],
+    "other-debian": ["systems"],
+    "dist": ["dist"],
+    "asan": ["asan:"],
+    "tsan": ["tsan:"],
+}
+FOR_TESTS = ("ANEL_SEED", "ANEL_TURNS", "ANEL_WERROR", "ANEL_ENGINE_DIR", "ANEL_REWRITE", "ANEL_BASE",
+             "ANEL_POWER_CUT_SAMPLES")
 
 
 @dataclass
@@ -83,15 +106,13 @@ def prepare(options):
         labels, presets = {"limits"}, ["release"]
     else:
         tiers = list(TIERS)[:list(TIERS).index(options.tier) + 1]
-        labels, presets = set(tiers[-1:] if options.rest else tiers), [TIERS[tier] for tier in tiers]
+        labels, presets = set(tiers[-1:] if options.rest else tiers), TIERS[options.tier]
     if options.names:
         named = {name.split(":")[0] if ":" in name else "release" for name in options.names}
         presets = [preset for preset in presets if preset in named]
-    if options.tier != "quick":
-        dev("install-tier", options.tier)
     known = {}
     for preset in presets:
-        dev("compile", preset, "all", *(["full"] if preset == "release" and options.tier != "quick" else []))
+        dev("configure", preset)
         known[preset] = tests_of(preset)
     chosen = {preset: [test for test, has in tests.items() if labels & set(has) and is_chosen(test, options.names)]
               for preset, tests in known.items()}
@@ -101,7 +122,29 @@ def prepare(options):
             way = f"run ./dev test {tiers[0]} {name}" if tiers else "--list names those that it has"
             print(f"dev test: this tier has no test '{name}'; {way}", file=sys.stderr)
             sys.exit(2)
+    if options.list:
+        return chosen
+    if options.tier != "quick":
+        dev("install-tier", options.tier)
+    for preset, tests in chosen.items():
+        everything = ["all", "full"] if preset == "release" and options.tier != "quick" else ["all"]
+        if tests:
+            dev("compile", preset, *(targets_of([known[preset][test] for test in tests]) or everything))
     return chosen
+
+
+def targets_of(labels_of_tests):
+    """The programs that these tests consist of. Empty if one of them does not say."""
+    named = [[label.removeprefix("target=") for label in labels if label.startswith("target=")] for labels in labels_of_tests]
+    return sorted({target for targets in named for target in targets}) if all(named) else []
+
+
+def unexpected_skips(results, allowed):
+    """A failed Result for each skip whose line, "TEST: REASON", matches no pattern of `allowed`."""
+    patterns = [line for line in allowed.splitlines() if line and not line.startswith("#")]
+    return [Result(result.name, "failed", 0, f"FAIL: unexpected_skip of {what}: {why}")
+            for result in results for what, why in result.skips()
+            if not any(fnmatch.fnmatchcase(f"{what}: {why}", pattern) for pattern in patterns)]
 
 
 def sanitizer_reports(folder, preset):
@@ -224,13 +267,17 @@ def close(results, tier, seconds):
 
 
 def parse():
-    parser = argparse.ArgumentParser(prog="./dev test", usage="./dev test [full|release] [NAME...] [--rest] [--list]",
+    parser = argparse.ArgumentParser(prog="./dev test", usage="./dev test [full|release] [NAME...] [OPTIONS]",
                                      description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("names", nargs="*", help=argparse.SUPPRESS)
     parser.add_argument("--rest", action="store_true", help="only what this tier adds to the one before")
-    parser.add_argument("--list", action="store_true", help="builds, and prints the names of the tests")
+    parser.add_argument("--list", action="store_true", help="prints the names of the tests")
+    parser.add_argument("--part", choices=PARTS, metavar="NAME", help="one part of `release`: " + ", ".join(PARTS))
+    parser.add_argument("--strict", action="store_true", help="a skip fails, unless tests/allowed_skips.txt has it")
     options = parser.parse_intermixed_args()
     options.tier = options.names.pop(0) if options.names and options.names[0] in (*TIERS, "limits") else "quick"
+    if options.part:
+        options.tier, options.rest, options.names = "release", True, PARTS[options.part]
     return options
 
 
@@ -252,6 +299,8 @@ def main():
             if reports := sanitizer_reports(folder, preset):
                 print(*reports, sep="\n")
                 results.append(Result(prefix_of(preset), "failed", 0, ""))
+        if options.strict:
+            results += unexpected_skips(results, ALLOWED_SKIPS.read_text(encoding="utf-8"))
         has_failed = any(result.verdict == "failed" for result in results)
         if has_failed:
             subprocess.run(["cp", "-a", "--one-file-system", folder, LEFT_BEHIND], check=False)

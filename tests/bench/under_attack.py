@@ -1,6 +1,6 @@
 """`./dev bench --attacks`: how much of its throughput a ring keeps while strangers do what they can to one of its nodes.
 
-    /usr/bin/python3 under_attack.py [--quick | PAIRS] [NAME...]
+    ./dev bench --attacks [--quick | PAIRS] [NAME...]
 
 There are eight pairs at least. Each is one run without the strangers and one with them, on the same ring; the two take
 turns to be first. The strangers share the processors with the ring, so a part of what is lost is what they need

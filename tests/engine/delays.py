@@ -1,6 +1,6 @@
 """`./dev bench --delays`: a ring on three machines, and its engine alone, against how far the machines are apart.
 
-    /usr/bin/python3 delays.py [TURNS]
+    ./dev bench --delays [TURNS]
 
 The table and plots of docs/reference/machines.md come from it. A lone message is measured at the machine whose server leads the
 log, and at another one.

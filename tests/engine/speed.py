@@ -1,6 +1,6 @@
 """A ring on three machines beside its own engine, in turn on the same servers: what the ring costs.
 
-    /usr/bin/python3 speed.py [TURNS]
+    ./dev bench --engine [TURNS]
 
 A lone message is one append of the engine, and large rounds are appends of 512 KiB. Both the ring and the engine
 compress what they get, so both get the same texts: orders in JSON, and random letters. Zeros show what the engine does at

@@ -43,8 +43,10 @@ math(EXPR next_seed "${seeds} + 1")
 anel_test(more_seeds TIER full COMMAND simulate --from ${next_seed} --seeds 600 --nodes 1..7 --faults all)
 anel_test(many_large_rings TIER release COMMAND simulate --seeds 80 --nodes 10..64 --faults all)
 anel_test(more_months_of_one_epoch TIER release COMMAND simulate --months 50000)
-anel_test(campaign TIER release
-  COMMAND sh -c "exec $<TARGET_FILE:simulate> --from \${ANEL_SEED:-1} --seeds 50000 --nodes 1..7 --faults all --every-kind")
+foreach(half 1 2)
+  anel_test(campaign.${half} TIER release COMMAND sh -c "exec $<TARGET_FILE:simulate> \
+    --from $((\${ANEL_SEED:-1} + ${half} * 25000)) --seeds 25000 --nodes 1..7 --faults all --every-kind")
+endforeach()
 
 # The trap: tests pass because nothing happened.
 anel_test(missing_kind_of_fault COMMAND simulate --seeds 1 --nodes 3 --faults none --every-kind)

@@ -1,7 +1,7 @@
 """Records what this build writes and says, for releases_test.py. Run it once for each minor release, and add a
 program.cpp if the C++ library has new names. What is recorded is never changed.
 
-Usage: /usr/bin/python3 tests/integration/compatibility/record.py
+Usage: PYTHONPATH=$PWD:$PWD/client/python /usr/bin/python3 tests/integration/compatibility/record.py
 """
 
 import json

@@ -1,2 +1,6 @@
 # Deliberate breaks of the sources: each still applies, and a test finds it.
-anel_test(all TIER release COMPILES COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/run.py)
+set(mutants ${python} ${CMAKE_CURRENT_SOURCE_DIR}/run.py)
+anel_test(apply COMMAND ${mutants} --check)
+foreach(shard RANGE 1 5)
+  anel_test(all.${shard} TIER release COMPILES COMMAND ${mutants} --shard ${shard} 5)
+endforeach()

@@ -88,6 +88,7 @@ def arguments():
     parser.add_argument("names", nargs="*", metavar="NAME", help="these mutants alone (a name or the beginning of it)")
     parser.add_argument("--list", action="store_true", help="what each mutant breaks and which tests look for it")
     parser.add_argument("--check", action="store_true", help="only check that every mutant still applies to the sources")
+    parser.add_argument("--shard", nargs=2, type=int, default=(1, 1), metavar=("K", "N"), help="every Nth mutant, from the Kth")
     parser.add_argument("--every-step", action="store_true",
                         help="do not stop at the first test that fails: which tests find it at all?")
     parser.add_argument("--with", dest="step", metavar="TEST", help="this test instead of each mutant's own: 'simulate 3000'")
@@ -123,7 +124,8 @@ def main():
     if options.check:
         print(f"{len(mutants)} mutants, each applies to the sources once")
         return 0
-    return run_all(root, chosen, options.every_step)
+    shard, shards = options.shard
+    return run_all(root, chosen[shard - 1::shards], options.every_step)
 
 
 if __name__ == "__main__":
