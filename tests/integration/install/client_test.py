@@ -21,7 +21,7 @@ PUBLIC = {"client.hpp", "error.hpp", "ids.hpp", "options.hpp", "outcome.hpp", "p
 
 def run(*command, **options):
     """What it prints. A command that fails, fails the test with all that it said."""
-    done = subprocess.run([str(word) for word in command], capture_output=True, text=True, timeout=200, check=False,
+    done = subprocess.run([str(word) for word in command], capture_output=True, text=True, timeout=900, check=False,
                           **options)
     if done.returncode != 0:
         raise AssertionError(f"{command} ended with {done.returncode}:\n{done.stdout}\n{done.stderr}")
@@ -108,6 +108,34 @@ class Installed(unittest.TestCase):
             text = (self.prefix / "include" / "anel" / name).read_text(encoding="utf-8")
             self.assertNotIn('#include "', text, name)
             self.assertNotIn("#define", text, name)
+
+
+class Subproject(unittest.TestCase):
+    def test_the_programs_of_the_guide_build_without_the_servers_dependencies_and_print_what_it_shows(self):
+        folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="anel-subproject-")))
+        guide = (REPOSITORY / "docs/guides/CPP.md").read_text(encoding="utf-8")
+        examples = re.findall(r"```cpp\n(.*?)```\n\n```text\n(.*?)```", guide, re.DOTALL)
+        self.assertEqual(len(examples), 3)
+        hidden = [f"-DCMAKE_DISABLE_FIND_PACKAGE_{name}=ON"
+                  for name in ("Boost", "CLI11", "OpenSSL", "ZLIB", "nlohmann_json", "prometheus-cpp", "spdlog")]
+        ways = {"subdirectory": f"add_subdirectory({REPOSITORY} anel)",
+                "fetched": f"include(FetchContent)\nFetchContent_Declare(anel SOURCE_DIR {REPOSITORY})\n"
+                           "FetchContent_MakeAvailable(anel)"}
+        feeds = free_ports(1)
+        with Ring(BINARIES, nodes=1, settings={"ANEL_FEED_PORT": str(feeds[0])}) as ring:
+            for way, lines in ways.items():
+                project = folder / way
+                project.mkdir()
+                text = f"cmake_minimum_required(VERSION 3.25)\nproject(app CXX)\n{lines}\nadd_library(common INTERFACE)\n"
+                for number, (code, _) in enumerate(examples):
+                    code = code.replace("127.0.0.1:5000..5002", ring.addresses()).replace("7000..7002", str(feeds[0]))
+                    (project / f"{number}.cpp").write_text(code, encoding="utf-8")
+                    text += f"add_executable(app{number} {number}.cpp)\ntarget_link_libraries(app{number} PRIVATE anel::client)\n"
+                (project / "CMakeLists.txt").write_text(text, encoding="utf-8")
+                run("cmake", "-G", "Ninja", "-S", project, "-B", project / "build", "-DCMAKE_UNITY_BUILD=ON", *hidden)
+            run("cmake", "--build", folder / "fetched/build")  # the two ways differ only while configuring
+            for number, (_, shown) in enumerate(examples):
+                self.assertEqual(run(folder / f"fetched/build/app{number}"), shown)
 
 
 if __name__ == "__main__":
