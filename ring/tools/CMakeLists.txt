@@ -2,7 +2,7 @@
 # let tests and the bench link parts of it.
 
 add_library(anel_tools STATIC
-  cli/command_line.cpp cli/commands.cpp cli/completion.cpp cli/files_of_root.cpp cli/listening.cpp cli/this_machine.cpp
+  cli/command_line.cpp cli/commands.cpp cli/files_of_root.cpp cli/listening.cpp cli/this_machine.cpp
   doctor/clock.cpp doctor/keys.cpp doctor/network.cpp doctor/running.cpp doctor/volume.cpp
   send/state.cpp send/state_file.cpp
   status/ask_nodes.cpp status/status_view.cpp
@@ -22,7 +22,7 @@ add_library(anel_streams STATIC
 target_link_libraries(anel_streams PUBLIC anel_tools PRIVATE ZLIB::ZLIB PkgConfig::zstd)
 
 add_executable(anel
-  main.cpp
+  main.cpp cli/completion.cpp
   doctor/command.cpp
   export/export.cpp
   key/key.cpp key/key_change.cpp
