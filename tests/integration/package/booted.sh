@@ -35,6 +35,10 @@ echo PORT=5001 >>/etc/anel/aneld-2.env
 fails systemctl restart aneld@2
 eventually 'journalctl -q -p err -u aneld@2 | grep "aneld: .*5001"'
 sed -i '$d' /etc/anel/aneld-2.env
+echo ANEL_PROT=1 >>/etc/anel/aneld-2.env
+start
+eventually 'journalctl -q -p warning..warning -u aneld@2 | grep ANEL_PROT'
+sed -i '$d' /etc/anel/aneld-2.env
 eventually 'journalctl -q -p info..info -o cat -u aneld@0 | grep "^node 0: anel "'
 
 echo "the signer signs"
@@ -64,4 +68,25 @@ echo "the next system user inherits nothing"
 dpkg -P anel
 adduser --quiet --system --group other
 [ "$(stat -c %U $data/.anel/server.key_secret)" = anel ]
+
+echo "an upgrade from 1.0 keeps the ring running, and locks out no reader"
+umount $data
+rmdir $data
+dpkg -i /test/anel-1.0.deb >/dev/null
+start
+anel send "by 1.0"
+[[ $(dpkg -i /test/anel.deb) == *"local users can still read the log"* ]]
+for node in "${nodes[@]}"; do
+    systemctl restart "$node"
+    eventually 'anel status --healthy >/dev/null'
+    anel send "after $node"
+done
+[ "$(as nobody anel read $data --raw | wc -l)" = 4 ]
+[ "$(as nobody anel read 127.0.0.1:7000 --raw | head -n 1)" = "by 1.0" ]
+
+echo "the operator closes the upgraded log, and it stays closed"
+chmod 750 $data
+start
+fails as nobody cat $data/output.txt
+anel verify $data
 touch /test/passed

@@ -18,6 +18,8 @@ trap 'exit 143' TERM INT
 mkdir "$stage/test"
 cp "$stage"/cpack/anel_*.deb "$stage/test/anel.deb"
 cp "$here/booted.sh" "$stage/test"
+earlier=$("$here/../compatibility/build_1.0.sh")
+cp "$earlier"/package/anel_*.deb "$stage/test/anel-1.0.deb"
 
 root=${ANEL_BARE_ROOT:-$stage/root}
 # shellcheck source=/dev/null
