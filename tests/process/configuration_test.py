@@ -109,11 +109,12 @@ class Configuration(unittest.TestCase):
         self.assertNotIn("secret", result.stderr)
         self.assert_refused(result, 2, path + ":1", 'key = "text"')
         for arguments in (("--ledger", "nats://me:secret@a:1"), ("--ledger", "secret@a:1/orders"),
-                          ("--leger", "nats://me:secret@a:1/orders")):
+                          ("--leger=nats://me:secret@a:1/orders",)):
             with self.subTest(arguments):
                 result = self.run_aneld(*arguments)
                 self.assertNotIn("secret", result.stderr)
                 self.assert_refused(result, 2, "***@a:1")
+        self.assertNotIn("secret", self.run_aneld("--leger", "nats://me:secret@a:1/orders").stderr)
 
     def test_the_node_prints_its_help_and_its_version(self):
         result = self.run_aneld("--help")

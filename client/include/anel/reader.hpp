@@ -31,6 +31,7 @@ struct Cursor {
 };
 }  // namespace from
 
+/// Only `feeds` has to be set.
 struct ReaderOptions {
     std::vector<std::string> feeds;  ///< "host:port" each, with the nodes' ANEL_FEED_PORT; tried in this order
     /// A Sequence: begin with that message.

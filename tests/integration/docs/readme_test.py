@@ -65,7 +65,10 @@ class Readme(unittest.TestCase):
     def test_the_map_of_the_source_names_what_exists_and_every_folder_of_the_ring(self):
         named = set(re.findall(r"`((?:client|common|compose|docs|findings|ring|tests)/[\w/.]*)`", text("CONTRIBUTING.md")))
         self.assertEqual([path for path in named if not (REPOSITORY / path).exists()], [])
-        self.assertEqual({f"ring/{path.name}/" for path in (REPOSITORY / "ring").iterdir() if path.is_dir()} - named, set())
+        ring = REPOSITORY / "ring"
+        named = set(re.findall(r"`([a-z/]+?)/?`", text("ring/README.md")))
+        folders = {str(path.relative_to(ring)) for path in [*ring.iterdir(), *ring.glob("services/*")] if path.is_dir()}
+        self.assertEqual([folder for folder in folders if not any(f"{name}/".startswith(f"{folder}/") for name in named)], [])
 
     def test_dev_installs_what_the_clients_of_other_languages_need(self):
         """Or the tests would pass over them without a word."""
