@@ -13,7 +13,7 @@ from tests.support.harness import anel_commands
 from tests.support.ring import HttpRing
 
 REFERENCE = REPOSITORY / "docs" / "reference"
-GENERATED = re.compile(r"(?<=reference_test.py -->\n).*(?=<!-- /generated -->)", re.DOTALL)
+GENERATED = re.compile(r"(?<=docs.reference -->\n).*(?=<!-- /generated -->)", re.DOTALL)
 
 
 def read(*path):
