@@ -10,6 +10,7 @@
 
 #include "ring/os/fail_points.hpp"
 #include "ring/os/file_lock.hpp"
+#include "ring/os/privilege.hpp"
 
 namespace anel {
 namespace {
@@ -176,8 +177,11 @@ Result<Descriptor> open_folder_of(FileSystem& files, const std::filesystem::path
 }
 
 std::error_code make_durable_folder(const std::filesystem::path& path) {
-    std::error_code error;
-    if (!std::filesystem::create_directory(path, error)) return error;
+    if (mkdir_guarded(path, 0777) != 0) {
+        const std::error_code error{errno, std::generic_category()};
+        std::error_code ignored;
+        return std::filesystem::is_directory(path, ignored) ? std::error_code{} : error;
+    }
     FileSystem files;
     const Descriptor parent{open_at(AT_FDCWD, (path / "..").c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
     if (!parent.valid() || files.fsync(parent.get()) != 0) return {errno, std::generic_category()};

@@ -319,6 +319,17 @@ int open_guarded(int folder, const char* name, int flags, mode_t mode) {
     return pinned < 0 ? -1 : open_without_links(pinned, below(*place, name), flags, mode);
 }
 
+int mkdir_guarded(const fs::path& path, mode_t mode) {
+    const fs::path folder = name_of_place(path);
+    const bool is_pinned = folder.native().starts_with("/proc/self/fd/");  // by reachable()
+    if (!refuses_links() || is_pinned || !folder.has_filename()) return ::mkdir(path.c_str(), mode);
+    const PathWalk parent{folder.has_parent_path() ? folder.parent_path() : "."};
+    if (parent.error() == 0 && check_links(parent, folder))
+        return ::mkdirat(parent.file(), folder.filename().c_str(), mode);
+    errno = parent.error() != 0 ? parent.error() : EACCES;
+    return -1;
+}
+
 bool refuses_links() { return guard != nullptr && std::ranges::any_of(guard->places, &Place::is_guarded); }
 
 std::optional<uid_t> ledger_owner(int folder) {
@@ -331,12 +342,15 @@ std::optional<uid_t> ledger_owner(int folder) {
 }
 
 void restrict_umask_to(const fs::path& data_folder) {
-    const auto allows = [&](const char* name, mode_t right) {
-        struct stat status{};
-        return ::stat(reachable(data_folder / name).c_str(), &status) != 0 || (status.st_mode & right) != 0;
-    };
-    if (!allows(".", S_IXGRP) || !allows("output.txt", S_IRGRP)) add_to_umask(S_IRWXG);
-    if (!allows(".", S_IXOTH) || !allows("output.txt", S_IROTH)) add_to_umask(S_IRWXO);
+    struct stat folder{};
+    if (::stat(reachable(data_folder).c_str(), &folder) != 0) return;
+    struct stat output = folder;  // if it is missing
+    ::stat(reachable(data_folder / "output.txt").c_str(), &output);
+    if ((folder.st_mode & S_IXOTH) != 0 && (output.st_mode & S_IROTH) != 0) return;
+    const gid_t group = guard != nullptr ? guard->caller.account.gid : ::getegid();
+    const bool may_group_read =
+        (folder.st_mode & S_IXGRP) != 0 && (output.st_mode & S_IRGRP) != 0 && folder.st_gid == group;
+    add_to_umask(may_group_read ? S_IRWXO : S_IRWXO | S_IRWXG);
 }
 
 }  // namespace anel

@@ -90,6 +90,8 @@ struct RightsFor : RightsScope {
 
 /// openat(), for open_at(). Once a guarded folder is known, it follows no link below a folder, and waits for no pipe.
 [[nodiscard]] int open_guarded(int folder, const char* name, int flags, mode_t mode);
+/// mkdir(). Once a guarded folder is known, another user's link in the path may lead only to what that user owns.
+[[nodiscard]] int mkdir_guarded(const std::filesystem::path& path, mode_t mode);
 /// Whether open_guarded() refuses links.
 [[nodiscard]] bool refuses_links();
 

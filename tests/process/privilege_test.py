@@ -238,7 +238,7 @@ class DataFolder(AsRoot):
         for line in ("backup data out/link", "migrate data out/link", "export data out/link", "mirror data out/link",
                      "sign data --signing-key signing.key --heads out/link", "key new bob data --out out/link/bob",
                      "read data --cursor-file out/link/cursor", "read data --cursor-file out/link", "up out/link/new",
-                     "reset out/link --yes"):
+                     "reset out/link --yes", "sign --new-key example.com/test --signing-key out/link/key"):
             self.assertIn(f"link of uid {OWNER}", self.must(line, 2))
         self.assertEqual(os.listdir(self.top / "private"), [])
 
@@ -277,10 +277,34 @@ class DataFolder(AsRoot):
         os.chown(self.data, OWNER, OWNER)
         note = self.moved_in(".anel.old-7", 0)
         self.assertIn("holds no ledger", self.must("reset data --yes", 1))
-        self.assertTrue(note.exists())
-        shutil.rmtree(note.parent)
+        self.assertEqual(below(self.data), [self.data, note.parent, note])
+        note.unlink()
         self.must("reset data --yes")
         self.assertEqual(os.listdir(self.data), [])
+
+    def test_no_command_empties_a_folder_that_was_renamed_to_look_unfinished(self):
+        give(self.data, 0)
+        os.chown(self.data, OWNER, OWNER)
+        self.must("backup data out/backup")
+        shutil.rmtree(self.data)
+        shutil.copytree(self.out / "backup", self.data)
+        self.data.chmod(0o777)
+        self.moved_in(".anel.new", 0)
+        self.must("repair data --adopt")
+        self.assertEqual(len(list(self.data.glob(".anel.old-*/note"))), 1)
+
+        note = self.out / "a/.anel.x/note"
+        note.parent.mkdir(parents=True)
+        note.touch()
+        (self.out / "a/.unfinished").touch()
+        os.chown(self.out / "a", OWNER, OWNER)
+        self.assertIn("holds no ledger", self.run_command("migrate data out/a out/b")[1])
+        self.assertTrue(note.exists())
+
+    def test_repair_gives_away_no_folder_that_is_named_like_output(self):
+        note = self.moved_in("output.000009.txt", 0)
+        self.run_command("repair data")
+        self.assertEqual(owners(note.parent), {0})
 
     def test_the_owner_cannot_choose_the_uid_by_renaming_another_users_folder(self):
         self.data.chmod(0o777)

@@ -191,7 +191,7 @@ Result<void> make_empty_folder(FileSystem& files, const std::filesystem::path& t
                                const std::filesystem::path& original) {
     const AsCaller caller;
     std::error_code problem;
-    const bool made = ::mkdir(target.c_str(), rights_of(AT_FDCWD, original) | S_IRWXU) == 0;
+    const bool made = mkdir_guarded(target, rights_of(AT_FDCWD, original) | S_IRWXU) == 0;
     const int error = errno;
     // A new ext4 file system has this folder.
     const bool empty = std::all_of(std::filesystem::directory_iterator{reachable(target), problem}, {},
@@ -205,9 +205,10 @@ Result<void> make_empty_folder(FileSystem& files, const std::filesystem::path& t
     if (!made) {
         // An existing folder must not be more open than the original. Some file systems, such as FAT, have no modes.
         const Descriptor folder{open_at(AT_FDCWD, target.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
-        const mode_t rights = rights_of(folder.get(), ".");
-        const mode_t allowed = rights_of(AT_FDCWD, original) | S_IRWXU;
-        if ((rights & ~allowed) != 0) ::fchmod(folder.get(), rights & allowed);
+        const mode_t allowed = rights_of(AT_FDCWD, original) | S_IRWXU | S_ISGID | S_ISVTX;
+        struct stat status{};
+        const bool is_too_open = ::fstat(folder.get(), &status) == 0 && (status.st_mode & ACCESSPERMS & ~allowed) != 0;
+        if (is_too_open && ::fchmod(folder.get(), status.st_mode & allowed) != 0) restrict_umask_to(original);
     } else {
         const auto parent = ANEL_TRY(open_folder_to_read(target / ".."));
         ANEL_TRY(fsync_folder(files, parent.data.get(), "the name of the copy"));

@@ -6,6 +6,7 @@
 #include "ring/os/durable_file.hpp"
 #include "ring/os/folder_lock.hpp"
 #include "ring/os/privilege.hpp"
+#include "ring/os/remove_tree.hpp"
 #include "ring/services/reading/opened_ledger.hpp"
 #include "ring/services/reading/reader_names.hpp"
 
@@ -23,9 +24,7 @@ Result<void> remove_unfinished_copy(FileSystem& files, const std::filesystem::pa
     for (const auto& name : names) {
         const bool is_hidden = name.starts_with(ledger_folder) || is_hidden_name(name);
         if (!is_hidden && name != output_name && !rotated_number(name)) continue;
-        std::error_code problem;
-        std::filesystem::remove_all(reachable(target / name), problem);
-        if (problem) return io_failure(fmt::format("remove {}", (target / name).string()), problem.value());
+        ANEL_TRY(remove_tree(target, name));
     }
     ANEL_TRY(fsync_folder(files, folders->data.get(), "the copy"));
     return remove_marker(files, *folders, Marker::unfinished);
@@ -58,8 +57,7 @@ Result<void> adopt_copy(const std::filesystem::path& copy, const Progress& progr
     options.mode = RepairMode::adopt;
     options.progress = progress;
     const auto report = ANEL_TRY(repair(options));
-    std::error_code ignored;  // the source still has the old ledger
-    if (report.old_ledger) std::filesystem::remove_all(reachable(copy / *report.old_ledger), ignored);
+    if (report.old_ledger) (void)remove_tree(copy, *report.old_ledger);  // the source still has the old ledger
     return {};
 }
 

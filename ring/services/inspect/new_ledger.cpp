@@ -7,6 +7,7 @@
 #include "ring/os/durable_file.hpp"
 #include "ring/os/errors.hpp"
 #include "ring/os/privilege.hpp"
+#include "ring/os/remove_tree.hpp"
 #include "ring/services/inspect/ledger_files.hpp"
 
 namespace anel {
@@ -130,10 +131,12 @@ Result<std::string> replace_ledger(const LedgerView& old, const OutputReader& ou
                                    LedgerId id) {
     const auto size = ANEL_TRY(output.size());
     auto fresh = ANEL_TRY(open_folder_to_read(old.folders.path));
-    auto aside = ANEL_TRY(free_name(old.folders));
     ANEL_TRY(void_unfinished_ledger(old.files, old.folders));
-    std::error_code ignored;  // what an interrupted repair left; if it cannot be removed, the next step fails
-    std::filesystem::remove_all(reachable(old.folders.path / unfinished_ledger), ignored);
+    if (!remove_tree(old.folders.path, unfinished_ledger)) {  // what an interrupted repair has left
+        const auto kept = ANEL_TRY(free_name(old.folders));
+        ANEL_TRY(rename_folder(old.files, old.folders, unfinished_ledger, kept));
+    }
+    auto aside = ANEL_TRY(free_name(old.folders));
     ANEL_TRY(make_inner_folders(old.files, fresh, unfinished_ledger));
     LedgerIdentity identity = old.file.identity();
     const auto purpose = id == identity.id ? CopyPurpose::take_over : CopyPurpose::adoption;

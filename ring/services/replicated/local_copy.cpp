@@ -6,6 +6,7 @@
 #include "ring/ledger/check_start.hpp"
 #include "ring/os/errors.hpp"
 #include "ring/os/privilege.hpp"
+#include "ring/os/remove_tree.hpp"
 #include "ring/services/inspect/repair.hpp"
 #include "ring/services/reading/opened_ledger.hpp"
 
@@ -64,8 +65,7 @@ Result<bool> LocalCopy::take_over() const {
     ANEL_TRY(put_marker(files, opened.folders, Marker::replica));
     const auto taken = ANEL_TRY(repair(taking_over(options_.folder, options_.boot)));
     if (!taken.old_ledger) return false;
-    std::error_code ignored;  // it says the same as the new one
-    std::filesystem::remove_all(reachable(options_.folder / *taken.old_ledger), ignored);
+    (void)remove_tree(options_.folder, *taken.old_ledger);  // it says the same as the new one
     return true;
 }
 

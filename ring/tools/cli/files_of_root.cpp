@@ -9,6 +9,7 @@
 #include <functional>
 
 #include "ring/os/folder.hpp"
+#include "ring/os/path_walk.hpp"
 #include "ring/os/privilege.hpp"
 #include "ring/tools/cli/this_machine.hpp"
 
@@ -66,16 +67,19 @@ void visit_files_of_root(const std::filesystem::path& folder, const Visit& visit
     Visitor visitor{top, visit};
     if (top.st_uid == 0) {  // as a backup is that root has moved into the package's place
         const auto* user = package_nodes_of(folder).empty() ? nullptr : ::getpwnam(package_user);
-        if (user == nullptr) return;
+        if (user == nullptr || PathWalk{folder}.is_redirectable()) return;
         visitor.owner.st_uid = user->pw_uid;
         visitor.owner.st_gid = user->pw_gid;
     }
     for (const auto& name : list_names(data, folder.native()).value_or(std::vector<std::string>{})) {
         if (!is_name_of_ring(name)) continue;
-        // The folder's owner can give any entry a name of the ring. No node needs an old ledger, so that stays as it is.
-        if (name.starts_with(".anel.old") && !is_closed_to_others(top)) continue;
         const auto entry = open_entry(data, name);
-        visitor.walk(entry.get(), top, is_closed_to_others(top) || ledger_owner(entry.get()) == 0U);
+        const bool is_restored = is_closed_to_others(top) || (name == ledger_folder && ledger_owner(entry.get()) == 0U);
+        // The folder's owner can give any entry a name of the ring, but the only folder that nodes need is the ledger.
+        struct stat status{};
+        const bool is_folder = ::fstat(entry.get(), &status) == 0 && S_ISDIR(status.st_mode);
+        if (is_folder && !is_restored && (name != ledger_folder || status.st_uid == 0)) continue;
+        visitor.walk(entry.get(), top, is_restored);
     }
     if (top.st_uid == 0) visit(data, visitor.owner, true);
 }

@@ -67,8 +67,11 @@ doctor::Findings check_package(const Settings& settings) {
     if (const auto [count, kept] = count_files_of_root(settings.data); count > 0) {
         findings.push_back(
             {fail, "owner", settings.data,
-             fmt::format("{} files are root's, and the nodes cannot use them: stop all nodes and run {} {}", count,
-                         kept == 0 ? "anel repair" : "chown -R anel:anel", settings.data)});
+             fmt::format("{} files are root's, and the nodes cannot use them: stop all nodes and run anel repair {}{}",
+                         count, settings.data,
+                         kept == 0 ? ""
+                                   : ". It leaves private files to root: list them with find -user root, and chown "
+                                     "only those that you have put there")});
     }
     std::map<std::string, std::string> file_of_port;
     for (auto& node : package_nodes()) {

@@ -1,8 +1,5 @@
 // `anel reset`: removes a ledger with all its output, so that the next node starts afresh.
-#include <fcntl.h>
 #include <fmt/format.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include <algorithm>
 #include <functional>
@@ -10,7 +7,7 @@
 #include "ring/ledger/markers.hpp"
 #include "ring/os/errors.hpp"
 #include "ring/os/folder_lock.hpp"
-#include "ring/os/privilege.hpp"
+#include "ring/os/remove_tree.hpp"
 #include "ring/tools/cli/commands.hpp"
 
 namespace anel::command {
@@ -27,33 +24,6 @@ Result<std::vector<std::string>> names_of_ring(const Folders& folders) {
     std::erase_if(names, std::not_fn(is_name_of_ring));
     std::ranges::sort(names, std::greater{});
     return names;
-}
-
-/// Removes a file, or a folder with all that is in it.
-///
-/// The owner of the data folder can give any entry a name of the ring. So where we have other rights than that user, we
-/// empty only a folder that holds a ledger.
-Result<void> remove_entry(const Folders& folders, const std::string& name) {
-    const int data = folders.data.get();
-    const auto path = (folders.path / name).string();
-    const Descriptor folder{::openat(data, name.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)};
-    struct stat top{};
-    const bool has_owners_rights =
-        !refuses_links() || (::fstat(data, &top) == 0 && top.st_uid != 0 && top.st_uid == ::geteuid());
-    if (folder.valid() && (has_owners_rights || ledger_owner(folder.get()))) {
-        auto inner = ANEL_TRY(list_names(folder.get(), path));
-        std::ranges::partition(
-            inner, [](const auto& one) { return one != "ledger"; });  // a second reset still knows the folder
-        for (const auto& one : inner) {
-            std::error_code error;
-            std::filesystem::remove_all(fmt::format("/proc/self/fd/{}/{}", folder.get(), one), error);
-            if (error) return io_failure(fmt::format("remove {}/{}", path, one), error.value());
-        }
-    }
-    if (::unlinkat(data, name.c_str(), folder.valid() ? AT_REMOVEDIR : 0) == 0 || errno == ENOENT) return {};
-    if (errno != ENOTEMPTY) return io_failure("remove " + path, errno);
-    return failure(ErrorCode::io_failed, fmt::format("{} is not empty, and holds no ledger", path),
-                   "see what it is, and move or remove it yourself");
 }
 
 Result<int> reset(ResetFlags flags) {
@@ -74,7 +44,13 @@ Result<int> reset(ResetFlags flags) {
                         flags.folder),
             exit_incomplete);
     }
-    for (const auto& name : names) ANEL_TRY(remove_entry(folders, name));
+    Result<void> kept;  // a folder that may not be the ring's does not stop us halfway
+    for (const auto& name : names) {
+        const auto removed = remove_tree(folders.path, name);
+        if (!removed && removed.error().error_number == ENOTEMPTY) kept = removed;
+        else ANEL_TRY(removed);
+    }
+    ANEL_TRY(kept);
     fmt::print("{} has no ledger now; the next node begins a new one\n", flags.folder);
     return exit_success;
 }

@@ -36,7 +36,8 @@ struct SignFlags {
 
 Result<void> make_signing_key(const SignFlags& flags) {
     const auto key = ANEL_TRY(signing::SigningKey::make(flags.new_key));
-    const auto public_file = flags.signing_key + ".pub";
+    const std::string secret_file = ANEL_TRY(add_target_file(flags.signing_key));
+    const auto public_file = secret_file + ".pub";
     const auto already_exists = [](const std::string& path) {
         return failure(ErrorCode::bad_configuration, fmt::format("{} is there already, and no key is replaced", path),
                        "name another file");
@@ -44,7 +45,7 @@ Result<void> make_signing_key(const SignFlags& flags) {
     if (ANEL_TRY(is_named(AT_FDCWD, public_file))) return already_exists(public_file);
     const auto public_text = key.public_key().text();
     FileSystem files;
-    if (!ANEL_TRY(create_file(files, flags.signing_key, key.secret_text() + "\n", 0600)))
+    if (!ANEL_TRY(create_file(files, secret_file, key.secret_text() + "\n", 0600)))
         return already_exists(flags.signing_key);
     if (!ANEL_TRY(create_file(files, public_file, public_text + "\n", 0644))) return already_exists(public_file);
     if (flags.json) print_json_line({{"public_key", public_text}});
@@ -61,7 +62,7 @@ Result<signing::Signer> open_signer(FileSystem& files, const SignFlags& flags) {
     if (flags.first.value_or(1) < 1) return refuse("--first: allowed: a sequence, 1 or more");
     ANEL_TRY(check_reader_name(flags.reader));
     const AsCaller caller;
-    const auto key_text = signing::read_whole(flags.signing_key);
+    const auto key_text = signing::read_whole(ANEL_TRY(add_target_file(flags.signing_key)));
     const auto key = signing::SigningKey::parse(key_text.value_or(""));
     if (!key) {
         return refuse(
