@@ -52,6 +52,7 @@ void Observer::saw(const Input& input, Moment now) {
                        ack_timer_.arrived(arrived, now.steady, histograms_.batch_messages);
                    },
                    [&](const LeaveAsked&) { reason_ = "this node leaves"; },
+                   [&](const LeaveForced&) { reason_ = "this node leaves"; },
                    [&](const Granted& granted) {
                        ++counters_.grants;
                        log_debug("granted epoch {}", granted.grant.epoch.value);

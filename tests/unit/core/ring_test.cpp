@@ -230,4 +230,17 @@ BOOST_AUTO_TEST_CASE(a_view_whose_links_do_not_stand_is_given_up_without_being_w
     check_one_ring(ring, 2);
 }
 
+BOOST_AUTO_TEST_CASE(a_node_that_is_forced_to_leave_does_not_wait_for_what_it_has_accepted) {
+    for (std::uint64_t leaver = 0; leaver < 3; ++leaver) {
+        SmallRing ring{3};
+        ring.boot_all();
+        ring.run(2s);
+        ring.say(leaver, "c", hello("id", 7));
+        ring.run(200ms);
+        ring.say(leaver, "c", push("id", 7, 1, {"last words"}));
+        ring.step({leaver}, LeaveForced{});
+        BOOST_TEST(ring.hosts[{leaver}].stopped);
+    }
+}
+
 BOOST_AUTO_TEST_SUITE_END()
