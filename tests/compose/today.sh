@@ -20,6 +20,7 @@ if [ $$ -ne 1 ]; then
     [ "$(id -u)" -eq 0 ] || skip "only root can start an engine"
     "$root/dev" install engine today
     "$root/tests/integration/systems/unpack.sh" "$engine" sid docker.io containerd
+    [ -x "$clients/bin/docker" ] || command -v micromamba >/dev/null || skip "micromamba is not installed"
     [ -x "$clients/bin/docker" ] ||
         micromamba create -qy -p "$clients" -c conda-forge docker-compose=5.5.1 docker-buildx=$buildx docker-cli=29.5.2 ||
         skip "today's Compose cannot be had with micromamba"

@@ -22,7 +22,7 @@ class Admission(unittest.TestCase):
         self.clients = os.path.join(self.ring.data, ".anel", "clients")
         os.mkdir(self.clients)
 
-    def let_in(self, name, **metadata):
+    def add_key(self, name, **metadata):
         """@return the file with both halves of the client's key"""
         shown, secret = zmq.auth.create_certificates(self.ring.folder, name)
         with open(shown, encoding="utf-8") as file:  # pyzmq writes metadata into the other file only
@@ -55,7 +55,7 @@ class Admission(unittest.TestCase):
 
     def welcomed(self, name):
         """A client with a new key. If a node has not read the key yet, it refuses that socket for good."""
-        secret = self.let_in(name)
+        secret = self.add_key(name)
         tried = []
 
         def is_welcome():
@@ -75,7 +75,7 @@ class Admission(unittest.TestCase):
         reader = self.connect(0, port="ANEL_FEED_PORT")
         self.assertEqual(self.ask(reader, "read", ":0:", 0)[0], "batch")
         events = {client: client.get_monitor_socket(zmq.EVENT_DISCONNECTED) for client in (plain, reader)}
-        secret = self.let_in("alice")
+        secret = self.add_key("alice")
         for client, ended in events.items():
             self.assert_ends(ended)
             client.disable_monitor()
@@ -105,7 +105,7 @@ class Admission(unittest.TestCase):
             ended.close(0)
 
     def test_rights_are_stored_and_can_be_taken_away(self):
-        reader = self.let_in("reader", rights="read")
+        reader = self.add_key("reader", rights="read")
         self.assertIsNone(self.ask(self.connect(0, reader), "hello", "reader", 7, 0, seconds=1))
         tried = []
 

@@ -1,4 +1,4 @@
-// How a host opens its ledger and calls it, as ring/node/backend/shared.cpp and Daemon do.
+// How a host opens its ledger and calls it, as the backends in ring/node/backend and Daemon do.
 #include "ring/ledger/bid_files.hpp"
 #include "ring/node/ledger_calls.hpp"
 #include "ring/services/replicated/log_ledger.hpp"

@@ -72,7 +72,7 @@ Term term_of(const Action& action) {
             },
             [](const ReadRegister&) { return Term{"read_register"}; },
             [](const SendHeartbeat&) { return Term{"beat"}; },
-            [](const Deregister&) { return Term{"sign_off"}; },
+            [](const Deregister&) { return Term{"deregister"}; },
             [](const AskGrant& ask) { return Term{"ask_grant"}("highest", ask.highest_named)("applied", ask.applied); },
             [](const CatchUp& catch_up) { return Term{"catch_up"}("applied", catch_up.applied); },
             [](const DecideRound& decide) {

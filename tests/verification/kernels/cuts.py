@@ -90,7 +90,7 @@ class CutsTest(unittest.TestCase):
             lines = [f"cut {number}, after {cuts[number].interval} of {len(recording.intervals) - 1} flushes: {fault}"
                      for number, faults in failed.items() for fault in faults]
             self.fail("\n".join([f"{len(failed)} of {len(cuts)} cuts with faults (ANEL_SEED={SEED})", *lines,
-                                 f"To see one again: ANEL_CUT={file.name}:{min(failed)} {sys.executable} {sys.argv[0]} "
+                                 f"To see one again: PYTHONPATH=.:client/python ANEL_CUT={file.name}:{min(failed)} {sys.executable} {sys.argv[0]} "
                                  + self.id().removeprefix("__main__.")]))
 
     def replay(self, name):
