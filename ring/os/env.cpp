@@ -46,6 +46,7 @@ void Env::lock(std::mutex& mutex) { mutex.lock(); }
 
 void Env::wait(std::condition_variable& condition, std::mutex& mutex, std::optional<Time> until) {
     std::unique_lock held{mutex, std::adopt_lock};
+    // NOLINTNEXTLINE(bugprone-spuriously-wake-up-functions): the caller has the loop
     if (until) condition.wait_until(held, *until);
     else condition.wait(held);
     held.release();

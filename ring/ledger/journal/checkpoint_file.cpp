@@ -110,7 +110,7 @@ Result<void> write_checkpoint(FileSystem& files, const Folders& folders, LedgerI
     }
     CheckpointHeader header;
     header.ledger = ledger.value;
-    header.end = mark;
+    header.end = static_cast<const CheckpointEnd&>(mark);
     header.body_bytes = body.size();
     header.sessions = checkpoint.snapshot.sessions.size();
     header.body_crc = crc32c(body);
