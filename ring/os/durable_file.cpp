@@ -2,7 +2,9 @@
 
 #include <fcntl.h>
 #include <fmt/format.h>
+#include <linux/magic.h>
 #include <sys/stat.h>
+#include <sys/vfs.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -25,6 +27,13 @@ std::string hidden_beginning(std::string_view kind) {
 
 /// @return false: it is already locked
 bool lock_new_file(int fd, LockKind kind) { return lock_range(fd, kind, new_file_byte) != Lock::busy; }
+
+/// FAT writes where a renamed file begins, and its size, with the next sync of that file, and not with its folder's.
+bool forgets_renamed_files(int fd) {
+    constexpr long exfat_magic = 0x2011bab0;
+    struct statfs system{};
+    return ::fstatfs(fd, &system) == 0 && (system.f_type == MSDOS_SUPER_MAGIC || system.f_type == exfat_magic);
+}
 
 NewFile::Options options_for(const std::filesystem::path& path, mode_t mode) {
     return {.kind = path.filename().string(), .what = path.string(), .mode = mode};
@@ -103,6 +112,7 @@ Result<void> NewFile::sync() {
 Result<void> NewFile::rename_to(const std::string& name) {
     if (files_->rename(folder_, hidden_.c_str(), name.c_str()) != 0) return io_failure("name " + options_.what, errno);
     hidden_.clear();
+    if (forgets_renamed_files(fd()) && files_->fsync(fd()) != 0) return sync_failure(options_.what, errno);
     return {};
 }
 
