@@ -91,8 +91,10 @@ Result<void> check_inner_folders(Folders& folders) {
     ANEL_TRY(open_inner_folders(folders));
     for (const auto& [folder, name] : {std::pair{&folders.journal, "journal"}, {&folders.checkpoint, "checkpoint"}}) {
         if (!folder->valid()) {
-            return ledger_damaged(fmt::format("{}/.anel/{} is missing", folders.path.string(), name),
-                                  hint_for(folders, hints::put_back(folders.path)));
+            const auto path = folders.path / ledger_folder / name;
+            return ledger_damaged(fmt::format("{} is missing", path.string()),
+                                  fmt::format("if it was empty, and a copy has dropped it, run mkdir {}; otherwise {}",
+                                              path.string(), hint_for(folders, hints::put_back(folders.path)).text));
         }
     }
     return {};

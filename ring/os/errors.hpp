@@ -46,8 +46,8 @@ inline std::string cut_off(const std::filesystem::path& folder, std::uint64_t by
 /// For a lost part of the ledger of which there is no second copy.
 inline Hint put_back(const std::filesystem::path& folder) {
     return {
-        fmt::format("stop all nodes and put it back; without it, move {0}/.anel away and run anel repair --adopt {0}: "
-                    "a new ledger begins after the text of the old output.txt",
+        fmt::format("stop all nodes and put it back, or restore a backup; only without either, begin a new ledger in "
+                    "{}, which numbers its messages from 1 again (reference/restoring.md says how to keep the keys)",
                     folder.string()),
         start_on_backup};
 }
