@@ -21,6 +21,7 @@ add_library(ring_ledger STATIC
   check_start.cpp
   checkpoint_thread.cpp
   file_ledger.cpp
+  last_backup.cpp
   markers.cpp
   newest_segment.cpp
   grant.cpp

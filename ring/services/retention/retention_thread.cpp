@@ -8,6 +8,7 @@
 #include <functional>
 #include <utility>
 
+#include "ring/ledger/last_backup.hpp"
 #include "ring/os/log.hpp"
 
 namespace anel {
@@ -76,6 +77,8 @@ Result<void> RetentionThread::inspect(Seen& seen) {
     auto folders = ANEL_TRY(open_folder_to_read(folder_));
     seen.disk = disk_space_at(folders.data.get());
     if (!ANEL_TRY(open_inner_folders(folders))) return {};
+    seen.backup_age =
+        age_of_last_backup(files_, folders, std::chrono::floor<std::chrono::seconds>(std::chrono::system_clock::now()));
     settings_ = {};
     settings_ = seen.settings = ANEL_TRY(read_settings(files_, folders));
     seen.readers = ANEL_TRY(list_readers(files_, folders));

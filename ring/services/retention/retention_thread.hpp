@@ -31,6 +31,7 @@ public:
         OutputSettings settings;
         DiskSpace disk;
         std::vector<ReaderName> readers;
+        std::optional<std::chrono::seconds> backup_age;  ///< of the last `anel backup --update`; none: there was none
         std::string held;                   ///< names the reader or oversized file that holds retention back, if any
         std::vector<std::string> warnings;  ///< each with a hint
     };

@@ -133,6 +133,10 @@ void put_folder(Families& out, const RetentionThread::Seen& seen, const NodeConf
               std::uint64_t{seen.settings.compress != Compress::off});
     out.gauge("disk_size_bytes", "Size of the file system with the data folder; 0: it does not tell.", seen.disk.size);
     out.gauge("disk_available_bytes", "Free space of that file system.", seen.disk.available);
+    if (seen.backup_age) {
+        out.gauge("backup_age_seconds", "Time since the last successful anel backup --update of this folder began.",
+                  static_cast<double>(seen.backup_age->count()));
+    }
 }
 
 void put_histograms(Families& out, const Report& report, const ProcessInfo& process) {

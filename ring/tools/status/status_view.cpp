@@ -193,6 +193,20 @@ static std::vector<std::string> settings_lines(const std::vector<NodeAnswer>& an
     return summaries.size() == 1 ? std::vector{"output: " + *summaries.begin()} : lines;
 }
 
+/// The newest backup of any node's folder; empty if there is none.
+static std::string backup_line(const std::vector<NodeAnswer>& answers) {
+    std::optional<std::uint64_t> newest;
+    for (const auto& answer : answers) {
+        const auto age = answer.status ? parse_number(field_of(*answer.status, "backup_age_seconds")) : std::nullopt;
+        if (age) newest = std::min(*age, newest.value_or(*age));
+    }
+    if (!newest) return {};
+    for (const auto& [seconds, unit] : {std::pair{86'400U, "days"}, {3'600U, "h"}, {60U, "min"}}) {
+        if (*newest >= 2 * seconds) return fmt::format("last backup: {} {} ago", *newest / seconds, unit);
+    }
+    return fmt::format("last backup: {} s ago", *newest);
+}
+
 /// The nodes of one folder have the same readers, which are listed once. On several machines each has its own.
 static std::vector<std::string> reader_lines(const std::vector<NodeAnswer>& answers) {
     std::set<std::string> said;
@@ -243,6 +257,7 @@ std::vector<std::string> table_of(const std::vector<NodeAnswer>& answers) {
     }
     if (const auto versions = versions_of(answers); !versions.empty()) lines.push_back("versions: " + versions);
     for (auto& line : settings_lines(answers)) lines.push_back(std::move(line));
+    if (auto line = backup_line(answers); !line.empty()) lines.push_back(std::move(line));
     for (auto& line : reader_lines(answers)) lines.push_back(std::move(line));
     for (auto& line : warning_lines(answers)) lines.push_back(std::move(line));
     return lines;
