@@ -47,7 +47,7 @@ PARTS = {
     **{f"mutants-{number}": [f"mutants.all.{number}"] for number in (1, 2, 3, 4, 5)},
     "model": ["model"],
     "fuzz": ["fuzz"],
-    "programs": ["package", "interop", "docs", "bench"],
+    "programs": ["package", "interop", "docs", "bench", "compatibility"],
     "newest": ["install"],
     "other-debian": ["systems"],
     "dist": ["dist"],

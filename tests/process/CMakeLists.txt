@@ -20,6 +20,9 @@ foreach(name disk full_disk lost_volume namespaces no_ipv6 power_cut_risk real_i
 endforeach()
 anel_test(retention TIER full SANITIZED)
 anel_test(archives TIER full SANITIZED)
+set(backup ${python} ${CMAKE_CURRENT_SOURCE_DIR}/backup_test.py --verbose --failfast)
+anel_test(backup SANITIZED COMMAND ${backup} Update)
+anel_test(backup_killed TIER full COMMAND ${PROJECT_SOURCE_DIR}/tests/unit/in_memory.sh ${backup} Killed)
 anel_test(put_back TIER full SANITIZED)
 anel_test(settings SANITIZED)
 anel_test(privilege TIER full)  # it starts two thousand programs

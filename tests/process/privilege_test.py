@@ -27,7 +27,7 @@ COMMANDS = [
     "export data out/rows --reader rows", "mirror data out/mirror",
     "sign data --signing-key signing.key --heads out/heads --until-end",
     "prove 1 data --heads out/heads --timeout 0", "verify data --heads out/heads --public-key signing.key.pub",
-    "backup data out/backup", "key list data", "key new bob data --out out/bob", "key remove alice data",
+    "backup data out/backup", "backup --update data out/backup", "key list data", "key new bob data --out out/bob", "key remove alice data",
     "reader list data", "reader remove old data", "settings data --retention-days 30 --yes",
     "prune data --retention-bytes 64K", "repair data", "up data --nodes 1 --clients 0 --feed-base-port 0", "aneld",
     "repair data --adopt", "migrate data out/a out/b", "reset data --yes"]
@@ -185,6 +185,25 @@ class DataFolder(AsRoot):
             if line.split()[0] not in NEED_NODES:
                 self.assertEqual(code, 0, f"{line}: {said}")
             self.assertEqual((owners(self.data), owners(self.out)), ({OWNER}, {0}), line)
+
+    def test_a_backup_is_updated_after_rotations_and_restored_with_its_unfinished_update(self):
+        self.out.chmod(0o700)
+        self.must("backup --update data out/backup")
+        self.must("key remove alice data --open")
+        with Ring(BINARIES, nodes=1, settings={"ANEL_DATA": str(self.data)}) as ring:
+            for words in ("send", "more"), ("rotate",), ("send", "most"):
+                self.assertEqual(ring.anel(*words).returncode, 0)
+        as_in_the_package = ["setpriv", "--no-new-privs", "--bounding-set=-all,+setuid,+setgid,+dac_override,+fowner"]
+        self.assertNotIn("will not show", self.must("backup --update data out/backup", before=as_in_the_package))
+        self.assertEqual((owners(self.data), owners(self.out)), ({OWNER}, {0}))
+        shutil.rmtree(self.data)
+        (self.out / "backup").rename(self.data)
+        subprocess.run(["cp", "-al", self.data / ".anel", self.data / ".anel.update"], check=True)
+        (self.data / ".anel.update/backup").unlink()
+        os.chown(self.data, OWNER, OWNER)
+        self.must("repair data --adopt")
+        self.assertEqual(owners(self.data), {OWNER})
+        self.assertTrue(self.must("read data --raw").endswith("more\nmost\n"))
 
     def test_no_command_follows_a_symbolic_link(self):
         def plant(path, outside):

@@ -5,6 +5,10 @@ add_library(ring_inspect STATIC
   audit_report.cpp
   audit_sessions.cpp
   backup.cpp
+  backup_commit.cpp
+  backup_moment.cpp
+  backup_staging.cpp
+  backup_update.cpp
   ledger_files.cpp
   migrate.cpp
   new_ledger.cpp

@@ -10,6 +10,7 @@
 #include "ring/os/errors.hpp"
 #include "ring/services/inspect/audit_output.hpp"
 #include "ring/services/inspect/audit_sessions.hpp"
+#include "ring/services/inspect/ledger_files.hpp"
 
 namespace anel {
 namespace {
@@ -17,8 +18,8 @@ namespace {
 /// One pass over the ledger.
 class Auditor {
 public:
-    Auditor(const LedgerView& view, OutputReader& output, AuditScope scope, AuditReport& report)
-        : scope_{scope}, view_{view}, output_{output}, report_{report} {}
+    Auditor(const LedgerView& view, OutputReader& output, AuditScope scope, const TextEnd& from, AuditReport& report)
+        : scope_{scope}, from_{from}, view_{view}, output_{output}, report_{report} {}
 
     /// `try_again`: the ring has moved on meanwhile, so start again. Any other error is damage that ends the pass.
     Result<void> run(const Progress& progress) {
@@ -27,11 +28,11 @@ public:
         ANEL_TRY(open_newer_files());
         check_identities();
         ANEL_TRY(read_checkpoint());
-        if (scope_ != AuditScope::journal) ANEL_TRY(audit_manifest(view_.folders, output_, report_));
+        if (scope_ != AuditScope::journal) ANEL_TRY(audit_manifest(view_.folders, output_, from_, report_));
         // The journal comes first, because a running ring trims it while the older text is read.
         ANEL_TRY(check_journal());
         if (scope_ == AuditScope::journal) return {};
-        return audit_older_text(view_, output_, untrimmed_.mark, journal_begin_, progress, report_);
+        return audit_older_text(view_, output_, untrimmed_.mark, from_, journal_begin_, progress, report_);
     }
 
 private:
@@ -46,6 +47,7 @@ private:
     void check_identities() {
         const auto& identity = view_.file.identity();
         report_.is_backup = has_marker(view_.folders, Marker::backup).value_or(false);
+        report_.is_of_replica = report_.is_backup && may_be_of_replica(view_.files, view_.folders).value_or(true);
         const bool is_fault = scope_ != AuditScope::all_of_any_copy && !report_.is_backup;
         if (!same_file(view_.file.present(), identity.file)) {
             report_.add({.kind = FindingKind::ledger_copied, .is_fault = is_fault, .text = ".anel is a copy"});
@@ -299,6 +301,7 @@ private:
     }
 
     AuditScope scope_;
+    TextEnd from_;  ///< older text is left out
     LedgerView view_;
     OutputReader& output_;
     AuditReport& report_;
@@ -326,6 +329,20 @@ AuditReport concluded(AuditReport report, const Result<void>& pass) {
     return report;
 }
 
+Result<AuditReport> audit_from(const LedgerView& view, OutputReader& output, AuditScope scope, const TextEnd& from,
+                               const Progress& progress) {
+    constexpr int attempts = 20;
+    for (int attempt = 0; attempt < attempts; ++attempt) {
+        AuditReport report;
+        const auto pass = Auditor{view, output, scope, from, report}.run(progress);
+        if (!pass && pass.error().code == ErrorCode::try_again) continue;
+        if (!pass && pass.error().code == ErrorCode::unsupported) return tl::unexpected{pass.error()};
+        const auto explained = explain_findings(view, output, report);
+        return concluded(std::move(report), pass ? explained : pass);
+    }
+    return failure(ErrorCode::io_failed, "the journal changes faster than it can be read", "try again");
+}
+
 }  // namespace
 
 Result<AuditReport> audit(const std::filesystem::path& folder, AuditScope scope, const Progress& progress) {
@@ -338,16 +355,12 @@ Result<AuditReport> audit(const std::filesystem::path& folder, AuditScope scope,
 }
 
 Result<AuditReport> audit(const LedgerView& view, OutputReader& output, AuditScope scope, const Progress& progress) {
-    constexpr int attempts = 20;
-    for (int attempt = 0; attempt < attempts; ++attempt) {
-        AuditReport report;
-        const auto pass = Auditor{view, output, scope, report}.run(progress);
-        if (!pass && pass.error().code == ErrorCode::try_again) continue;
-        if (!pass && pass.error().code == ErrorCode::unsupported) return tl::unexpected{pass.error()};
-        const auto explained = explain_findings(view, output, report);
-        return concluded(std::move(report), pass ? explained : pass);
-    }
-    return failure(ErrorCode::io_failed, "the journal changes faster than it can be read", "try again");
+    return audit_from(view, output, scope, {}, progress);
+}
+
+Result<AuditReport> audit_copy_from(const LedgerView& view, OutputReader& output, const TextEnd& from,
+                                    const Progress& progress) {
+    return audit_from(view, output, AuditScope::all_of_any_copy, from, progress);
 }
 
 }  // namespace anel

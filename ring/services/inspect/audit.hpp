@@ -75,6 +75,7 @@ struct AuditReport {
     std::uint64_t sessions = 0;        ///< client ids seen in the records
     std::uint64_t counted_rounds = 0;  ///< whose messages were counted against all sessions they changed
     bool is_backup = false;            ///< `anel backup` has made the folder, so it is no fault that it is a copy
+    bool is_of_replica = false;        ///< that backup may be of a ring on several machines
     bool last_round_pending = false;   ///< decided, not yet in output.txt: the next holder writes it
     bool awaits_recovery = false;      ///< a power cut or a lost volume explains all text that differs
 
@@ -108,6 +109,10 @@ enum class AuditScope {
 /// Audits a ledger that is already open. The ring may have moved on since.
 [[nodiscard]] Result<AuditReport> audit(const LedgerView& view, OutputReader& output,
                                         AuditScope scope = AuditScope::all, const Progress& progress = no_progress);
+/// As AuditScope::all_of_any_copy, but it leaves out the text before `from` that is older than the journal.
+/// @param from  the end of a round
+[[nodiscard]] Result<AuditReport> audit_copy_from(const LedgerView& view, OutputReader& output, const TextEnd& from,
+                                                  const Progress& progress);
 
 /// As in the enumeration.
 [[nodiscard]] std::string_view name_of(FindingKind kind);

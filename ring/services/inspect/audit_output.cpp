@@ -78,7 +78,8 @@ void explain_finding(AuditFinding& finding, const OutputReader& output, const st
 
 }  // namespace
 
-Result<void> audit_manifest(const Folders& folders, const OutputReader& output, AuditReport& report) {
+Result<void> audit_manifest(const Folders& folders, const OutputReader& output, const TextEnd& from,
+                            AuditReport& report) {
     const auto& manifest = output.manifest();
     const auto names = ANEL_TRY(list_names(folders.data.get(), "the data folder"));
     for (const auto& name : names) {
@@ -92,7 +93,7 @@ Result<void> audit_manifest(const Folders& folders, const OutputReader& output, 
     }
     std::optional<std::uint64_t> gone;
     // The newest first: files that are being removed from the oldest on never look like a gap that way.
-    for (auto next = manifest.end() - 1; next != manifest.begin(); --next) {
+    for (auto next = manifest.end() - 1; next != manifest.begin() && next->base >= from.offset; --next) {
         const auto& file = *std::prev(next);
         const auto size = ANEL_TRY(output.size_of(file));
         const auto name = rotated_name(file.number);
@@ -131,12 +132,13 @@ Result<void> audit_manifest(const Folders& folders, const OutputReader& output, 
 }
 
 Result<void> audit_older_text(const LedgerView& view, const OutputReader& output,
-                              const std::optional<CheckpointMark>& mark, const TextEnd& journal_begin,
-                              const Progress& progress, AuditReport& report) {
+                              const std::optional<CheckpointMark>& mark, const TextEnd& from,
+                              const TextEnd& journal_begin, const Progress& progress, AuditReport& report) {
     const auto retained_from = ANEL_TRY(output.begin());
     const auto gaps = mark.value_or(CheckpointMark{}).gaps;
     for (const auto& file : output.manifest()) {
         if (file.base < retained_from || file.base > journal_begin.offset) continue;
+        if (output.end_of(file.number) < from.offset) continue;
         const bool is_newest = file.number == output.newest().number;
         const bool is_older = output.end_of(file.number) <= journal_begin.offset;
         const auto end = is_older ? end_before(output.manifest().after(file.number)) : journal_begin;
@@ -155,10 +157,14 @@ Result<void> audit_older_text(const LedgerView& view, const OutputReader& output
                 {.kind = FindingKind::index_lost, .file = file.number, .first_round = round, .last_round = round});
             return Result<void>{};
         };
-        ANEL_TRY(walk_index(index, file, {std::min(end.round, journal_begin.round), end.sequence, end.offset}, gaps,
+        auto rest = file;
+        if (from.offset > file.base) {
+            rest = {.base = from.offset, .base_round = from.round.value, .base_sequence = from.sequence};
+        }
+        ANEL_TRY(walk_index(index, rest, {std::min(end.round, journal_begin.round), end.sequence, end.offset}, gaps,
                             {check, bad_entry}));
     }
-    if (mark) report.checked_from = retained_from;
+    if (mark) report.checked_from = std::max(retained_from, std::min(from.offset, journal_begin.offset));
     return {};
 }
 

@@ -6,13 +6,15 @@
 
 namespace anel {
 
-/// The oldest files may be missing, but none between others.
-[[nodiscard]] Result<void> audit_manifest(const Folders& folders, const OutputReader& output, AuditReport& report);
+/// The oldest files may be missing, but none between others. Files that end before `from` are left out.
+[[nodiscard]] Result<void> audit_manifest(const Folders& folders, const OutputReader& output, const TextEnd& from,
+                                          AuditReport& report);
 
-/// Checks text and index up to where the journal begins, except for files that were removed.
+/// Checks text and index from `from` up to where the journal begins, except for files that were removed.
 [[nodiscard]] Result<void> audit_older_text(const LedgerView& view, const OutputReader& output,
-                                            const std::optional<CheckpointMark>& mark, const TextEnd& journal_begin,
-                                            const Progress& progress, AuditReport& report);
+                                            const std::optional<CheckpointMark>& mark, const TextEnd& from,
+                                            const TextEnd& journal_begin, const Progress& progress,
+                                            AuditReport& report);
 
 /// Fills in the message and hint of findings about text and index, and drops those about an index that retention has
 /// removed.

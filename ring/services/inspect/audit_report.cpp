@@ -100,7 +100,12 @@ std::vector<std::string> describe(const AuditReport& report) {
         using enum FindingKind;
         if (finding.kind == trailing || finding.kind == file_expired) say(finding.line());
     }
-    if (report.is_backup) say("backup: before a ring can start on this folder, it needs anel repair --adopt");
+    if (report.is_of_replica) {
+        say("backup: a node with ANEL_LEDGER starts on this folder as it is; a ring of its own needs anel repair "
+            "--adopt");
+    } else if (report.is_backup) {
+        say("backup: before a ring can start on this folder, it needs anel repair --adopt");
+    }
     say("clean: output and ledger agree");
     return lines;
 }

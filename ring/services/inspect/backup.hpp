@@ -13,8 +13,9 @@ struct BackupReport {
     Round last_round;
     Sequence last_sequence;
     std::uint64_t output_bytes = 0;
-    bool is_of_replica = false;  ///< the folder is one machine's copy of a replicated ledger
-    AuditReport check;           ///< of the copy
+    bool is_of_replica = false;  ///< the folder is one machine's copy of a replicated ledger, or a backup of one
+    AuditReport check;           ///< of the copy; after an update, of its new part
+    std::optional<Sequence> updated_from{};  ///< the last message of the backup that was there; none: it is a new one
 
     /// Nothing is missing or changed in the copy.
     [[nodiscard]] bool sound() const { return check.has_all_text(); }
@@ -28,6 +29,16 @@ struct BackupReport {
 /// --adopt`.
 [[nodiscard]] Result<BackupReport> backup(const std::filesystem::path& folder, const std::filesystem::path& target,
                                           const Progress& progress = no_progress);
+
+/// Makes a backup in a new or empty `target`, or adds what has become durable since to the backup that is there. That
+/// one can be restored at any moment, and keeps the files that retention has removed from `folder` (docs/decisions/0062).
+/// The report is always sound.
+///
+/// `bad_configuration`, `folder_unusable`: the target is no backup of this ledger and its history, or is in use.
+/// `modified_externally`: what is new is damaged, or was removed. `disk_full`, `io_failed`, `sync_failed`.
+[[nodiscard]] Result<BackupReport> update_backup(const std::filesystem::path& folder,
+                                                 const std::filesystem::path& target,
+                                                 const Progress& progress = no_progress);
 
 // The two steps of backup().
 /// `bad_configuration` if the folder is there and not empty. A new one is no more open to others than `original`.

@@ -9,6 +9,11 @@
 
 namespace anel {
 
+Result<bool> may_be_of_replica(FileSystem& files, const Folders& folders) {
+    if (!ANEL_TRY(has_marker(folders, Marker::backup))) return is_replica(folders);
+    return !ANEL_TRY(marker_says(files, folders, Marker::backup, backup_of_one_folder));
+}
+
 Result<void> copy_text_metadata(const LedgerView& from, const Folders& to, const Manifest& manifest,
                                 const Descriptor& newest_index) {
     ANEL_TRY(with_rights_for(to.path, [&] { return write_manifest(from.files, to.anel.get(), manifest); }));

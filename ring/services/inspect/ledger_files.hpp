@@ -9,13 +9,21 @@
 //     ledger, journal/, checkpoint/   as of one moment         made anew      made anew
 //     all others                      -                        -              -
 //
-// backup.cpp and new_ledger.cpp make the ledger, the journal and the checkpoint themselves.
+// backup_moment.cpp and new_ledger.cpp make the ledger, the journal and the checkpoint themselves.
 #pragma once
 
 #include "ring/ledger/journal/untrimmed_journal.hpp"
 #include "ring/ledger/output/manifest_file.hpp"
 
 namespace anel {
+
+/// The text of the marker `backup` if the ledger is known not to be replicated. Otherwise the marker is empty, as in 1.0.
+inline constexpr std::string_view backup_of_one_folder = "one folder\n";
+/// Whether this is a replica, or a backup that may have come from one.
+[[nodiscard]] Result<bool> may_be_of_replica(FileSystem& files, const Folders& folders);
+
+/// Whether this is the name of output.txt, of a rotated file or of an archive.
+[[nodiscard]] inline bool is_text_name(const std::string& name) { return name == output_name || rotated_number(name); }
 
 enum class CopyPurpose {
     backup,

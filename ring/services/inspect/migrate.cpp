@@ -7,6 +7,7 @@
 #include "ring/os/folder_lock.hpp"
 #include "ring/os/privilege.hpp"
 #include "ring/os/remove_tree.hpp"
+#include "ring/services/inspect/ledger_files.hpp"
 #include "ring/services/reading/opened_ledger.hpp"
 #include "ring/services/reading/reader_names.hpp"
 
@@ -23,7 +24,7 @@ Result<void> remove_unfinished_copy(FileSystem& files, const std::filesystem::pa
     const auto names = ANEL_TRY(list_names(folders->data.get(), "the copy"));
     for (const auto& name : names) {
         const bool is_hidden = name.starts_with(ledger_folder) || is_hidden_name(name);
-        if (!is_hidden && name != output_name && !rotated_number(name)) continue;
+        if (!is_hidden && !is_text_name(name)) continue;
         ANEL_TRY(remove_tree(target, name));
     }
     ANEL_TRY(fsync_folder(files, folders->data.get(), "the copy"));

@@ -11,6 +11,7 @@
 #include "ring/ledger/markers.hpp"
 #include "ring/os/errors.hpp"
 #include "ring/os/folder_lock.hpp"
+#include "ring/services/inspect/backup_commit.hpp"
 #include "ring/services/inspect/new_ledger.hpp"
 #include "ring/services/inspect/unpack_archives.hpp"
 
@@ -181,6 +182,7 @@ Result<RepairReport> repair(const RepairOptions& options) {
     auto folders = ANEL_TRY(options.dry_run ? open_folder_to_read(options.folder)
                                             : open_data_folder(options.folder, std::nullopt));
     if (!options.dry_run) {
+        ANEL_TRY(settle_restored_backup(files, options.folder));
         ANEL_TRY(take_folder_lock_alone(folders.data.get(), folders));
         ANEL_TRY(finish_replacement(files, folders));
     }

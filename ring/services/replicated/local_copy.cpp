@@ -7,6 +7,7 @@
 #include "ring/os/errors.hpp"
 #include "ring/os/privilege.hpp"
 #include "ring/os/remove_tree.hpp"
+#include "ring/services/inspect/backup_commit.hpp"
 #include "ring/services/inspect/repair.hpp"
 #include "ring/services/reading/opened_ledger.hpp"
 
@@ -58,9 +59,10 @@ Result<bool> LocalCopy::is_whole_copy(const std::filesystem::path& folder, std::
 /// A ledger of files refuses a copied folder, because the rings on both folders would continue with the same numbers.
 /// Here the log decides for all copies.
 Result<bool> LocalCopy::take_over() const {
+    FileSystem files;
+    ANEL_TRY(settle_restored_backup(files, options_.folder));
     if (!ANEL_TRY(is_whole_copy(options_.folder, options_.boot))) return false;
     // The marker comes first: without it, the folder would have the right to continue the ledger alone.
-    FileSystem files;
     const auto opened = ANEL_TRY(open_to_read(files, options_.folder));
     ANEL_TRY(put_marker(files, opened.folders, Marker::replica));
     const auto taken = ANEL_TRY(repair(taking_over(options_.folder, options_.boot)));

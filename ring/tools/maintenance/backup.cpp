@@ -2,6 +2,8 @@
 // `anel migrate`: makes such copies of a ring that has stopped, one for each machine that it moves to.
 #include <fmt/format.h>
 
+#include "ring/ledger/last_backup.hpp"
+#include "ring/ledger/markers.hpp"
 #include "ring/services/inspect/backup.hpp"
 #include "ring/services/inspect/migrate.hpp"
 #include "ring/tools/cli/commands.hpp"
@@ -15,34 +17,64 @@ namespace {
 struct BackupFlags {
     std::string folder;
     std::string target;
+    bool update = false;
     bool json = false;
 };
 
+/// Empty for a folder that was moved: the copy is of no use to a ring.
+std::string how_to_restore(const BackupReport& report, const BackupFlags& flags) {
+    if (was_moved(flags.folder)) return {};
+    if (flags.update) {  // an adoption in place would end the updates
+        return report.is_of_replica
+                   ? "To restore: start a node with ANEL_LEDGER on a copy of it. Only a ring of its own "
+                     "needs anel repair --adopt"
+                   : "To restore: copy it to the data folder, and run anel repair --adopt on the copy";
+    }
+    const auto* use =
+        report.is_of_replica ? "A node with ANEL_LEDGER starts on it as it is. For a ring of its own" : "To use it";
+    return fmt::format("{}: anel repair --adopt {}, then start the ring on it", use, flags.target);
+}
+
 void print_report(const BackupReport& report, const BackupFlags& flags) {
     if (flags.json) {
-        print_json({{"complete", report.sound()},
-                    {"last_round", report.last_round.value},
-                    {"last_sequence", report.last_sequence.value},
-                    {"output_bytes", report.output_bytes},
-                    {"segments", report.segments},
-                    {"checkpoint", json_of(report.checkpoint)},
-                    {"findings", json_of(report.check.findings)}});
+        return print_json({{"complete", report.sound()},
+                           {"last_round", report.last_round.value},
+                           {"last_sequence", report.last_sequence.value},
+                           {"output_bytes", report.output_bytes},
+                           {"segments", report.segments},
+                           {"checkpoint", json_of(report.checkpoint)},
+                           {"updated_from", report.updated_from ? nlohmann::json(report.updated_from->value) : nullptr},
+                           {"checked_from", report.check.checked_from},
+                           {"findings", json_of(report.check.findings)}});
+    }
+    const auto advice = how_to_restore(report, flags);
+    if (report.updated_from) {
+        fmt::print("updated: from sequence {} to {}, now {} bytes of output\n", report.updated_from->value,
+                   report.last_sequence.value, report.output_bytes);
+        fmt::print("checked: the journal, and the output from byte {} on; anel verify {} checks everything\n",
+                   report.check.checked_from, flags.target);
+        if (!advice.empty()) fmt::print("{}\n", advice);
         return;
     }
     fmt::print("copied: {} rounds, {} messages, {} bytes of output, {} segments of the journal\n",
                report.last_round.value, report.last_sequence.value, report.output_bytes, report.segments);
-    if (report.sound()) {
-        const auto* state = report.check.has(FindingKind::file_missing) ? "has all that is left" : "is whole";
-        if (was_moved(flags.folder)) return fmt::print("read back: the copy {}\n", state);
-        const auto* use =
-            report.is_of_replica ? "A node with ANEL_LEDGER starts on it as it is. For a ring of its own" : "To use it";
-        fmt::print("read back: the copy {}. {}: anel repair --adopt {}, then start the ring on it\n", state, use,
-                   flags.target);
-    }
+    if (!report.sound()) return;
+    const auto* state = report.check.has(FindingKind::file_missing) ? "has all that is left" : "is whole";
+    fmt::print("read back: the copy {}{}{}\n", state, advice.empty() ? "" : ". ", advice);
+}
+
+/// Tells the nodes of the folder, with the rights of its owner. A backup has no nodes, and stays as it is.
+Result<void> record_backup(const std::string& folder, std::chrono::sys_seconds begun) {
+    FileSystem files;
+    auto folders = ANEL_TRY(open_folder_to_read(folder));
+    ANEL_TRY(open_inner_folders(folders));
+    return ANEL_TRY(has_marker(folders, Marker::backup)) ? Result<void>{} : write_last_backup(files, folders, begun);
 }
 
 int run(const BackupFlags& flags) {
-    const auto report = backup(flags.folder, flags.target, ProgressLine{"backup"}.callback());
+    const auto begun = std::chrono::floor<std::chrono::seconds>(std::chrono::system_clock::now());
+    const auto report =
+        (flags.update ? update_backup : backup)(flags.folder, flags.target, ProgressLine{"backup"}.callback());
     if (!report) return fail("backup", report.error());
     print_report(*report, flags);
     warn_if_moved("backup", flags.folder);
@@ -50,6 +82,10 @@ int run(const BackupFlags& flags) {
         fmt::print(stderr, "anel backup: in the copy as in the original, {}\n", gap->line());
     }
     if (!report->sound()) return fail("backup", unsound_copy_of(flags.folder).value());
+    if (const auto recorded = flags.update ? record_backup(flags.folder, begun) : Result<void>{}; !recorded) {
+        fmt::print(stderr, "anel backup: the backup is complete, but anel status will not show its age: {}\n",
+                   recorded.error().cause);
+    }
     return exit_success;
 }
 
@@ -85,12 +121,18 @@ Command backup_command() {
     auto flags = std::make_shared<BackupFlags>();
     Command command{"backup", "Copy a whole ledger, even while the ring runs", [flags] { return run(*flags); }};
     command.add("folder", &flags->folder, "The data folder", "FOLDER").required = true;
-    command.add("target", &flags->target, "An empty or new folder", "TARGET").required = true;
+    command.add("target", &flags->target, "An empty or new folder; with --update, also an earlier backup", "TARGET")
+        .required = true;
+    command.add("--update", &flags->update, "Copy and check only what the backup in TARGET lacks");
     command.add("--json", &flags->json, "Print the report as JSON");
     command.footer =
         "The copy has everything that was decided when the command began. It is read back and checked.\n"
-        "Exit code: 0 copied, 1 the copy is incomplete, 2 usage: there is no ledger, or TARGET is not empty.\n\n"
-        "Example:\n  anel backup shared_data /backups/monday\n"
+        "An interrupted update leaves a backup that can be restored. Files that retention removes stay in it.\n"
+        "Exit code: 0 copied, 1 the copy is incomplete or the update has failed, 2 usage: there is no ledger, or "
+        "TARGET\n"
+        "is not empty (with --update: is in use, or is no backup of this ledger and its history).\n\n"
+        "Examples:\n  anel backup --update shared_data /backups/anel    # every few minutes\n"
+        "  anel backup shared_data /backups/monday\n"
         "  anel repair --adopt /backups/monday    # makes the copy a ledger of its own; then start a ring on it";
     return command;
 }

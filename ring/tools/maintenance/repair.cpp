@@ -2,6 +2,8 @@
 #include <fmt/format.h>
 
 #include "ring/node/settings/settings.hpp"
+#include "ring/os/privilege.hpp"
+#include "ring/services/inspect/backup_commit.hpp"
 #include "ring/services/inspect/repair.hpp"
 #include "ring/tools/cli/commands.hpp"
 #include "ring/tools/cli/files_of_root.hpp"
@@ -49,6 +51,11 @@ int run(const RepairFlags& flags) {
     if (!settings) return fail("repair", settings.error());
     if (environment.contains("format")) options.format = settings->format;
     options.settings = settings->output;
+    if (FileSystem files; !flags.dry_run) {
+        // An unfinished update has files with two names, which are not given away. The repair reports any error.
+        static_cast<void>(settle_restored_backup(files, options.folder));
+        leave_data_folder();
+    }
     if (const auto given = flags.dry_run ? 0 : give_files_of_root(options.folder); given > 0)
         fmt::print(stderr, "anel repair: {} files of root now belong to the user of {}\n", given,
                    options.folder.string());

@@ -88,6 +88,7 @@ def exit_codes():
 def metrics():
     with HttpRing(BINARIES, nodes=1) as ring:
         ring.wait_healthy()
+        ring.anel("backup", "--update", ring.data, f"{ring.folder}/backup").check_returncode()  # one is there only after that
         ring.anel("read", ring.data, "--reader", "billing").check_returncode()  # some are there only for a named reader
         text = wait_until(lambda: "anel_reader_" in (text := ring.get("/metrics")[2]) and text, "the node sees the reader")
     found = re.findall(r"^# HELP (\w+) (.*)\n# TYPE \w+ (\w+)\n\w+(?:\{(?!le=)(\w+)=)?", text, re.MULTILINE)

@@ -1,0 +1,209 @@
+#include "ring/services/inspect/backup_commit.hpp"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+
+#include <cerrno>
+
+#include "ring/ledger/markers.hpp"
+#include "ring/os/durable_file.hpp"
+#include "ring/os/folder_lock.hpp"
+#include "ring/os/privilege.hpp"
+#include "ring/services/inspect/backup_moment.hpp"
+
+namespace anel {
+namespace {
+
+/// The old `.anel`, between the swap and its removal.
+constexpr const char* replaced_ledger = ".anel.replaced";
+
+enum class CutText { dropped, kept };
+
+Result<bool> is_committed(const Folders& folders, const char* ledger) {
+    return is_named(folders.data.get(), fmt::format("{}/{}", ledger, name_of(Marker::backup)));
+}
+
+/// FAT writes where a renamed file begins, and its size, only with the sync of that file.
+Result<void> rename_durably(FileSystem& files, const Folders& folders, const std::string& from, const std::string& to) {
+    const auto file = ANEL_TRY(open_existing(files, folders.data.get(), from, O_RDONLY));
+    if (files.rename(folders.data.get(), from.c_str(), to.c_str()) != 0) {
+        return io_failure(fmt::format("rename {} to {}", from, to), errno);
+    }
+    if (files.fsync(file.get()) != 0) return sync_failure(to, errno);
+    return fsync_folder(files, folders.data.get(), "the backup");
+}
+
+/// Where the old backup ends. Its durable word says that exactly; any records after it are the update's.
+struct OldEnd {
+    SegmentNumber segment;
+    OutputFile file;
+    Position at;
+};
+
+Result<OldEnd> old_end(const LedgerView& view) {
+    OldEnd end{.segment = ANEL_TRY(find_untrimmed_journal(view)).newest, .file = {}, .at = {}};
+    end.at.output_end = view.file.identity().adopted_bytes;
+    if (const auto newest = ANEL_TRY(view.open_segment(end.segment, Access::read))) {
+        end.file = newest->header().output;
+        end.at = ANEL_TRY(newest->position_at(newest->durable()));
+    }
+    return end;
+}
+
+// --- before the commit ---------------------------------------------------------------------------
+
+Result<void> cut_off(FileSystem& files, int folder, const std::string& name, std::uint64_t bytes) {
+    const auto file = ANEL_TRY(open_existing(files, folder, name, O_RDWR));
+    if (!file.valid()) return {};
+    if (ANEL_TRY(status_of(file.get(), name)).bytes > bytes &&
+        files.shorten(file.get(), static_cast<off_t>(bytes)) != 0)
+        return io_failure("shorten " + name, errno);
+    return files.fsync(file.get()) == 0 ? Result<void>{} : sync_failure(name, errno);
+}
+
+Result<void> keep_text_from(FileSystem& files, const OpenedLedger& old, std::uint64_t begin) {
+    const auto end = ANEL_TRY(old.output.size());
+    if (end <= begin) return {};
+    const auto read = [&](std::span<std::byte> into, std::uint64_t at) { return old.output.read(into, begin + at); };
+    return copy_bytes(files, read, end - begin, {}, old.folders.anel.get(), "unfinished-text",
+                      rights_of(old.folders.data.get(), output_name));
+}
+
+/// Cuts off what the update has appended: the records first, because they need their text.
+Result<void> roll_back(FileSystem& files, const std::filesystem::path& backup, CutText text) {
+    const auto old = ANEL_TRY(open_to_read(files, backup));
+    const auto end = ANEL_TRY(old_end(old.view(files)));
+    ANEL_TRY(cut_off(files, old.folders.journal.get(), std::to_string(end.segment.value), end.at.file_offset));
+    const std::uint64_t indexed = std::max(old.mark.value_or(CheckpointMark{}).round.value, end.file.base_round);
+    ANEL_TRY(cut_off(files, old.folders.data.get(), index_name(end.file.number),
+                     (indexed - end.file.base_round) * offsetof(IndexEntry, round)));
+    if (old.output.newest().number == end.file.number) {
+        if (text == CutText::kept) ANEL_TRY(keep_text_from(files, old, end.at.output_end));
+        ANEL_TRY(cut_off(files, old.folders.data.get(), output_name, end.at.output_end - end.file.base));
+    }
+    return remove_tree(backup / staging_folder);
+}
+
+// --- after the commit ----------------------------------------------------------------------------
+
+/// Moves a staged file into the backup's folder, if it is still staged. It has one of its names at any moment.
+Result<void> move_in(FileSystem& files, const Folders& staged, const std::string& name) {
+    const auto file = ANEL_TRY(open_existing(files, staged.anel.get(), name, O_RDONLY));
+    if (!file.valid()) return {};
+    // Only a rename replaces a file. After an interruption the two names may be of one file, and then both stay.
+    const int data = staged.data.get();
+    const auto hidden = ".output.update";
+    files.unlink(data, hidden);
+    if (files.link(file.get(), data, hidden) == 0) {
+        ANEL_TRY(fsync_folder(files, data, "the backup"));
+        ANEL_TRY(rename_durably(files, staged, hidden, name));
+        files.unlink(data, hidden);
+        if (files.unlink(staged.anel.get(), name.c_str()) != 0) return io_failure("remove the staged " + name, errno);
+    } else if (has_no_links(errno)) {
+        ANEL_TRY(rename_durably(files, staged, fmt::format("{}/{}", staging_folder, name), name));
+    } else {
+        return io_failure("name " + name, errno);
+    }
+    return fsync_folder(files, staged.anel.get(), staging_folder);
+}
+
+/// Rotates the old backup's output.txt, as a ring does, until it is the newest file of the new one. The entries that
+/// this adds to the old manifest say that the files have no rounds. So to the old ledger, their text follows its last round.
+Result<void> rotate_old_backup(FileSystem& files, const std::filesystem::path& backup, const Folders& staged) {
+    const auto old = ANEL_TRY(open_to_read(files, backup));
+    const auto end = ANEL_TRY(old_end(old.view(files)));
+    const auto manifest = ANEL_TRY(read_manifest(files, staged.anel.get()));
+    for (auto next : manifest) {
+        if (next.number <= old.output.newest().number) continue;
+        ANEL_TRY(move_in(files, staged, rotated_name(next.number - 1)));
+        ANEL_TRY(move_in(files, staged, archive_name(next.number - 1)));
+        ANEL_TRY(
+            create_file(files, staged.data.get(), waiting_name(next), {.kind = "backup", .what = output_name}, {}));
+        next.segment = end.segment.next().value;
+        next.base_round = end.at.round.value;
+        next.base_sequence = end.at.sequence;
+        ANEL_TRY(write_manifest_entry(files, old.folders.anel.get(), next));
+        ANEL_TRY(rename_durably(files, staged, waiting_name(next), output_name));
+    }
+    return move_in(files, staged, output_name);
+}
+
+/// Raises the words of the segment that was appended to. Release 1.0 goes by those, and not by the records.
+Result<void> count_appended_records(FileSystem& files, const Folders& staged) {
+    const auto ledger = ANEL_TRY(LedgerFile::open(files, staged, false));
+    if (!ledger) return failure(ErrorCode::ledger_damaged, fmt::format("{}/ledger is missing", staging_folder));
+    const LedgerView view{files, staged, *ledger, ANEL_TRY(this_boot())};
+    const auto untrimmed = ANEL_TRY(find_untrimmed_journal(view));
+    for (JournalWalk walk{view, untrimmed.lowest}; untrimmed.newest.value != 0 && !walk.at_newest();) {
+        Segment& segment = *ANEL_TRY(walk.next());
+        const auto name = std::to_string(segment.number().value);
+        const auto file = ANEL_TRY(open_existing(files, staged.journal.get(), name, O_RDWR));
+        const auto slots = ANEL_TRY(segment.slots());
+        if (slots != segment.durable() || segment.sealed() != segment.final_slots().has_value())
+            ANEL_TRY(write_all(files, file.get(), {words_of_copy(segment, slots)}, 0, "backup.write", name));
+        if (files.fdatasync(file.get()) != 0) return sync_failure(name, errno);
+    }
+    return {};
+}
+
+Result<void> roll_forward(FileSystem& files, const std::filesystem::path& backup) {
+    // This syncs the folders, so what an interrupted run has done is durable before anything is built on it.
+    const auto staged = ANEL_TRY(open_staged_ledger(files, backup));
+    ANEL_TRY(remove_tree(backup / unfinished_ledger));  // of an adoption that was given up
+    ANEL_TRY(count_appended_records(files, staged));
+    ANEL_TRY(rotate_old_backup(files, backup, staged));
+    return rename_durably(files, staged, staging_folder, unfinished_ledger);
+}
+
+Result<void> settle(FileSystem& files, const std::filesystem::path& backup, CutText text) {
+    const auto folders = ANEL_TRY(open_folder_to_read(backup));
+    const int data = folders.data.get();
+    // A folder that was adopted has no marker. Whatever an update has left there must not touch its ledger.
+    if (ANEL_TRY(is_committed(folders, ledger_folder)) && ANEL_TRY(is_named(data, staging_folder))) {
+        const bool is_staged = ANEL_TRY(is_committed(folders, staging_folder));
+        ANEL_TRY(is_staged ? roll_forward(files, backup) : roll_back(files, backup, text));
+    }
+    // Between these two renames there is no `.anel`, as during an adoption. The repair of any release completes that.
+    if (ANEL_TRY(is_committed(folders, unfinished_ledger))) {
+        ANEL_TRY(fsync_folder(files, data, "the backup"));
+        if (ANEL_TRY(is_committed(folders, ledger_folder))) {
+            ANEL_TRY(remove_tree(backup / replaced_ledger));
+            ANEL_TRY(rename_durably(files, folders, ledger_folder, replaced_ledger));
+        }
+        if (!ANEL_TRY(is_named(data, ledger_folder)))
+            ANEL_TRY(rename_durably(files, folders, unfinished_ledger, ledger_folder));
+    }
+    return ANEL_TRY(is_committed(folders, ledger_folder)) ? remove_tree(backup / replaced_ledger) : Result<void>{};
+}
+
+}  // namespace
+
+bool has_no_links(int error) { return error == EPERM || error == EOPNOTSUPP || error == ENOSYS; }
+
+Result<void> remove_tree(const std::filesystem::path& path) {
+    std::error_code problem;
+    std::filesystem::remove_all(reachable(path), problem);
+    return problem ? io_failure("remove " + path.string(), problem.value()) : Result<void>{};
+}
+
+Result<Folders> open_staged_ledger(FileSystem& files, const std::filesystem::path& backup) {
+    auto staged = ANEL_TRY(open_folder_to_read(backup));
+    ANEL_TRY(make_inner_folders(files, staged, staging_folder));
+    return staged;
+}
+
+Result<void> settle_update(FileSystem& files, const std::filesystem::path& backup) {
+    return settle(files, backup, CutText::dropped);
+}
+
+Result<void> settle_restored_backup(FileSystem& files, const std::filesystem::path& backup) {
+    auto folders = ANEL_TRY(open_folder_to_read(backup));
+    const bool has_ledger = ANEL_TRY(is_committed(folders, ledger_folder));
+    if (!has_ledger && !ANEL_TRY(is_committed(folders, unfinished_ledger))) return {};
+    ANEL_TRY(check_not_newer(folders));
+    ANEL_TRY(take_folder_lock_alone(folders.data.get(), folders));
+    if (has_ledger) ANEL_TRY(make_inner_folders(files, folders));
+    return settle(files, backup, CutText::kept);
+}
+
+}  // namespace anel

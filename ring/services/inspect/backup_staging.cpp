@@ -1,0 +1,207 @@
+// Builds the next state of a backup beside the old one (backup_commit.hpp).
+//
+// What the backup has is never taken from the original again: the staging folder gets a hard link to it. What is new is
+// appended to those files, or copied.
+#include <fcntl.h>
+
+#include <cerrno>
+#include <cstring>
+
+#include "ring/os/durable_file.hpp"
+#include "ring/os/errors.hpp"
+#include "ring/os/privilege.hpp"
+#include "ring/services/inspect/backup_commit.hpp"
+#include "ring/services/inspect/backup_steps.hpp"
+
+namespace anel {
+namespace {
+
+/// It runs with the rights for the backup, and takes those for the original where it opens something there.
+class Staging {
+public:
+    Staging(const LedgerMoment& moment, const LedgerView& from, OutputReader& output, DurableRounds& old, Folders to,
+            const Progress& progress)
+        : files_{from.files},
+          moment_{moment},
+          from_{from},
+          output_{output},
+          old_{old},
+          backup_{old.ledger()},
+          to_{std::move(to)},
+          progress_{progress} {
+        for (const auto& file : manifest_of(moment, output)) {
+            if (file.number > manifest_.back().number) manifest_.push_back(file);
+        }
+    }
+
+    /// The text comes before the records, which the old backup counts as soon as they are appended.
+    Result<AuditReport> run() {
+        // The staged files of the output lie beside the staged ledger, so that the audit finds them under their names.
+        if (is_rotated()) to_.data = ANEL_TRY(open_existing(files_, to_.anel.get(), ".", O_RDONLY | O_DIRECTORY));
+        checked_from_ = ANEL_TRY(old_journal_begin());
+        ANEL_TRY(write_manifest(files_, to_.anel.get(), manifest_));
+        ANEL_TRY(stage_index());
+        ANEL_TRY(stage_old_output());
+        if (const RightsFor reading{from_.folders.path}; is_rotated())
+            ANEL_TRY(copy_output(moment_, from_, output_, old_file_.number + 1, to_, progress_));
+        ANEL_TRY(complete_output(files_, moment_, to_));
+        ANEL_TRY(stage_journal());
+        ANEL_TRY(stage_checkpoint());
+        ANEL_TRY(with_rights_for(from_.folders.path, [&] { return copy_rest(moment_, from_, to_); }));
+        ANEL_TRY(fill_empty_folders(files_, to_));
+        return check();
+    }
+
+private:
+    [[nodiscard]] bool is_rotated() const { return manifest_.back().number > old_file_.number; }
+
+    /// The last run has compared the text after this with the journal, but nobody has compared it with the index yet.
+    Result<TextEnd> old_journal_begin() {
+        const LedgerView view = backup_.view(files_);
+        const auto untrimmed = ANEL_TRY(find_untrimmed_journal(view));
+        const auto lowest = ANEL_TRY(view.open_segment(untrimmed.lowest, Access::read));
+        if (!lowest) return TextEnd{};
+        return TextEnd{lowest->base_round(), {lowest->header().base_sequence}, lowest->header().gap_begin};
+    }
+
+    /// Gives a file of the old backup a name in the staging folder, or else copies it. The caller syncs that folder.
+    Result<void> keep(int old_folder, const std::string& old_name, int folder, const std::string& name) {
+        const auto file = ANEL_TRY(open_existing(files_, old_folder, old_name, O_RDONLY));
+        if (!file.valid() || files_.link(file.get(), folder, name.c_str()) == 0) return {};
+        return has_no_links(errno) ? copy_whole(files_, file.get(), folder, name) : io_failure("link " + name, errno);
+    }
+
+    /// Appends to a file what `read` has from the file's end up to `end`, durably.
+    Result<void> append(int folder, const std::string& name, const ReadAt& read, std::uint64_t end) {
+        constexpr std::uint64_t part_bytes = 1024 * 1024;
+        const auto file = ANEL_TRY(open_existing(files_, folder, name, O_RDWR));
+        const std::uint64_t begin = ANEL_TRY(status_of(file.get(), name)).bytes;
+        Bytes part;
+        for (std::uint64_t at = begin; at < end; at += part.size()) {
+            progress_("copying", at - begin, end - begin);
+            part.resize(std::min(part_bytes, end - at));
+            part.resize(ANEL_TRY(with_rights_for(from_.folders.path, [&] { return read(part, at); })));
+            if (part.empty()) break;  // the journal has the rest, or the audit misses it
+            ANEL_TRY(write_all(files_, file.get(), {part}, at, "backup.write", name));
+        }
+        if (files_.fdatasync(file.get()) != 0) return sync_failure(name, errno);
+        return fsync_folder(files_, folder, name);
+    }
+
+    /// Entries after the old checkpoint do not count for the old backup, so they are written into the files it shares.
+    Result<void> stage_index() {
+        const auto folder = ANEL_TRY(make_folder(files_, to_, to_.anel.get(), index_folder));
+        const auto old =
+            ANEL_TRY(open_existing(files_, backup_.folders.anel.get(), index_folder, O_RDONLY | O_DIRECTORY));
+        const auto names = old.valid() ? ANEL_TRY(list_names(old.get(), ".anel/index")) : std::vector<std::string>{};
+        for (const auto& name : names) {
+            if (!name.starts_with('.')) ANEL_TRY(keep(old.get(), name, folder.get(), name));
+        }
+        ANEL_TRY(fsync_folder(files_, folder.get(), ".anel/index"));
+        const Round indexed = moment_.untrimmed.mark.value_or(CheckpointMark{}).round;
+        for (Round first = backup_.mark.value_or(CheckpointMark{}).round.next(); first <= indexed;) {
+            constexpr std::uint64_t entries_max = 100'000;  // in memory at once
+            const auto& file = manifest_.with_round(first);
+            Round last = std::min(indexed, Round{first.value + entries_max});
+            if (file != manifest_.back()) last = std::min(last, Round{manifest_.after(file.number).base_round});
+            ANEL_TRY(add_entries(file, first, last));
+            first = last.next();
+        }
+        return {};
+    }
+
+    /// The audit finds an entry that is missing.
+    Result<void> add_entries(const OutputFile& file, Round first, Round last) {
+        auto original = ANEL_TRY(
+            with_rights_for(from_.folders.path, [&] { return IndexReader::open(files_, from_.folders, file); }));
+        IndexWriter entries;
+        for (Round round = first; round <= last; round = round.next()) {
+            const auto entry = ANEL_TRY(round <= old_.last_round() ? old_.first_intact(round, round)
+                                                                   : original.first_intact(round, round));
+            if (entry) entries.add(file, *entry);
+        }
+        return entries.write(files_, to_);
+    }
+
+    /// Completes the file that is output.txt in the old backup. If the original has made it an archive, that replaces it.
+    Result<void> stage_old_output() {
+        const auto read = [&](std::span<std::byte> into, std::uint64_t at) {
+            return output_.read(into, old_file_.base + at);
+        };
+        if (!is_rotated()) return append(to_.data.get(), output_name, read, moment_.end.output_end - old_file_.base);
+        if (const auto archive = with_rights_for(from_.folders.path, [&] { return output_.archive_of(old_file_); })) {
+            if (checked_from_.offset > old_file_.base) checked_from_ = end_before(old_file_);
+            return copy_whole(files_, *archive, to_.data.get(), archive_name(old_file_.number));
+        }
+        const auto name = rotated_name(old_file_.number);
+        ANEL_TRY(keep(backup_.folders.data.get(), output_name, to_.data.get(), name));
+        return append(to_.data.get(), name, read, manifest_.after(old_file_.number).base - old_file_.base);
+    }
+
+    /// After a rotation no segment is shared: the old backup must keep its last round while its output is rotated.
+    Result<void> stage_journal() {
+        for (std::size_t at = 0; const auto& segment : moment_.segments) {
+            const auto& end = moment_.ends[at++];
+            const auto old = ANEL_TRY(backup_.view(files_).open_segment(segment->number(), Access::read));
+            if (is_rotated() || !old || std::memcmp(&old->header(), &segment->header(), sizeof(SegmentHeader)) != 0) {
+                ANEL_TRY(copy_segment(files_, *segment, end, to_));
+                continue;
+            }
+            const auto name = std::to_string(segment->number().value);
+            ANEL_TRY(keep(backup_.folders.journal.get(), name, to_.journal.get(), name));
+            ANEL_TRY(append(to_.journal.get(), name, reader_of(segment->fd(), name), end.file_offset));
+        }
+        return {};
+    }
+
+    /// The original forgets the checksums of gaps in files that it has removed. The backup still has those files.
+    Result<void> stage_checkpoint() {
+        ANEL_TRY(copy_checkpoint(files_, moment_, to_));
+        if (!moment_.untrimmed.mark || !backup_.mark) return {};
+        const auto& gaps = moment_.untrimmed.mark->gaps;
+        auto forgotten = backup_.mark->gaps;
+        std::erase_if(forgotten, [&](const TextSum& gap) {
+            return gap.bytes.end > (gaps.empty() ? moment_.untrimmed.mark->output_end : gaps.front().bytes.begin);
+        });
+        auto checkpoint = forgotten.empty() ? std::nullopt : ANEL_TRY(newest_checkpoint(files_, to_, from_.id()));
+        if (!checkpoint) return {};
+        checkpoint->mark.gaps.insert(checkpoint->mark.gaps.begin(), forgotten.begin(), forgotten.end());
+        const auto name = std::to_string(checkpoint->mark.round.value);
+        if (files_.unlink(to_.checkpoint.get(), name.c_str()) != 0) return io_failure("replace a checkpoint", errno);
+        return write_checkpoint(files_, to_, from_.id(), *checkpoint);
+    }
+
+    Result<AuditReport> check() {
+        const auto ledger = ANEL_TRY(LedgerFile::open(files_, to_, false));
+        auto output = ANEL_TRY(OutputReader::open(files_, to_));
+        if (!ledger || !output) return modified_externally("somebody has removed the files of the update");
+        return audit_copy_from({files_, to_, *ledger, from_.boot}, *output, checked_from_, progress_);
+    }
+
+    FileSystem& files_;
+    const LedgerMoment& moment_;
+    LedgerView from_;
+    OutputReader& output_;  ///< of the original
+    DurableRounds& old_;
+    const OpenedLedger& backup_;
+    Folders to_;
+    const Progress& progress_;
+    OutputFile old_file_ = backup_.output.newest();
+    Manifest manifest_ = backup_.output.manifest();  ///< the backup's files, and then the new ones
+    TextEnd checked_from_;
+};
+
+}  // namespace
+
+Result<BackupReport> stage_update(const LedgerMoment& moment, const LedgerView& from, OutputReader& output,
+                                  DurableRounds& old, const Progress& progress) {
+    const auto& target = old.ledger().folders.path;
+    const RightsFor writing{target};
+    Staging staging{moment, from, output, old, ANEL_TRY(open_staged_ledger(from.files, target)), progress};
+    auto check = ANEL_TRY(staging.run());
+    auto report = ANEL_TRY(report_on(moment, from, std::move(check)));
+    report.updated_from = old.last_sequence();
+    return report;
+}
+
+}  // namespace anel

@@ -1,0 +1,252 @@
+// `anel backup --update`: finds out what the target holds, and whether the original continues it.
+#include <fcntl.h>
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cerrno>
+
+#include "common/descriptor_limit.hpp"
+#include "ring/ledger/markers.hpp"
+#include "ring/os/durable_file.hpp"
+#include "ring/os/errors.hpp"
+#include "ring/os/file_lock.hpp"
+#include "ring/os/privilege.hpp"
+#include "ring/services/inspect/backup_commit.hpp"
+#include "ring/services/inspect/backup_steps.hpp"
+#include "ring/services/inspect/ledger_files.hpp"
+
+namespace anel {
+namespace {
+
+namespace fs = std::filesystem;
+
+/// In `.anel`, while the first run fills the target. It shows that the next run may remove what is there.
+constexpr const char* first_run = "first-backup";
+
+constexpr const char* new_target = "keep it, and back up into a new folder";
+
+/// The ledger that is backed up.
+struct Original {
+    OpenedLedger opened;
+    std::unique_ptr<DurableRounds> rounds;
+    LedgerMoment moment;
+};
+
+Result<std::unique_ptr<DurableRounds>> open_rounds(FileSystem& files, const fs::path& folder) {
+    auto rounds = std::make_unique<DurableRounds>(files, ANEL_TRY(open_to_read(files, folder)));
+    ANEL_TRY(rounds->refresh());
+    return rounds;
+}
+
+Result<Original> hold_original(FileSystem& files, const fs::path& folder) {
+    const RightsFor reading{folder};
+    Original original{.opened = ANEL_TRY(open_to_read(files, folder)), .rounds = {}, .moment = {}};
+    original.rounds = ANEL_TRY(open_rounds(files, folder));
+    original.moment = ANEL_TRY(hold_moment(original.opened.view(files), original.opened.output));
+    ANEL_TRY(keep_durable_rounds(original.moment, original.rounds->last_round()));
+    return original;
+}
+
+/// Any fault counts: a later update will not read this text again.
+Result<void> check_sound(const BackupReport& report, const fs::path& folder, const fs::path& target) {
+    const auto fault = std::ranges::find_if(report.check.findings, &AuditFinding::is_fault);
+    if (fault == report.check.findings.end() && report.check.last_round == report.last_round) return {};
+    return modified_externally(
+        fmt::format("nothing was backed up, because the copy would be damaged: {}",
+                    fault != report.check.findings.end() ? fault->text : "its journal ends too early"),
+        fmt::format("anel verify {} says where; if that is clean, {} is damaged", folder.string(), target.string()));
+}
+
+// --- the first run -------------------------------------------------------------------------------
+
+/// Empties a target whose first run has not finished. The sign of that goes last.
+Result<void> remove_first_run(FileSystem& files, const fs::path& target) {
+    auto folders = ANEL_TRY(open_folder_to_read(target));
+    if (!ANEL_TRY(open_inner_folders(folders))) return {};
+    remove_abandoned(files, folders.anel.get(), first_run);
+    const auto inner = ANEL_TRY(list_names(folders.anel.get(), ledger_folder));
+    if (ANEL_TRY(is_named(folders.anel.get(), first_run))) {
+        ANEL_TRY(remove_tree(target / ledger_folder / "ledger"));
+        const auto names = ANEL_TRY(list_names(folders.data.get(), "the backup"));
+        for (const auto& name : names) {
+            if (is_text_name(name) || is_hidden_name(name)) ANEL_TRY(remove_tree(target / name));
+        }
+        for (const auto& name : inner) {
+            if (name != first_run) ANEL_TRY(remove_tree(target / ledger_folder / name));
+        }
+        ANEL_TRY(fsync_folder(files, folders.data.get(), "the backup"));
+        ANEL_TRY(fsync_folder(files, folders.anel.get(), ledger_folder));
+    } else if (!inner.empty()) {
+        return {};
+    }
+    return remove_tree(target / ledger_folder);
+}
+
+Result<BackupReport> fill_target(FileSystem& files, Original& original, const Folders& target,
+                                 const Progress& progress) {
+    const auto& source = original.opened.folders;
+    const auto anel = ANEL_TRY(make_folder(files, target, target.data.get(), ledger_folder));
+    ANEL_TRY(create_file(files, anel.get(), first_run, {.kind = first_run, .what = "the backup"}, {}));
+    auto report = ANEL_TRY(with_rights_for(source.path, [&] {
+        return copy_moment(original.moment, original.opened.view(files), original.opened.output, target.path, progress);
+    }));
+    ANEL_TRY(check_sound(report, source.path, target.path));
+    ANEL_TRY(finish_backup(files, source, target.path, report));
+    files.unlink(anel.get(), first_run);  // it means nothing beside the marker `backup`
+    return report;
+}
+
+Result<bool> is_backup(const Folders& target) {
+    return is_named(target.data.get(), fmt::format("{}/{}", ledger_folder, name_of(Marker::backup)));
+}
+
+Result<BackupReport> make_first(FileSystem& files, const fs::path& folder, const Folders& target,
+                                const Progress& progress) {
+    ANEL_TRY(remove_first_run(files, target.path));
+    if (!make_empty_folder(files, target.path, folder)) {
+        return failure(ErrorCode::bad_configuration,
+                       fmt::format("{} is neither empty nor a backup; one that was adopted is a data folder now",
+                                   target.path.string()),
+                       "name a new folder");
+    }
+    auto original = ANEL_TRY(hold_original(files, folder));
+    auto report = fill_target(files, original, target, progress);
+    if (!report && !is_backup(target).value_or(true)) static_cast<void>(remove_first_run(files, target.path));
+    return report;
+}
+
+// --- later runs ----------------------------------------------------------------------------------
+
+tl::unexpected<Error> other_history(const Folders& source, const DurableRounds& old) {
+    return failure(ErrorCode::bad_configuration,
+                   fmt::format("{} holds another history: {} does not have its round {} (sequence {}), so one of them "
+                               "was restored or put back",
+                               old.ledger().folders.path.string(), source.path.string(), old.last_round().value,
+                               old.last_sequence().value),
+                   new_target);
+}
+
+/// Retention must not have removed anything that the backup lacks.
+Result<void> check_no_gap(const Original& original, const DurableRounds& old) {
+    const auto& source = original.opened;
+    const auto& file = old.output().newest();
+    const auto oldest = ANEL_TRY(with_rights_for(source.folders.path, [&] { return source.output.oldest(); }));
+    if (oldest.number <= file.number) return {};
+    if (oldest.number == file.number + 1 && oldest.base_round <= old.last_round().value) return {};
+    return modified_externally(fmt::format("{} ends with sequence {}, and {} has removed what follows, up to {}",
+                                           old.ledger().folders.path.string(), old.last_sequence().value,
+                                           source.folders.path.string(), rotated_name(oldest.number - 1)),
+                               new_target);
+}
+
+/// The entry of this round. If it ended a file that retention has removed, only that of its last message is left.
+Result<std::optional<IndexEntry>> entry_of_original(FileSystem& files, Original& original, Round round) {
+    const RightsFor reading{original.opened.folders.path};
+    if (const auto entry = ANEL_TRY(original.rounds->first_intact(round, round))) return entry;
+    const auto manifest = manifest_of(original.moment, original.opened.output);
+    const auto& file = manifest.with_round(round);
+    if (file == manifest.back() || manifest.after(file.number).base_round != round.value) return std::nullopt;
+    if (!ANEL_TRY(original.opened.output.is_removed(file))) return std::nullopt;
+    auto index = ANEL_TRY(IndexReader::open(files, original.opened.folders, file));
+    return index.first_intact({file.base_round + 1}, round);
+}
+
+/// The hash of a round covers all rounds before it, so one round tells whether the histories are the same.
+Result<void> check_same_history(FileSystem& files, Original& original, DurableRounds& old) {
+    const auto& source = original.opened.folders;
+    const auto manifest = manifest_of(original.moment, original.opened.output);
+    const auto& file = old.output().newest();
+    const Round last = old.last_round();
+    if (original.moment.end.round < last || manifest.back().number < file.number) return other_history(source, old);
+    ANEL_TRY(check_no_gap(original, old));
+    if (!manifest.is_trimmed(file.number) && manifest.file(file.number).base != file.base)
+        return other_history(source, old);
+    if (last.value == 0) return {};
+    const auto theirs = ANEL_TRY(entry_of_original(files, original, last));
+    if (!theirs) {
+        return modified_externally(
+            fmt::format("{} has no record of round {} any more, so nothing shows that {} is of the same history",
+                        source.path.string(), last.value, old.ledger().folders.path.string()),
+            fmt::format("run anel verify {}; if that is clean, back up into a new folder", source.path.string()));
+    }
+    const auto ours = ANEL_TRY(old.first_intact(theirs->round, theirs->round));
+    return ours && ours->hash == theirs->hash ? Result<void>{} : other_history(source, old);
+}
+
+Result<void> check_continues(FileSystem& files, Original& original, DurableRounds& old) {
+    const auto& source = original.opened;
+    const auto& backup = old.ledger();
+    const auto where = backup.folders.path.string();
+    if (same_file(source.file.present(), backup.file.present()) &&
+        ANEL_TRY(status_of(source.file.fd(), "ledger")).device ==
+            ANEL_TRY(status_of(backup.file.fd(), "ledger")).device)
+        return failure(ErrorCode::bad_configuration, fmt::format("{} cannot be its own backup", where));
+    if (const auto id = backup.file.identity().id; id != source.file.identity().id) {
+        return failure(ErrorCode::bad_configuration,
+                       fmt::format("{} holds another ledger than {}, which {}", where, source.folders.path.string(),
+                                   source.file.identity().left(id) ? "was restored or adopted since"
+                                                                   : "was reset, or is of another ring"),
+                       new_target);
+    }
+    return check_same_history(files, original, old);
+}
+
+/// Text is appended at the end of output.txt, so that must be where the last round ends.
+Result<void> check_end(FileSystem& files, const OpenedLedger& backup) {
+    const LedgerView view = backup.view(files);
+    const auto untrimmed = ANEL_TRY(find_untrimmed_journal(view));
+    const auto newest = ANEL_TRY(view.open_segment(untrimmed.newest, Access::read));
+    const auto end = newest ? ANEL_TRY(newest->tip()).output_end : backup.file.identity().adopted_bytes;
+    if (ANEL_TRY(backup.output.size()) == end) return {};
+    return modified_externally(
+        fmt::format("{} does not end where its last round does", (backup.folders.path / output_name).string()),
+        new_target);
+}
+
+Result<void> commit(FileSystem& files, const fs::path& target, const BackupReport& report) {
+    const auto staged = ANEL_TRY(open_staged_ledger(files, target));
+    return put_marker(files, staged, Marker::backup, report.is_of_replica ? "" : backup_of_one_folder);
+}
+
+Result<BackupReport> update(FileSystem& files, const fs::path& folder, const Folders& target,
+                            const Progress& progress) {
+    auto original = ANEL_TRY(hold_original(files, folder));
+    auto& source = original.opened;
+    const auto old = ANEL_TRY(open_rounds(files, target.path));
+    ANEL_TRY(check_continues(files, original, *old));
+    ANEL_TRY(check_end(files, old->ledger()));
+    narrow_rights(source.folders, target);  // before new text gets there
+    const auto report = stage_update(original.moment, source.view(files), source.output, *old, progress);
+    const auto committed = report.and_then([&](const BackupReport& staged) {
+        return check_sound(staged, folder, target.path).and_then([&] { return commit(files, target.path, staged); });
+    });
+    const auto settled = settle_update(files, target.path);
+    ANEL_TRY(Result<void>{committed});
+    ANEL_TRY(Result<void>{settled});
+    narrow_rights(source.folders, target);
+    return report;
+}
+
+}  // namespace
+
+Result<BackupReport> update_backup(const fs::path& folder, const fs::path& target, const Progress& progress) {
+    allow_all_descriptors();  // a moment needs one for each segment
+    FileSystem files;
+    ANEL_TRY(open_to_read(files, folder));  // no target is made for a folder without a ledger
+    ANEL_TRY(add_target_folder(target));
+    const RightsFor writing{target};
+    if (!status_at(AT_FDCWD, target.c_str())) ANEL_TRY(make_empty_folder(files, target, folder));
+    auto folders = ANEL_TRY(open_folder_to_read(target));
+    ANEL_TRY(check_not_newer(folders));
+    const auto lock = lock_file(folders.data.get(), LockKind::exclusive);  // the lock of folder_lock.hpp
+    if (lock == Lock::failed) return io_failure("lock " + target.string(), errno);
+    if (lock == Lock::busy) {
+        return unusable(fmt::format("{} is in use by another backup, a node or a repair", target.string()),
+                        "try again when that has finished, or name another folder");
+    }
+    ANEL_TRY(settle_update(files, target));
+    return ANEL_TRY(is_backup(folders)) ? update(files, folder, folders, progress)
+                                        : make_first(files, folder, folders, progress);
+}
+
+}  // namespace anel

@@ -1,0 +1,167 @@
+"""`anel backup --update` beside a real ring. unit.ledger.backup_updates cuts the power at each of its steps.
+
+With a folder in ANEL_RESTORE_WITH, the `anel` in there restores the updates that were killed: that of an earlier release.
+"""
+
+import fcntl
+import json
+import os
+import pathlib
+import shutil
+import subprocess
+import unittest
+
+from tests.support.process import BINARIES, TIMEOUT, HttpRing, main, wait_until
+
+ANEL = os.path.join(BINARIES, "anel")
+
+
+class WithRing(unittest.TestCase):
+    def setUp(self):
+        self.ring = self.enterContext(HttpRing(BINARIES, nodes=1, settings={"ANEL_COMPRESS": "zstd"}))
+        self.ring.wait_healthy()
+        self.data = pathlib.Path(self.ring.data)
+        self.backup, self.copy = (pathlib.Path(self.ring.folder, name) for name in ("backup", "copy"))
+
+    def anel(self, *words, code=0):
+        done = self.ring.anel(*map(str, words))
+        self.assertEqual(done.returncode, code, done.stdout + done.stderr)
+        return done.stdout + done.stderr
+
+    def update(self, *options, code=0):
+        return self.anel("backup", "--update", self.data, self.backup, *options, code=code)
+
+    def messages(self, folder):
+        done = self.ring.anel("read", str(folder), "--raw")
+        self.assertEqual(done.returncode, 0, done.stderr)
+        return done.stdout.split()
+
+
+class Update(WithRing):
+    def test_it_follows_a_ring_that_writes_rotates_and_compresses(self):
+        with subprocess.Popen([ANEL, "send", "--quiet", "--nodes", self.ring.addresses(), "-"], stdin=subprocess.PIPE) as send:
+            ends = [None]
+            for turn in range(12):
+                send.stdin.write(b"".join(b"%d\n" % number for number in range(turn * 500, turn * 500 + 500)))
+                send.stdin.flush()
+                if turn % 3 == 1:
+                    self.anel("rotate")
+                report = json.loads(self.update("--json"))
+                self.assertEqual(report["updated_from"], ends[-1])
+                ends.append(report["last_sequence"])
+        self.assertIn(f"anel verify {self.backup} checks everything", self.update())
+        self.anel("verify", self.backup)
+        self.ring.restore(self.backup)
+        self.assertEqual(self.messages(self.data), [str(number) for number in range(6000)])
+        self.assertIn("was restored", self.update(code=2))
+
+    def test_status_and_metrics_show_the_age_of_the_last_good_one(self):
+        self.anel("backup", self.data, self.backup)
+        self.assertIsNone(self.ring.status(0)["backup_age_seconds"])
+        self.assertNotIn("anel_backup_age_seconds", self.ring.metrics())
+        self.update()
+        wait_until(lambda: "last backup: " in self.ring.anel("status").stdout, "the node has seen the backup")
+        record = self.data / ".anel/last-backup"
+        record.write_text(f"{int(record.read_text()) - 3 * 3600}\n")
+        lock = os.open(self.backup, os.O_RDONLY)
+        self.addCleanup(os.close, lock)
+        fcntl.flock(lock, fcntl.LOCK_SH)
+        self.assertIn("is in use", self.update(code=2))
+        wait_until(lambda: "last backup: 3 h ago" in self.ring.anel("status").stdout, "a failure does not count")
+        self.assertGreaterEqual(self.ring.metrics()["anel_backup_age_seconds"], 3 * 3600)
+
+    def test_it_succeeds_if_its_time_cannot_be_recorded(self):
+        (self.data / ".anel/last-backup").mkdir()
+        self.assertIn("will not show its age", self.update())
+
+    def test_it_changes_no_folder_that_is_not_a_backup(self):
+        self.ring.stop()
+        self.anel("backup", "--update", self.data, self.data, code=2)
+        self.backup.mkdir()
+        (self.backup / "output.txt").write_text("mine")
+        self.assertIn("neither empty nor a backup", self.update(code=2))
+        self.assertEqual(os.listdir(self.backup), ["output.txt"])
+        self.anel("backup", self.data, self.copy)
+        self.assertIn("its own backup", self.anel("backup", "--update", self.copy, self.copy, code=2))
+
+    def test_keys_follow_and_a_closed_ring_stays_closed_without_empty_folders(self):
+        self.anel("send", "one")
+        self.anel("key", "new", "alice", self.data, "--out", self.copy)
+        self.update()
+        (self.data / ".anel/clients/alice.key").unlink()
+        self.update()
+        self.assertFalse((self.backup / ".anel/clients/alice.key").exists())
+        self.assertTrue((self.backup / ".anel/clients").is_dir())
+        self.assertEqual([path for path in self.backup.rglob("*") if path.is_dir() and not os.listdir(path)], [])
+
+    def test_a_backup_of_1_0_is_restored_without_its_empty_folders(self):
+        self.anel("send", "one")
+        self.anel("backup", self.data, self.backup)
+        shutil.rmtree(self.backup / ".anel/checkpoint")
+        self.assertIn(f"mkdir {self.backup}/.anel/checkpoint", self.anel("verify", self.backup, code=1))
+        self.anel("repair", "--adopt", self.backup)
+        self.assertEqual(self.messages(self.backup), ["one"])
+
+    def test_nothing_is_more_open_than_in_the_original(self):
+        self.anel("send", "one")
+        self.anel("rotate")
+        self.update()
+        self.anel("send", "two")
+        self.ring.stop()
+        subprocess.run(["chmod", "-R", "go=", self.data], check=True)
+        self.update()
+        self.anel("backup", self.data, self.copy)
+        paths = [self.backup, *self.backup.rglob("*"), self.copy, *self.copy.rglob("*")]
+        self.assertEqual([path for path in paths if path.stat().st_mode & 0o077], [])
+
+    def test_the_advice_fits_the_ledger_also_for_a_copy_of_a_copy(self):
+        self.ring.stop()
+        for is_replica in False, True:
+            if is_replica:
+                (self.data / ".anel/replica").touch()
+            for said in (self.update(), self.update(), self.anel("backup", self.backup, self.copy),
+                         self.anel("verify", self.copy)):
+                self.assertEqual("ANEL_LEDGER" in said, is_replica, said)
+            shutil.rmtree(self.copy)
+
+
+class Killed(WithRing):
+    def check_each_kill(self):
+        self.ring.stop()
+        old, new = self.messages(self.backup), self.messages(self.data)
+        restorer = os.path.join(os.environ.get("ANEL_RESTORE_WITH", BINARIES), "anel")
+        found = set()
+        for call in "fsync", "fdatasync":
+            for number in range(1, 1000):
+                target = pathlib.Path(self.ring.folder, "target")
+                shutil.copytree(self.backup, target)
+                done = subprocess.run(["strace", "-o", "/dev/null", f"--trace={call}", f"--inject={call}:signal=KILL:when={number}",
+                                       ANEL, "backup", "--update", self.data, target], capture_output=True, check=False)
+                self.assertIn(done.returncode, (0, -9), done.stderr)
+                subprocess.run([restorer, "repair", "--adopt", target], stdout=subprocess.DEVNULL, timeout=TIMEOUT, check=True)
+                self.anel("verify", target)
+                found.add(tuple(self.messages(target)))
+                shutil.rmtree(target)
+                if done.returncode == 0:
+                    break
+        self.assertEqual(found, {tuple(old), tuple(new)})
+
+    def test_while_it_appends(self):
+        self.anel("send", "one")
+        self.update()
+        self.anel("send", "two")
+        self.check_each_kill()
+
+    def test_after_rotations(self):
+        self.anel("send", "one")
+        self.update()
+        for word in "two", "three":
+            self.anel("send", word)
+            self.anel("rotate")
+        self.anel("send", "four")
+        wait_until(lambda: not list(self.data.glob("output.0*.txt")), "the files are compressed")
+        self.check_each_kill()
+
+
+if __name__ == "__main__":
+    main()
