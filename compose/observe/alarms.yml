@@ -49,3 +49,7 @@ groups:
         # It has not handled a message that was there an hour ago.
         expr: anel_reader_sequence < ignoring(reader) group_left anel_sequence offset 1h
         annotations: {summary: "a named reader of {{ $labels.instance }} is more than an hour behind"}
+      - alert: AnelBackupTooOld
+        # On several machines, the backup of any one folder will do.
+        expr: min(anel_backup_age_seconds) > 3600
+        annotations: {summary: "the last successful backup is more than an hour old"}

@@ -12,10 +12,11 @@ function(install_folder_for_debian folder destination)
   install(DIRECTORY ${PROJECT_SOURCE_DIR}/${folder} DESTINATION ${destination} COMPONENT debian EXCLUDE_FROM_ALL ${ARGN}
           PATTERN __pycache__ EXCLUDE)
 endfunction()
-install_for_debian(FILES ${debian}/aneld@.service ${debian}/anel-signer.service DESTINATION lib/systemd/system)
+install_for_debian(FILES ${debian}/aneld@.service ${debian}/anel-signer.service ${debian}/anel-backup.service
+                   ${debian}/anel-backup.timer DESTINATION lib/systemd/system)
 install_for_debian(PROGRAMS ${debian}/check-mount DESTINATION libexec/anel)
 install_for_debian(FILES ${debian}/aneld.env ${debian}/aneld-0.env ${debian}/aneld-1.env ${debian}/aneld-2.env
-                   DESTINATION /etc/anel)
+                   ${debian}/backup.env DESTINATION /etc/anel)
 install_for_debian(FILES ${PROJECT_SOURCE_DIR}/compose/observe/alarms.yml ${debian}/prometheus.yml
                    DESTINATION ${CMAKE_INSTALL_DATADIR}/anel)
 install_for_debian(FILES ${debian}/copyright DESTINATION ${documents})

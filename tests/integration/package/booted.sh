@@ -41,6 +41,24 @@ eventually 'journalctl -q -p warning..warning -u aneld@2 | grep ANEL_PROT'
 sed -i '$d' /etc/anel/aneld-2.env
 eventually 'journalctl -q -p info..info -o cat -u aneld@0 | grep "^node 0: anel "'
 
+echo "the timer makes no backup until it has a target, and none without the target's disk"
+systemctl enable --now anel-backup.timer
+systemctl start anel-backup
+[ ! -e $data/.anel/last-backup ]
+mkdir -p /srv/backup /mnt/backup
+mount --bind /srv/backup /mnt/backup
+sed -i 's/^#BACKUP_TARGET/BACKUP_TARGET/' /etc/anel/backup.env
+systemctl start anel-backup
+anel send two
+systemctl start anel-backup
+[ "$(anel read /mnt/backup/anel --raw | xargs)" = "one two" ]
+[ "$(stat -c %U /mnt/backup/anel $data/.anel/last-backup | xargs)" = "root anel" ]
+eventually 'anel status | grep "^last backup: "'
+systemctl disable --now anel-backup.timer
+umount /mnt/backup
+fails systemctl start anel-backup
+[ -z "$(ls -A /mnt/backup)" ]
+
 echo "the signer signs"
 fails systemctl start anel-signer
 anel key new signer --rights read
