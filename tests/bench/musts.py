@@ -2,7 +2,7 @@
 
 import dataclasses
 
-from tests.bench import rows
+from tests.bench import backups, rows
 
 BYTES_WRITTEN_TWICE = 2  # the journal and output.txt
 WHOLE_ROUNDS_FROM = 4 * rows.KIB
@@ -75,6 +75,12 @@ def retention_musts(results):
             # A difference below this factor is noise.
             figure(results, "p99 at a tenth of the peak, with retention and archives against without", 1.3, "times",
                    "retention", "ratio", at_least=False)]
+
+
+def backup_musts(results):
+    return [figure(results, f"{shape}: {what} of the next backup, against the first", limit, "%", name, f"{what}_vs_first",
+                   at_least=False, scale=100)
+            for name, shape in backups.SHAPES.items() for what, limit in (("time", 10), ("bytes", 2))]
 
 
 def all_musts(results):

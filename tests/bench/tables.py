@@ -210,6 +210,7 @@ def all_tables(results):
         "lone": ack_table(results, "ack of a lone message, us", LONE),
         "musts": must_table(musts.all_musts(results)),
         "retention": must_table(musts.retention_musts(results)),
+        "backups": must_table(musts.backup_musts(results)),
         "peers": peer_table(results),
         "bare": bare_table(results),
         "latency": ack_table(results, "ack of a message, us",
