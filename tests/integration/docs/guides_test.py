@@ -111,7 +111,7 @@ class Guides(unittest.TestCase):
     def test_backup(self):
         backup, restore, lost, repair = sessions("BACKUP")
         self.send()
-        self.play(backup)
+        self.play(backup, "$ anel status\nlast backup: 1 s ago\n")
         self.send("sent after the backup")
         self.play(restore, lost)
         self.send("to be cut")
