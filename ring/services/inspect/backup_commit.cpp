@@ -33,6 +33,13 @@ Result<void> rename_durably(FileSystem& files, const Folders& folders, const std
     return fsync_folder(files, folders.data.get(), "the backup");
 }
 
+/// Durably: after a power cut, FAT could otherwise have a name whose blocks another file has got.
+Result<void> remove_ledger(FileSystem& files, const Folders& folders, const char* name) {
+    if (!ANEL_TRY(is_named(folders.data.get(), name))) return {};
+    ANEL_TRY(remove_tree(folders.path / name));
+    return fsync_folder(files, folders.data.get(), "the backup");
+}
+
 /// Where the old backup ends. Its durable word says that exactly; any records after it are the update's.
 struct OldEnd {
     SegmentNumber segment;
@@ -81,7 +88,7 @@ Result<void> roll_back(FileSystem& files, const std::filesystem::path& backup, C
         if (text == CutText::kept) ANEL_TRY(keep_text_from(files, old, end.at.output_end));
         ANEL_TRY(cut_off(files, old.folders.data.get(), output_name, end.at.output_end - end.file.base));
     }
-    return remove_tree(backup / staging_folder);
+    return remove_ledger(files, old.folders, staging_folder);
 }
 
 // --- after the commit ----------------------------------------------------------------------------
@@ -149,7 +156,7 @@ Result<void> count_appended_records(FileSystem& files, const Folders& staged) {
 Result<void> roll_forward(FileSystem& files, const std::filesystem::path& backup) {
     // This syncs the folders, so what an interrupted run has done is durable before anything is built on it.
     const auto staged = ANEL_TRY(open_staged_ledger(files, backup));
-    ANEL_TRY(remove_tree(backup / unfinished_ledger));  // of an adoption that was given up
+    ANEL_TRY(remove_ledger(files, staged, unfinished_ledger));  // of an adoption that was given up
     ANEL_TRY(count_appended_records(files, staged));
     ANEL_TRY(rotate_old_backup(files, backup, staged));
     return rename_durably(files, staged, staging_folder, unfinished_ledger);
@@ -167,13 +174,14 @@ Result<void> settle(FileSystem& files, const std::filesystem::path& backup, CutT
     if (ANEL_TRY(is_committed(folders, unfinished_ledger))) {
         ANEL_TRY(fsync_folder(files, data, "the backup"));
         if (ANEL_TRY(is_committed(folders, ledger_folder))) {
-            ANEL_TRY(remove_tree(backup / replaced_ledger));
+            ANEL_TRY(remove_ledger(files, folders, replaced_ledger));
             ANEL_TRY(rename_durably(files, folders, ledger_folder, replaced_ledger));
         }
         if (!ANEL_TRY(is_named(data, ledger_folder)))
             ANEL_TRY(rename_durably(files, folders, unfinished_ledger, ledger_folder));
     }
-    return ANEL_TRY(is_committed(folders, ledger_folder)) ? remove_tree(backup / replaced_ledger) : Result<void>{};
+    if (!ANEL_TRY(is_committed(folders, ledger_folder))) return {};
+    return remove_ledger(files, folders, replaced_ledger);
 }
 
 }  // namespace
