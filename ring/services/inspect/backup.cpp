@@ -21,8 +21,10 @@ namespace {
 /// Takes from others what `allowed` lacks. It reports no error, because some file systems, such as FAT, have no modes.
 void narrow(int folder, const std::string& name, mode_t allowed) {
     const Descriptor file{open_at(folder, name.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC)};
-    const mode_t rights = rights_of(file.get(), "");
-    if ((rights & ~(allowed | S_IRWXU)) != 0) ::fchmod(file.get(), rights & (allowed | S_IRWXU));
+    const mode_t kept = allowed | S_IRWXU | S_ISGID | S_ISVTX;
+    struct stat status{};
+    if (::fstat(file.get(), &status) == 0 && (status.st_mode & ACCESSPERMS & ~kept) != 0)
+        ::fchmod(file.get(), status.st_mode & kept);
 }
 
 /// Narrows these files and folders of the copy, and all that is in them.
@@ -135,7 +137,9 @@ Result<void> make_empty_folder(FileSystem& files, const std::filesystem::path& t
     }
     if (!made) {
         // An existing folder must not be more open than the original.
-        narrow(AT_FDCWD, target, rights_of(AT_FDCWD, original));
+        const mode_t allowed = rights_of(AT_FDCWD, original) | S_IRWXU;
+        narrow(AT_FDCWD, target, allowed);
+        if ((rights_of(AT_FDCWD, target) & ~allowed) != 0) restrict_umask_to(original);  // it is another user's
     } else {
         const auto parent = ANEL_TRY(open_folder_to_read(target / ".."));
         ANEL_TRY(fsync_folder(files, parent.data.get(), "the name of the copy"));

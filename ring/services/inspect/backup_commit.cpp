@@ -9,6 +9,7 @@
 #include "ring/os/durable_file.hpp"
 #include "ring/os/folder_lock.hpp"
 #include "ring/os/privilege.hpp"
+#include "ring/os/remove_tree.hpp"
 #include "ring/services/inspect/backup_moment.hpp"
 
 namespace anel {
@@ -36,7 +37,7 @@ Result<void> rename_durably(FileSystem& files, const Folders& folders, const std
 /// Durably: after a power cut, FAT could otherwise have a name whose blocks another file has got.
 Result<void> remove_ledger(FileSystem& files, const Folders& folders, const char* name) {
     if (!ANEL_TRY(is_named(folders.data.get(), name))) return {};
-    ANEL_TRY(remove_tree(folders.path / name));
+    ANEL_TRY(remove_tree(folders.path, name));
     return fsync_folder(files, folders.data.get(), "the backup");
 }
 
@@ -187,12 +188,6 @@ Result<void> settle(FileSystem& files, const std::filesystem::path& backup, CutT
 }  // namespace
 
 bool has_no_links(int error) { return error == EPERM || error == EOPNOTSUPP || error == ENOSYS; }
-
-Result<void> remove_tree(const std::filesystem::path& path) {
-    std::error_code problem;
-    std::filesystem::remove_all(reachable(path), problem);
-    return problem ? io_failure("remove " + path.string(), problem.value()) : Result<void>{};
-}
 
 Result<Folders> open_staged_ledger(FileSystem& files, const std::filesystem::path& backup) {
     auto staged = ANEL_TRY(open_folder_to_read(backup));

@@ -25,9 +25,6 @@ inline constexpr const char* staging_folder = ".anel.update";
 /// `.anel/unfinished-text`, and makes the empty folders that a store has dropped from a backup of 1.0.
 [[nodiscard]] Result<void> settle_restored_backup(FileSystem& files, const std::filesystem::path& backup);
 
-/// Removes a file, or a folder with all that is in it, but not durably. It may be missing.
-[[nodiscard]] Result<void> remove_tree(const std::filesystem::path& path);
-
 /// Whether link() has failed because the file system has no hard links, as FAT and some shares.
 [[nodiscard]] bool has_no_links(int error);
 

@@ -11,6 +11,7 @@
 #include "ring/os/errors.hpp"
 #include "ring/os/file_lock.hpp"
 #include "ring/os/privilege.hpp"
+#include "ring/os/remove_tree.hpp"
 #include "ring/services/inspect/backup_commit.hpp"
 #include "ring/services/inspect/backup_steps.hpp"
 #include "ring/services/inspect/ledger_files.hpp"
@@ -66,20 +67,20 @@ Result<void> remove_first_run(FileSystem& files, const fs::path& target) {
     remove_abandoned(files, folders.anel.get(), first_run);
     const auto inner = ANEL_TRY(list_names(folders.anel.get(), ledger_folder));
     if (ANEL_TRY(is_named(folders.anel.get(), first_run))) {
-        ANEL_TRY(remove_tree(target / ledger_folder / "ledger"));
+        ANEL_TRY(remove_tree(target / ledger_folder, "ledger"));
         const auto names = ANEL_TRY(list_names(folders.data.get(), "the backup"));
         for (const auto& name : names) {
-            if (is_text_name(name) || is_hidden_name(name)) ANEL_TRY(remove_tree(target / name));
+            if (is_text_name(name) || is_hidden_name(name)) ANEL_TRY(remove_tree(target, name));
         }
         for (const auto& name : inner) {
-            if (name != first_run) ANEL_TRY(remove_tree(target / ledger_folder / name));
+            if (name != first_run) ANEL_TRY(remove_tree(target / ledger_folder, name));
         }
         ANEL_TRY(fsync_folder(files, folders.data.get(), "the backup"));
         ANEL_TRY(fsync_folder(files, folders.anel.get(), ledger_folder));
     } else if (!inner.empty()) {
         return {};
     }
-    return remove_tree(target / ledger_folder);
+    return remove_tree(target, ledger_folder);
 }
 
 Result<BackupReport> fill_target(FileSystem& files, Original& original, const Folders& target,
