@@ -54,6 +54,7 @@ bool Client::close(std::chrono::milliseconds timeout, OnClose on_close) { return
 const std::string& Client::client_id() const { return shell_->client_id(); }
 Instance Client::instance() const { return shell_->instance(); }
 std::size_t Client::unsettled() const { return shell_->unsettled(); }
+std::size_t Client::max_message_bytes() const { return shell_->session_state().message_bytes; }
 bool Client::ended() const { return shell_->ended(); }
 std::optional<ClientError> Client::last_error() const { return shell_->last_error(); }
 

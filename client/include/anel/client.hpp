@@ -106,6 +106,8 @@ public:
     [[nodiscard]] Instance instance() const;
     /// How many messages have no outcome yet.
     [[nodiscard]] std::size_t unsettled() const;
+    /// The largest message in bytes that the options and the node allow. Until a node has answered, that of the options.
+    [[nodiscard]] std::size_t max_message_bytes() const;
     /// Whether the client has stopped for good, for example because another process has its client id. Every push is
     /// then refused with the reason.
     [[nodiscard]] bool ended() const;

@@ -10,6 +10,7 @@
 
 #include "anel/client.hpp"
 #include "common/descriptor.hpp"
+#include "common/limits.hpp"
 #include "common/lines.hpp"
 #include "common/try.hpp"
 #include "ring/os/clock.hpp"
@@ -73,6 +74,20 @@ public:
         return true;
     }
 
+    /// Waits until a node has said how large a message may be. @return none: it gave up
+    std::optional<std::size_t> message_limit() {
+        last_push_ = steady_clock::now();
+        while (client_.max_message_bytes() == SIZE_MAX) {
+            if (given_up() || client_.ended()) return std::nullopt;
+            sleep_for(10ms);
+        }
+        return client_.max_message_bytes();
+    }
+    /// @param beginning  of a message that has so many bytes
+    void refuse_as_too_large(std::string_view beginning, std::uint64_t bytes, std::size_t limit) {
+        not_taken(beginning, {Code::too_large, fmt::format("the message has {} bytes; the limit is {}", bytes, limit)});
+    }
+
     [[nodiscard]] bool has_ended() const { return signalled() || client_.ended(); }
 
     /// Prints the lines of --sequences that are due.
@@ -132,6 +147,8 @@ Result<bool> push_lines(int file, std::string_view name, char separator, PlainSe
     std::vector<char> chunk(read_bytes_max);
     std::string text;  // read, and not pushed yet
     std::vector<std::string_view> lines;
+    std::optional<std::size_t> limit;  // of the ring; only a long line needs it
+    std::uint64_t dropped = 0;         // bytes of the present line beyond that
     while (sender.wait_for_capacity() && !sender.has_ended()) {
         pollfd readable{file, POLLIN, 0};
         const int ready = ::poll(&readable, 1, sender.poll_ms());
@@ -145,8 +162,22 @@ Result<bool> push_lines(int file, std::string_view name, char separator, PlainSe
         }
         if (got == 0 && text.empty()) return !sender.has_ended();
         // The end of the file also ends its last line.
-        const auto fresh =
+        auto fresh =
             got == 0 ? std::string_view{&separator, 1} : std::string_view{chunk.data(), static_cast<std::size_t>(got)};
+        const auto more = std::min(fresh.find(separator), fresh.size());
+        const auto line_bytes = text.size() + dropped + more;
+        if (!limit && line_bytes > limits::ClientLimits{}.message_bytes && !(limit = sender.message_limit()))
+            return false;
+        if (limit && line_bytes > *limit) {
+            text += fresh.substr(0, more);
+            text.resize(*limit);
+            dropped = line_bytes - *limit;
+            if (more == fresh.size()) continue;
+            sender.refuse_as_too_large(text, line_bytes, *limit);
+            text.clear();
+            dropped = 0;
+            fresh.remove_prefix(more + 1);
+        }
         text += fresh;
         if (fresh.find(separator) == fresh.npos) continue;
         const auto whole_bytes = text.rfind(separator) + 1;
