@@ -17,8 +17,8 @@ add_library(anel_streams STATIC
   export/export_folder.cpp
   read/client_filter.cpp read/cursor_file.cpp read/rows.cpp read/time_text.cpp
   send/decompressor.cpp send/line_reader.cpp send/one_source.cpp
-  send/follow/follower.cpp send/follow/log_files.cpp send/follow/log_folder.cpp send/follow/log_names.cpp
-  send/follow/losses.cpp send/follow/match.cpp send/follow/waiting_files.cpp)
+  send/follow/endings.cpp send/follow/first_scan.cpp send/follow/follower.cpp send/follow/log_files.cpp
+  send/follow/log_folder.cpp send/follow/log_names.cpp send/follow/origin.cpp send/follow/unread_files.cpp)
 target_link_libraries(anel_streams PUBLIC anel_tools PRIVATE ZLIB::ZLIB PkgConfig::zstd)
 
 add_executable(anel

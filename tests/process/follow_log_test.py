@@ -4,12 +4,13 @@ What writers do to their files is in tests/unit/follow. Here are signals, rights
 """
 
 import os
-import pathlib
+import re
 import signal
+import subprocess
 import types
 
 from tests.support.process import is_stopped, main, wait_until
-from tests.support.resuming import Sending
+from tests.support.resuming import Sending, text_of
 
 
 class Follow(Sending):
@@ -78,10 +79,7 @@ class Follow(Sending):
             self.write(1)
         self.sender = self.start_welcomed(before=["prlimit", "--nofile=40:60"])
         self.wait_for_all()
-        held = pathlib.Path("/proc", str(self.sender.pid), "fd")
-        wait_until(lambda: len({path.resolve() for path in held.iterdir() if path.resolve().parent == self.logs}) == 5,
-                   "only four finished files stay open")
-        self.stop()
+        self.assertIn("the idlest are closed", self.stop())
 
     def test_a_sender_is_killed_with_lines_of_several_files_in_flight(self):
         def give():
@@ -110,6 +108,19 @@ class Follow(Sending):
         elif self.sender.returncode != 3 or "have no ack" not in self.said():
             self.assertEqual(self.sender.returncode, 0)
             self.assert_all()
+
+    def test_the_grace_period_outlasts_an_outage_of_the_ring(self):
+        self.sender = self.start_welcomed("--grace-period", "600", "--timeout", "0.1")
+        self.wait_for_all()
+        self.ring.nodes[0].kill()
+        self.write(2)
+        self.sender.terminate()
+        with self.assertRaises(subprocess.TimeoutExpired):
+            self.sender.wait(4.5)  # the default is four seconds
+        self.ring.nodes[0].start()
+        self.assertEqual(self.sender.wait(), 0, self.said())
+        self.assert_all()
+        self.assertIn("allowed: 0.1 to 86400 seconds", self.send("--grace-period", "0", code=2))
 
     def test_a_truncation_without_a_copy_is_reported(self):
         self.follow()
@@ -214,6 +225,37 @@ class Follow(Sending):
         self.write(3)
         self.follow()
         self.stop()
+
+
+class LongLines(Sending):
+    def setUp(self):
+        super().setUp(ANEL_MESSAGE_BYTES="4MiB")
+        self.expected = [b"short", b"x" * 3_000_000, b"last"]
+
+    def test_resume_takes_what_the_ring_allows(self):
+        self.send("--resume", given=text_of(self.expected))
+        self.assert_all()
+
+    def test_a_follower_takes_what_the_ring_allows_and_can_name_the_file(self):
+        self.log.write_bytes(text_of(self.expected))
+        sender = self.start("--follow", "app.log", "-H")
+        self.expected = [b"app.log:" + line for line in self.expected]
+        self.wait_for_all()
+        sender.terminate()
+        self.assertEqual(sender.wait(), 0, self.said())
+
+    def test_a_longer_line_is_refused_and_is_not_kept_in_memory(self):
+        sender = self.start("-")
+        for _ in range(200):
+            sender.stdin.write(b"y" * 1_000_000)
+        sender.stdin.write(b"\n" + text_of(self.expected))
+        self.wait_for_all()
+        with open(f"/proc/{sender.pid}/status", encoding="ascii") as status:
+            peak_kib = int(re.search(r"VmHWM:\s*(\d+)", status.read())[1])
+        self.assertLess(peak_kib, 190_000)
+        sender.stdin.close()
+        self.assertEqual(sender.wait(), 1)
+        self.assertIn("the message has 200000000 bytes; the limit is 4194304", self.said())
 
 
 if __name__ == "__main__":

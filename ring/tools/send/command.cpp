@@ -21,6 +21,8 @@ int run_send(const SendOptions& options) {
         return usage(
             "--follow takes one name or pattern, and no messages: put a pattern in quotes, and repeat --follow for "
             "more");
+    if (!(options.grace_period_s >= 0.1 && options.grace_period_s <= 86400))
+        return usage("--grace-period: allowed: 0.1 to 86400 seconds");
     if (options.dry_run) return print_dry_run(options);
     if (options.id.empty()) return usage("--resume and --follow need an --id, the same in each run");
     const bool is_stream = options.resume && options.file.empty() && options.messages == std::vector<std::string>{"-"};
@@ -50,6 +52,13 @@ void add_resume_options(Command& command, SendOptions& options) {
     command.add("--restart-at", &options.restart_at,
                 "After a refusal: send nothing, but let the next run go on at this line, or after the last acked one",
                 "N|acked");
+    command
+        .add("-H", &options.with_filename, "Begin each message with the path of its file and a colon, as grep -H does")
+        .needs = "--follow";
+    command
+        .add("--grace-period", &options.grace_period_s,
+             "After SIGTERM or Ctrl-C, take up to this long to send the rest of the log (default: 4)", "SECONDS")
+        .needs = "--follow";
     auto& dry_run = command.add("--dry-run", &options.dry_run,
                                 "Only list the files that --follow would read, in their order, and from which line");
     dry_run.needs = "--follow";
@@ -63,6 +72,7 @@ Result<client::Options> client_options(const SendOptions& options) {
     if (options.resume || !options.follow.empty())
         wanted.on_warning = [](const std::string&) {};  // they have their own
     wanted.first_node = options.first_node;
+    wanted.message_bytes = SIZE_MAX;  // only the ring's limit counts
     wanted.stay = options.stay;
     if (!options.key_file.empty()) wanted.key_file = options.key_file;
     wanted.when_full = client::WhenFull::refuse;
@@ -99,9 +109,10 @@ Command send_command() {
         "(they are listed), --follow has reported a possible loss, or the ring has lost messages\n"
         "that it had acked, because a backup or a snapshot was restored.\n\n"
         "Without --resume or --follow, a second run sends its input a second time. With them, a line that is longer\n"
-        "than a message may be (1 MiB, or the limit of the ring) is sent as several.\n\n"
+        "than the ring's limit for a message is sent as several.\n\n"
         "A name such as app.log also stands for app.log.1, app.1.log, app.log-DATE and app-DATE.log, with or without\n"
-        ".gz or .zst, unless they were there before the first run. For other names use a pattern, in quotes.\n\n"
+        ".gz or .zst, unless they were there before the first run. For other names use a pattern, in quotes;\n"
+        "** in it matches folders at any depth.\n\n"
         "Examples:\n  anel send \"hello, ring\"\n"
         "  n=$(anel send --sequences hello)\n"
         "  find . -print0 | anel send -z -\n"

@@ -11,19 +11,14 @@
 #include <cstring>
 
 #include "common/assert.hpp"
-#include "common/limits.hpp"
 #include "ring/core/xxh3.hpp"
 #include "ring/tools/cli/commands.hpp"
 
 namespace anel::command {
 namespace {
 
-/// The longest line that is one message, and its separator.
-constexpr std::size_t batch_bytes_max = limits::ClientLimits{}.message_bytes + 1;
 constexpr std::size_t compared_tail_bytes = 4096;
 constexpr std::size_t tail_bytes_min = 256 * 1024;
-constexpr std::uint64_t earlier_gap_bytes = 64 * 1024;
-constexpr std::size_t earlier_max = 1024;
 
 struct CutText {
     std::vector<std::string_view> messages{};
@@ -68,6 +63,19 @@ std::size_t find_hole(std::string_view text, char separator) {
     return text.npos;
 }
 
+/// The end of the last extent of data before `bytes`. A file system that knows no holes says that all is data.
+std::uint64_t end_of_data(int file, std::uint64_t bytes) {
+    std::uint64_t low = 0;
+    for (auto high = bytes; low < high;) {
+        const auto middle = low + (high - low) / 2;
+        const auto data = ::lseek(file, static_cast<off_t>(middle), SEEK_DATA);
+        if (data < 0 && errno != ENXIO) return bytes;
+        if (data < 0 || static_cast<std::uint64_t>(data) >= high) high = middle;
+        else low = std::max(middle, static_cast<std::uint64_t>(data)) + 1;
+    }
+    return low;
+}
+
 void free_hash(XXH3_state_t* hash) { XXH3_freeState(hash); }
 
 }  // namespace
@@ -76,47 +84,73 @@ void tell_sender(const std::string& text) {
     std::fputs(fmt::format("anel send: {}\n", printable(text)).c_str(), stderr);
 }
 
-LineReader::LineReader(Descriptor file, Wanted wanted)
+LineReader::LineReader(std::shared_ptr<Descriptor> file, Wanted wanted)
     : file_{std::move(file)}, wanted_{std::move(wanted)}, hash_{XXH3_createState(), free_hash} {
     ANEL_ASSERT(hash_ != nullptr);
     XXH3_64bits_reset(hash_.get());
-    is_file_ = status_at(file_.get(), "").value_or(FileStatus{}).is_regular;
-    if (is_file_) origin_ = static_cast<std::uint64_t>(::lseek(file_.get(), 0, SEEK_CUR));
+    is_file_ = status_at(file_->get(), "").value_or(FileStatus{}).is_regular;
+    if (is_file_) origin_ = static_cast<std::uint64_t>(::lseek(file_->get(), 0, SEEK_CUR));
     // Each batch costs a sync. Meanwhile the writer of a pipe can fill the next one.
-    else ::fcntl(file_.get(), F_SETPIPE_SZ, static_cast<int>(batch_bytes_max - 1));
+    else ::fcntl(file_->get(), F_SETPIPE_SZ, static_cast<int>(batch_bytes_max - 1));
 }
 
-Result<LineReader> LineReader::of_log(int file, Wanted wanted) {
-    Descriptor own{::fcntl(file, F_DUPFD_CLOEXEC, 0)};
-    if (!own.valid()) return io_failure("read " + wanted.name, errno);
-    LineReader reader{std::move(own), std::move(wanted)};
+Result<LineReader> LineReader::of_log(std::shared_ptr<Descriptor> file, Wanted wanted) {
+    LineReader reader{std::move(file), std::move(wanted)};
     reader.is_log_ = true;
-    reader.archive_ = ANEL_TRY(Decompressor::open(reader.file_.get(), reader.name()));
+    reader.origin_ = 0;
+    reader.archive_ = ANEL_TRY(Decompressor::open(reader.file_->get(), reader.name()));
     return reader;
 }
 
-Result<std::uint64_t> bytes_before_zeros(int file, std::uint64_t bytes, std::string_view name) {
+Result<bool> trim_zeros(int file, std::uint64_t& bytes, std::string_view name) {
     constexpr std::uint64_t block_bytes_max = 256 * 1024;
+    constexpr int blocks_max = 64;
     std::string block;
-    for (std::uint64_t wanted = 1; bytes > 0; wanted = std::min(wanted * 64, block_bytes_max)) {
+    std::uint64_t wanted = 1;
+    for (int blocks = 0; bytes > 0; ++blocks, wanted = std::min(wanted * 64, block_bytes_max)) {
+        if (blocks == blocks_max) return false;
         block.assign(std::min(wanted, bytes), '\0');
+        ANEL_TRY(read_at(file, std::as_writable_bytes(std::span{block}), bytes - block.size(), name));
         bytes -= block.size();
-        ANEL_TRY(read_at(file, std::as_writable_bytes(std::span{block}), bytes, name));
         // Comparing a block with itself, shifted by one, is far quicker than a search.
-        if (block[0] == '\0' && std::memcmp(block.data(), block.data() + 1, block.size() - 1) == 0) continue;
-        return bytes + block.find_last_not_of('\0') + 1;
+        if (block[0] != '\0' || std::memcmp(block.data(), block.data() + 1, block.size() - 1) != 0) {
+            bytes += block.find_last_not_of('\0') + 1;
+            break;
+        }
+        if (bytes > 0 && ::lseek(file, static_cast<off_t>(bytes - 1), SEEK_DATA) != static_cast<off_t>(bytes - 1))
+            bytes = end_of_data(file, bytes);
     }
-    return 0;
+    return true;
 }
 
 Result<bool> LineReader::fill(std::chrono::milliseconds wait) {
-    if (!buffer_) buffer_ = std::make_unique_for_overwrite<char[]>(compared_tail_bytes + batch_bytes_max);
+    if (const auto bytes = compared_tail_bytes + fill_bytes_; buffer_bytes_ < bytes) {
+        auto larger = std::make_unique_for_overwrite<char[]>(bytes);
+        text_ = {larger.get(), text_.copy(larger.get(), text_.size())};
+        buffer_ = std::move(larger);
+        buffer_bytes_ = bytes;
+    }
     return is_file_ && !archive_ ? fill_from_file() : fill_from_stream(wait);
+}
+
+void LineReader::release_buffer() {
+    if (archive_) return;
+    text_ = {};
+    buffer_.reset();
+    buffer_bytes_ = hidden_bytes_ = 0;
+}
+
+void LineReader::release_tail() {
+    if (tail_.size() > compared_tail_bytes) std::string{last_bytes()}.swap(tail_);
+}
+
+std::string_view LineReader::last_bytes() const {
+    return std::string_view{tail_}.substr(tail_.size() - std::min(tail_.size(), compared_tail_bytes));
 }
 
 Result<bool> LineReader::fill_without_zeros(std::uint64_t text_bytes) {
     text_bytes_ = text_bytes;
-    while (true) {
+    for (const auto until = position_.bytes + 8 * batch_bytes_max;;) {
         text_ = {text_.data(), text_.size() + std::exchange(hidden_bytes_, 0)};
         ANEL_TRY(fill());
         const auto hole = find_hole(text_, wanted_.separator);
@@ -124,14 +158,14 @@ Result<bool> LineReader::fill_without_zeros(std::uint64_t text_bytes) {
         // A program may fill a mapped file while we read it. So zeros count as a hole only if there was text after them
         // before this read began.
         const bool is_hole = archive_ || position_.bytes + hole < text_bytes;
-        if (is_hole && hole == 0) {
+        if (is_hole && hole == 0 && position_.bytes < until) {
             consume(std::min(text_.find_first_not_of('\0'), text_.size()), 0);
             continue;
         }
         hidden_bytes_ = text_.size() - hole;
         text_ = text_.substr(0, hole);
         at_end_ = !is_hole;
-        return is_hole && text_.find(wanted_.separator) == text_.npos;
+        return is_hole && hole > 0 && text_.find(wanted_.separator) == text_.npos;
     }
 }
 
@@ -139,16 +173,15 @@ Result<bool> LineReader::fill_without_zeros(std::uint64_t text_bytes) {
 /// if it has grown beyond the position again.
 Result<bool> LineReader::fill_from_file() {
     text_ = {};
-    const auto known =
-        std::string_view{recent_.tail}.substr(recent_.tail.size() - std::min(recent_.tail.size(), compared_tail_bytes));
-    const auto wanted = known.size() + std::min<std::uint64_t>(batch_bytes_max, limit_ - position_.bytes);
+    const auto known = last_bytes();
+    const auto wanted = known.size() + std::min<std::uint64_t>(fill_bytes_, limit_ - position_.bytes);
     const auto from = static_cast<off_t>(origin_ + position_.bytes - known.size());
-    const auto got = ::pread(file_.get(), buffer_.get(), wanted, from);
+    const auto got = ::pread(file_->get(), buffer_.get(), wanted, from);
     if (got < 0) return io_failure("read " + name(), errno);
     const std::string_view all{buffer_.get(), static_cast<std::size_t>(got)};
     if (!all.starts_with(known)) changed_ = true;
     if (!changed_) text_ = all.substr(known.size());
-    at_end_ = text_.size() < batch_bytes_max;
+    at_end_ = text_.size() < fill_bytes_;
     return false;
 }
 
@@ -157,12 +190,12 @@ Result<bool> LineReader::fill_from_stream(std::chrono::milliseconds wait) {
     if (before > 0) std::memmove(buffer_.get(), text_.data(), before);
     auto filled = before;
     if (archive_) {
-        filled += ANEL_TRY(archive_->read({buffer_.get() + filled, batch_bytes_max - filled}));
-        at_end_ = filled < batch_bytes_max;
+        filled += ANEL_TRY(archive_->read({buffer_.get() + filled, fill_bytes_ - filled}));
+        at_end_ = filled < fill_bytes_;
     }
-    for (pollfd readable{file_.get(), POLLIN, 0}; !archive_ && filled < batch_bytes_max && !at_end_;) {
+    for (pollfd readable{file_->get(), POLLIN, 0}; !archive_ && filled < fill_bytes_ && !at_end_;) {
         if (::poll(&readable, 1, filled == before ? static_cast<int>(wait.count()) : 0) <= 0) break;
-        const auto got = ::read(file_.get(), buffer_.get() + filled, batch_bytes_max - filled);
+        const auto got = ::read(file_->get(), buffer_.get() + filled, fill_bytes_ - filled);
         if (got < 0 && (errno == EINTR || errno == EAGAIN)) break;
         if (got < 0) return io_failure("read " + name(), errno);
         filled += static_cast<std::size_t>(got);
@@ -199,9 +232,9 @@ void LineReader::consume(std::size_t bytes, std::uint64_t lines) {
     hash(left.size());
     position_ = {position_.bytes + bytes, position_.lines + lines, XXH3_64bits_digest(hash_.get())};
     const auto kept = is_log_ ? tail_bytes_min : compared_tail_bytes;
-    if (bytes >= kept) recent_.tail.clear();
-    else if (recent_.tail.size() > 2 * kept) recent_.tail.erase(0, recent_.tail.size() - kept);
-    recent_.tail += text_.substr(0, bytes).substr(bytes - std::min(bytes, kept));
+    if (bytes >= kept) tail_.clear();
+    else if (tail_.size() > 2 * kept) tail_.erase(0, tail_.size() - kept);
+    tail_ += text_.substr(0, bytes).substr(bytes - std::min(bytes, kept));
     text_.remove_prefix(bytes);
 }
 
@@ -213,12 +246,17 @@ std::uint64_t LineReader::hash_with(std::string_view more) const {
     return XXH3_64bits_digest(whole.get());
 }
 
+Result<bool> LineReader::skip_to(std::uint64_t bytes) {
+    while (position_.bytes < bytes) {
+        if (!ANEL_TRY(need(1))) return false;
+        consume(std::min<std::uint64_t>(text_.size(), bytes - position_.bytes), 0);
+    }
+    return true;
+}
+
 /// It takes the number of lines from the prefix, because to count them would take longer than to hash them.
 Result<bool> LineReader::pass(const Prefix& prefix) {
-    while (position_.bytes < prefix.bytes) {
-        if (!ANEL_TRY(need(1))) return false;
-        consume(std::min<std::uint64_t>(text_.size(), prefix.bytes - position_.bytes), 0);
-    }
+    if (!ANEL_TRY(skip_to(prefix.bytes))) return false;
     position_.lines = prefix.lines;
     return position_ == prefix;
 }
@@ -235,8 +273,12 @@ Result<bool> LineReader::pass_begun(const SavedBatch& batch, std::uint64_t messa
 }
 
 Result<bool> LineReader::pass_counted(const FileEntry& file) {
-    if (!ANEL_TRY(pass(file.first_batch)) || !ANEL_TRY(pass(file.counted))) return false;
-    return file.begun_messages == 0 ? Result<bool>{true} : pass_begun(file.begun, file.begun_messages);
+    for (const auto& prefix : {file.first_batch, file.counted}) {
+        if (position_.bytes <= prefix.bytes && !ANEL_TRY(pass(prefix))) return false;
+    }
+    position_.lines = file.counted.lines;
+    return file.begun_messages == 0 ? Result<bool>{position_ == file.counted}
+                                    : pass_begun(file.begun, file.begun_messages);
 }
 
 Result<bool> LineReader::pass_bytes(std::uint64_t bytes) {
@@ -246,19 +288,6 @@ Result<bool> LineReader::pass_bytes(std::uint64_t bytes) {
         consume(next.size(), static_cast<std::uint64_t>(std::ranges::count(next, wanted_.separator)));
     }
     return true;
-}
-
-Result<void> LineReader::pass_common(LineReader& other) {
-    while (true) {
-        ANEL_TRY(need(1));
-        ANEL_TRY(other.need(1));
-        auto same = std::min(text_.size(), other.text_.size());
-        if (text_.substr(0, same) != other.text_.substr(0, same))
-            same = static_cast<std::size_t>(std::ranges::mismatch(text_, other.text_).in1 - text_.begin());
-        if (same == 0) return {};
-        consume(same, 0);
-        other.consume(same, 0);
-    }
 }
 
 Result<bool> LineReader::pass_lines(std::uint64_t lines) {
@@ -274,24 +303,25 @@ Result<ReadLines> LineReader::give(ReadLines lines, std::size_t bytes, std::uint
     if (lines.messages.empty()) return lines;
     if (is_file_ && origin_ + position_.bytes + bytes > synced_) {
         // The zeros at the end of a mapped file are not written yet, so a log counts only as far as it has text.
-        synced_ = archive_ ? UINT64_MAX : is_log_ ? text_bytes_ : ANEL_TRY(status_of(file_.get(), name())).bytes;
+        synced_ = archive_ ? UINT64_MAX : is_log_ ? text_bytes_ : ANEL_TRY(status_of(file_->get(), name())).bytes;
         // Some file systems cannot sync, because they cannot be written.
-        if (::fdatasync(file_.get()) != 0 && errno != EINVAL && errno != EROFS)
+        if (::fdatasync(file_->get()) != 0 && errno != EINVAL && errno != EROFS)
             return io_failure("sync " + name(), errno);
     }
     lines.batch.begin = position_.bytes;
     consume(bytes, whole_lines);
     lines.batch.end = position_;
-    auto& earlier = recent_.earlier;
-    if (position_.bytes >= (earlier.empty() ? 0 : earlier.back().bytes) + earlier_gap_bytes)
-        earlier.push_back(position_);
-    if (earlier.size() > earlier_max) earlier.pop_front();
+    fill_bytes_ = std::max(batch_bytes_max, text_.size() + hidden_bytes_);
     lines.batch.messages = lines.messages.size();
     return lines;
 }
 
 Result<ReadLines> LineReader::take(std::size_t piece_bytes) {
-    auto cut = cut_text(text_, wanted_.separator, piece_bytes, UINT64_MAX);
+    auto cut = cut_text(text_.substr(0, batch_bytes_max), wanted_.separator, piece_bytes, UINT64_MAX);
+    // A line that is longer than a batch gets a batch of its own, and the buffer grows until it holds one message.
+    if (cut.messages.empty()) cut = cut_text(text_, wanted_.separator, piece_bytes, 1);
+    if (cut.messages.empty() && !at_end_ && text_.size() + hidden_bytes_ == fill_bytes_ && fill_bytes_ <= piece_bytes)
+        fill_bytes_ = std::min(2 * fill_bytes_, piece_bytes + 1);
     for (const auto before : cut.long_lines) {
         const auto line = position_.lines + before + 1;
         if (std::exchange(long_line_, line) == line) continue;

@@ -70,7 +70,7 @@ Result<std::unique_ptr<LineSource>> open_one_source(const SendOptions& options, 
     if (!file.valid()) {
         return failure(ErrorCode::bad_configuration, fmt::format("{}: cannot be read: {}", name, std::strerror(errno)));
     }
-    LineReader reader{std::move(file), {name, options.separator(), options.timeout_s}};
+    LineReader reader{std::make_shared<Descriptor>(std::move(file)), {name, options.separator(), options.timeout_s}};
     return std::make_unique<OneSource>(std::move(reader), options, state);
 }
 

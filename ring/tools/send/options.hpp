@@ -24,6 +24,7 @@ struct SendOptions {
     std::string key_file;
     std::size_t first_node = 0;
     double timeout_s = 30;
+    double grace_period_s = 4;
     bool stay = false;
     bool split_at_nul = false;
     bool sequences = false;
@@ -35,6 +36,7 @@ struct SendOptions {
     std::string restart_at;
     bool finished = false;
     bool dry_run = false;
+    bool with_filename = false;
 
     [[nodiscard]] char separator() const { return split_at_nul ? '\0' : '\n'; }
 };

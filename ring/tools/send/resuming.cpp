@@ -30,8 +30,8 @@ constexpr std::chrono::milliseconds ring_wait{100};
 constexpr std::chrono::milliseconds wait_while_idle{250};
 constexpr std::chrono::milliseconds wait_before_acks{50};
 constexpr double warn_after_s = 5;
-/// After a signal, a follower reads on for at most so long, and then every sender waits as long for its acks.
-constexpr double time_after_signal_s = 2;
+/// After a signal, `--resume` waits so long for its acks. A follower keeps as much of its grace period for them.
+constexpr double time_for_acks_s = 2;
 
 /// The state of a first run.
 SendState fresh_state(const SendOptions& options) {
@@ -138,7 +138,8 @@ private:
             const auto count = producer_->resume(wait_before_acks);
             if (count) return *count;
             if (count.error().code != Code::timeout) return explain(count.error(), state_, file_, options_);
-            if (signalled() || gives_up()) return failure(ErrorCode::unreachable, "nothing was sent" + why_stuck());
+            if (must_stop_reading() || gives_up())
+                return failure(ErrorCode::unreachable, "nothing was sent" + why_stuck());
         }
     }
 
@@ -158,7 +159,6 @@ private:
                 continue;
             }
             const auto lines = ANEL_TRY(source_.next(piece_bytes_, saved_batches ? wait_before_acks : wait_while_idle));
-            if (lines.needs_acks) (void)producer_->flush(ring_wait);
             if (!record_acks()) break;
             const auto first = state_.saved_count() + 1;
             if (!lines.messages.empty()) state_.batches.push_back(lines.batch);
@@ -181,12 +181,14 @@ private:
             reads_on_since_ = Clock::now();
             source_.stop();
         }
-        return options_.resume || seconds_since(*reads_on_since_) >= time_after_signal_s;
+        return options_.resume || seconds_since(*reads_on_since_) >=
+                                      std::max(options_.grace_period_s - time_for_acks_s, options_.grace_period_s / 2);
     }
 
     /// Waits for the last acks. An error says why some did not come.
     Result<void> finish() {
-        std::optional<Clock::time_point> signal_seen;
+        auto signal_seen = reads_on_since_;
+        const auto time_after_signal_s = options_.resume ? time_for_acks_s : options_.grace_period_s;
         while (!producer_->flush(ring_wait) && record_acks()) {
             if (signalled() && !signal_seen) signal_seen = Clock::now();
             if (signal_seen ? seconds_since(*signal_seen) >= time_after_signal_s
@@ -248,8 +250,12 @@ private:
     void print_summary() const {
         const auto durable = state_.durable - first_;
         std::uint64_t lines = 0;
+        std::uint64_t newest_ns = 0;
         for (const auto& [key, file] : state_.files.all()) {
-            if (!file.is_copy && !file.is_skipped && state_.durable_lines(key) > 0) lines = state_.durable_lines(key);
+            if (file.is_copy || file.is_skipped || state_.durable_lines(key) == 0 || file.started_ns < newest_ns)
+                continue;
+            lines = state_.durable_lines(key);
+            newest_ns = file.started_ns;
         }
         if (options_.json) {
             Tally::Result result;
@@ -311,7 +317,7 @@ Result<int> list_unsent(const SendOptions& options) {
         state.settle(state.saved_count());
     }
     for (const auto& [key, file] : state.files.all()) {
-        if (printed.contains(key) || file.finished || file.is_copy || file.is_loss_settled) continue;
+        if (printed.contains(key) || file.finished || file.is_copy) continue;
         fmt::print("{}: from line {}, when it comes\n", file.name, file.counted.lines + 1);
     }
     return source->possible_losses() > 0 ? exit_send_unknown : exit_success;

@@ -22,9 +22,8 @@ NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(Fingerprint, marks)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(SavedBatch, file, begin, end, messages, piece_bytes)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(FileStamp, bytes, written_ns)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(FileEntry, first_batch, counted, begun, begun_messages, name, identity, fingerprint,
-                                   created_ns, started_ns, seen_bytes, closed, finished, is_copy, is_archive, is_header,
-                                   is_skipped, is_overwritten, may_precede_lost_files, checks_numbers, is_unreadable,
-                                   is_loss_settled)
+                                   started_ns, seen_bytes, successor, closed, finished, is_copy, is_archive, is_skipped,
+                                   is_overwritten)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(SendState, client_id, source, names, producer, runs, count, durable, batches,
                                    restarts, skip_lines)
 
@@ -51,11 +50,6 @@ nlohmann::json without_defaults(const FileEntry& file) {
 }
 
 }  // namespace
-
-Fingerprint Fingerprint::up_to(std::uint64_t lines) const {
-    const std::size_t count = lines <= 8 ? lines : 4 + static_cast<std::size_t>(std::bit_width(lines));
-    return {{marks.begin(), marks.begin() + static_cast<std::ptrdiff_t>(std::min(count, marks.size()))}};
-}
 
 bool Fingerprint::agrees_with(const Fingerprint& other) const {
     const auto [own, others] = std::ranges::mismatch(marks, other.marks);
@@ -137,6 +131,9 @@ Result<bool> apply_line(std::string_view line, SendState& state) {
         for (const auto& [key, given] : json.at("files").items()) {
             auto fields = default_file();
             fields.merge_patch(given);
+            // Release 1.0 has these exceptions to `finished`.
+            if (given.contains("may_precede_lost_files") || given.contains("is_unreadable")) fields["finished"] = false;
+            if (given.contains("is_loss_settled")) fields["finished"] = true;
             if (given.is_null()) state.files.erase(parse_number(key).value_or(0));
             else state.files.change(parse_number(key).value_or(0)) = fields.get<FileEntry>();
         }

@@ -1,5 +1,5 @@
 // What `anel send --resume` and `--follow` remember: which bytes of their source are which messages of their producer.
-// Decisions 0047 and 0053 have the argument.
+// Decisions 0047, 0053 and 0059 have the argument.
 #pragma once
 
 #include <bit>
@@ -35,8 +35,6 @@ struct Fingerprint {
     [[nodiscard]] static bool has_mark_for(std::uint64_t lines) { return lines <= 8 || std::has_single_bit(lines); }
     /// @param hash  as in Prefix
     void add(std::uint64_t hash) { marks.push_back(static_cast<std::uint32_t>(hash)); }
-    /// That of so many first lines.
-    [[nodiscard]] Fingerprint up_to(std::uint64_t lines) const;
     /// Whether the marks that both have are the same.
     [[nodiscard]] bool agrees_with(const Fingerprint& other) const;
     friend bool operator==(const Fingerprint&, const Fingerprint&) = default;
@@ -59,7 +57,7 @@ struct FileStamp {
     friend bool operator==(const FileStamp&, const FileStamp&) = default;
 };
 
-/// The one source of `--resume`, or one file of a log. When a copy takes over from that file, the entry stays.
+/// The one source of `--resume`, or one file of a log. A copy or an archive has an entry of its own.
 struct FileEntry {
     Prefix first_batch{};              ///< by this, a stream that is another one is refused at once
     Prefix counted{};                  ///< what is in the ledger, without `begun` and the batches of the state
@@ -67,27 +65,23 @@ struct FileEntry {
     std::uint64_t begun_messages = 0;  ///< only so many messages
 
     // The rest is for a log.
-    std::string name{};  ///< when it was last open; escaped as in output.txt
+    std::string name{};  ///< the last path that made it a file of the log; escaped as in output.txt
     FileIdentity identity{};
     Fingerprint fingerprint{};
-    std::uint64_t created_ns = 0;  ///< of the first file that had this text
-    std::uint64_t started_ns = 0;  ///< its last write before we began to read it; 0: we have not
+    std::uint64_t started_ns = 0;  ///< orders the generations of a log. A copy has that of its original; 0: not begun
     std::uint64_t seen_bytes = 0;  ///< it has had so much text
+    std::uint64_t successor = 0;   ///< the key of a file that was made from this one, and has all of its text; 0: none
     FileStamp closed{};            ///< as long as the file has this stamp, it has nothing to send
-    bool finished = false;         ///< it was read to its end, and its writer has gone on to a newer file
-    bool is_copy = false;          ///< all its text is in another file too. If it grows, it is compared again
+    bool finished = false;         ///< it may go without an alarm, or it has gone and was judged
+    bool is_copy = false;          ///< all its text was sent from another file. If it grows, it is compared again
     bool is_archive = false;
-    bool is_header = false;       ///< another file began with all its text, and was sent whole
     bool is_skipped = false;      ///< it was rotated before the first run, so `counted` was never sent
     bool is_overwritten = false;  ///< the file with this identity has other text now
-    bool may_precede_lost_files =
-        false;                     ///< it was the newest file, and was removed while more than one other was made
-    bool checks_numbers = false;   ///< it was the newest file, and no number of those after it may be missing
-    bool is_unreadable = false;    ///< it has text that we were not allowed to read
-    bool is_loss_settled = false;  ///< it is gone, and we have reported a possible loss or found that there is none
 
     /// Whether the ledger has any of its text.
     [[nodiscard]] bool has_position() const { return counted.bytes > 0 || begun_messages > 0; }
+    /// Where `counted` ends, or `begun` begins.
+    [[nodiscard]] std::uint64_t position_bytes() const { return begun_messages > 0 ? begun.begin : counted.bytes; }
     friend bool operator==(const FileEntry&, const FileEntry&) = default;
 };
 

@@ -22,12 +22,10 @@ BOOST_AUTO_TEST_CASE(a_plain_name_stands_for_its_usual_rotations_and_for_no_othe
         BOOST_TEST(!(is_rotation_of(name, "app.log") || looks_related(name, "app.log")), name);
 }
 
-BOOST_AUTO_TEST_CASE(the_pattern_that_is_advised_matches_the_other_files_of_that_writer) {
-    BOOST_TEST(pattern_for("app1.log") == "app*.log");
-    BOOST_TEST(pattern_for("app-1.log.gz") == "app-*.log*");
-    BOOST_TEST(pattern_for("20260131-1200-01-app.log") == "*-app.log");
-    BOOST_TEST(pattern_for("@400000006b338e01167cc46c.s") == "@*.s");
-    BOOST_TEST(pattern_for("app.log.old") == "app.log.old");
+BOOST_AUTO_TEST_CASE(the_pattern_that_is_advised_has_wildcards_only_for_the_digits_of_the_stamp) {
+    BOOST_TEST(pattern_for("5c26-json.log.1", "5c26-json.log") == "5c26-json.log.[0-9]");
+    BOOST_TEST(pattern_for("app.12.log.gz", "app.log") == "app.[0-9][0-9].log.gz");
+    BOOST_TEST(pattern_for("a*[1].log.1", "a*[1].log") == "a[*][[]1].log.[0-9]");
 }
 
 BOOST_AUTO_TEST_CASE(names_give_the_order_of_files_that_were_written_in_one_tick_of_the_clock) {

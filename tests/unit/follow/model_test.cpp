@@ -1,4 +1,4 @@
-// A random writer that renames, copies, truncates, compresses and links, and a sender that is killed and away at random.
+// Random writers that rename, copy, truncate, compress and link, and a sender that is killed and away at random.
 // ANEL_WORLDS says how many worlds there are, and ANEL_SEED with which one they begin.
 #include <functional>
 #include <map>
@@ -16,21 +16,44 @@ namespace {
 
 enum class Rotation { shift, date, new_name, symbolic_link, hard_link, copy_and_truncate };
 
+/// What all writers have written, and what the sender cannot be expected to send.
+struct Record {
+    std::map<std::string, std::pair<int, int>> written;  ///< each line with its file, and its number in that
+    std::set<std::string> destroyed;
+    std::set<std::string> destroyed_without_trace;
+    /// Lines in a removed file that the sender had open, with the run of the sender. A kill may lose them without trace.
+    std::map<std::string, int> only_for_run;
+    int files = 0;
+    bool may_lose = false;
+    bool has_files_alike = false;
+
+    [[nodiscard]] bool has_sent_from(const FollowWorld& world, int file) const {
+        return std::ranges::any_of(
+            world.ledger, [&](const auto& line) { return written.contains(line) && written.at(line).first == file; });
+    }
+};
+
+struct Traits {
+    std::string stem = "app";
+    enum Filling { letters, control_bytes, any_bytes } filling = letters;
+    bool keeps_files_open = false;  ///< also the last one that was rotated, whatever becomes of that
+};
+
 /// Its deeds are made of steps, and the sender may run between any two.
 class Writer {
 public:
-    Writer(FollowWorld& world, Dice& dice) : world_{world}, dice_{dice} {
+    Writer(FollowWorld& world, Dice& dice, Record& record, Traits traits)
+        : world_{world}, dice_{dice}, record_{record}, traits_{std::move(traits)} {
+        record.may_lose |= retained_ != 0 || rotation_ == Rotation::copy_and_truncate;
+        record.has_files_alike |= copies_ || !header_.empty() || rotation_ == Rotation::copy_and_truncate;
         begin_file();
         append(live_, lines(live_));
     }
 
     [[nodiscard]] std::vector<std::string> names() const {
-        if (rotation_ == Rotation::new_name || rotation_ == Rotation::symbolic_link) return {"part-*", "app.log"};
-        return {"app.log"};
-    }
-    [[nodiscard]] bool destroys() const { return retained_ != 0 || rotation_ == Rotation::copy_and_truncate; }
-    [[nodiscard]] bool makes_files_alike() const {
-        return copies_ || !header_.empty() || rotation_ == Rotation::copy_and_truncate;
+        if (rotation_ == Rotation::new_name || rotation_ == Rotation::symbolic_link)
+            return {traits_.stem + "_part-*", log_};
+        return {log_};
     }
     [[nodiscard]] bool is_in_a_deed() const { return !steps_.empty(); }
 
@@ -41,10 +64,6 @@ public:
         next();
     }
 
-    std::map<std::string, std::pair<int, int>> written;  ///< each line with its file, and its number in that
-    std::set<std::string> destroyed;
-    std::set<std::string> destroyed_without_trace;
-
 private:
     struct File {
         std::string name;
@@ -52,12 +71,14 @@ private:
         std::string text{};
         std::string suffix{};  ///< of an archive
         std::vector<std::string> copies{};
+        std::shared_ptr<Descriptor> held{};
+        int removed_in_run = 0;  ///< of the sender, if that had it open
         [[nodiscard]] std::string path() const { return name + suffix; }
     };
 
     void then(const std::string& what, std::function<void()> step) {
         steps_.emplace_back([this, what, deed = std::move(step)] {
-            world_.history += fmt::format("{} ({} lines); ", what, written.size());
+            world_.history += fmt::format("{}: {} ({} lines); ", traits_.stem, what, record_.written.size());
             deed();
         });
     }
@@ -66,9 +87,10 @@ private:
         const auto choice = dice_.roll(12);
         if (choice < 3) rotate();
         else if (choice == 3 && copies_)
-            copy(live_.copies.emplace_back(fmt::format("app.log-{}", 20300000 + ++copies_made_)));
-        else if (choice == 4 && copies_ && live_.name == "app.log") replace();
-        else if (choice == 5 && !old_.empty() && old_.back().suffix.empty() && rotation_ != Rotation::copy_and_truncate)
+            copy(live_.copies.emplace_back(fmt::format("{}-{}", log_, 20300000 + ++copies_made_)));
+        else if (choice == 4 && copies_ && live_.name == log_) replace();
+        else if (choice == 5 && !old_.empty() && (old_.back().suffix.empty() || old_.back().held) &&
+                 rotation_ != Rotation::copy_and_truncate)
             write_late();
         else write();
     }
@@ -77,15 +99,25 @@ private:
     std::string lines(File& file) {
         std::string text;
         for (auto count = 1 + dice_.roll(dice_.once_in(4) ? 40 : 4); count > 0; --count) {
-            const auto line = fmt::format("line {} {}", written.size(), std::string(padding_, 'x'));
-            written[line] = {file.number, static_cast<int>(written.size())};
+            const auto number = static_cast<int>(record_.written.size());
+            const auto line = fmt::format("line {} {}", number, filling());
+            record_.written[line] = {file.number, number};
             text += line + "\n";
         }
         return text;
     }
+    std::string filling() {
+        if (traits_.filling == Traits::letters) return std::string(padding_, 'x');
+        std::string bytes(padding_ + 60, '\x01');
+        if (traits_.filling == Traits::any_bytes)
+            std::ranges::generate(bytes, [&] { return static_cast<char>(dice_.roll(256)); });
+        std::erase(bytes, '\n');
+        return bytes + ".";  // zeros at the end of a line count as a hole
+    }
     void append(File& file, const std::string& text) {
         file.text += text;
-        world_.append(file.name, text);
+        if (file.held) world_.append(*file.held, text);
+        else world_.append(file.name, text);
     }
     void write() {
         const auto text = lines(live_);
@@ -93,56 +125,71 @@ private:
         then(fmt::format("write {} bytes", cut), [=, this] { append(live_, text.substr(0, cut)); });
         if (cut < text.size()) then("write the rest", [=, this] { append(live_, text.substr(cut)); });
     }
-    /// A worker that has not noticed the rotation. If its file is removed, nothing tells of these lines.
+    /// A worker that has not noticed the rotation. If its file is removed while the sender is down, nothing tells of these
+    /// lines.
     void write_late() {
         then("write to the old file", [this] {
-            const auto text = lines(old_.back());
-            append(old_.back(), text);
-            for (std::string_view rest = text; !rest.empty();) destroyed_without_trace.emplace(take_until('\n', rest));
+            auto& file = old_.back();
+            const auto text = lines(file);
+            append(file, text);
+            for (std::string_view rest = text; !rest.empty();) {
+                const std::string line{take_until('\n', rest)};
+                if (!file.suffix.empty()) record_.destroyed.insert(line);
+                if (file.removed_in_run != 0) record_.only_for_run[line] = file.removed_in_run;
+                else record_.destroyed_without_trace.insert(line);
+            }
         });
     }
 
     void write_in_two_steps(const std::string& name, const std::string& bytes) {
         const auto cut = dice_.roll(bytes.size() + 1);
-        then("begin " + name, [=, this] { world_.append(name, bytes.substr(0, cut)); });
-        then("end " + name, [=, this] { world_.append(name, bytes.substr(cut)); });
+        then("begin " + name, [=, this] {
+            world_.append(name, bytes.substr(0, cut));
+            copying_ = world_.hold(name);
+        });
+        then("end " + name, [=, this] {
+            world_.append(name, bytes.substr(cut));
+            copying_.reset();
+        });
     }
     void copy(const std::string& name) { write_in_two_steps(name, live_.text); }
     void replace() {
         then("replace by a longer copy", [this] {
-            live_.text += lines(live_);
+            // If the sender has read nothing of a file that is replaced, it cannot know what that had.
+            const bool is_read = added_.empty() || std::ranges::count(world_.ledger, added_) > 0;
+            record_.may_lose |= !is_read || !record_.has_sent_from(world_, live_.number);
+            const auto text = lines(live_);
+            added_ = text.substr(0, text.find('\n'));
+            live_.text += text;
             world_.append(".new", live_.text);
             world_.rename(".new", live_.name);
+            if (live_.held) live_.held = world_.hold(live_.name);
         });
     }
 
     void begin_file() {
         const bool keeps_name =
             rotation_ == Rotation::shift || rotation_ == Rotation::date || rotation_ == Rotation::copy_and_truncate;
-        ++files_made_;
-        live_ = {keeps_name ? "app.log"
-                            : fmt::format("{}{}", rotation_ == Rotation::hard_link ? "app.log." : "part-",
-                                          20260000 + files_made_),
-                 files_made_};
+        const auto stem = rotation_ == Rotation::hard_link ? log_ + "." : traits_.stem + "_part-";
+        ++record_.files;
+        live_ = {keeps_name ? log_ : fmt::format("{}{}", stem, 20260000 + record_.files), record_.files};
         append(live_, header_);
+        if (traits_.keeps_files_open) live_.held = world_.hold(live_.name);
         if (rotation_ != Rotation::symbolic_link && rotation_ != Rotation::hard_link) return;
-        world_.remove("app.log");
-        if (rotation_ == Rotation::hard_link) create_hard_link(world_.path(live_.name), world_.path("app.log"));
-        else create_symlink(std::filesystem::path{live_.name}, world_.path("app.log"));
+        world_.remove(log_);
+        if (rotation_ == Rotation::hard_link) create_hard_link(world_.path(live_.name), world_.path(log_));
+        else create_symlink(std::filesystem::path{live_.name}.filename(), world_.path(log_));
     }
 
     void rotate() {
-        const auto dated = fmt::format("app.log.{}", 20260000 + live_.number);
+        const auto dated = fmt::format("{}.{}", log_, 20260000 + live_.number);
         if (rotation_ == Rotation::copy_and_truncate) {
             copy(dated);
             const auto copied = live_.text;
             if (dice_.once_in(2)) write();
             then("truncate", [=, this] {
-                const auto is_sent = [&](const auto& line) {
-                    return written.contains(line) && written[line].first == live_.number;
-                };
                 // A truncation shows only in a file that the sender has read from, and that no copy has replaced.
-                destroy(live_.text.substr(copied.size()), !copies_ && std::ranges::any_of(world_.ledger, is_sent));
+                destroy(live_.text.substr(copied.size()), !copies_ && record_.has_sent_from(world_, live_.number));
                 old_.push_back({dated, live_.number, copied, "", live_.copies});
                 world_.truncate(live_.name);
             });
@@ -154,6 +201,7 @@ private:
     }
 
     void leave_file(const std::string& dated) {
+        if (!old_.empty()) old_.back().held.reset();
         old_.push_back(live_);
         const auto move = [&](File& file, const std::string& name) {
             world_.rename(file.path(), name + file.suffix);
@@ -162,7 +210,7 @@ private:
         if (rotation_ == Rotation::date) move(old_.back(), dated);
         if (rotation_ != Rotation::shift) return;
         for (std::size_t index = 0; index < old_.size(); ++index)
-            move(old_[index], fmt::format("app.log.{}", old_.size() - index));
+            move(old_[index], fmt::format("{}.{}", log_, old_.size() - index));
     }
 
     void tidy() {
@@ -180,19 +228,26 @@ private:
         then("remove the plain file", [&] {
             world_.remove(file.name);
             file.suffix = suffix_;
+            if (world_.runs() && !copies_ && record_.has_sent_from(world_, file.number))
+                file.removed_in_run = world_.starts;
+            // It may be open when the sender ends.
+            record_.may_lose |= file.held != nullptr;
         });
     }
 
     void destroy(std::string_view text, bool leaves_trace) {
         while (!text.empty()) {
             const std::string line{take_until('\n', text)};
-            destroyed.insert(line);
-            if (!leaves_trace) destroyed_without_trace.insert(line);
+            record_.destroyed.insert(line);
+            if (!leaves_trace) record_.destroyed_without_trace.insert(line);
         }
     }
 
     FollowWorld& world_;
     Dice& dice_;
+    Record& record_;
+    const Traits traits_;
+    const std::string log_ = traits_.stem + ".log";
     const Rotation rotation_ = static_cast<Rotation>(dice_.roll(6));
     const bool copies_ = dice_.once_in(3);
     const std::string header_ = dice_.once_in(4) ? "time,text\n" : "";
@@ -202,9 +257,67 @@ private:
     const std::size_t padding_ = dice_.once_in(2) ? 0 : 1500;
     File live_;
     std::deque<File> old_;
-    int files_made_ = 0;
+    std::shared_ptr<Descriptor> copying_;
+    std::string added_;  ///< the first new line of the last longer copy
     int copies_made_ = 0;
     std::deque<std::function<void()>> steps_;
+};
+
+/// Jobs with a file for each run, which is never rotated.
+class Jobs {
+public:
+    Jobs(FollowWorld& world, Dice& dice, Record& record) : world_{world}, dice_{dice}, record_{record} {
+        for (auto count = dice.roll(9); count > 0; --count) begin_job();
+    }
+
+    void step() {
+        const auto choice = dice_.roll(3);
+        if (choice == 0) begin_job();
+        else if (choice == 1 && !running_.empty()) end_job();
+        else if (says_the_same_) run_the_same();
+    }
+
+    static constexpr std::string_view same_line = "nothing to do";
+    std::size_t same_lines = 0;
+
+private:
+    static std::string name_of(int job) { return fmt::format("job-{}.log", job); }
+    std::string write(int job) {
+        const auto number = static_cast<int>(record_.written.size());
+        const auto line = fmt::format("line {} of a job", number);
+        record_.written[line] = {job, number};
+        world_.append(name_of(job), line + "\n");
+        return line;
+    }
+    void begin_job() {
+        const auto job = ++record_.files;
+        running_.emplace_back(job, std::vector{write(job)});
+        world_.history += fmt::format("begin {}; ", name_of(record_.files));
+    }
+    /// As with `docker run --rm`.
+    void end_job() {
+        auto [job, lines] = running_.front();
+        running_.pop_front();
+        world_.history += fmt::format("end {}; ", name_of(job));
+        const bool leaves_trace = record_.has_sent_from(world_, job);
+        lines.push_back(write(job));
+        world_.remove(name_of(job));
+        record_.may_lose = true;
+        record_.destroyed.insert(lines.begin(), lines.end());
+        if (!leaves_trace) record_.destroyed_without_trace.insert(lines.begin(), lines.end());
+    }
+    void run_the_same() {
+        const auto name = fmt::format("cron-{}.log", 20260000 + ++record_.files);
+        world_.history += name + "; ";
+        for (int line = 0; line < 12; ++line, ++same_lines) world_.append(name, std::string{same_line} + "\n");
+        record_.has_files_alike = true;
+    }
+
+    FollowWorld& world_;
+    Dice& dice_;
+    Record& record_;
+    const bool says_the_same_ = dice_.once_in(4);
+    std::deque<std::pair<int, std::vector<std::string>>> running_;
 };
 
 void run_sender(FollowWorld& world, Dice& dice) {
@@ -227,15 +340,16 @@ void run_sender(FollowWorld& world, Dice& dice) {
     }
 }
 
-void judge(const FollowWorld& world, const Writer& writer) {
+void judge(const FollowWorld& world, const Record& record) {
     const bool may_repeat = world.times_said("may be repeated") > 0;
-    BOOST_TEST((writer.makes_files_alike() || !may_repeat));
-    BOOST_TEST((writer.destroys() || world.times_said("possible loss") == 0));
+    BOOST_TEST((record.has_files_alike || !may_repeat));
+    BOOST_TEST((record.may_lose || world.times_said("possible loss") == 0));
     std::set<std::string> arrived;
     std::map<int, int> last_of_file;
     for (const auto& message : world.ledger) {
-        const auto line = writer.written.find(message);
-        if (line == writer.written.end()) {
+        if (message == Jobs::same_line) continue;
+        const auto line = record.written.find(message);
+        if (line == record.written.end()) {
             // Only a copy that is sent whole, or whose original is gone, can end inside a line.
             BOOST_REQUIRE_MESSAGE(message == "time,text" || (world.times_said("is cut") > 0 && may_repeat),
                                   "never written: " << message.substr(0, 20));
@@ -245,18 +359,30 @@ void judge(const FollowWorld& world, const Writer& writer) {
             BOOST_FAIL("out of order: " << message.substr(0, 20));
         }
     }
-    for (const auto& [line, position] : writer.written) {
+    for (const auto& [line, position] : record.written) {
         if (arrived.contains(line)) continue;
-        BOOST_REQUIRE_MESSAGE(writer.destroyed.contains(line), "not sent: " << line.substr(0, 20));
-        BOOST_REQUIRE_MESSAGE(writer.destroyed_without_trace.contains(line) || world.times_said("possible loss") > 0,
+        BOOST_REQUIRE_MESSAGE(record.destroyed.contains(line), "not sent: " << line.substr(0, 20));
+        if (record.only_for_run.contains(line) && record.only_for_run.at(line) != world.starts) continue;
+        BOOST_REQUIRE_MESSAGE(record.destroyed_without_trace.contains(line) || world.times_said("possible loss") > 0,
                               "lost in silence: " << line.substr(0, 20));
     }
 }
 
-void run_world(std::uint64_t seed) {
+void end_world(FollowWorld& world, const Record& record, std::uint64_t seed, std::size_t same_lines = 0) {
+    if (!world.runs()) world.start();
+    const auto left = world.stop();
+    BOOST_TEST_CONTEXT("ANEL_SEED=" << seed << " ANEL_WORLDS=1: " << world.history) {
+        BOOST_TEST(left == "");
+        BOOST_TEST(static_cast<std::size_t>(std::ranges::count(world.ledger, Jobs::same_line)) == same_lines);
+        judge(world, record);
+    }
+}
+
+void run_one_log(std::uint64_t seed) {
     Dice dice{seed};
     FollowWorld world;
-    Writer writer{world, dice};
+    Record record;
+    Writer writer{world, dice, record, {}};
     world.start(writer.names());
     world.run({});
     const auto eagerness = 1 + dice.roll(4);
@@ -264,20 +390,54 @@ void run_world(std::uint64_t seed) {
         writer.step();
         for (auto turns = dice.roll(eagerness + 1); turns > 0; --turns) run_sender(world, dice);
     }
-    if (!world.runs()) world.start();
-    const auto left = world.stop();
-    BOOST_TEST_CONTEXT("ANEL_SEED=" << seed << " ANEL_WORLDS=1: " << world.history) {
-        BOOST_TEST(left == "");
-        judge(world, writer);
+    end_world(world, record, seed);
+}
+
+void run_many_logs(std::uint64_t seed) {
+    Dice dice{seed};
+    FollowWorld world;
+    Record record;
+    std::deque<Writer> writers;
+    std::vector<std::string> names{"job-*.log", "cron-*.log"};
+    for (const auto* stem : {"app", "web", "c1/app"}) {
+        const auto filling = static_cast<Traits::Filling>(dice.roll(3));
+        const auto own = writers.emplace_back(world, dice, record, Traits{stem, filling, dice.once_in(2)}).names();
+        names.insert(names.end(), own.begin(), own.end());
+        if (dice.once_in(2)) break;
     }
+    Jobs jobs{world, dice, record};
+    world.start(dice.once_in(2) ? names : std::vector<std::string>{"*", "*/*"});
+    world.run({});
+    const auto eagerness = 1 + dice.roll(4);
+    const auto has_jobs = dice.once_in(3);
+    for (auto steps = 5 + dice.roll(60); steps > 0; --steps) {
+        if (has_jobs && dice.once_in(4)) jobs.step();
+        else writers[dice.roll(writers.size())].step();
+        for (auto turns = dice.roll(eagerness + 1); turns > 0; --turns) run_sender(world, dice);
+    }
+    for (auto& writer : writers) {
+        while (writer.is_in_a_deed()) writer.step();
+    }
+    end_world(world, record, seed, jobs.same_lines);
+}
+
+std::uint64_t worlds() {
+    const char* given = std::getenv("ANEL_WORLDS");
+    return given != nullptr ? std::stoull(given) : 150;
 }
 
 }  // namespace
 
 BOOST_AUTO_TEST_CASE(each_line_arrives_once_and_in_order_or_its_loss_is_reported) {
-    const char* given = std::getenv("ANEL_WORLDS");
-    const auto worlds = given != nullptr ? std::stoull(given) : 200;
-    for (std::uint64_t world = 0; world < worlds; ++world) run_world(seed() + world);
+    for (std::uint64_t world = 0; world < worlds(); ++world) run_one_log(seed() + world);
+}
+
+BOOST_AUTO_TEST_CASE(that_holds_for_many_logs_with_any_bytes_and_writers_that_keep_old_files_open) {
+    for (std::uint64_t world = 0; world < worlds(); ++world) run_many_logs(seed() + world);
+}
+
+BOOST_AUTO_TEST_CASE(worlds_that_once_had_a_false_alarm) {
+    for (const auto known : {20690U, 530479U}) run_one_log(known);
 }
 
 BOOST_AUTO_TEST_SUITE_END()

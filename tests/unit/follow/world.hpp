@@ -53,6 +53,14 @@ public:
         std::ofstream{path(name), std::ios::app | std::ios::binary} << text;
         touch(name);
     }
+    /// Opens a file as a writer does that keeps it open.
+    [[nodiscard]] std::shared_ptr<Descriptor> hold(const std::string& name) const {
+        return std::make_shared<Descriptor>(::open(path(name).c_str(), O_WRONLY | O_APPEND | O_CLOEXEC));
+    }
+    void append(const Descriptor& held, std::string_view text) {
+        BOOST_REQUIRE(::write(held.get(), text.data(), text.size()) == std::ssize(text));
+        touch(fmt::format("/proc/self/fd/{}", held.get()));
+    }
     void write_at(const std::string& name, std::uint64_t offset, std::string_view text) {
         std::ofstream{path(name), std::ios::in | std::ios::binary}.seekp(static_cast<std::streamoff>(offset)) << text;
     }
@@ -76,7 +84,7 @@ private:
         while (tick() <= written_) std::this_thread::sleep_for(std::chrono::microseconds{500});
         create_directories(path(name).parent_path());
         // While it is open, no later file gets its inode.
-        const auto& file = files_.emplace_back(::open(path(name).c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0644));
+        const auto& file = files_.emplace_back(::open(path(name).c_str(), O_RDONLY | O_CREAT | O_CLOEXEC, 0644));
         struct stat status{};
         BOOST_REQUIRE(::fstat(file.get(), &status) == 0);
         written_ = std::chrono::seconds{status.st_mtim.tv_sec} + std::chrono::nanoseconds{status.st_mtim.tv_nsec};
@@ -101,12 +109,15 @@ public:
     std::string history;  ///< for the message of a failure
     std::string journal;  ///< the state file
     std::size_t piece_bytes = 1024 * 1024;
+    std::optional<std::size_t> open_files_max;
+    int starts = 0;
 
     /// Starts a run. @param names  none: those of the last run
     void start(const std::vector<std::string>& names = {}) {
         if (!names.empty()) options.follow.clear();
         for (const auto& name : names) options.follow.push_back(path(name));
         state_ = {};
+        ++starts;
         for (std::string_view rest = journal; !rest.empty();)
             BOOST_REQUIRE(command::apply_line(take_until('\n', rest), state_).value());
         auto opened = open_follower(options, state_,
@@ -116,7 +127,8 @@ public:
                                              history += "<" + line + "> ";
                                          },
                                      .now = [this] { return now_; },
-                                     .wall = [] { return std::chrono::system_clock::time_point{}; }});
+                                     .wall = [] { return std::chrono::system_clock::time_point{}; },
+                                     .open_files_max = open_files_max});
         BOOST_REQUIRE_MESSAGE(opened, why(opened));
         source_ = std::move(*opened);
         state_.settle(ledger.size());
@@ -126,7 +138,7 @@ public:
     }
     [[nodiscard]] bool runs() const { return source_ != nullptr; }
 
-    /// Asks the source for one batch, and pushes it. @return whether it had one, or needs acks
+    /// Asks the source for one batch, and pushes it. @return whether it had one, or has more to do
     bool step() {
         const auto lines = source_->next(piece_bytes, {});
         BOOST_REQUIRE_MESSAGE(lines, why(lines));
@@ -136,7 +148,7 @@ public:
         }
         save();
         in_flight_.insert(in_flight_.end(), lines->messages.begin(), lines->messages.end());
-        return !lines->messages.empty() || lines->needs_acks;
+        return !lines->messages.empty() || lines->has_more;
     }
     /// The ring writes so many of the messages that were pushed.
     void ack(std::size_t most = SIZE_MAX) {

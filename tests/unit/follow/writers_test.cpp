@@ -84,13 +84,14 @@ BOOST_AUTO_TEST_CASE(another_log_beside_it_is_named_once_and_is_not_read) {
     append("app.log", lines(1));
     run();
     end();
-    BOOST_TEST(times_said("add --follow '" + path("app_*.log'").string()) == 1U);
+    BOOST_TEST(times_said("app_8080.log is not read") == 1U);
+    BOOST_TEST(times_said("add --follow") == 0U);
 }
 
 BOOST_AUTO_TEST_CASE(a_writer_that_goes_on_under_a_new_name_is_an_error_until_a_pattern_is_added) {
     begin();
     append("app1.log", lines(3));
-    BOOST_TEST(stop().find("app*.log") != std::string::npos);
+    BOOST_TEST(stop().find("seems to go on in") != std::string::npos);
     start({"app*.log"});
     end();
 }
@@ -102,7 +103,7 @@ BOOST_AUTO_TEST_CASE(a_known_file_is_read_under_any_name_but_unread_ones_after_i
     rename("app.log", "old_1.log");
     append("old_2.log", "unread\n");
     end(1);
-    BOOST_TEST(times_said("old_*.log") == 1U);
+    BOOST_TEST(times_said("old_2.log came after") == 1U);
 }
 
 BOOST_AUTO_TEST_CASE(a_pattern_over_several_logs_loses_no_rotated_file_in_silence) {
@@ -120,7 +121,7 @@ BOOST_AUTO_TEST_CASE(a_pattern_over_several_logs_loses_no_rotated_file_in_silenc
     append("error.log-20260131", read("error.log"));
     truncate("error.log");
     end(1);
-    BOOST_TEST(times_said("error.log-*") == 1U);
+    BOOST_TEST(times_said("error.log-[0-9][0-9]") == 1U);
 }
 
 BOOST_AUTO_TEST_CASE(files_whose_names_come_again_are_read_in_the_order_of_their_writes) {
@@ -209,6 +210,7 @@ BOOST_AUTO_TEST_CASE(a_longer_copy_and_a_new_inode_go_on_after_the_match) {
     for (const int more : {0, 3, 0, 3}) {
         if (more == 0) stop();
         append(".new", read("app.log") + lines(more));
+        if (more == 0) last_write_time(path(".new"), last_write_time(path("app.log")));
         rename(".new", "app.log");
         if (more == 0) start();
         run();
@@ -233,11 +235,10 @@ BOOST_AUTO_TEST_CASE(a_copy_is_not_sent_whenever_it_was_made) {
     append("app.log", lines(3));
     append("app.log.20260131", read("app.log"));
     append("app.log", lines(3));
-    shift();
     compress("app.log.20260130");
     append("app.log", lines(3));
     end();
-    BOOST_TEST(times_said("is a copy of") == 2U);
+    BOOST_TEST(times_said("is taken for a copy of") == 2U);
 }
 
 BOOST_AUTO_TEST_CASE(files_with_the_same_header_arrive_whole_also_if_one_has_nothing_else) {
@@ -277,7 +278,7 @@ BOOST_AUTO_TEST_CASE(many_short_files_with_a_long_banner_arrive_in_their_order) 
         append(fmt::format("job-{}.log", job), text + lines(job == 19 ? 1 : 3));
     }
     start({"job-*.log"});
-    end();
+    end(0, 1);  // the last one is shorter than the others, as a copy may be
 }
 
 BOOST_AUTO_TEST_CASE(the_random_bytes_of_shred_are_not_sent) {
@@ -310,6 +311,37 @@ BOOST_AUTO_TEST_CASE(a_job_that_logs_the_same_line_each_day_loses_none) {
     end(0, 3);
 }
 
+BOOST_AUTO_TEST_CASE(the_next_run_of_a_job_is_no_copy_of_the_archive_of_the_last_one) {
+    append("job.log.gz", gzip_of(expected.emplace_back("done") + "\n"));
+    append("job.log", expected.emplace_back("done") + "\n");
+    start({"job.log*"});
+    run();
+    remove("job.log.gz");
+    compress("job.log");
+    run();
+    append("job.log", expected.emplace_back("done") + "\n");
+    end(0, 2);
+}
+
+BOOST_AUTO_TEST_CASE(a_copy_or_an_archive_may_end_in_the_half_line_that_its_original_waits_with) {
+    begin();
+    const auto writer = hold("app.log");
+    append(*writer, expected.emplace_back("cut by the truncation"));
+    append("app.log-20260130", read("app.log"));
+    run();
+    truncate("app.log");
+    append(*writer, lines(1));
+    append(*writer, "half");
+    run();
+    shift();
+    append("app.log.1.gz", gzip_of(read("app.log.1")));
+    append("app.log", lines(1));
+    run();
+    append(*writer, " and rest\n");
+    expected.emplace_back("half and rest");
+    end(1);
+}
+
 BOOST_AUTO_TEST_CASE(an_edited_file_is_sent_whole_with_a_warning) {
     begin();
     append(".new", "line 10\n");
@@ -328,6 +360,7 @@ BOOST_AUTO_TEST_CASE(after_copytruncate_nothing_is_doubled_if_the_copy_lacks_lin
         append("app.log", lines(more));
         run();
         append(fmt::format("app.log-{}", 20260000 + more), copied);
+        if (more > 2) run({});  // so many lines come only while a large copy is synced
         truncate("app.log");
         append("app.log", lines(50));
         run();
@@ -489,6 +522,127 @@ BOOST_AUTO_TEST_CASE(a_mapped_file_is_followed_through_a_kill_and_a_clean_end_of
 }
 
 BOOST_AUTO_TEST_SUITE_END()
+BOOST_FIXTURE_TEST_SUITE(many_logs, Log)
+
+BOOST_AUTO_TEST_CASE(two_stars_match_any_depth_and_no_link) {
+    for (const auto* name : {"top.log", "a/one.log", "a/b/c/three.log"}) append(name, lines(1));
+    create_directory_symlink(path(""), path("a/loop"));
+    begin({"**/*.log"});
+    append("x/y/late.log", lines(1));
+    end();
+}
+
+BOOST_AUTO_TEST_CASE(a_quiet_log_is_read_to_its_end_or_missed_whatever_the_others_do) {
+    for (int job = 0; job < 9; ++job) append(fmt::format("job-{}.log", job), lines(1));
+    begin({"*.log"}, "job-9.log");
+    append("job-0.log", lines(1));
+    remove("job-0.log");
+    end();
+    append("job-1.log", "unread\n");
+    remove("job-1.log");
+    end(1);
+}
+
+BOOST_AUTO_TEST_CASE(a_file_that_comes_and_goes_between_two_scans_is_reported) {
+    begin({"*.log"});
+    append("job.log", "unseen\n");
+    remove("job.log");
+    end(1);
+}
+
+BOOST_AUTO_TEST_CASE(runs_of_a_job_that_say_the_same_are_all_sent_whatever_their_names) {
+    const auto text = lines(20);
+    const auto one_run = std::exchange(expected, {});
+    start({"**/*.log"});
+    for (const auto* name :
+         {"a/20260130.log", "a/run-20260130.log", "a/run-20260131.log", "b/run.log", "c/run.log", "c/run.log"}) {
+        append(name, text);
+        expected.insert(expected.end(), one_run.begin(), one_run.end());
+        run();
+        remove(name);
+    }
+    end(0, 5);
+}
+
+BOOST_AUTO_TEST_CASE(half_a_line_waits_beside_a_new_log_and_in_a_rotated_file_that_has_a_writer) {
+    begin({"worker-*"}, "worker-1.log");
+    append("worker-1.log", "half");
+    append("worker-2.log", lines(1));
+    run();
+    const auto writer = hold("worker-1.log");
+    rename("worker-1.log", "worker-1.log.1");
+    append("worker-1.log", lines(1));
+    run();
+    append(*writer, " and rest\n");
+    expected.emplace_back("half and rest");
+    end();
+}
+
+BOOST_AUTO_TEST_CASE(a_removed_file_is_read_until_its_writer_closes_it) {
+    begin();
+    auto writer = hold("app.log");
+    shift();
+    compress("app.log.1");
+    append("app.log", lines(1));
+    run();
+    pass_time(1h);
+    run();
+    append(*writer, lines(1));
+    writer.reset();
+    end();
+    start();
+    writer = hold("app.log");
+    remove("app.log");
+    end(1);
+}
+
+BOOST_AUTO_TEST_CASE(if_descriptors_run_out_the_idlest_files_are_closed_and_still_read) {
+    open_files_max = 2;
+    for (int job = 0; job < 5; ++job) append(fmt::format("job-{}.log", job), lines(1));
+    begin({"*.log"}, "job-5.log");
+    append("job-0.log", lines(1));
+    run();
+    append("job-1.log", "unread\n");
+    remove("job-1.log");
+    end(1);
+    BOOST_TEST(times_said("the idlest are closed") == 1U);
+}
+
+BOOST_AUTO_TEST_CASE(neither_a_sparse_file_nor_a_large_archive_stalls_another_log) {
+    start({"*.log*"});
+    for (const auto* name : {"empty.log", "late.log"}) {
+        append(name, "");
+        truncate(name, 1ULL << 40);
+    }
+    append("late.log", "after the hole\n");
+    append("large.log.1.zst", zstd_of(std::string(40'000'000, 'x')));
+    append("small.log", lines(1));
+    for (int turn = 0; turn < 4; ++turn) step();
+    ack();
+    BOOST_TEST(ledger == expected, boost::test_tools::per_element());
+}
+
+BOOST_AUTO_TEST_CASE(large_generations_of_one_log_arrive_oldest_first) {
+    append("old/app.log.3.gz", gzip_of(lines(200'000)));
+    append("old/app.log.2", lines(200'000));
+    append("app.log.1", lines(200'000));
+    append("app.log", lines(1));
+    start({"**/app.log*"});
+    end();
+}
+
+BOOST_AUTO_TEST_CASE(the_path_stands_before_each_piece_of_a_line_and_counts_for_the_limit) {
+    options.with_filename = true;
+    const auto prefix = path("app.log").string() + ":";
+    piece_bytes = 3'000'000 + prefix.size();
+    append("app.log", "short\n" + std::string(3'000'001, 'x') + "\n");
+    expected = {prefix + "short", prefix + std::string(3'000'000, 'x'), prefix + "x"};
+    start({"*.log"});
+    stop();
+    BOOST_TEST((ledger == expected));
+}
+
+BOOST_AUTO_TEST_SUITE_END()
 BOOST_FIXTURE_TEST_SUITE(losses, Log)
 
 BOOST_AUTO_TEST_CASE(a_file_that_went_while_the_sender_was_away_is_reported_once) {
@@ -518,6 +672,8 @@ BOOST_AUTO_TEST_CASE(finished_files_may_be_removed_or_used_again) {
         if (has(name)) truncate(name);
         append(name, lines(2));
         if (day % 2 == 0) start();
+        run();
+        pass_time(24h);
         run();
     }
     end();
@@ -581,6 +737,16 @@ BOOST_AUTO_TEST_CASE(the_archive_of_the_newest_file_is_missed_if_retention_gets_
     remove("app.log.1.gz");
     append("app.log.1.gz", gzip_of(lines(1)));
     end(1);
+    // The same if the original is closed before its archive is compared.
+    append("app.log", lines(1));
+    start();
+    run();
+    rename("app.log", "app.log-20260130");
+    compress("app.log-20260130");
+    run();
+    stop();
+    remove("app.log-20260130.gz");
+    end(2);
 }
 
 BOOST_AUTO_TEST_CASE(lines_that_were_read_and_not_acked_are_reported_if_their_file_is_emptied) {

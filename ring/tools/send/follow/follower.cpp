@@ -5,51 +5,35 @@
 
 #include <algorithm>
 #include <deque>
-#include <map>
 #include <ranges>
+#include <thread>
 
 #include "ring/tools/cli/commands.hpp"
-#include "ring/tools/send/follow/losses.hpp"
-#include "ring/tools/send/follow/waiting_files.hpp"
+#include "ring/tools/send/follow/endings.hpp"
+#include "ring/tools/send/follow/first_scan.hpp"
+#include "ring/tools/send/follow/origin.hpp"
+#include "ring/tools/send/follow/unread_files.hpp"
 
 namespace anel::command {
 namespace {
 
 using namespace std::chrono_literals;
 
-/// So many finished files stay open, for a writer that has not noticed the rotation.
-constexpr std::ptrdiff_t finished_files_max = 4;
-/// At the end, a file that is missing gets only so long to come back. It may be in the middle of a rotation.
-constexpr auto last_grace = 300ms;
+/// A file that waits gets a turn in each pass, and begins one after this time.
+constexpr auto retry_time = 20ms;
+/// All files are polled once a second, or less often if they are many.
+constexpr auto poll_time_per_file = 3ms;
+/// Newer files do not wait while we pass the zeros of a file that has more than this left.
+constexpr std::uint64_t huge_bytes = 4ULL * 1024 * 1024 * 1024;
 
-/// It works in passes. A pass reads each file that is being read to its end, the oldest first, and then compares the
-/// oldest waiting file with what was sent. So no busy file keeps the others waiting.
+/// It works in passes. In each pass, every file that is due gets one turn, which sends one batch or hashes a few
+/// megabytes. So no file stalls the others.
 class LogFollower final : public LineSource {
 public:
     LogFollower(const SendOptions& options, SendState& state, FollowContext context)
         : options_{options}, state_{state}, context_{std::move(context)} {}
 
-    /// The first scan comes before we connect. Otherwise a file that is rotated during a slow connect would be skipped as
-    /// one from before the first run.
-    Result<void> begin() {
-        const auto names = escaped_for_state(fmt::format("{}", fmt::join(options_.follow, " ")));
-        if (state_.names == names) return {};
-        const auto listing = LogFolders{options_.follow, context_.state_file}.list(Role::rotated);
-        if (!state_.names.empty() && is_same_log(listing)) {
-            change_names(listing);
-        } else if (state_.names.empty() || state_.is_unused()) {
-            while (!state_.files.all().empty()) state_.files.erase(state_.files.next_key() - 1);
-            files_.scan_first();
-            ANEL_TRY(skip_lines());
-        } else {
-            return refuse_to_guess(
-                fmt::format("client id '{}' has sent with --follow {}, and none of those files is named now",
-                            state_.client_id, state_.names),
-                "give each log its own --id", "--restart-at 1 sends all of this log");
-        }
-        state_.names = names;
-        return {};
-    }
+    Result<void> begin() { return adopt_names(files_, options_, state_, context_); }
 
     Result<void> catch_up() override {
         scan();
@@ -61,233 +45,266 @@ public:
 
     void keep_up() override {
         // Until the ring has said how many messages it has, files with batches have no known position.
-        if ((has_caught_up_ || state_.batches.empty()) && files_.wait({})) {
-            scan();
-            is_busy_ = true;
-        }
+        if (has_caught_up_ || state_.batches.empty()) take_in_changes({});
     }
 
-    void stop() override {
-        stop_ = Stop::asked;
-        is_busy_ = true;
-    }
+    /// The files are measured once more and read up to there, because they may go away together with their application.
+    void stop() override { stop_ = Stop::asked; }
 
     Result<ReadLines> next(std::size_t piece_bytes, std::chrono::milliseconds wait) override {
-        if (is_in_pass_) keep_up();
-        for (bool has_waited = false; !has_waited || is_busy_;) {
-            if (!is_in_pass_) {
-                has_waited = !is_busy_ || stop_ != Stop::no;
-                begin_pass(is_busy_ ? 0ms : wait);
+        for (bool has_begun = false; !has_begun || !pass_.empty();) {
+            if (pass_.empty()) {
+                if (stop_ == Stop::reading) try_to_end();
+                if (stop_ == Stop::done) break;
+                begin_pass(wait);
+                has_begun = true;
+                continue;
             }
-            if (auto lines = read_on(piece_bytes); !lines.messages.empty()) return lines;
-            const auto step = is_blocked_ ? Step::blocked : waiting_.start_next(piece_bytes, stop_ != Stop::no);
-            const bool is_last = step == Step::nothing && stop_ == Stop::last_pass;
-            if (step == Step::needs_acks || (is_last && !state_.batches.empty())) return ReadLines{.needs_acks = true};
-            end_pass(step);
-            if (stop_ == Stop::done) break;
+            take_in_changes({});
+            auto* file = files_.find(pass_.front());
+            pass_.pop_front();
+            if (file == nullptr) continue;
+            if (auto lines = take_turn(*file, piece_bytes); !lines.messages.empty() || lines.has_more) return lines;
         }
         return ReadLines{};
     }
 
-    /// After stop() the log is read to its end once more, because it may go away together with its application.
     [[nodiscard]] Result<bool> has_ended() const override {
         if (stop_ != Stop::done) return false;
         // Here already, so that no file name can pass for a line of advice.
         if (auto error = files_.any_error()) return failure(ErrorCode::io_failed, printable(error->message()));
-        if (auto error = losses_.unread_successor()) return failure(error->code, printable(error->message()));
+        if (auto error = unread_.unread_successor()) return failure(error->code, printable(error->message()));
         return true;
     }
 
-    [[nodiscard]] std::uint64_t possible_losses() const override { return losses_.count(); }
+    [[nodiscard]] std::uint64_t possible_losses() const override { return files_.losses(); }
 
 private:
-    enum class Stop { no, asked, last_pass, done };
-    using Step = WaitingFiles::Step;
+    enum class Stop { no, asked, reading, done };
 
     [[nodiscard]] const FileEntry& entry(std::uint64_t key) const { return state_.files.at(key); }
-
-    // --- the start ---------------------------------------------------------------------------------
-
-    /// The user may add a pattern, or change one. But an id must not pass to another log by mistake.
-    [[nodiscard]] bool is_same_log(const LogListing& listing) const {
-        const auto is_known = [&](const LogFile& file) {
-            return std::ranges::any_of(state_.files.all(), [&](const auto& one) {
-                return one.second.identity == file.identity || one.second.name == escaped_for_state(file.path.native());
-            });
-        };
-        const auto was_named = [&](const std::string& name) {
-            const auto file = escaped_for_state(std::filesystem::path{name}.filename().native());
-            return (state_.names + " ").find("/" + file + " ") != std::string::npos ||
-                   (" " + state_.names + " ").find(" " + file + " ") != std::string::npos;
-        };
-        return std::ranges::any_of(options_.follow, was_named) || std::ranges::any_of(listing.files, is_known);
-    }
-
-    /// Old files that a new pattern matches are sent after all. Files that are no longer named are neither read nor missed.
-    void change_names(const LogListing& listing) {
-        std::map<std::uint64_t, const LogFile*> by_inode;
-        for (const auto& file : listing.files) by_inode[file.identity.inode] = &file;
-        for (auto next = state_.files.all().begin(); next != state_.files.all().end();) {
-            const auto key = next->first;
-            const auto& known = next++->second;
-            const auto listed = by_inode.find(known.identity.inode);
-            if (listed != by_inode.end() && listed->second->identity == known.identity) {
-                const bool is_unsent = known.is_skipped && known.seen_bytes == 0;
-                if (is_unsent && listed->second->is_named()) state_.files.erase(key);
-            } else if (LogFile there{known.name}; there.stat().value_or(false) && there.identity == known.identity) {
-                state_.files.change(key).identity = {};
-                state_.files.change(key).is_loss_settled = true;
-            }
-        }
-    }
-
-    /// `--restart-at N` counts in the newest file, and leaves the older ones out.
-    Result<void> skip_lines() {
-        if (state_.skip_lines == 0) return {};
-        if (files_.waiting().empty()) {
-            return refuse_to_guess(
-                fmt::format("--restart-at has named a line, but {} is not there", fmt::join(options_.follow, " or ")),
-                "", "--restart-at 1 waits for the file");
-        }
-        for (const auto& file : files_.waiting()) {
-            auto reader = ANEL_TRY(files_.text_of(file));
-            if (&file == &files_.waiting().back()) ANEL_TRY(skip_named_lines(reader, state_, file.key));
-            else ANEL_TRY(reader.pass_bytes(UINT64_MAX));
-            count_up_to(reader.position(), state_.files.change(file.key));
-            state_.files.change(file.key).fingerprint = reader.fingerprint();
-            state_.files.change(file.key).finished = &file != &files_.waiting().back();
-        }
-        return {};
-    }
+    [[nodiscard]] bool is_last() const { return stop_ != Stop::no; }
 
     // --- a pass ------------------------------------------------------------------------------------
 
     void scan() {
-        losses_.before_scan();
-        losses_.after_scan(files_.scan());
+        files_.scan();
+        unread_.check(2 * quiet_time);
+        check_endings();
+    }
+
+    void check_endings() {
+        endings_.check(false);
         files_.report_errors();
-        checks_losses_ = true;
+        poll_at_ =
+            context_.now() + std::max<FollowTime::duration>(quiet_time, poll_time_per_file * files_.all().size());
+    }
+
+    void take_in_changes(std::chrono::milliseconds wait) {
+        if (stop_ == Stop::no) files_.wait(wait);
+        else std::this_thread::sleep_for(std::min(wait, retry_time));
+        if (stop_ == Stop::asked || (stop_ == Stop::no ? files_.is_scan_due() : files_.needs_scan())) {
+            if (stop_ == Stop::asked) stop_ = Stop::reading;
+            scan();
+        } else if (stop_ == Stop::no && context_.now() >= poll_at_) {
+            // Some file systems report no changes, and none reports a write to a mapped file.
+            files_.refresh_all();
+            check_endings();
+        }
     }
 
     void begin_pass(std::chrono::milliseconds wait) {
-        if (files_.wait(wait) || stop_ == Stop::asked) scan();
-        files_.forget_writes();
-        if (stop_ == Stop::asked) stop_ = Stop::last_pass;
-        // Sizes are taken newest first, and files are read oldest first. So lines that were written before a rotation
-        // are sent before those after it.
-        std::vector<std::uint64_t> shortened;
-        for (auto& [key, file] : files_.reading() | std::views::reverse) {
-            if (!attempt(file, files_.refresh(file)).value_or(true)) shortened.push_back(key);
-            else if (file.is_unread || !file.reader->rest().empty()) pass_.push_front(key);
+        const auto now = context_.now();
+        auto until = now + wait;
+        for (const auto& [key, file] : files_.all()) until = std::min(until, std::max(now, file.due_at));
+        take_in_changes(std::chrono::ceil<std::chrono::milliseconds>(until - now));
+        const auto is_due = [soon = context_.now() + retry_time](const FollowedFile& file) {
+            return file.due_at <= soon;
+        };
+        // A new file may show that an older one is rotated, whose half line then comes first.
+        const auto is_due_and_new = [&](const FollowedFile& file) { return is_due(file) && files_.is_new(file); };
+        if (std::ranges::any_of(files_.all() | std::views::values, is_due_and_new)) check_endings();
+        for (const auto& [key, file] : files_.all()) {
+            if (is_due(file)) pass_.push_back(key);
         }
-        const auto file_of = [&](std::uint64_t key) -> const OpenFile& { return files_.reading().at(key); };
-        std::ranges::stable_sort(pass_, is_read_earlier, file_of);
-        // A file that was compressed and removed while we read it is older than any archive that we have begun since.
-        std::ranges::stable_partition(pass_, &OpenFile::is_removed, file_of);
-        is_in_pass_ = true;
-        is_busy_ = is_blocked_ = false;
-        for (const auto key : shortened) overwritten(key);
+        std::ranges::sort(pass_, [&](std::uint64_t one, std::uint64_t other) {
+            return files_.is_read_earlier(files_.all().at(one), files_.all().at(other));
+        });
     }
 
-    void end_pass(Step step) {
-        is_in_pass_ = false;
-        if (step == Step::changed) is_busy_ = true;
-        close_finished();
-        if (step != Step::nothing) return;
-        if (stop_ != Stop::last_pass) {
-            if (std::exchange(checks_losses_, false)) losses_.check(2 * quiet_time);
-        } else if (!losses_.check(last_grace)) {
-            stop_ = Stop::asked;  // so that the next pass scans again
-        } else {
-            losses_.warn_of_related({});
-            for (const auto& [key, file] : files_.reading()) {
-                if (!file.reader->rest().empty()) context_.say(file.name() + ": the last line has no end yet");
-            }
-            stop_ = Stop::done;
+    void try_to_end() {
+        const auto has_work = [&](const FollowedFile& file) {
+            return file.due_at != never && !files_.has_error(file.key) && !is_to_skip(entry(file.key));
+        };
+        const auto is_busy = [&] {
+            return files_.needs_scan() || !state_.batches.empty() ||
+                   std::ranges::any_of(files_.all() | std::views::values, has_work);
+        };
+        if (is_busy()) return;
+        if (!endings_.check(true)) stop_ = Stop::asked;
+        if (stop_ == Stop::asked || is_busy()) return;
+        unread_.check({});
+        for (const auto& [key, file] : files_.all()) {
+            if (!files_.has_error(key) && endings_.has_half_line(file))
+                context_.say(file.name() + ": the last line has no end yet");
         }
+        stop_ = Stop::done;
     }
 
-    /// The rest of this file may be in a copy, which comes before all newer files. So the pass ends.
-    void overwritten(std::uint64_t key) {
-        files_.overwritten(key);
-        pass_.clear();
-        is_busy_ = is_blocked_ = true;
-    }
+    // --- a turn ------------------------------------------------------------------------------------
 
-    /// An error of one file is reported, and stops nothing else.
-    template <class T>
-    Result<T> attempt(const OpenFile& file, Result<T> result) {
-        if (!result) files_.set_error(file.key, result.error());
-        return result;
-    }
-
-    // --- reading -----------------------------------------------------------------------------------
-
-    ReadLines read_on(std::size_t piece_bytes) {
-        while (!pass_.empty()) {
-            const auto key = pass_.front();
-            const auto found = files_.reading().find(key);
-            if (found == files_.reading().end()) {  // a scan has found it shortened
-                pass_.clear();
-                is_busy_ = is_blocked_ = true;
-                break;
-            }
-            auto& file = found->second;
-            auto read = attempt(file, read_batch(file, piece_bytes));
-            if (read) files_.forget_error(key);
-            if (file.reader->changed()) {
-                overwritten(key);
-                break;
-            }
-            const bool has_lines = read && !read->messages.empty();
-            // A writer that is faster than the ring must not keep the pass at its file.
-            const bool is_through = !file.is_archive && file.reader->position().bytes >= file.text_bytes;
-            if (read && (is_through || (!has_lines && file.reader->at_end()))) file.is_unread = false;
-            if (is_blocked_) pass_.clear();
-            else if (!has_lines || is_through) pass_.pop_front();
-            if (!has_lines) continue;
-            read->batch.file = key;
-            auto& changed = state_.files.change(key);
-            changed.fingerprint = file.reader->fingerprint();
-            changed.seen_bytes = std::max(changed.seen_bytes, read->batch.end.bytes);
-            changed.finished = false;
-            return std::move(*read);
+    ReadLines take_turn(FollowedFile& file, std::size_t piece_bytes) {
+        // Only one file at a time has a buffer.
+        if (auto* last = files_.find(std::exchange(last_read_, file.key));
+            last != nullptr && last != &file && last->reader)
+            last->reader->release_buffer();
+        ReadLines lines;
+        file.holds_back = true;
+        const auto turn = work_on(file, piece_bytes, lines);
+        if (!turn) {
+            files_.set_error(file, turn.error());
+            return {};
         }
-        return {};
+        files_.forget_error(file.key);
+        file.due_at = *turn == Turn::done ? never : *turn == Turn::more ? FollowTime{} : context_.now() + retry_time;
+        if (*turn == Turn::done) file.holds_back = false;
+        lines.has_more = *turn == Turn::more;
+        return lines;
     }
 
-    Result<ReadLines> read_batch(OpenFile& file, std::size_t piece_bytes) {
+    Result<Turn> work_on(FollowedFile& file, std::size_t piece_bytes, ReadLines& lines) {
+        if (is_last() && files_.is_new(file)) files_.refresh(file);  // it may be a copy that is being made
+        if (!ANEL_TRY(files_.open(file))) return Turn::wait;
+        ANEL_TRY(files_.measure(file));
+        if (file.zeros_from || files_.needs_scan()) {
+            file.holds_back = !file.zeros_from;
+            return Turn::more;
+        }
+        if (!file.reader) {
+            const auto turn = ANEL_TRY(find_position(file, piece_bytes));
+            if (!file.reader) return turn;
+        }
+        return read(file, piece_bytes, lines);
+    }
+
+    /// Gives the file a reader that stands after all of its text that was sent. That may take several turns.
+    Result<Turn> find_position(FollowedFile& file, std::size_t piece_bytes) {
+        const auto& known = entry(file.key);
+        if (is_to_skip(known)) return skip(file);
+        if (known.closed == file.file.stamp) return Turn::done;
+        if (state_.has_batch_of(file.key)) return Turn::wait;
+        if (!files_.is_new(file)) return seek(file);
+        if (file.text_bytes == 0) return Turn::done;
+        if (is_held_back(file)) return Turn::wait;
+        ANEL_TRY(origins_.refuse_shredded(file));
+        if (!file.search.reader || known.fingerprint.marks.empty()) ANEL_TRY(files_.check_first_lines(file));
+        if (files_.needs_scan()) return Turn::more;
+        if (known.is_copy && !known.is_archive && file.text_bytes == known.counted.bytes) return Turn::done;
+        // Half a line tells us nothing about a file.
+        if (known.fingerprint.marks.empty() && !known.is_archive &&
+            file.text_bytes <= std::min(piece_bytes, first_lines_bytes)) {
+            if (const auto fate = endings_.fate_of_half_line(file, is_last()); fate != Turn::more) return fate;
+        }
+        return origins_.search(file, is_last());
+    }
+
+    /// A new file begins only after the older files of its series. One that is still being written a second after the new
+    /// file began to be is no older generation.
+    bool is_held_back(const FollowedFile& file) {
+        return std::ranges::any_of(files_.all() | std::views::values, [&](const FollowedFile& other) {
+            if (!other.holds_back || &other == &file || other.series != file.series || entry(other.key).is_overwritten)
+                return false;
+            if (files_.is_new(other)) return files_.is_read_earlier(other, file);
+            return other.file.role != Role::live && !is_to_skip(entry(other.key)) &&
+                   other.changed_at <= file.text_since + quiet_time;
+        });
+    }
+
+    /// Checks that a known file still has the text that was sent from it.
+    Result<Turn> seek(FollowedFile& file) {
+        auto& reader = file.search.reader;
+        if (!reader) reader = ANEL_TRY(files_.text_of(file));
+        const auto bytes = entry(file.key).position_bytes();
+        const bool has_all = ANEL_TRY(reader->skip_to(std::min(bytes, reader->position().bytes + turn_bytes)));
+        if (has_all && reader->position().bytes < bytes) return Turn::more;
+        if (has_all && ANEL_TRY(reader->pass_counted(entry(file.key)))) files_.start_reading(file, std::move(*reader));
+        else files_.overwritten(file);
+        return Turn::more;
+    }
+
+    /// Takes what the file had before the first run as its position. One that is empty or damaged gets none.
+    Result<Turn> skip(FollowedFile& file) {
+        auto& reader = file.search.reader;
+        if (!reader)
+            reader = files_.text_of(file)
+                         .map([](LineReader text) { return std::optional{std::move(text)}; })
+                         .value_or(std::nullopt);
+        if (reader) reader->limit_to(std::min(file.text_bytes, entry(file.key).closed.bytes));
+        const auto has_more = reader ? reader->pass_bytes(reader->position().bytes + turn_bytes) : Result<bool>{false};
+        if (has_more == true) return Turn::more;
+        auto& skipped = state_.files.change(file.key);
+        if (reader && has_more && !reader->is_partial_archive()) {
+            skipped.counted = reader->position();
+            skipped.fingerprint = reader->fingerprint();
+        }
+        skipped.is_skipped = skipped.has_position();
+        file.search = {};
+        return skipped.closed == file.file.stamp ? Turn::done : Turn::more;
+    }
+
+    /// Takes the next batch of the file into `lines`.
+    Result<Turn> read(FollowedFile& file, std::size_t piece_bytes, ReadLines& lines) {
         auto& reader = *file.reader;
+        // Half of a message is left for the text, however long the path is.
+        const auto prefix = options_.with_filename ? file.name().substr(0, piece_bytes / 2) + ":" : "";
+        piece_bytes -= prefix.size();
         const bool is_cut_off = ANEL_TRY(reader.fill_without_zeros(file.text_bytes));
-        auto lines = ANEL_TRY(reader.take(piece_bytes));
-        if (!lines.messages.empty() || reader.rest().empty() || !(is_cut_off || files_.has_writer_left(file)))
-            return lines;
-        if (!is_cut_off && !file.is_archive && !files_.is_quiet(file, quiet_time)) {
-            is_blocked_ = true;
-            return lines;
+        if (reader.changed()) {
+            files_.overwritten(file);
+            return Turn::more;
         }
-        context_.say(fmt::format("{}: line {} is cut, because {}. Its parts are sent as messages of their own",
-                                 file.name(), reader.position().lines + 1,
-                                 is_cut_off ? "zeros follow" : "the file ends inside it"));
-        return reader.take_rest(piece_bytes);
+        lines = ANEL_TRY(reader.take(piece_bytes));
+        if (lines.messages.empty() && !is_cut_off && !reader.at_end()) {
+            file.holds_back = file.text_bytes < reader.position().bytes + huge_bytes;
+            return Turn::more;
+        }
+        if (lines.messages.empty()) {
+            if (reader.rest().empty() || (reader.at_end() && reader.is_partial_archive())) return Turn::done;
+            if (const auto fate = is_cut_off ? Turn::more : endings_.fate_of_half_line(file, is_last());
+                fate != Turn::more)
+                return fate;
+            context_.say(fmt::format("{}: line {} is cut, because {}. Its parts are sent as messages of their own",
+                                     file.name(), reader.position().lines + 1,
+                                     is_cut_off ? "zeros follow" : "the file ends inside it"));
+            lines = ANEL_TRY(reader.take_rest(piece_bytes));
+        }
+        record_batch(file, lines.batch);
+        if (!prefix.empty()) add_prefix(prefix, lines.messages);
+        // The writer may be faster than the ring, so what it has added since the file was measured is left for later.
+        const bool is_through =
+            reader.is_archive() ? reader.at_end() && reader.rest().empty() : reader.position().bytes >= file.text_bytes;
+        return is_through ? Turn::done : Turn::more;
     }
 
-    /// Closes the finished files that nobody can write to, which frees their space, and the oldest if there are many.
-    void close_finished() {
-        std::vector<std::uint64_t> finished;
-        std::vector<std::uint64_t> to_close;
-        for (const auto& [key, file] : files_.reading()) {
-            if (file.is_unread || !file.reader->rest().empty() || state_.has_batch_of(key)) continue;
-            if (entry(key).seen_bytes > file.reader->position().bytes) continue;  // a loss, which is yet to be reported
-            const bool was_left = (entry(key).finished && !file.is_removed()) || files_.has_writer_left(file);
-            const bool is_dead = file.is_removed() && files_.is_quiet(file, quiet_time);
-            if (was_left || is_dead) state_.files.set(key, &FileEntry::finished, true);
-            if (was_left) (is_dead || file.is_archive ? to_close : finished).push_back(key);
-        }
-        if (std::ssize(finished) > finished_files_max)
-            to_close.insert(to_close.end(), finished.begin(), finished.end() - finished_files_max);
-        for (const auto key : to_close) {
-            if (!entry(key).may_precede_lost_files) files_.close(key);
+    void record_batch(FollowedFile& file, SavedBatch& batch) {
+        batch.file = file.key;
+        auto& changed = state_.files.change(file.key);
+        if (file.reader->fingerprint().marks.size() > changed.fingerprint.marks.size())
+            changed.fingerprint = file.reader->fingerprint();
+        changed.finished = false;
+        if (batch.end.bytes > changed.seen_bytes) files_.record_size(file.key, batch.end.bytes);
+        if (changed.is_archive || batch.end.bytes <= file.text_bytes) return;
+        file.text_bytes = batch.end.bytes;
+        file.changed_at = context_.now();
+    }
+
+    void add_prefix(const std::string& prefix, std::vector<std::string_view>& messages) {
+        prefixed_.clear();
+        for (const auto message : messages) prefixed_.append(prefix).append(message);
+        std::size_t at = 0;
+        for (auto& message : messages) {
+            message = std::string_view{prefixed_}.substr(at, prefix.size() + message.size());
+            at += message.size();
         }
     }
 
@@ -295,13 +312,13 @@ private:
     SendState& state_;
     FollowContext context_;
     LogFiles files_{options_, state_, context_};
-    Losses losses_{files_, state_, context_};
-    WaitingFiles waiting_{files_, losses_, state_, context_};
-    std::deque<std::uint64_t> pass_;  ///< the keys of the files that this pass has yet to read
-    bool is_in_pass_ = false;
-    bool is_blocked_ = false;  ///< this pass has ended before the newer files
-    bool is_busy_ = true;      ///< the next pass does not wait
-    bool checks_losses_ = true;
+    Origins origins_{files_, options_, state_, context_};
+    Endings endings_{files_, state_, context_};
+    UnreadFiles unread_{files_, state_, context_};
+    std::deque<std::uint64_t> pass_;  ///< the keys of the files that have yet to get their turn
+    std::uint64_t last_read_ = 0;     ///< the key of the file that had the last turn
+    std::string prefixed_;            ///< the messages of the last batch, with `-H`
+    FollowTime poll_at_{};
     bool has_caught_up_ = false;
     Stop stop_ = Stop::no;
 };

@@ -1,17 +1,20 @@
-// The source of `anel send --follow`. Decision 0053 has the design.
+// The source of `anel send --follow`. Its one rule: a guess may delay a line, or repeat it with a warning, but never
+// skips one silently. Decision 0059 has the design.
 //
-//     LogFolders    lists the files that the user has named
-//     LogFiles      keeps an entry of the state for each, and holds those open that may have something to send
-//     match_file    compares a file with what was sent, before it is read from its start
-//     WaitingFiles  says when that is done, and acts on the result
-//     Losses        reports what is gone and was not sent, or may not have been
-//     the source    reads the files in their order
+//     log_folder    lists the files that the user has named
+//     first_scan    prepares the state for a first run, or for other names
+//     log_files     opens them, and notices their changes
+//     follower      WHEN a file is read: each that has changed gets one bounded turn in each pass
+//     origin        FROM WHERE a new file is read
+//     endings       when a file is CLOSED, and when that is a possible loss
+//     unread_files  warns of files that the user may have forgotten to name
 #pragma once
 
 #include <chrono>
 #include <filesystem>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "ring/tools/send/line_source.hpp"
@@ -25,6 +28,7 @@ struct FollowContext {
     std::function<void(const std::string&)> say = tell_sender;
     std::function<FollowTime()> now = std::chrono::steady_clock::now;
     std::function<std::chrono::system_clock::time_point()> wall = std::chrono::system_clock::now;
+    std::optional<std::size_t> open_files_max{};  ///< none: as many as the limit on descriptors allows
 };
 
 /// Options and state must outlive the source. `bad_configuration`: a name is that of a folder or a pipe, the state is

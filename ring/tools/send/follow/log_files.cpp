@@ -5,20 +5,17 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <cerrno>
+#include <array>
 #include <ranges>
-#include <set>
 
 #include "common/descriptor_limit.hpp"
+#include "common/escape.hpp"
+#include "ring/tools/send/follow/log_names.hpp"
 
 namespace anel::command {
 namespace {
 
-/// Some file systems report no changes, and none reports a write to a mapped file.
-constexpr std::chrono::seconds scan_interval{1};
-/// The entries of so many files that are gone stay in the state, because their text may come back.
-constexpr std::size_t gone_files_max = 10'000;
-constexpr std::size_t overwritten_max = 8;
+constexpr std::size_t tails_max = 8;
 
 /// Makes a rotation durable before the new log is synced. Otherwise a power cut leaves f2fs with only one of the two
 /// files (seen with Linux 6.1 and 6.12). An error is no reason to stop sending: many shares cannot sync a folder.
@@ -29,444 +26,378 @@ void sync_folder_of(const std::filesystem::path& log) {
     if (folder.valid()) ::fsync(folder.get());
 }
 
+/// A write to a mapped file changes no stamp.
+bool has_text_after(int file, std::uint64_t bytes) {
+    std::array<char, hole_bytes_min> next{};
+    return ::pread(file, next.data(), next.size(), static_cast<off_t>(bytes)) > 0 && next != decltype(next){};
+}
+
 }  // namespace
 
-bool is_read_earlier(const OpenFile& one, const OpenFile& other) {
-    return one.is_archive != other.is_archive ? one.is_archive : is_older(one.file, other.file);
+std::filesystem::path path_of(const FileEntry& entry) {
+    std::string path;
+    return append_unescaped(path, entry.name) ? path : entry.name;
 }
 
 LogFiles::LogFiles(const SendOptions& options, SendState& state, const FollowContext& context)
     : options_{options}, state_{state}, context_{context}, folders_{options.follow, context.state_file} {
-    // All files that have something to send are opened at once, before another rotation can remove them.
     allow_all_descriptors();
-    open_max_ = static_cast<std::size_t>(::sysconf(_SC_OPEN_MAX)) / 3;
-}
-
-bool LogFiles::wait(std::chrono::milliseconds most) {
-    const auto due = [&] { return needs_scan_ ? FollowTime{} : folders_.names_changed() ? rests_until_ : scan_at_; };
-    const auto now = context_.now();
-    folders_.wait(std::min(most, std::chrono::ceil<std::chrono::milliseconds>(std::max(due(), now) - now)));
-    return context_.now() >= due();
+    const auto limit = static_cast<std::size_t>(::sysconf(_SC_OPEN_MAX));
+    open_max_ = context.open_files_max.value_or(limit - std::min<std::size_t>(limit * 2 / 3, 64));
 }
 
 // --- scanning ------------------------------------------------------------------------------------
 
-void LogFiles::index_listing() {
-    std::map<std::pair<std::uint64_t, std::uint64_t>, std::uint64_t> known;
-    for (const auto& [key, entry] : state_.files.all()) {
-        if (!entry.is_overwritten) known[{entry.identity.inode, entry.identity.created_ns}] = key;
+FollowTime LogFiles::scan_time() const {
+    return needs_scan_ ? FollowTime{} : folders_.names_changed() ? rests_until_ : scan_at_;
+}
+
+void LogFiles::wait(std::chrono::milliseconds most) {
+    const auto now = context_.now();
+    const auto until_scan = std::chrono::ceil<std::chrono::milliseconds>(std::max(scan_time(), now) - now);
+    for (const int watch : folders_.wait(std::min(most, until_scan))) {
+        if (const auto found = watches_.find(watch); found != watches_.end()) refresh(files_.at(found->second));
     }
-    listed_.clear();
-    keys_.clear();
-    for (const auto& file : listing_.files) {
-        const auto found = known.find({file.identity.inode, file.identity.created_ns});
-        if (found != known.end()) listed_[found->second] = keys_.size();
-        keys_.push_back(found != known.end() ? found->second : 0);
+}
+
+void LogFiles::scan() {
+    const auto begun = context_.now();
+    needs_scan_ = false;
+    list();
+    // After the listing, because overlayfs gives an open file another identity when it is first written to.
+    refresh_all();
+    for (auto next = files_.begin(); next != files_.end();) {
+        if (const auto key = next++->first; find(key) == nullptr) forget(key);
     }
+    take_in_listing();
+    for (auto& [key, file] : files_ | std::views::reverse) {
+        const bool may_open = !has_error(key) && (open_count_ < open_max_ || file.due_at != never);
+        if (const auto opened = may_open ? open(file) : false; !opened) set_error(file, opened.error());
+    }
+    if (files_.size() > open_max_ && !std::exchange(has_warned_of_limit_, true)) {
+        context_.say(
+            fmt::format("only {} of {} files can be open, so the idlest are closed. Lines may be missed if such a "
+                        "file is removed; raise the limit on open files (ulimit -n)",
+                        open_max_, files_.size()));
+    }
+    for (const auto& [path, error] : listing_.errors) record_error({0, path}, error);
+    std::erase_if(errors_,
+                  [&](const auto& one) { return one.first.first == 0 && !listing_.errors.contains(one.first.second); });
+    // However large the folders are, scans take at most a fifth of the time. While the kernel reports no change, they
+    // take about half a per cent.
+    const auto now = context_.now();
+    const std::chrono::milliseconds pause{5 * listing_.files.size() + 20 * listing_.folders};
+    rests_until_ = now + 4 * (now - begun);
+    scan_at_ = std::max(rests_until_, now + std::max<FollowTime::duration>(quiet_time, pause));
 }
 
 /// A file that is missing may have got a name that no rule knows. Then all files of the folders are listed.
 void LogFiles::list() {
-    const auto before = std::move(listed_);
-    const bool is_first = scan_at_ == FollowTime{};
-    listing_ = folders_.list(is_first ? Role::other : Role::related);
-    index_listing();
-    if (std::ranges::all_of(before, [&](const auto& one) { return listed_.contains(one.first); })) return;
-    const auto created = listing_.created;
-    listing_ = folders_.list(Role::other);
-    listing_.created += created;
-    index_listing();
-}
-
-void LogFiles::update_open_files() {
-    std::vector<std::uint64_t> shortened;
-    const auto update = [&](OpenFile& open) {
-        const auto* listed = find_listed(open.key);
-        open.file.role = listed ? listed->role : Role::other;
-        if (listed) open.file.path = listed->path;
-        state_.files.set(open.key, &FileEntry::name, escaped_for_state(open.name()));
-        if (open.reader) open.reader->rename(open.name());
-        // Text in a mapped file changes no stamp, so such a file is measured in any case.
-        if (open.text_bytes < open.file.stamp.bytes) open.file.stamp.written_ns = 0;
-        if (!refresh(open).value_or(true)) shortened.push_back(open.key);
+    listing_ = folders_.list(scan_at_ == FollowTime{} ? Role::other : Role::related);
+    std::set<FileId> listed;
+    for (const auto& file : listing_.files) listed.insert(id_of(file.identity));
+    const auto is_missing = [&](const FollowedFile& file) {
+        return file.is_listed && !listed.contains(id_of(file.file.identity));
     };
-    for (auto& [key, open] : reading_) update(open);
-    for (auto& open : waiting_) update(open);
-    for (const auto key : shortened) overwritten(key);
+    if (std::ranges::none_of(files_ | std::views::values, is_missing)) return;
+    const auto missed = std::move(listing_.missed);
+    listing_ = folders_.list(Role::other);
+    listing_.missed.insert(listing_.missed.end(), missed.begin(), missed.end());
 }
 
-/// @return the files that have no entry, in the order of reading
-std::vector<OpenFile> LogFiles::open_changed_files() {
-    std::set<std::uint64_t> open_keys;
-    for (const auto& one : reading_) open_keys.insert(one.first);
-    for (const auto& open : waiting_) open_keys.insert(open.key);
-    std::vector<const LogFile*> changed;
+void LogFiles::take_in_listing() {
+    known_.clear();
+    for (const auto& [key, entry] : state_.files.all()) {
+        if (!entry.is_overwritten) known_[id_of(entry.identity)] = key;
+    }
+    std::set<std::uint64_t> listed;
+    std::vector<const LogFile*> added;
     for (const auto& file : listing_.files) {
-        const auto key = key_of(file);
-        if (key != 0 && !file.is_of_log())
-            state_.files.set(key, &FileEntry::name, escaped_for_state(file.path.native()));
-        if (key == 0 ? file.is_of_log() : !open_keys.contains(key) && state_.files.at(key).closed != file.stamp)
-            changed.push_back(&file);
+        if (const auto found = known_.find(id_of(file.identity)); found != known_.end())
+            take_in(*listed.insert(found->second).first, file);
+        else if (file.is_of_log()) added.push_back(&file);
     }
-    std::ranges::sort(changed, [](const auto* one, const auto* other) { return is_older(*one, *other); });
-    std::vector<OpenFile> found;
-    for (const auto* file : changed) {
-        has_opened_all_ = reading_.size() + waiting_.size() + found.size() < open_max_;
-        if (!has_opened_all_) break;
-        if (file->role >= Role::matched) sync_folder_of(file->path);
-        const auto key = key_of(*file);
-        const auto done = open(*file).and_then([&](std::optional<OpenFile> opened) -> Result<void> {
-            if (!opened) needs_scan_ = true;
-            else if (key == 0 || !ANEL_TRY(reopen(key, *opened))) found.push_back(std::move(*opened));
-            return {};
-        });
-        if (done) {
-            forget_error(key);
-            continue;
-        }
-        // It gets an entry all the same, so that it is missed if it goes before we may read it.
-        const auto failed = key != 0 ? key : state_.files.next_key();
-        if (key == 0)
-            state_.files.change(failed) = {.name = escaped_for_state(file->path.native()),
-                                           .identity = file->identity,
-                                           .created_ns = file->created_ns};
-        state_.files.set(failed, &FileEntry::is_unreadable, file->stamp.bytes > state_.files.at(failed).counted.bytes);
-        set_error(failed, done.error());
+    for (auto& [key, file] : files_) {
+        if (listed.contains(key) || !std::exchange(file.is_listed, false)) continue;
+        file.file.role = Role::other;
+        file.changed_at = context_.now();
     }
-    std::ranges::sort(found, is_read_earlier);
-    return found;
+    // These get an entry, too, so that they are missed unless their archives appear.
+    for (const auto& path : listing_.missed) (void)add_entry({path});
+    std::ranges::sort(added, [](const auto* one, const auto* other) { return is_older(*one, *other); });
+    for (const auto* file : added) take_in(known_[id_of(file->identity)] = add_entry(*file), *file);
 }
 
-std::size_t LogFiles::scan() {
-    const auto begun = context_.now();
-    needs_scan_ = false;
-    has_opened_all_ = true;
-    list();
-    update_open_files();
-    std::size_t added = 0;
-    for (auto& opened : open_changed_files()) {
-        add_entry(opened);
-        ++added;
-        waiting_.push_back(std::move(opened));
+std::uint64_t LogFiles::add_entry(const LogFile& file) {
+    const auto key = state_.files.next_key();
+    state_.files.change(key) = {.name = escaped_for_state(file.path.native()), .identity = file.identity};
+    return key;
+}
+
+void LogFiles::take_in(std::uint64_t key, const LogFile& listed) {
+    const auto& entry = state_.files.at(key);
+    const auto [found, is_added] = files_.try_emplace(key);
+    auto& file = found->second;
+    if (is_added) {
+        file = {.key = key,
+                .file = listed,
+                .series = series_of(path_of(entry), options_.follow),
+                .changed_at = context_.now()};
+        if (entry.closed != listed.stamp || is_to_skip(entry)) file.wake();
     }
-    std::ranges::sort(waiting_, is_read_earlier);
-    index_listing();
-    for (const auto& [path, error] : listing_.errors) set_error({0, path}, error);
-    std::erase_if(errors_, [&](const auto& one) {
-        const auto& [key, path] = one.first;
-        return key == 0 ? !listing_.errors.contains(path) : !listed_.contains(key) && find_open(key) == nullptr;
-    });
-    forget_oldest();
-    // Scans take at most a fifth of the time, however large the folders are.
-    const auto now = context_.now();
-    rests_until_ = now + 4 * (now - begun);
-    scan_at_ = std::max(rests_until_, now + scan_interval);
-    return added;
+    file.is_listed = true;
+    file.file.role = listed.role;
+    file.file.log = listed.log;
+    file.file.link = listed.link;
+    if (!is_added && file.file.path.native() == listed.path.native()) return;
+    file.file.path = listed.path;
+    if (file.reader) file.reader->rename(file.name());
+    if (!listed.is_of_log()) return;
+    state_.files.set(key, &FileEntry::name, escaped_for_state(file.name()));
+    file.series = series_of(listed.path, options_.follow);
 }
 
 void LogFiles::scan_first() {
     auto old = folders_.list(Role::rotated).files;
     std::erase_if(old, [](const LogFile& file) { return file.role != Role::rotated; });
-    std::ranges::sort(old, is_older);
-    if (!old.empty()) {
+    if (!old.empty())
         context_.say(fmt::format("{} files were rotated before this first run, and are not sent", old.size()));
-    }
     for (const auto& file : old) {
-        // Without a hash, such a file is still known by its identity and stamp.
-        state_.files.change(state_.files.next_key()) = {.name = escaped_for_state(file.path.native()),
-                                                        .identity = file.identity,
-                                                        .created_ns = file.created_ns,
-                                                        .closed = file.stamp,
-                                                        .finished = true,
-                                                        .is_skipped = true};
-        (void)skip(file);
+        auto& entry = state_.files.change(add_entry(file));
+        entry.closed = file.stamp;
+        entry.finished = true;
+        entry.is_skipped = file.stamp.bytes > 0;
     }
     scan();
 }
 
-/// Takes the hash of its text, so that it is known again when it has been compressed or copied.
-Result<void> LogFiles::skip(const LogFile& file) {
-    const auto opened = ANEL_TRY(open(file));
-    if (!opened) return {};
-    auto reader = ANEL_TRY(text_of(*opened));
-    ANEL_TRY(reader.pass_bytes(UINT64_MAX));
-    if (reader.is_partial_archive()) return {};
-    auto& entry = state_.files.change(state_.files.next_key() - 1);
-    entry.is_archive = opened->is_archive;
-    entry.counted = reader.position();
-    entry.fingerprint = reader.fingerprint();
-    entry.closed = opened->file.stamp;
-    return {};
-}
+// --- opening and closing -------------------------------------------------------------------------
 
-/// @return none: the name has passed to another file since the listing
-Result<std::optional<OpenFile>> LogFiles::open(const LogFile& file) const {
-    OpenFile opened{.file = file,
-                    .descriptor = ANEL_TRY(open_source_file(file.path, O_RDONLY | O_NONBLOCK, file.link))};
-    if (!opened.descriptor.valid()) return std::nullopt;
-    if (!ANEL_TRY(opened.file.stat(opened.descriptor.get())) || opened.file.identity != file.identity)
-        return std::nullopt;
-    ANEL_TRY(measure(opened));
-    return opened;
-}
-
-Result<void> LogFiles::measure(OpenFile& open) const {
-    const int descriptor = open.descriptor.get();
-    // A format that is not read is an error only when it is the file's turn.
-    if (!open.reader) open.is_archive = Decompressor::open(descriptor, open.name()).value_or(nullptr) != nullptr;
-    const auto bytes = open.file.stamp.bytes;
-    open.text_bytes = open.is_archive ? bytes : ANEL_TRY(bytes_before_zeros(descriptor, bytes, open.name()));
-    // With -z the first of the zeros ends a message, and a few more are empty ones.
-    if (options_.split_at_nul && open.text_bytes < bytes)
-        open.text_bytes =
-            bytes - open.text_bytes < hole_bytes_min ? bytes : open.text_bytes + (open.text_bytes > 0 ? 1 : 0);
-    open.changed_at = context_.now();
-    open.is_unread = true;
-    return {};
-}
-
-/// @return false: the file does not have the text of its entry, and is a new one
-Result<bool> LogFiles::reopen(std::uint64_t key, OpenFile& opened) {
-    const auto& entry = state_.files.at(key);
-    std::optional<LineReader> reader;
-    if (entry.has_position() && !entry.is_copy) {
-        reader = ANEL_TRY(text_of(opened));
-        if (!ANEL_TRY(reader->pass_counted(entry))) {
-            state_.files.change(key).is_overwritten = true;
-            return false;
-        }
+Result<bool> LogFiles::open(FollowedFile& file) {
+    if (file.descriptor) return true;
+    if (!file.is_listed || (open_count_ >= open_max_ && !make_room())) return false;
+    auto opened = ANEL_TRY(open_source_file(file.file.path, O_RDONLY | O_NONBLOCK, file.file.link));
+    auto found = file.file;
+    if (!opened.valid() || !ANEL_TRY(found.stat(opened.get())) || found.identity != file.file.identity) {
+        needs_scan_ = true;  // the name has passed to another file since the listing
+        return false;
     }
-    opened.key = key;
-    opened.file.created_ns = std::max(opened.file.created_ns, entry.created_ns);
-    state_.files.change(key).name = escaped_for_state(opened.name());
-    state_.files.change(key).closed = {};
-    state_.files.change(key).is_unreadable = false;
-    folders_.watch(opened.descriptor.get());
-    record_size(opened);
-    waiting_.push_back(std::move(opened));
-    if (reader) start_reading(key, std::move(*reader));
+    file.descriptor = std::make_shared<Descriptor>(std::move(opened));
+    ++open_count_;
+    watches_[file.watch = folders_.watch(file.descriptor->get())] = file.key;
+    ANEL_TRY(file.file.stat(file.descriptor->get()));
+    ANEL_TRY(take_in_change(file));
     return true;
 }
 
-void LogFiles::add_entry(OpenFile& opened) {
-    // The text of a file that was truncated is newer than its inode.
-    const auto is_same = [&](const auto& one) {
-        return one.second.is_overwritten && one.second.identity == opened.file.identity;
+/// Closes the file whose last write is the oldest. One that is being read stays open, and so does one that could not be
+/// opened again. One that waits for its first turn is closed only if no other can be.
+bool LogFiles::make_room() {
+    FollowedFile* idlest = nullptr;
+    const auto rank = [](const FollowedFile& file) {
+        return std::pair{file.due_at != never, file.file.stamp.written_ns};
     };
-    opened.was_overwritten = std::ranges::any_of(state_.files.all(), is_same);
-    if (opened.was_overwritten) opened.file.created_ns = opened.file.stamp.written_ns;
-    opened.key = state_.files.next_key();
-    state_.files.change(opened.key) = {.name = escaped_for_state(opened.name()),
-                                       .identity = opened.file.identity,
-                                       .created_ns = opened.file.created_ns,
-                                       .seen_bytes = opened.is_archive ? 0 : opened.text_bytes,
-                                       // Until we have read lines in it, we take it for a file that is being shredded.
-                                       .is_loss_settled = opened.was_overwritten && opened.file.role == Role::rotated};
-    // Of a long queue of old files, none is waited for.
-    if (!is_quiet(opened, std::chrono::minutes{1}) || opened.file.role == Role::live)
-        folders_.watch(opened.descriptor.get());
-}
-
-void LogFiles::forget_oldest() {
-    if (state_.files.all().size() <= listed_.size() + gone_files_max || !listing_.errors.empty()) return;
-    auto surplus = state_.files.all().size() - listed_.size() - gone_files_max;
-    for (auto next = state_.files.all().begin(); next != state_.files.all().end() && surplus > 0;) {
-        const auto& [key, entry] = *next++;
-        const bool is_settled = entry.finished || entry.is_copy || entry.is_loss_settled;
-        if (!is_settled || listed_.contains(key) || find_open(key) || state_.has_batch_of(key)) continue;
-        state_.files.erase(std::uint64_t{key});
-        --surplus;
+    for (auto& [key, file] : files_) {
+        const bool is_in_use = file.due_at != never && (file.reader || file.search.reader || file.zeros_from);
+        if (!file.descriptor || !file.is_listed || file.is_removed() || is_in_use) continue;
+        if (idlest == nullptr || rank(file) < rank(*idlest)) idlest = &file;
     }
+    if (idlest != nullptr) close(*idlest);
+    return idlest != nullptr;
 }
 
-// --- from one state to another -------------------------------------------------------------------
-
-Result<bool> LogFiles::refresh(OpenFile& open) {
-    const auto before = open.file.stamp;
-    ANEL_TRY(open.file.stat(open.descriptor.get()));
-    if (open.file.stamp.bytes < open.text_bytes) return false;
-    if (open.file.stamp == before) return true;
-    // A finished file may be used again for more text than it had. That must not count as unsent text of the old one.
-    if (open.reader && !open.is_archive && state_.files.at(open.key).finished) {
-        ANEL_TRY(open.reader->fill_without_zeros(open.text_bytes));
-        if (open.reader->changed()) return false;
-    }
-    const auto text_before = std::pair{open.text_bytes, open.changed_at};
-    ANEL_TRY(measure(open));
-    if (open.text_bytes == text_before.first) open.changed_at = text_before.second;
-    record_size(open);
-    return true;
+void LogFiles::close(FollowedFile& file) {
+    if (!file.descriptor) return;
+    if (file.reader) tails_[file.key] = {file.reader->position(), file.reader->tail()};
+    if (tails_.size() > tails_max) tails_.erase(tails_.begin());
+    folders_.unwatch(file.watch);
+    watches_.erase(file.watch);
+    file.reader.reset();
+    file.search = {};
+    file.descriptor.reset();
+    --open_count_;
 }
 
-void LogFiles::record_size(const OpenFile& open) {
-    const auto& entry = state_.files.at(open.key);
-    // The first bytes of an archive may have been taken for text.
-    if (open.is_archive && entry.fingerprint.marks.empty()) state_.files.set(open.key, &FileEntry::seen_bytes, 0);
-    if (open.is_archive || open.text_bytes <= std::max(entry.seen_bytes, entry.counted.bytes)) return;
-    state_.files.change(open.key).seen_bytes = open.text_bytes;
-    state_.files.change(open.key).finished = false;
+void LogFiles::forget(std::uint64_t key) {
+    close(files_.at(key));
+    files_.erase(key);
+    forget_error(key);
 }
 
-OpenFile LogFiles::take_open(std::uint64_t key) {
-    if (auto node = reading_.extract(key)) return std::move(node.mapped());
-    const auto found = std::ranges::find(waiting_, key, &OpenFile::key);
-    auto open = std::move(*found);
-    waiting_.erase(found);
-    return open;
-}
-
-void LogFiles::overwritten(std::uint64_t key) {
-    const auto open = take_open(key);
-    if (open.reader) overwritten_[key] = open.reader->recent();
-    if (overwritten_.size() > overwritten_max) overwritten_.erase(overwritten_.begin());
-    state_.files.change(key).is_overwritten = true;
-    if (const auto listed = listed_.extract(key)) keys_[listed.mapped()] = 0;
+void LogFiles::overwritten(FollowedFile& file) {
+    state_.files.change(file.key).is_overwritten = true;
     needs_scan_ = true;
 }
 
-void LogFiles::start_reading(std::uint64_t key, LineReader reader) {
-    auto open = take_open(key);
-    auto& entry = state_.files.change(key);
+void LogFiles::start_reading(FollowedFile& file, LineReader reader) {
+    if (file.file.is_named()) sync_folder_of(file.file.path);
+    auto& entry = state_.files.change(file.key);
     count_up_to(reader.position(), entry);
-    entry.fingerprint = reader.fingerprint();
-    if (entry.started_ns == 0) entry.started_ns = open.file.stamp.written_ns;
-    record_size(open);
-    entry.is_archive = open.is_archive;
-    entry.is_copy = entry.is_loss_settled = false;
-    // The newest file is never finished, so that it is missed if retention gets ahead of us.
-    const auto& all = state_.files.all();
-    const auto is_later = [&](const auto& one) { return !one.second.is_copy && one.second.identity != entry.identity; };
-    if (open.file.role == Role::live || std::none_of(all.upper_bound(key), all.end(), is_later)) entry.finished = false;
+    entry.is_copy = false;
     reader.limit_to(UINT64_MAX);
-    open.reader = std::move(reader);
-    open.is_unread = true;
-    folders_.watch(open.descriptor.get());
-    reading_.emplace(key, std::move(open));
+    reader.rename(file.name());
+    file.reader = std::move(reader);
+    file.search = {};
 }
 
-void LogFiles::take_over(std::uint64_t key, std::uint64_t twin, LineReader reader) {
-    // The two files swap their entries. The twin's file has no use for its new one if it is gone.
-    const bool is_there = find_open(twin) != nullptr || find_present(twin) != nullptr;
-    auto copy = state_.files.at(twin);
-    copy.is_copy = true;
-    auto& entry = state_.files.change(twin);
-    entry.name = state_.files.at(key).name;
-    entry.identity = state_.files.at(key).identity;
-    entry.closed = {};
-    entry.is_overwritten = entry.may_precede_lost_files = false;
-    std::optional<OpenFile> former;
-    if (find_open(twin)) former = take_open(twin);
-    std::ranges::find(waiting_, key, &OpenFile::key)->key = twin;
-    start_reading(twin, std::move(reader));
-    if (is_there) state_.files.change(key) = std::move(copy);
-    else state_.files.erase(key);
-    if (former) {
-        former->key = key;
-        // Whatever it has beyond the position makes it the longer one again.
-        former->compared.reset();
-        if (former->reader && former->known_text_bytes() == state_.files.at(key).counted.bytes)
-            former->compared = {OpenFile::Compared::copy, former->file.stamp, former->text_bytes, context_.now()};
-        former->reader.reset();
-        waiting_.insert(waiting_.begin(), std::move(*former));
+// --- changes -------------------------------------------------------------------------------------
+
+/// The newest first, while they are read oldest first. So lines from before a rotation are sent before those after it.
+void LogFiles::refresh_all() {
+    for (auto& [key, file] : files_ | std::views::reverse) refresh(file);
+}
+
+void LogFiles::refresh(FollowedFile& file) {
+    const auto stamp = file.file.stamp;
+    if (!file.descriptor) {
+        LogFile found{file.file.path};
+        if (!found.stat().value_or(false) || found.identity != file.file.identity || found.stamp == stamp) return;
+        file.file.stamp = found.stamp;
+        return file.wake();
     }
-    index_listing();
-    overwritten_.erase(twin);
+    const auto refreshed = file.file.stat(file.descriptor->get()).and_then([&](bool) -> Result<void> {
+        state_.files.set(file.key, &FileEntry::identity, file.file.identity);
+        const bool may_be_mapped = file.text_bytes < stamp.bytes && !file.zeros_from;
+        if (file.file.stamp == stamp && !(may_be_mapped && has_text_after(file.descriptor->get(), file.text_bytes)))
+            return {};
+        return take_in_change(file);
+    });
+    if (!refreshed) set_error(file, refreshed.error());
 }
 
-void LogFiles::close(std::uint64_t key) {
-    const auto open = take_open(key);
-    folders_.unwatch(open.descriptor.get());
-    state_.files.change(key).closed = open.file.stamp;
-    if (!has_opened_all_ && reading_.size() + waiting_.size() <= open_max_ / 2) needs_scan_ = true;
-    // It is compared with the listing until the next scan.
-    if (const auto listed = listed_.find(key); listed != listed_.end())
-        listing_.files[listed->second].stamp = open.file.stamp;
+Result<void> LogFiles::take_in_change(FollowedFile& file) {
+    const auto& entry = state_.files.at(file.key);
+    const bool has_changed = file.file.stamp != entry.closed;
+    if (has_changed) file.wake();
+    if (!file.reader) {
+        // A format that is not read is an error only when it is the file's turn.
+        const bool is_archive = Decompressor::open(file.descriptor->get(), file.name()).value_or(nullptr) != nullptr;
+        if (is_archive != entry.is_archive && !entry.has_position()) {
+            state_.files.change(file.key).is_archive = is_archive;
+            state_.files.change(file.key).seen_bytes = 0;  // its first bytes were taken for text
+            file.search = {};
+        }
+    }
+    // A finished file may be used again for more text than it had. That must not count as unsent text of the old one.
+    if (entry.finished && has_changed) ANEL_TRY(check_first_lines(file));
+    file.zeros_from = file.file.stamp.bytes;
+    return measure(file);
+}
+
+Result<void> LogFiles::measure(FollowedFile& file) {
+    const auto& entry = state_.files.at(file.key);
+    if (entry.is_overwritten) file.zeros_from.reset();
+    if (!file.zeros_from) return {};
+    if (!entry.is_archive && !ANEL_TRY(trim_zeros(file.descriptor->get(), *file.zeros_from, file.name()))) return {};
+    auto bytes = *std::exchange(file.zeros_from, std::nullopt);
+    // With -z the first of the zeros ends a message, and a few more are empty ones.
+    if (const auto size = file.file.stamp.bytes; options_.split_at_nul && bytes < size)
+        bytes = size - bytes < hole_bytes_min ? size : bytes + (bytes > 0 ? 1 : 0);
+    // A power cut may take text that was not sent, and leave the rest as it was.
+    const bool has_lost_text = !entry.is_archive && bytes < entry.seen_bytes;
+    if (bytes < file.text_bytes || (has_lost_text && (bytes < entry.counted.bytes || entry.counted.bytes == 0))) {
+        overwritten(file);
+        return {};
+    }
+    if (has_lost_text) report_loss(fmt::format("{} has {} bytes, and it had {}", file.name(), bytes, entry.seen_bytes));
+    if (bytes > file.text_bytes) file.changed_at = context_.now();
+    if (std::exchange(file.text_bytes, bytes) == 0) file.text_since = file.changed_at;
+    if (!entry.is_archive && file.file.stamp != entry.closed) record_size(file.key, bytes);
+    return {};
+}
+
+void LogFiles::record_size(std::uint64_t key, std::uint64_t bytes) {
+    if (bytes == state_.files.at(key).seen_bytes) return;
+    auto& entry = state_.files.change(key);
+    entry.seen_bytes = bytes;
+    if (bytes <= entry.counted.bytes) return;
+    entry.finished = false;
+    entry.successor = 0;
+}
+
+Result<void> LogFiles::check_first_lines(FollowedFile& file) {
+    auto reader = ANEL_TRY(text_of(file));
+    reader.limit_to(is_new(file) ? std::min(file.text_bytes, first_lines_bytes) : first_lines_bytes);
+    ANEL_TRY(reader.skip_to(first_lines_bytes));
+    const auto& known = state_.files.at(file.key).fingerprint;
+    if (!reader.fingerprint().agrees_with(known)) overwritten(file);
+    else if (is_new(file) && reader.fingerprint().marks.size() > known.marks.size())
+        state_.files.change(file.key).fingerprint = reader.fingerprint();
+    return {};
 }
 
 // --- questions -----------------------------------------------------------------------------------
 
-const OpenFile* LogFiles::find_open(std::uint64_t key) const {
-    if (const auto found = reading_.find(key); found != reading_.end()) return &found->second;
-    const auto found = std::ranges::find(waiting_, key, &OpenFile::key);
-    return found == waiting_.end() ? nullptr : &*found;
+FollowedFile* LogFiles::find(std::uint64_t key) {
+    const auto found = files_.find(key);
+    return found == files_.end() || state_.files.at(key).is_overwritten ? nullptr : &found->second;
 }
 
-const LogFile* LogFiles::find_listed(std::uint64_t key) const {
-    const auto found = listed_.find(key);
-    return found == listed_.end() ? nullptr : &listing_.files[found->second];
+bool LogFiles::is_present(std::uint64_t key) {
+    const auto* file = find(key);
+    return file != nullptr && (file->descriptor ? !file->is_removed() : file->is_listed);
 }
 
-const LogFile* LogFiles::find_present(std::uint64_t key) const {
-    const auto* open = find_open(key);
-    if (open == nullptr) return find_listed(key);
-    return open->is_removed() ? nullptr : &open->file;
+bool LogFiles::is_new(const FollowedFile& file) const {
+    const auto& entry = state_.files.at(file.key);
+    if (file.reader || entry.is_skipped) return false;
+    return entry.is_copy || (!entry.has_position() && !state_.has_batch_of(file.key));
 }
 
-std::uint64_t LogFiles::key_of(const LogFile& file) const {
-    return keys_[static_cast<std::size_t>(&file - listing_.files.data())];
-}
-
-Result<LineReader> LogFiles::text_of(const OpenFile& open) const {
-    auto reader = ANEL_TRY(LineReader::of_log(open.descriptor.get(), {open.name(), options_.separator()}));
-    reader.limit_to(open.text_bytes);
-    return reader;
-}
-
-Result<std::optional<LineReader>> LogFiles::text_of(std::uint64_t key) const {
-    if (const auto* found = find_open(key)) {
-        auto reader = ANEL_TRY(text_of(*found));
-        // It may have grown since it was last measured. Zeros at its end are text that differs, like any other.
-        if (found->text_bytes == found->file.stamp.bytes) reader.limit_to(UINT64_MAX);
-        return reader;
-    }
-    const auto* listed = find_listed(key);
-    if (listed == nullptr) return std::nullopt;
-    const auto opened = ANEL_TRY(open(*listed));
-    if (!opened || opened->file.stamp != state_.files.at(key).closed)
-        return failure(ErrorCode::io_failed, listed->path.string() + " has changed");
-    return ANEL_TRY(text_of(*opened));
-}
-
-const RecentText& LogFiles::recent_text_of(std::uint64_t key) const {
-    static const RecentText none;
-    if (const auto found = reading_.find(key); found != reading_.end()) return found->second.reader->recent();
-    const auto found = overwritten_.find(key);
-    return found == overwritten_.end() ? none : found->second;
-}
-
-bool LogFiles::has_writer_left(const OpenFile& open) const {
-    const auto& all = state_.files.all();
-    const bool is_closed_for_good = open.is_archive || open.is_removed();
-    return open.file.role != Role::live && std::any_of(all.upper_bound(open.key), all.end(), [&](const auto& one) {
-               const auto& later = one.second;
-               return !later.is_copy && later.started_ns != 0 &&
-                      (is_closed_for_good || later.started_ns >= open.file.stamp.written_ns);
-           });
+bool LogFiles::is_read_earlier(const FollowedFile& one, const FollowedFile& other) const {
+    const auto rank = [&](const FollowedFile& file) {
+        return std::tuple{is_new(file), is_new(file) || !file.is_removed(), !state_.files.at(file.key).is_archive};
+    };
+    return rank(one) != rank(other) ? rank(one) < rank(other) : is_older(one.file, other.file);
 }
 
 /// By our own clock, or by the time of the file, which another machine may have set.
-bool LogFiles::is_quiet(const OpenFile& open, std::chrono::milliseconds time) const {
-    const std::chrono::nanoseconds written{open.file.stamp.written_ns};
-    const bool may_be_mapped = open.text_bytes < open.file.stamp.bytes;
-    return context_.now() - open.changed_at >= time ||
+bool LogFiles::is_quiet(const FollowedFile& file, std::chrono::milliseconds time) const {
+    const std::chrono::nanoseconds written{file.file.stamp.written_ns};
+    const bool may_be_mapped = file.text_bytes < file.file.stamp.bytes;
+    return context_.now() - file.changed_at >= time ||
            (!may_be_mapped && context_.wall().time_since_epoch() - written >= time);
+}
+
+Result<LineReader> LogFiles::text_of(const FollowedFile& file) const {
+    return LineReader::of_log(file.descriptor, {file.name(), options_.separator()});
+}
+
+Tail LogFiles::tail_of(std::uint64_t key) {
+    if (const auto* file = find(key); file != nullptr && file->reader)
+        return {file->reader->position(), file->reader->tail()};
+    const auto found = tails_.find(key);
+    return found == tails_.end() ? Tail{} : found->second;
 }
 
 // --- errors --------------------------------------------------------------------------------------
 
-void LogFiles::set_error(const ErrorSource& source, Error error) {
+void LogFiles::record_error(const ErrorSource& source, Error error) {
     errors_.try_emplace(source, LastingError{{}, context_.now()}).first->second.error = std::move(error);
+}
+
+void LogFiles::set_error(FollowedFile& file, Error error) {
+    record_error({file.key, ""}, std::move(error));
+    file.search = {};
+    file.holds_back = false;
+    // The next attempt may read all of it again.
+    file.due_at = context_.now() + quiet_time * (1 + file.text_bytes / (1024 * 1024));
 }
 
 void LogFiles::report_errors() {
     for (auto& [source, one] : errors_) {
-        if (context_.now() - one.since >= scan_interval && !std::exchange(one.is_reported, true))
+        if (context_.now() - one.since >= quiet_time && !std::exchange(one.is_reported, true))
             context_.say(one.error.message() + "; trying again");
     }
 }
 
 std::optional<Error> LogFiles::any_error() const {
     return errors_.empty() ? std::nullopt : std::optional{errors_.begin()->second.error};
+}
+
+void LogFiles::report_loss(const std::string& why) {
+    context_.say("possible loss: " + why);
+    ++losses_;
 }
 
 }  // namespace anel::command

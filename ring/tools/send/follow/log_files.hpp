@@ -1,9 +1,10 @@
-// The files of a log: an entry of the state for each, and a descriptor for those that may have something to send.
+// The files of the followed logs: each has an entry in the state, and stays open until it is gone.
 #pragma once
 
-#include <algorithm>
 #include <map>
+#include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -12,112 +13,133 @@
 
 namespace anel::command {
 
-/// After this long without a write, we take a partial line or a copy as final.
+/// After this long without a write, we take a copy or a rotation as complete.
 inline constexpr std::chrono::seconds quiet_time{1};
+/// After this long without a write, we take a file as abandoned if we cannot know better.
+inline constexpr std::chrono::minutes idle_time{5};
+/// So much of a file is hashed before the next file has its turn.
+inline constexpr std::uint64_t turn_bytes = 8 * 1024 * 1024;
+/// The fingerprint of a file is taken from so many bytes, until it is read.
+inline constexpr std::size_t first_lines_bytes = 256 * 1024;
+inline constexpr auto never = FollowTime::max();
 
-struct OpenFile {
-    std::uint64_t key = 0;  ///< of its entry
-    LogFile file;
-    Descriptor descriptor{};
-    bool is_archive = false;
-    bool was_overwritten = false;  ///< its inode had the text of another entry
-    std::uint64_t text_bytes = 0;  ///< its size, without the zeros at the end of a plain file
-    FollowTime changed_at{};       ///< when a write was last noticed
-
-    /// Only for a file that is being read.
-    std::optional<LineReader> reader{};
-    bool is_unread = true;  ///< it has changed since the reader was last at its end
-
-    /// Only for a file that waits: how its last comparison with the others ended.
-    struct Compared {
-        enum Outcome { partial_line, partial_archive, unclear, copy, failed };
-        Outcome outcome = failed;
-        FileStamp stamp{};
-        std::uint64_t text_bytes = 0;
-        FollowTime at{};
-        std::uint64_t twin = 0;  ///< the key of a file that has the same text; 0: none
-        Prefix twin_position{};
-        bool twin_is_there = false;
-        bool has_unsent = false;  ///< a copy has text that the twin has too, and that was not sent yet
-        bool may_be_new = false;  ///< see Match
-    };
-    std::optional<Compared> compared{};
-
-    [[nodiscard]] std::string name() const { return file.path.string(); }
-    /// The size of its text. For an archive that is known only when its reader is at the end.
-    [[nodiscard]] std::uint64_t known_text_bytes() const {
-        const auto read = reader ? reader->position().bytes + reader->rest().size() : 0;
-        return is_archive && reader ? read : std::max(read, text_bytes);
-    }
-    [[nodiscard]] bool is_removed() const { return file.names == 0; }
+/// How a file's turn has ended.
+enum class Turn {
+    done,  ///< It has nothing to do until it changes.
+    more,  ///< It goes on in the next pass.
+    wait,  ///< It waits for acks, for another file, or for its writer to pause.
 };
 
-/// The order in which files are sent. Archives come first: a writer compresses its oldest files, and not every writer
-/// keeps their times.
-[[nodiscard]] bool is_read_earlier(const OpenFile& one, const OpenFile& other);
+/// The progress of the search for the place from which a file is read.
+struct Search {
+    std::optional<LineReader> reader{};
+    bool is_whole = false;                    ///< it is an archive, and we have seen its end
+    std::uint64_t twin = 0;                   ///< the key of the entry that `reader` is compared with
+    std::optional<LineReader> twin_reader{};  ///< for a file that is shorter than its twin
+    std::set<std::uint64_t> rejected{};       ///< the keys of the entries that it does not continue
+};
 
-/// A file is in one of three states:
-/// - It *waits*: it is open, but has no position yet, or is a copy. It has to be compared before it is read.
-/// - It is *being read*: all after its position is sent.
-/// - It is *closed*: only its stamp is checked, in each scan.
+struct FollowedFile {
+    std::uint64_t key = 0;  ///< of its entry
+    LogFile file;           ///< its role is `other` if no listing has it
+    std::string series{};   ///< see series_of()
+    bool is_listed = true;
+    std::shared_ptr<Descriptor> descriptor{};  ///< null: it cannot be opened, or descriptors have run out
+    int watch = -1;
+
+    std::uint64_t text_bytes = 0;               ///< its size, without the zeros at the end of a plain file
+    std::optional<std::uint64_t> zeros_from{};  ///< while `text_bytes` is being searched for: only zeros follow this
+    FollowTime text_since{};                    ///< when we first saw text in it
+    FollowTime changed_at{};                    ///< when we last noticed more text, or that it has gone
+
+    FollowTime due_at = never;  ///< when it gets its next turn
+    bool holds_back = false;    ///< it may have lines that must be sent before a newer file of its series begins
+    Search search{};
+    std::optional<LineReader> reader{};  ///< stands after all that was sent; none: the search has not ended
+
+    [[nodiscard]] std::string name() const { return file.path.string(); }
+    [[nodiscard]] bool is_removed() const { return file.names == 0; }
+    void wake() {
+        due_at = {};
+        holds_back = true;
+    }
+};
+
+/// The end of what was read of a file.
+struct Tail {
+    Prefix end{};
+    std::string text{};
+};
+
+[[nodiscard]] std::filesystem::path path_of(const FileEntry& entry);
+/// Whether the file was rotated before the first run, and we have yet to hash it, so that its archive will be known.
+[[nodiscard]] inline bool is_to_skip(const FileEntry& entry) { return entry.is_skipped && !entry.has_position(); }
+
 class LogFiles {
 public:
     LogFiles(const SendOptions& options, SendState& state, const FollowContext& context);
 
-    /// Lists the folders, and opens the files that are new or have changed. @return how many are new
-    std::size_t scan();
-    /// The first scan of a log. Files that only the rule for rotated names finds get their position at their end.
+    /// Lists the folders, gives each new file an entry, and opens it. This invalidates references to files.
+    void scan();
+    /// The first scan of a log. Files that only the rule for rotated names finds will get their position at their end.
     void scan_first();
-    /// Waits for a change of the files. @return whether a scan is due
-    [[nodiscard]] bool wait(std::chrono::milliseconds most);
-    /// Whether the listing is known to lack a file.
+    /// Waits for a change, and refreshes the files that were written to.
+    void wait(std::chrono::milliseconds most);
+    [[nodiscard]] bool is_scan_due() const { return context_.now() >= scan_time(); }
     [[nodiscard]] bool needs_scan() const { return needs_scan_; }
-    /// Called before all open files are refreshed. After a write, wait() returns at once until then.
-    void forget_writes() { folders_.forget_writes(); }
+    /// Takes in the present size of a file, and wakes it if that has changed.
+    void refresh(FollowedFile& file);
+    void refresh_all();
 
-    /// Takes in the present size of a file. @return false: it has lost text, so call overwritten()
-    [[nodiscard]] Result<bool> refresh(OpenFile& open);
-    /// The file no longer has the text of its entry. It is closed, and the next scan finds it as a new one.
-    void overwritten(std::uint64_t key);
-    /// A waiting file is read from now on. @param reader  stands at its position
-    void start_reading(std::uint64_t key, LineReader reader);
-    /// The same, but the file takes over the entry of `twin`, whose own file counts as a copy from now on.
-    void take_over(std::uint64_t key, std::uint64_t twin, LineReader reader);
-    /// The file has nothing to send, unless it changes.
-    void close(std::uint64_t key);
+    /// Opens the file unless it is open. If descriptors have run out, it closes the idlest file.
+    /// @return false: not now, because all open files are busy, or a scan has to come first
+    [[nodiscard]] Result<bool> open(FollowedFile& file);
+    /// Goes on with the search for `text_bytes`.
+    [[nodiscard]] Result<void> measure(FollowedFile& file);
+    /// Saves how much text a file has. If not all of it was sent, it is not finished, and no copy has all of it.
+    void record_size(std::uint64_t key, std::uint64_t bytes);
+    /// Compares the file's first lines with those that it had. A new file's entry gets their fingerprint.
+    [[nodiscard]] Result<void> check_first_lines(FollowedFile& file);
+    /// The file no longer has the text of its entry. That counts as gone, and the next scan finds the file as a new one.
+    void overwritten(FollowedFile& file);
+    /// Closes the file, and keeps only its entry.
+    void forget(std::uint64_t key);
+    /// All after the position of this reader is sent from now on.
+    void start_reading(FollowedFile& file, LineReader reader);
 
-    [[nodiscard]] std::map<std::uint64_t, OpenFile>& reading() { return reading_; }
-    /// The oldest first.
-    [[nodiscard]] std::vector<OpenFile>& waiting() { return waiting_; }
-    [[nodiscard]] const LogListing& listing() const { return listing_; }
-    /// Null: it is not open.
-    [[nodiscard]] const OpenFile* find_open(std::uint64_t key) const;
-    /// Null: the last scan has not found it.
-    [[nodiscard]] const LogFile* find_listed(std::uint64_t key) const;
-    /// Null: it is gone. An open file may be there although no scan finds it, for example in another folder.
-    [[nodiscard]] const LogFile* find_present(std::uint64_t key) const;
-    /// The key of a listed file; 0: it has no entry.
-    [[nodiscard]] std::uint64_t key_of(const LogFile& file) const;
-
-    /// A new reader at the start of the file's text.
-    [[nodiscard]] Result<LineReader> text_of(const OpenFile& open) const;
-    /// The same for any entry. None: its file is gone. An error: it has changed since the last scan, for example.
-    [[nodiscard]] Result<std::optional<LineReader>> text_of(std::uint64_t key) const;
-    /// Of a file that is being read, or was overwritten in this run; else empty.
-    [[nodiscard]] const RecentText& recent_text_of(std::uint64_t key) const;
-    /// Whether its writer has gone on to a newer file: nothing was written to this one since we began to read that.
-    [[nodiscard]] bool has_writer_left(const OpenFile& open) const;
+    [[nodiscard]] std::map<std::uint64_t, FollowedFile>& all() { return files_; }
+    /// Null: it is gone and closed, or overwritten.
+    [[nodiscard]] FollowedFile* find(std::uint64_t key);
+    /// Whether the text of this entry is still in a file that has a name.
+    [[nodiscard]] bool is_present(std::uint64_t key);
+    /// Whether we have yet to decide from where the file is read. So it is for a copy, too.
+    [[nodiscard]] bool is_new(const FollowedFile& file) const;
+    /// The order of turns. Files that have begun come first, and of them those that are gone. Archives come before plain
+    /// files: a writer compresses its oldest files, and not every writer keeps their times.
+    [[nodiscard]] bool is_read_earlier(const FollowedFile& one, const FollowedFile& other) const;
     /// Whether nothing was written to the file for so long.
-    [[nodiscard]] bool is_quiet(const OpenFile& open, std::chrono::milliseconds time) const;
+    [[nodiscard]] bool is_quiet(const FollowedFile& file, std::chrono::milliseconds time) const;
+    /// A new reader at the start of the text of an open file.
+    [[nodiscard]] Result<LineReader> text_of(const FollowedFile& file) const;
+    /// Empty if the file was not read in this run, or has been gone for long.
+    [[nodiscard]] Tail tail_of(std::uint64_t key);
+    [[nodiscard]] const LogListing& listing() const { return listing_; }
+    /// Whether a file of the listing has an entry.
+    [[nodiscard]] bool is_known(const LogFile& file) const { return known_.contains(id_of(file.identity)); }
 
-    /// Records that a file cannot be read, until forget_error(), or until it is gone.
-    void set_error(std::uint64_t key, Error error) { set_error({key, ""}, std::move(error)); }
+    /// Records that a file cannot be read, until forget_error(). It is tried again, and stops no other file.
+    void set_error(FollowedFile& file, Error error);
     void forget_error(std::uint64_t key) { errors_.erase({key, ""}); }
+    [[nodiscard]] bool has_error(std::uint64_t key) const { return errors_.contains({key, ""}); }
     /// Says each error once, when it has lasted for a second. A new file may be unreadable only until it has its mode.
     void report_errors();
     [[nodiscard]] std::optional<Error> any_error() const;
+    /// Call it before the state forgets the reason. Then a crash can repeat the report, but not lose it.
+    void report_loss(const std::string& why);
+    [[nodiscard]] std::uint64_t losses() const { return losses_; }
 
 private:
+    using FileId = std::pair<std::uint64_t, std::uint64_t>;
     using ErrorSource = std::pair<std::uint64_t, std::string>;  ///< the key of a file, or the path of what has none
     struct LastingError {
         Error error;
@@ -125,36 +147,34 @@ private:
         bool is_reported = false;
     };
 
-    void set_error(const ErrorSource& source, Error error);
-    void index_listing();
+    [[nodiscard]] static FileId id_of(const FileIdentity& identity) { return {identity.inode, identity.created_ns}; }
+    [[nodiscard]] FollowTime scan_time() const;
     void list();
-    void update_open_files();
-    [[nodiscard]] std::vector<OpenFile> open_changed_files();
-    [[nodiscard]] Result<std::optional<OpenFile>> open(const LogFile& file) const;
-    [[nodiscard]] Result<void> measure(OpenFile& open) const;
-    void record_size(const OpenFile& open);
-    [[nodiscard]] Result<bool> reopen(std::uint64_t key, OpenFile& opened);
-    [[nodiscard]] Result<void> skip(const LogFile& file);
-    void add_entry(OpenFile& opened);
-    [[nodiscard]] OpenFile take_open(std::uint64_t key);
-    void forget_oldest();
+    void take_in_listing();
+    void take_in(std::uint64_t key, const LogFile& listed);
+    [[nodiscard]] std::uint64_t add_entry(const LogFile& file);
+    [[nodiscard]] Result<void> take_in_change(FollowedFile& file);
+    [[nodiscard]] bool make_room();
+    void close(FollowedFile& file);
+    void record_error(const ErrorSource& source, Error error);
 
     const SendOptions& options_;
     SendState& state_;
     const FollowContext& context_;
     LogFolders folders_;
-    std::size_t open_max_ = 0;
     LogListing listing_;
-    std::map<std::uint64_t, std::size_t> listed_;  ///< from a key to an index of `listing_.files`
-    std::vector<std::uint64_t> keys_;              ///< the other way round
-    std::map<std::uint64_t, OpenFile> reading_;
-    std::vector<OpenFile> waiting_;
-    std::map<std::uint64_t, RecentText> overwritten_;
+    std::map<std::uint64_t, FollowedFile> files_;
+    std::map<FileId, std::uint64_t> known_;  ///< the keys of the entries
+    std::map<int, std::uint64_t> watches_;   ///< the keys of the open files
+    std::map<std::uint64_t, Tail> tails_;    ///< of the last files that were closed
     std::map<ErrorSource, LastingError> errors_;
+    std::size_t open_count_ = 0;
+    std::size_t open_max_ = 0;
+    std::uint64_t losses_ = 0;
     FollowTime scan_at_{};
     FollowTime rests_until_{};  ///< changes of names start no scan before this
     bool needs_scan_ = true;
-    bool has_opened_all_ = true;  ///< false: the last scan has reached the limit of descriptors
+    bool has_warned_of_limit_ = false;
 };
 
 }  // namespace anel::command

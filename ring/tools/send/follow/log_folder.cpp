@@ -3,7 +3,6 @@
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <fnmatch.h>
-#include <glob.h>
 #include <poll.h>
 #include <sys/inotify.h>
 #include <sys/stat.h>
@@ -24,16 +23,6 @@ namespace {
 
 std::uint64_t nanoseconds_of(const statx_timestamp& time) {
     return static_cast<std::uint64_t>(time.tv_sec) * 1'000'000'000U + time.tv_nsec;
-}
-
-std::vector<std::filesystem::path> matching_folders(const std::filesystem::path& pattern) {
-    if (std::error_code ignored; !is_pattern(pattern.native()) || is_directory(pattern, ignored)) return {pattern};
-    glob_t found{};
-    std::vector<std::filesystem::path> folders;
-    if (::glob(pattern.c_str(), GLOB_ONLYDIR, nullptr, &found) == 0)
-        folders.assign(found.gl_pathv, found.gl_pathv + found.gl_pathc);
-    ::globfree(&found);
-    return folders;
 }
 
 bool is_link(int folder, const std::string& name) {
@@ -97,11 +86,36 @@ std::pair<Role, std::string> LogFolders::Rule::role_of(const std::string& file) 
     const auto matches = [&](const std::string& one) { return ::fnmatch(name.c_str(), one.c_str(), FNM_PERIOD) == 0; };
     if (matches(file)) return {Role::matched, ""};
     // `error.log.1` beside a pattern that matches `error.log`.
-    for (auto end = file.find_first_of(".-_", 1); end != file.npos; end = file.find_first_of(".-_", end + 1)) {
-        if (auto log = file.substr(0, end); is_rotation_of(file, log) && matches(log))
-            return {Role::related, std::move(log)};
-    }
+    if (auto log = log_name_of(file); is_rotation_of(file, log) && matches(log)) return {Role::related, std::move(log)};
     return {Role::other, ""};
+}
+
+/// The folders in this one whose names match. `**` does not go through links, which may form a loop.
+std::vector<std::filesystem::path> LogFolders::subfolders(const std::filesystem::path& folder,
+                                                          const std::string& pattern) {
+    const auto where = folder.empty() ? "." : folder;
+    watch_.add(where, IN_CREATE | IN_MOVED_TO | IN_MASK_ADD);
+    std::vector<std::filesystem::path> found;
+    std::error_code error;
+    for (std::filesystem::directory_iterator next{where, error}, end; next != end; next.increment(error)) {
+        const auto name = next->path().filename();
+        if (::fnmatch(pattern.c_str(), name.c_str(), FNM_PERIOD) == 0 && next->is_directory(error) &&
+            (pattern != "**" || !next->is_symlink(error)))
+            found.push_back(folder / name);
+    }
+    return found;
+}
+
+std::vector<std::filesystem::path> LogFolders::matching_folders(const std::filesystem::path& pattern) {
+    if (std::error_code ignored; !is_pattern(pattern.native()) || is_directory(pattern, ignored)) return {pattern};
+    auto above = matching_folders(pattern.parent_path());
+    const auto name = pattern.filename().string();
+    std::vector<std::filesystem::path> found;
+    for (std::size_t index = 0; index < above.size(); ++index) {
+        const auto below = is_pattern(name) ? subfolders(above[index], name) : std::vector{above[index] / name};
+        std::ranges::copy(below, std::back_inserter(name == "**" ? above : found));
+    }
+    return name == "**" ? above : found;
 }
 
 void LogFolders::find_folders() {
@@ -111,7 +125,8 @@ void LogFolders::find_folders() {
         const auto target = client::target_of_links(link);
         if (target != link) folders_[target.parent_path()].push_back({target.filename().string(), false, link});
     };
-    for (const std::filesystem::path given : names_) {
+    for (std::filesystem::path given : names_) {
+        if (given.filename() == "**") given /= "*";
         const auto name = given.filename().string();
         for (const auto& folder : matching_folders(given.parent_path())) {
             // Brackets may just be a part of the name.
@@ -132,21 +147,37 @@ void LogFolders::find_folders() {
     }
 }
 
+void LogFolders::watch_folders() {
+    constexpr auto events = IN_CREATE | IN_DELETE | IN_MOVE | IN_MOVE_SELF | IN_ATTRIB | IN_ONLYDIR;
+    watched_.clear();
+    for (const auto& [folder, rules] : folders_) {
+        // One folder may have several paths.
+        const int watch = ::inotify_add_watch(watch_.descriptor(), folder.empty() ? "." : folder.c_str(), events);
+        if (watch < 0) continue;
+        auto& known = watched_.try_emplace(watch, WatchedFolder{folder}).first->second.rules;
+        known.insert(known.end(), rules.begin(), rules.end());
+    }
+}
+
+bool LogFolders::is_state_file(const std::filesystem::path& path) const {
+    const auto state = state_file_.filename().native();
+    const auto name = path.filename().native();
+    if (state.empty() || (name != state && name != state + ".lock")) return false;
+    std::error_code ignored;
+    return equivalent(absolute(state_file_, ignored).parent_path(), absolute(path, ignored).parent_path(), ignored);
+}
+
 void LogFolders::list_folder(const std::filesystem::path& folder, const std::vector<Rule>& rules, Role least,
                              LogListing& listing) {
     const auto where = folder.empty() ? "." : folder.string();
-    watch_.add(where, IN_CREATE | IN_DELETE | IN_MOVE | IN_MOVE_SELF | IN_ATTRIB);
     const Descriptor opened{::open(where.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
     if (!opened.valid() && (errno == ENOENT || errno == ENOTDIR)) return;
     const auto names = opened.valid() ? list_names(opened.get(), where) : io_failure("list " + where, errno);
     if (!names) listing.errors.emplace(where, names.error());
-    std::error_code ignored;
-    const auto state = state_file_.filename().string();
-    const bool has_state = !state.empty() && equivalent(absolute(state_file_, ignored).parent_path(), where, ignored);
     const bool has_links = !PathWalk{where}.link_owners().empty();
     for (const auto& name : names.value_or(std::vector<std::string>{})) {
-        if (has_state && (name == state || name == state + ".lock")) continue;
         LogFile file{folder / name};
+        if (is_state_file(file.path)) continue;
         // A file that is refused stays out of the listing. Otherwise a link could hide a file that is named directly, too.
         Result<Descriptor> allowed;
         for (const auto& rule : rules) {
@@ -176,26 +207,39 @@ LogListing LogFolders::list(Role least) {
         names_changed_ = lost_a_name_ = false;
         listing = {};
         find_folders();
+        watch_folders();
         for (const auto& [folder, rules] : folders_) list_folder(folder, rules, least, listing);
         read_events();
     }
     const auto by_identity = [](const LogFile& file) {
         return std::pair{file.identity.inode, file.identity.created_ns};
     };
-    std::ranges::sort(listing.files, std::greater{},
-                      [&](const LogFile& file) { return std::pair{by_identity(file), file.role}; });
+    // A file keeps its own name rather than that of a link, because its archive is named after that.
+    std::ranges::sort(listing.files, std::greater{}, [&](const LogFile& file) {
+        return std::tuple{by_identity(file), file.role, !file.link.empty()};
+    });
+    for (const auto& file : listing.files) unlisted_.erase(file.path);
     listing.files.erase(std::ranges::unique(listing.files, {}, by_identity).begin(), listing.files.end());
-    listing.created = std::exchange(created_, 0);
+    listing.folders = folders_.size();
+    listing.missed = take_missed();
     return listing;
 }
 
-void LogFolders::watch(int file) { watch_.add(path_of_descriptor(file), IN_MODIFY); }
-
-/// A user may have only some thousand watches. Adding one again is the way to learn its number.
-void LogFolders::unwatch(int file) {
-    ::inotify_rm_watch(watch_.descriptor(),
-                       ::inotify_add_watch(watch_.descriptor(), path_of_descriptor(file).c_str(), IN_MODIFY));
+std::vector<std::filesystem::path> LogFolders::take_missed() {
+    for (const auto& [cookie, path] : std::exchange(moving_, {})) missed_.push_back(path);
+    // A link that is made anew for each file is no file of its own.
+    std::erase_if(missed_, [](const std::filesystem::path& path) {
+        struct stat status{};
+        return ::lstat(path.c_str(), &status) == 0 && (!S_ISREG(status.st_mode) || status.st_nlink > 1);
+    });
+    return std::exchange(missed_, {});
 }
+
+int LogFolders::watch(int file) {
+    return ::inotify_add_watch(watch_.descriptor(), path_of_descriptor(file).c_str(), IN_MODIFY | IN_ATTRIB);
+}
+
+void LogFolders::unwatch(int watch) { ::inotify_rm_watch(watch_.descriptor(), watch); }
 
 void LogFolders::read_events() {
     std::array<char, 4096> bytes{};
@@ -203,25 +247,41 @@ void LogFolders::read_events() {
         inotify_event event;
         for (std::size_t at = 0; at < static_cast<std::size_t>(got); at += sizeof event + event.len) {
             std::memcpy(&event, bytes.data() + at, sizeof event);
-            if ((event.mask & (IN_MOVE_SELF | IN_Q_OVERFLOW)) != 0) names_changed_ = true;
-            if ((event.mask & IN_MODIFY) != 0) has_changed_ = true;
-            if (event.len == 0) continue;
-            const std::string name = bytes.data() + at + sizeof event;
-            auto role = Role::other;
-            for (const auto& folder : folders_) {
-                for (const auto& rule : folder.second) role = std::max(role, rule.role_of(name).first);
-            }
-            if (role < Role::rotated) continue;
-            names_changed_ = true;
-            if ((event.mask & (IN_MOVE | IN_DELETE)) != 0) lost_a_name_ = true;
-            if ((event.mask & IN_CREATE) != 0 || ((event.mask & IN_MOVED_TO) != 0 && role == Role::live)) ++created_;
+            if ((event.mask & (IN_MOVE_SELF | IN_Q_OVERFLOW | IN_ISDIR)) != 0) names_changed_ = true;
+            else if (event.len == 0) written_.insert(event.wd);
+            else if (watched_.contains(event.wd)) note_name(event, bytes.data() + at + sizeof event);
         }
     }
 }
 
-void LogFolders::wait(std::chrono::milliseconds most) {
+/// Tracks each new file through its renames until a listing has it, so that we know if it has gone before that.
+void LogFolders::note_name(const inotify_event& event, const std::string& name) {
+    const auto has = [&](std::uint32_t events) { return (event.mask & events) != 0; };
+    const auto& [folder, rules] = watched_.at(event.wd);
+    const auto path = folder / name;
+    auto role = Role::other;
+    for (const auto& rule : rules) role = std::max(role, rule.role_of(name).first);
+    const bool is_of_log = role >= Role::rotated;
+    if (is_state_file(path)) {
+        moving_.erase(event.cookie);  // it is replaced by way of a temporary file
+        return;
+    }
+    if (is_of_log) names_changed_ = true;
+    if (has(IN_MOVE | IN_DELETE)) {
+        if (is_of_log) lost_a_name_ = true;
+        if (const auto gone = unlisted_.extract(path)) {
+            if (has(IN_MOVED_FROM)) moving_[event.cookie] = path;
+            else missed_.push_back(path);
+        }
+    }
+    if (is_of_log && (has(IN_CREATE) || (has(IN_MOVED_TO) && (moving_.erase(event.cookie) > 0 || role == Role::live))))
+        unlisted_.insert(path);
+}
+
+std::set<int> LogFolders::wait(std::chrono::milliseconds most) {
     pollfd events{watch_.descriptor(), POLLIN, 0};
-    if (::poll(&events, 1, has_changed_ ? 0 : static_cast<int>(most.count())) > 0) read_events();
+    if (::poll(&events, 1, written_.empty() ? static_cast<int>(most.count()) : 0) > 0) read_events();
+    return std::exchange(written_, {});
 }
 
 }  // namespace anel::command

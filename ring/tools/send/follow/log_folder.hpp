@@ -5,12 +5,15 @@
 #include <cstdint>
 #include <filesystem>
 #include <map>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "common/file_watch.hpp"
 #include "ring/tools/send/state.hpp"
+
+struct inotify_event;
 
 namespace anel::command {
 
@@ -52,8 +55,8 @@ struct LogFile {
 struct LogListing {
     std::vector<LogFile> files{};           ///< each once, whatever names it has
     std::map<std::string, Error> errors{};  ///< by the path of a folder or a file
-    std::uint64_t created =
-        0;  ///< how many files of the log were made since the last listing, as far as the kernel told
+    std::size_t folders = 0;
+    std::vector<std::filesystem::path> missed{};  ///< files of the log that came and went since the last listing
 };
 
 class LogFolders {
@@ -65,13 +68,12 @@ public:
 
     /// Lists the regular files that have this role at least.
     [[nodiscard]] LogListing list(Role least);
-    /// Whether wait() ends at a write to this open file.
-    void watch(int file);
-    void unwatch(int file);
+    /// Lets wait() end at a write to this open file. @return the number of the watch; -1: there is none
+    [[nodiscard]] int watch(int file);
+    void unwatch(int watch);
     /// Waits until the kernel reports a change, or `most` has passed. Some file systems report none.
-    void wait(std::chrono::milliseconds most);
-    /// Until this call, wait() returns at once after any change.
-    void forget_writes() { has_changed_ = false; }
+    /// @return the watches whose files were written to since the last call
+    [[nodiscard]] std::set<int> wait(std::chrono::milliseconds most);
     /// Whether the kernel has reported a change of names since the last listing.
     [[nodiscard]] bool names_changed() const { return names_changed_; }
 
@@ -85,10 +87,22 @@ private:
         [[nodiscard]] std::pair<Role, std::string> role_of(const std::string& file) const;
     };
 
+    struct WatchedFolder {
+        std::filesystem::path path;
+        std::vector<Rule> rules{};
+    };
+
+    [[nodiscard]] std::vector<std::filesystem::path> subfolders(const std::filesystem::path& folder,
+                                                                const std::string& pattern);
+    [[nodiscard]] std::vector<std::filesystem::path> matching_folders(const std::filesystem::path& pattern);
     void find_folders();
+    void watch_folders();
+    [[nodiscard]] bool is_state_file(const std::filesystem::path& path) const;
     void list_folder(const std::filesystem::path& folder, const std::vector<Rule>& rules, Role least,
                      LogListing& listing);
+    [[nodiscard]] std::vector<std::filesystem::path> take_missed();
     void read_events();
+    void note_name(const inotify_event& event, const std::string& name);
 
     std::vector<std::string> names_;
     std::filesystem::path state_file_;
@@ -96,8 +110,12 @@ private:
     FileWatch watch_;
     bool names_changed_ = true;
     bool lost_a_name_ = false;
-    bool has_changed_ = false;
-    std::uint64_t created_ = 0;
+    std::map<int, WatchedFolder> watched_;
+    std::set<int> written_;
+    /// New files that no listing has had yet: by their paths, or by the cookie of a rename that is under way.
+    std::set<std::filesystem::path> unlisted_;
+    std::map<std::uint32_t, std::filesystem::path> moving_;
+    std::vector<std::filesystem::path> missed_;
 };
 
 }  // namespace anel::command

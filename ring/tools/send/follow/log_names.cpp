@@ -3,14 +3,13 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 #include <cstring>
 
 #include "common/lines.hpp"
 
 namespace anel::command {
 namespace {
-
-constexpr std::string_view all_digits = "0123456789";
 
 bool is_digit(char sign) { return sign >= '0' && sign <= '9'; }
 
@@ -37,6 +36,11 @@ std::optional<std::uint64_t> last_number(std::string_view name) {
     name = without_compression(name);
     const auto number = parse_number(name.substr(name.rfind('.') + 1));
     return number <= rotations_max ? number : std::nullopt;
+}
+
+/// Where the stamp is in a rotation of `log`: its offset, and its size.
+std::pair<std::size_t, std::size_t> find_stamp(std::string_view name, std::string_view log) {
+    return {name.starts_with(log) ? log.size() : log.rfind('.'), without_compression(name).size() - log.size()};
 }
 
 }  // namespace
@@ -78,14 +82,81 @@ bool differs_only_in_digits(std::string_view name, std::string_view log) {
     return one == other;
 }
 
-std::string pattern_for(std::string_view name) {
-    const auto plain = without_compression(name);
-    const auto first = plain.find_first_of(all_digits);
-    if (first == plain.npos) return std::string{name};
-    // A stamp may be hexadecimal, so it ends only at a sign.
-    const auto end = std::min(plain.find_first_of(".-_", plain.find_last_of(all_digits)), plain.size());
-    const bool may_be_compressed = plain != name && end < plain.size();
-    return fmt::format("{}*{}{}", plain.substr(0, first), plain.substr(end), may_be_compressed ? "*" : "");
+std::string_view stem_of(std::string_view name) {
+    name = without_compression(name);
+    // svlogd turns @TIME.u into @TIME.s.
+    return name.ends_with(".tmp") || name.starts_with('@') ? name.substr(0, name.rfind('.')) : name;
+}
+
+std::string log_name_of(std::string_view name) {
+    if (name.starts_with('@')) return "current";
+    name = stem_of(name);
+    const auto extension = name.substr(std::min(name.rfind('.'), name.size()));
+    for (auto end = name.find_first_of(".-_", 1); end != name.npos; end = name.find_first_of(".-_", end + 1)) {
+        std::string log{name.substr(0, end)};
+        if (is_rotation_of(name, log) || is_rotation_of(name, log += extension)) return log;
+    }
+    return std::string{name};
+}
+
+std::string series_name_of(std::string_view name) {
+    constexpr std::array<std::string_view, 7> days{"Mon", "Tue", "Wed", "Thu", "Fri", "Sat", "Sun"};
+    auto series = log_name_of(name);
+    for (const auto day : days) {
+        if (const auto at = series.find(day); at != series.npos) series.erase(at, day.size());
+    }
+    std::erase_if(series, [](char sign) { return is_digit(sign) || std::strchr(".-_:", sign) != nullptr; });
+    return series;
+}
+
+std::string series_of(const std::filesystem::path& path, const std::vector<std::string>& followed) {
+    const auto name = path.filename().native();
+    const auto series = series_name_of(name);
+    const auto has = [](const std::filesystem::path& folder, const std::filesystem::path& log) {
+        std::error_code ignored;
+        return exists(folder / log, ignored);
+    };
+    auto home = path.parent_path();
+    // A rotated file may have been moved to a folder below that of its log, or to any folder if the log has a plain name.
+    if (const auto log = log_name_of(name); log != name && !has(home, log)) {
+        auto above = home.parent_path();
+        while (above.has_relative_path() && !has(above, log)) above = above.parent_path();
+        if (has(above, log)) home = above;
+    }
+    for (const std::filesystem::path given : followed) {
+        if (is_pattern(given.native()) || series_name_of(given.filename().native()) != series) continue;
+        if (given.parent_path() == path.parent_path()) return (path.parent_path() / series).string();
+        if (given.filename() != name && !has(path.parent_path(), given.filename())) home = given.parent_path();
+    }
+    return (home / series).string();
+}
+
+bool is_shifted_from(std::string_view name, std::string_view earlier) {
+    const auto log = log_name_of(name);
+    const auto number_of = [&](std::string_view one) -> std::optional<std::uint64_t> {
+        if (!is_rotation_of(one, log)) return std::nullopt;
+        const auto [at, size] = find_stamp(one, log);
+        return one[at] == '.' ? last_number(one.substr(at, size)) : std::nullopt;
+    };
+    const auto before = number_of(stem_of(earlier));
+    return before && number_of(name) > before;
+}
+
+std::string literal_pattern(std::string_view text) {
+    std::string pattern;
+    for (const char sign : text) {
+        if (sign == '\\') pattern += "[\\\\]";
+        else if (is_pattern({&sign, 1})) pattern += fmt::format("[{}]", sign);
+        else pattern += sign;
+    }
+    return pattern;
+}
+
+std::string pattern_for(std::string_view name, std::string_view log) {
+    const auto [at, size] = find_stamp(name, log);
+    auto pattern = literal_pattern(name.substr(0, at));
+    for (const char sign : name.substr(at, size)) pattern += is_digit(sign) ? "[0-9]" : std::string{sign};
+    return pattern + literal_pattern(name.substr(at + size));
 }
 
 bool has_older_name(const std::string& one, const std::string& other) {

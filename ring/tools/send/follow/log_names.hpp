@@ -2,9 +2,11 @@
 #pragma once
 
 #include <cstdint>
+#include <filesystem>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace anel::command {
 
@@ -21,8 +23,23 @@ namespace anel::command {
 /// `app1.log`: the name is that of the log with other digits.
 [[nodiscard]] bool differs_only_in_digits(std::string_view name, std::string_view log);
 
-/// A pattern for this file, and for those that have another number or time in its place: `app*.log` for `app1.log`.
-[[nodiscard]] std::string pattern_for(std::string_view name);
+/// The name without `.gz` or `.zst`, and without the suffix that a file has while it is rotated, such as `.tmp`.
+[[nodiscard]] std::string_view stem_of(std::string_view name);
+/// `app.log` for each of its usual rotations. Any other name is its own log.
+[[nodiscard]] std::string log_name_of(std::string_view name);
+/// The name without numbers, times and punctuation. Files that agree in this may be generations of one log.
+[[nodiscard]] std::string series_name_of(std::string_view name);
+/// Files with the same result may be generations of one log: their series names are equal, and they are in one folder,
+/// or one is in a folder for the old files of the other. It checks which files exist.
+/// @param followed  the values of `--follow`
+[[nodiscard]] std::string series_of(const std::filesystem::path& path, const std::vector<std::string>& followed);
+/// Whether shifting the numbers can turn `earlier` into `name`: `app.log.1` into `app.log.2.gz`.
+[[nodiscard]] bool is_shifted_from(std::string_view name, std::string_view earlier);
+
+/// A pattern that matches only this text.
+[[nodiscard]] std::string literal_pattern(std::string_view text);
+/// A pattern for this rotation of `log`, with any digits in its stamp: `app.log.[0-9].gz` for `app.log.2.gz`.
+[[nodiscard]] std::string pattern_for(std::string_view name, std::string_view log);
 
 /// For files that the clock cannot tell apart: `app.log.2` is older than `app.log.1`, and otherwise a lower number or
 /// date is older than a higher one.

@@ -1,0 +1,238 @@
+#include "ring/tools/send/follow/endings.hpp"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <linux/magic.h>
+#include <sys/vfs.h>
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <csignal>
+#include <ranges>
+
+#include "ring/tools/send/follow/log_names.hpp"
+
+namespace anel::command {
+namespace {
+
+/// The entries of so many files that are gone stay in the state, because their text may come back.
+constexpr std::size_t gone_files_max = 10'000;
+/// A file that is missing gets so long to come back, or less if the sender is about to end.
+constexpr std::chrono::milliseconds missing_time{2000};
+constexpr std::chrono::milliseconds last_missing_time{300};
+
+/// Whether some process has the file open for writing.
+/// The kernel refuses a read lease while a file is open for writing. On a shared file system that proves nothing.
+/// @return none: the kernel does not tell us
+std::optional<bool> has_writer(const FollowedFile& file) {
+    const auto& descriptor = file.descriptor;
+    constexpr long zfs_magic = 0x2fc12fc1;
+    constexpr std::array<long, 7> local{EXT4_SUPER_MAGIC, XFS_SUPER_MAGIC, BTRFS_SUPER_MAGIC,    F2FS_SUPER_MAGIC,
+                                        TMPFS_MAGIC,      zfs_magic,       OVERLAYFS_SUPER_MAGIC};
+    struct statfs volume{};
+    if (!descriptor || ::fstatfs(descriptor->get(), &volume) != 0 || std::ranges::count(local, volume.f_type) == 0)
+        return std::nullopt;
+    // A writer that opens the file right now sends us a signal. SIGIO would end the process, and SIGURG is ignored.
+    if (::fcntl(descriptor->get(), F_SETSIG, SIGURG) != 0) return std::nullopt;
+    if (::fcntl(descriptor->get(), F_SETLEASE, F_RDLCK) != 0)
+        return errno == EAGAIN ? std::optional{true} : std::nullopt;
+    ::fcntl(descriptor->get(), F_SETLEASE, F_UNLCK);
+    return false;
+}
+
+}  // namespace
+
+bool Endings::check(bool is_last) {
+    missing_before_ = std::exchange(missing_, {});
+    find_newest();
+    for (auto next = files_.all().begin(); next != files_.all().end();) {
+        auto& file = next++->second;
+        if (entry(file.key).is_overwritten) continue;
+        if (file.due_at == never && has_half_line(file) && fate_of_half_line(file, is_last) != Turn::done) file.wake();
+        if (file.is_listed) check_listed(file, is_last);
+        else check_unlisted(file, is_last);
+    }
+    check_gone(is_last);
+    forget_oldest();
+    return missing_.empty();
+}
+
+// --- files that are there ------------------------------------------------------------------------
+
+void Endings::find_newest() {
+    // A plain file that has text and has not begun is going to be the newest.
+    const auto started_ns = [&](const FollowedFile& file) {
+        const auto& known = entry(file.key);
+        const bool is_next = known.started_ns == 0 && files_.is_new(file) && !known.is_archive && !known.finished;
+        return is_next && file.text_bytes > 0 ? UINT64_MAX : known.started_ns;
+    };
+    const auto rank = [&](const FollowedFile& file) {
+        return std::tuple{file.file.role == Role::live, started_ns(file), !entry(file.key).is_copy, file.key};
+    };
+    newest_.clear();
+    for (const auto& [key, file] : files_.all()) {
+        if (entry(key).is_overwritten || started_ns(file) == 0) continue;
+        auto& newest = newest_[file.series];
+        if (newest == 0 || rank(file) > rank(files_.all().at(newest))) newest = key;
+    }
+}
+
+/// The newest file of its series; null: it is that itself.
+const FollowedFile* Endings::newer_than(const FollowedFile& file) {
+    const auto newest = newest_.find(file.series);
+    return newest == newest_.end() || newest->second == file.key ? nullptr : files_.find(newest->second);
+}
+
+/// A pattern does not say which of its files is live. One counts as rotated if the writer has gone on under a name that
+/// is a usual rotation of the same log. `job-2.log` says nothing about `job-1.log`.
+bool Endings::is_rotated(const FollowedFile& file) {
+    if (!file.file.is_named() || entry(file.key).is_archive) return true;
+    const auto* newer = file.file.role == Role::matched ? newer_than(file) : nullptr;
+    return newer != nullptr && !entry(newer->key).is_archive &&
+           newer->file.stamp.written_ns >= file.file.stamp.written_ns &&
+           log_name_of(newer->file.path.filename().native()) == log_name_of(file.file.path.filename().native());
+}
+
+bool Endings::has_half_line(const FollowedFile& file) const {
+    const auto& known = entry(file.key);
+    if (known.is_archive || known.closed == file.file.stamp || file.search.twin != 0 || state_.has_batch_of(file.key))
+        return false;
+    return (file.reader ? file.reader->position() : known.counted).bytes < file.text_bytes;
+}
+
+Turn Endings::fate_of_half_line(const FollowedFile& file, bool is_last) {
+    if (entry(file.key).is_archive || (is_last && !file.is_listed)) return Turn::more;
+    if (!is_rotated(file) || has_writer(file) == true) return Turn::done;
+    return is_last || files_.is_quiet(file, quiet_time) ? Turn::more : Turn::wait;
+}
+
+bool Endings::is_sent(const FollowedFile& file) const {
+    const auto& known = entry(file.key);
+    if (file.due_at != never || file.search.twin != 0 || state_.has_batch_of(file.key) || has_half_line(file))
+        return false;
+    if (!known.is_archive || known.is_copy || known.closed == file.file.stamp) return true;
+    return file.reader && !file.reader->is_partial_archive();
+}
+
+void Endings::check_listed(FollowedFile& file, bool is_last) {
+    const auto key = file.key;
+    if (!is_sent(file)) return;
+    // A file that ends in zeros may be mapped, and then its stamp says nothing.
+    if (file.descriptor && file.text_bytes == file.file.stamp.bytes)
+        state_.files.set(key, &FileEntry::closed, file.file.stamp);
+    if (entry(key).is_archive && entry(key).closed == file.file.stamp) file.reader.reset();
+    if (file.reader && files_.is_quiet(file, 10 * quiet_time)) file.reader->release_tail();
+
+    // The newest file is never finished, so that it is missed if retention gets ahead of us.
+    const auto* newer = newer_than(file);
+    if (file.file.role == Role::live || (newer == nullptr && newest_.contains(file.series)))
+        return state_.files.set(key, &FileEntry::finished, false);
+    if (entry(key).finished || newer == nullptr || !entry(newer->key).has_position()) return;
+    if ((!is_rotated(file) && !files_.is_quiet(file, idle_time)) || has_writer(file) == true) return;
+    if (const auto why = missing_number(file); why && !report_if_lasting(key, *why, is_last)) return;
+    state_.files.change(key).finished = true;
+}
+
+/// If the file is `app.log.3` now, the one of `app.log.1` and `app.log.2` that is not there.
+std::optional<std::string> Endings::missing_number(const FollowedFile& file) {
+    const auto number_of = [](const LogFile& one) { return rotation_number(one.path.filename().native(), one.log); };
+    const auto own = file.file.role == Role::rotated && !entry(file.key).is_copy ? number_of(file.file) : std::nullopt;
+    if (!own) return std::nullopt;
+    std::set<std::uint64_t> lower;
+    for (const auto& [key, other] : files_.all()) {
+        const auto number =
+            other.file.role == Role::rotated && other.series == file.series ? number_of(other.file) : std::nullopt;
+        if (!number || number == own) continue;
+        const bool is_older = !files_.is_new(other) && entry(key).started_ns < entry(file.key).started_ns;
+        // This writer counts upwards, and removes its lowest numbers.
+        if (!entry(key).is_copy && (number < own) == is_older) return std::nullopt;
+        if (number < own) lower.insert(*number);
+    }
+    for (std::uint64_t number = 1; number < *own && (own == 2U || !lower.empty()); ++number) {
+        if (!lower.contains(number))
+            return fmt::format("{}.{} is not there", (file.file.path.parent_path() / file.file.log).string(), number);
+    }
+    return std::nullopt;
+}
+
+// --- files that have gone ------------------------------------------------------------------------
+
+/// The file was removed, or moved to another folder.
+void Endings::check_unlisted(FollowedFile& file, bool is_last) {
+    const auto key = file.key;
+    if (!file.descriptor || files_.has_error(key)) return files_.forget(key);  // check_gone() judges it
+    if (!is_sent(file)) return;
+    const auto is_written = has_writer(file);
+    const bool has_ended = is_written ? !*is_written && file.is_removed() : false;
+    const bool is_idle = is_written != true && context_.now() - file.changed_at >= idle_time;
+    if (!has_ended && !is_idle && !is_last) return;
+    if (is_written == true) {
+        files_.report_loss(file.name() + " is gone, but its writer still has it open. Its later lines cannot be read");
+    } else {
+        files_.refresh(file);  // the writer may have written just before it left
+        if (!is_sent(file) || entry(key).is_overwritten) return;
+    }
+    settle(key);
+    files_.forget(key);
+}
+
+void Endings::check_gone(bool is_last) {
+    // A new file may turn out to be a successor.
+    const auto is_undecided = [&](const FollowedFile& file) { return file.holds_back && files_.is_new(file); };
+    const bool may_judge =
+        !files_.needs_scan() && std::ranges::none_of(files_.all() | std::views::values, is_undecided);
+    // What cannot be listed is not gone.
+    const auto is_hidden = [&](const std::filesystem::path& path) {
+        const auto& errors = files_.listing().errors;
+        return errors.contains(path) || errors.contains(path.has_parent_path() ? path.parent_path() : ".");
+    };
+    for (const auto& [key, gone] : state_.files.all()) {
+        if (gone.finished || gone.is_copy || files_.find(key) != nullptr || is_hidden(path_of(gone))) continue;
+        if (!may_judge || state_.has_batch_of(key)) {
+            missing_[key] = missing_before_.try_emplace(key, context_.now()).first->second;
+            continue;
+        }
+        // What is written between a copy and the truncation is in neither file.
+        const bool is_continued = state_.files.all().contains(gone.successor) &&
+                                  (!gone.is_overwritten || entry(gone.successor).identity == gone.identity);
+        const auto lines = state_.durable_lines(key);
+        const auto why =
+            gone.is_overwritten
+                ? fmt::format("{} was truncated or rewritten after line {}", gone.name, lines)
+                : fmt::format("a file that was {} is gone or moved away; it was read up to line {}", gone.name, lines);
+        if (is_continued || report_if_lasting(key, why, is_last)) settle(key);
+    }
+}
+
+/// @return whether it has reported the loss
+bool Endings::report_if_lasting(std::uint64_t key, const std::string& why, bool is_last) {
+    const auto since = missing_before_.try_emplace(key, context_.now()).first->second;
+    const bool has_lasted = context_.now() - since >= (is_last ? last_missing_time : missing_time);
+    if (has_lasted) files_.report_loss(why);
+    else missing_[key] = since;
+    return has_lasted;
+}
+
+/// The file has gone, and needs no more thought. If it had to be missed, its copy has to be missed from now on.
+void Endings::settle(std::uint64_t key) {
+    if (std::exchange(state_.files.change(key).finished, true)) return;
+    const auto successor = entry(key).successor;
+    if (!state_.files.all().contains(successor) || !entry(successor).is_copy) return;
+    state_.files.change(successor).is_copy = false;
+    state_.files.change(successor).finished = false;
+    missing_[successor] = context_.now();  // so that the last check is not this one
+}
+
+void Endings::forget_oldest() {
+    if (state_.files.all().size() <= files_.all().size() + gone_files_max || !files_.listing().errors.empty()) return;
+    auto surplus = state_.files.all().size() - files_.all().size() - gone_files_max;
+    for (auto next = state_.files.all().begin(); next != state_.files.all().end() && surplus > 0;) {
+        const auto& [key, gone] = *next++;
+        if ((!gone.finished && !gone.is_copy) || files_.all().contains(key) || state_.has_batch_of(key)) continue;
+        state_.files.erase(std::uint64_t{key});
+        --surplus;
+    }
+}
+
+}  // namespace anel::command
