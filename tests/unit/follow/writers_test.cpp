@@ -218,6 +218,15 @@ BOOST_AUTO_TEST_CASE(a_longer_copy_and_a_new_inode_go_on_after_the_match) {
     end();
 }
 
+BOOST_AUTO_TEST_CASE(a_short_log_goes_on_when_its_volume_has_moved) {
+    append("app.log", lines(1));
+    start({"app.log"});
+    stop();
+    append(".new", read("app.log") + lines(1));
+    rename(".new", "app.log");
+    end();
+}
+
 BOOST_AUTO_TEST_CASE(a_file_that_is_written_anew_in_place_goes_on_after_the_match) {
     begin();
     const auto text = read("app.log");

@@ -194,8 +194,9 @@ void Endings::check_gone(bool is_last) {
             continue;
         }
         // What is written between a copy and the truncation is in neither file.
-        const bool is_continued = state_.files.all().contains(gone.successor) &&
-                                  (!gone.is_overwritten || entry(gone.successor).identity == gone.identity);
+        const auto* next = state_.files.all().contains(gone.successor) ? &entry(gone.successor) : nullptr;
+        const bool is_continued = next != nullptr && (next->is_archive || next->seen_bytes >= gone.seen_bytes) &&
+                                  (!gone.is_overwritten || next->identity == gone.identity);
         const auto lines = state_.durable_lines(key);
         const auto why =
             gone.is_overwritten

@@ -112,6 +112,8 @@ public:
     [[nodiscard]] FollowedFile* find(std::uint64_t key);
     /// Whether the text of this entry is still in a file that has a name.
     [[nodiscard]] bool is_present(std::uint64_t key);
+    /// Whether any scan of this run has found the file of this entry.
+    [[nodiscard]] bool was_found(std::uint64_t key) const { return !gone_at_start_.contains(key); }
     /// Whether we have yet to decide from where the file is read. So it is for a copy, too.
     [[nodiscard]] bool is_new(const FollowedFile& file) const;
     /// The order of turns. Files that have begun come first, and of them those that are gone. Archives come before plain
@@ -167,6 +169,7 @@ private:
     std::map<FileId, std::uint64_t> known_;  ///< the keys of the entries
     std::map<int, std::uint64_t> watches_;   ///< the keys of the open files
     std::map<std::uint64_t, Tail> tails_;    ///< of the last files that were closed
+    std::set<std::uint64_t> gone_at_start_;
     std::map<ErrorSource, LastingError> errors_;
     std::size_t open_count_ = 0;
     std::size_t open_max_ = 0;

@@ -187,8 +187,10 @@ bool Origins::is_proof(const FollowedFile& file, Length length) {
         const auto written_ns = twin.closed.written_ns;
         const bool keeps_time = file.file.stamp.written_ns == written_ns ||
                                 file.file.stamp.written_ns == written_ns - written_ns % 1'000'000'000;
-        if (length != Length::longer) return keeps_time || twin.counted.bytes > banner_bytes_max;
-        return is_long || twin.identity == FileIdentity{};  // the latter was left out of `--follow` for a while
+        // If it was replaced while we were down, its volume may have moved. Release 1.0 has not saved the time.
+        const bool has_moved = !files_.was_found(file.search.twin);
+        if (length == Length::longer) return is_long || has_moved;
+        return keeps_time || (has_moved && written_ns == 0) || twin.counted.bytes > banner_bytes_max;
     }
     if (twin.is_copy && length == Length::longer) return false;  // the rest may have been sent from its original
     if (!files_.is_present(file.search.twin) || twin.is_archive) return true;
@@ -212,10 +214,10 @@ Result<Turn> Origins::conclude(FollowedFile& file, Length length) {
     const bool is_taken = is_proof(file, length);
     const bool is_replaced = entry(key).name == entry(file.key).name;
     const auto turn = is_taken ? Turn::more : reject(file);
-    // Even if it is sent whole, nothing of the file that it replaces is lost.
-    const auto bytes = !reader.is_archive() ? file.text_bytes : length == Length::longer ? UINT64_MAX : position.bytes;
-    if ((is_taken || is_replaced) && length != Length::shorter && bytes >= entry(key).seen_bytes &&
-        entry(key).successor == 0)
+    // Only one file may go on from the twin's position. And even if it is sent whole, it may have all of the twin.
+    const bool has_all =
+        length == Length::longer || (length == Length::equal && position.bytes >= entry(key).seen_bytes);
+    if ((is_taken || is_replaced) && has_all && entry(key).successor == 0)
         state_.files.change(key).successor = file.key;
     if (!is_taken) return turn;
     ANEL_TRY(succeed_unread_original(file));
