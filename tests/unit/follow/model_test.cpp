@@ -131,6 +131,8 @@ private:
         then("write to the old file", [this] {
             auto& file = old_.back();
             const auto text = lines(file);
+            // If its archive is sent before it, this file can no longer be told from a new one.
+            record_.has_files_alike |= !file.suffix.empty() && file.removed_in_run == 0;
             append(file, text);
             for (std::string_view rest = text; !rest.empty();) {
                 const std::string line{take_until('\n', rest)};
