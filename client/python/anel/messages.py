@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import base64
+import json
 import re
 from datetime import datetime
 from typing import Iterator, NamedTuple
@@ -14,13 +15,14 @@ _CLASSIC = re.compile(rb"Container (\d{1,20}) \nMensagem: ([^\n]*)\n")
 _VALUE = rb'(_base64)?":"([^"\\]*(?:\\.[^"\\]*)*)"'  # follows the name of a key
 _JSONL = re.compile(
     rb'\{"sequence":(\d{1,20}),"round":\d{1,20},"time":"[^"]+","node":(\d{1,20}),"client' + _VALUE
-    + rb',"client_sequence":(\d{1,20}),"timestamp":(-?\d{1,19}),"message' + _VALUE + rb"\}\n"
+    + rb',"client_sequence":(\d{1,20}),"timestamp":(-?\d{1,19}),"message(_base64)?":"(.*)"\}\n'
 )
-# The same for a text that has no escapes and no base64. They begin only at the start of a line.
+# The same for a text without base64, and without escapes in its client ids. They begin only at the start of a line.
 _PLAIN_CLASSIC = re.compile(b"(?m)^" + _CLASSIC.pattern)
-_PLAIN_JSONL = re.compile(b"(?m)^" + _JSONL.pattern.replace(_VALUE, b'":"([^"]*)"'))
+_PLAIN_JSONL = re.compile(b"(?m)^" + _JSONL.pattern.replace(_VALUE, rb'":"([^"\\]*)"').replace(b"(_base64)?", b""))
 _ESCAPE = re.compile(rb'\\(?:([nrt\\"])|x([0-9a-fA-F]{2})|u([0-9a-fA-F]{4})|)')
 _LETTERS = {b"n": b"\n", b"r": b"\r", b"t": b"\t", b"\\": b"\\", b'"': b'"'}
+_decode_json = json.JSONDecoder().decode
 
 
 class Message(NamedTuple):
@@ -61,16 +63,21 @@ class RoundText(NamedTuple):
         text, number, time, digest = self.text.removesuffix(_SEPARATOR), self.round, self.time, self.hash
         sequences = range(self.first, self.last + 1)
         is_jsonl = text.startswith(b"{")
-        if b"\\" in text or not text.endswith(b"\n") or text.count(b"\n") != len(sequences) * (1 if is_jsonl else 2):
+        if not text.endswith(b"\n") or text.count(b"\n") != len(sequences) * (1 if is_jsonl else 2):
             return []
         new = tuple.__new__  # Message(...) would call a function in Python
         if is_jsonl:
+            found = _PLAIN_JSONL.findall(text)
+            if b"\\" in text:
+                found = [(*fields[:-1], _json_string(fields[-1])) for fields in found]
             messages = [
                 new(Message, (sequence, number, time, int(node), payload, f"{ledger}:{sequence}:{digest}",
                               client.decode("utf-8", "surrogateescape"), int(client_sequence), int(timestamp)))
                 for sequence, (named, node, client, client_sequence, timestamp, payload)
-                in zip(sequences, _PLAIN_JSONL.findall(text)) if int(named) == sequence
+                in zip(sequences, found) if int(named) == sequence
             ]
+        elif b"\\" in text:
+            return []
         else:
             messages = [
                 new(Message, (sequence, number, time, int(node), payload, f"{ledger}:{sequence}:{digest}", None, None, None))
@@ -96,7 +103,16 @@ class RoundText(NamedTuple):
 
 
 def _value(base64_suffix: bytes | None, text: bytes) -> bytes:
-    return base64.b64decode(text, validate=True) if base64_suffix else _unescaped(text)
+    return base64.b64decode(text, validate=True) if base64_suffix else _json_string(text)
+
+
+def _json_string(text: bytes) -> bytes:
+    """The bytes of a JSON string, given without its quotation marks. A JSON payload has about a hundred escapes, which is
+    too many for a loop in Python."""
+    if b"\\" not in text:
+        return text
+    string: str = _decode_json(f'"{text.decode()}"')
+    return string.encode(errors="surrogatepass")
 
 
 def _unescaped(text: bytes) -> bytes:
