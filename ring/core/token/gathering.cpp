@@ -6,9 +6,15 @@
 
 namespace anel {
 
+void Gathering::append_took(Duration took) {
+    append_ = std::clamp(took, remote_wait_min, remote_wait_max);
+    if (took < remote_wait_min) is_log_near_ = true;
+}
+
 void Gathering::acks_sent(const Actions& actions, Instant now) {
+    if (returning_ > 0) are_clients_near_ = false;
     acked_at_ = now;
-    expected_ = 0;
+    expected_ = returning_ = 0;
     if (actions.size() < 2) return;
     // A sync of several rounds may ack one client several times.
     std::vector<const Connection*> acked;
@@ -20,12 +26,24 @@ void Gathering::acks_sent(const Actions& actions, Instant now) {
     std::sort(acked.begin(), acked.end(), [](const auto* left, const auto* right) { return *left < *right; });
     const auto same = [](const auto* left, const auto* right) { return *left == *right; };
     acked.erase(std::unique(acked.begin(), acked.end(), same), acked.end());
-    if (acked.size() > 1) expected_ = acked.size();
+    if (acked.size() > 1) expected_ = returning_ = acked.size();
+}
+
+void Gathering::request_came(Instant now) {
+    if (expected_ > 0) --expected_;
+    if (returning_ > 0 && --returning_ == 0) are_clients_near_ = append_ && now < acked_at_ + *append_;
+}
+
+Duration Gathering::wait_limit() const {
+    if (!append_) return wait_max;
+    if (are_clients_near_) return *append_;
+    return is_log_near_ ? remote_wait_min : Duration{0};
 }
 
 bool Gathering::waits(std::size_t bytes, Instant now) {
-    if (expected_ == 0 || wait_max_ == Duration{0} || bytes >= enough_bytes) return false;
-    if (!until_ && now < acked_at_ + expected_for) until_ = now + wait_max_;
+    const Duration limit = wait_limit();
+    if (expected_ == 0 || limit == Duration{0} || bytes >= enough_bytes) return false;
+    if (!until_ && now < acked_at_ + std::max(expected_for, limit)) until_ = now + limit;
     return until_ && now < *until_;
 }
 

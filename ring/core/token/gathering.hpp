@@ -18,24 +18,21 @@ class Gathering {
 public:
     /// The longest wait, from the first request on. That is about the time of a quick sync.
     static constexpr Duration wait_max = std::chrono::microseconds{200};
-    /// The same with a replicated log, if an append has ever been quicker than this. Otherwise the machines are far apart,
-    /// clients would not be back in time, and there is no wait.
-    static constexpr Duration remote_wait_max = std::chrono::milliseconds{2};
+    /// With a replicated log the wait may be as long as an append takes, within these limits. A wait pays off only if
+    /// the clients are back sooner than that, so it is used only if they were the last time (docs/decisions/0061).
+    static constexpr Duration remote_wait_min = std::chrono::milliseconds{2};
+    static constexpr Duration remote_wait_max = std::chrono::milliseconds{10};
     /// If none of the clients has come back this long after their acks, they are not expected any more.
     static constexpr Duration expected_for = std::chrono::milliseconds{3};
     /// A round with this many bytes is worth a sync already.
     static constexpr std::size_t enough_bytes = 64 * 1024;
 
     /// A replicated log has decided a round of this node in this time.
-    void append_took(Duration took) {
-        if (wait_max_ != remote_wait_max) wait_max_ = took < remote_wait_max ? remote_wait_max : Duration{0};
-    }
+    void append_took(Duration took);
     /// A sync has returned, and these actions have its acks. If several clients get one, all are expected back.
     void acks_sent(const Actions& actions, Instant now);
     /// A request of a client has come, or a member's wake.
-    void request_came() {
-        if (expected_ > 0) --expected_;
-    }
+    void request_came(Instant now);
     /// Whether the holder, which could close a round now, should wait. The first call that says so begins the wait.
     /// @param bytes  of the requests that are here
     [[nodiscard]] bool waits(std::size_t bytes, Instant now);
@@ -48,7 +45,13 @@ public:
     }
 
 private:
-    Duration wait_max_ = wait_max;
+    /// How long the next wait may last; 0: there is none.
+    [[nodiscard]] Duration wait_limit() const;
+
+    std::optional<Duration> append_;  ///< the time of the last one, within the limits; none: the ledger is local
+    bool is_log_near_ = false;       ///< some append was quicker than `remote_wait_min`, so that much is always allowed
+    bool are_clients_near_ = false;  ///< the last clients that were acked together all came back within `append_`
+    std::size_t returning_ = 0;      ///< how many of those are not back yet, whether we wait for them or not
     std::size_t expected_ = 0;
     Instant acked_at_;
     std::optional<Instant> until_;

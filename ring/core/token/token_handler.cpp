@@ -440,7 +440,7 @@ void TokenHandler::hop_acked(const HopAck& ack) {
 
 void TokenHandler::wake_arrived(NodeId from, const Wake& wake) {
     reported_.add(from, wake);
-    gathering_.request_came();
+    gathering_.request_came(context_.now.steady);
     if (!held_) return;
     // A member whose wake held all its work needs no WakeAck, because it soon gets a DurableNotice.
     if (stays_here() && !wake.all && !context_.may_be_cut_off()) context_.send(from, WakeAck{view_.epoch});

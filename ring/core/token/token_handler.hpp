@@ -60,7 +60,7 @@ public:
     void hop_acked(const HopAck& ack);
     void wake_arrived(NodeId from, const Wake& wake);
     void wake_acked() { wait_.wake_acked(); }
-    void request_arrived() { gathering_.request_came(); }
+    void request_arrived() { gathering_.request_came(context_.now.steady); }
     /// The actions of this step have the acks of rounds that this node wrote.
     void acks_sent() { gathering_.acks_sent(context_.actions, context_.now.steady); }
     /// Acts on the work that earlier steps brought: a holder closes or opens a round, another member wakes the holder.

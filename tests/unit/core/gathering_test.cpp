@@ -55,6 +55,39 @@ struct BusyRing : SmallRing {
     std::optional<NodeId> named_by(std::uint64_t node) const { return hosts.at({node}).node->holder_hint(); }
 };
 
+struct RemoteLoad {
+    double per_round = 0;  ///< messages
+    Duration mean_ack_time{};
+};
+
+/// A hundred appends to a replicated log. Each client sends its next message some time after the ack of the last one.
+RemoteLoad run_remote_load(Duration append, const std::vector<Duration>& pauses) {
+    NodeConfig config;
+    config.remote_ledger = true;
+    BusyRing ring{std::vector<std::uint64_t>(pauses.size(), 0), config, append};
+    const auto before = ring.ledger.rounds.size();
+    std::vector<std::optional<Instant>> send_at;
+    for (const auto pause : pauses) send_at.emplace_back(ring.now + pause);
+    Duration waited{};
+    std::int64_t acked = 0;
+    constexpr Duration step = 100us;
+    for (; ring.ledger.rounds.size() < before + 100; ring.run(step)) {
+        for (std::size_t client = 0; client < pauses.size(); ++client) {
+            auto& next = send_at[client];
+            if (!next && ring.told<Ack>(0, std::to_string(client)).size() == ring.sent[client]) {
+                next = ring.now + pauses[client];
+                ++acked;
+            }
+            if (next && ring.now >= *next) {
+                ring.send(client);
+                next.reset();
+            }
+            if (!next) waited += step;
+        }
+    }
+    return {static_cast<double>(acked) / 100, waited / acked};
+}
+
 }  // namespace
 
 BOOST_AUTO_TEST_SUITE(gathering)
@@ -105,7 +138,7 @@ BOOST_AUTO_TEST_CASE(several_acks_for_one_client_are_no_reason_to_wait) {
     for (const std::string second : {"a", "b"}) {
         Gathering gathering;
         gathering.acks_sent({ReplyClient{{"a", {}}, Ack{}}, ReplyClient{{second, {}}, Ack{}}}, now);
-        gathering.request_came();
+        gathering.request_came(now);
         BOOST_TEST(gathering.waits(100, now) == (second == "b"));
     }
 }
@@ -169,21 +202,22 @@ BOOST_AUTO_TEST_CASE(a_member_names_the_holder_until_the_token_has_come_to_it) {
     BOOST_TEST(!ring.named_by(2).has_value());
 }
 
-BOOST_AUTO_TEST_CASE(on_several_machines_clients_share_an_append_unless_the_machines_are_far_apart) {
-    for (const auto append : {1ms, 3ms}) {
-        NodeConfig config;
-        config.remote_ledger = true;
-        BusyRing ring{{0, 0, 0}, config, append};
-        const auto before = ring.ledger.rounds.size();
-        // In each step, one client in turn sends its next message, if it has the ack of the last one.
-        for (std::size_t step = 0; step < 3000; ++step) {
-            const auto client = step % 3;
-            if (ring.told<Ack>(0, std::to_string(client)).size() == ring.sent[client]) ring.send(client);
-            ring.run(100us);
+BOOST_AUTO_TEST_CASE(on_several_machines_near_clients_share_an_append_however_long_that_takes) {
+    for (const auto append : {1ms, 3ms, 8ms, 30ms}) {
+        const auto load = run_remote_load(append, {100us, 200us, 300us, 400us, 500us});
+        BOOST_TEST(load.per_round > 4.7, append.count() << " ms: " << load.per_round);
+    }
+}
+
+BOOST_AUTO_TEST_CASE(on_several_machines_nobody_waits_for_clients_that_are_further_away_than_the_log) {
+    for (const auto append : {3ms, 8ms, 30ms}) {
+        const Duration far = append * 5 / 2;
+        for (const auto& pauses : {std::vector<Duration>(5, far), {100us, 200us, 300us, far, far + 1ms}}) {
+            // Without any wait, a message needs the rest of the append in progress, and its own.
+            const auto load = run_remote_load(append, pauses);
+            BOOST_TEST(load.mean_ack_time.count() <= Duration{2 * append}.count(),
+                       append.count() << " ms: " << load.mean_ack_time.count());
         }
-        const auto messages = ring.sent[0] + ring.sent[1] + ring.sent[2];
-        const auto per_round = static_cast<double>(messages) / static_cast<double>(ring.ledger.rounds.size() - before);
-        BOOST_TEST((append == 1ms ? per_round > 2.9 : per_round < 1.6), per_round);
     }
 }
 
