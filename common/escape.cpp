@@ -1,5 +1,6 @@
 #include "common/escape.hpp"
 
+#include <algorithm>
 #include <array>
 #include <charconv>
 #include <cstdint>
@@ -213,6 +214,24 @@ void append_utf8(std::string& raw, unsigned point) {
     add(0x80U | (point & 0x3fU));
 }
 
+/// Appends some bytes from the start of `text`, with `"` for each `\"`, and stops before any other escape. JSON in a
+/// JSON string has one in every seven bytes, so this loop does not branch on them.
+/// @return how many bytes of `text` it has used
+std::size_t append_unquoted(std::string& raw, std::string_view text) {
+    std::array<char, 256> buffer;
+    const std::size_t end = std::min(buffer.size(), text.size() - 1);
+    std::size_t used = 0;
+    std::size_t at = 0;
+    for (; at < end; ++at) {
+        const auto is_escape = static_cast<std::size_t>(text[at] == '\\');
+        if (is_escape > static_cast<std::size_t>(text[at + 1] == '"')) break;
+        buffer[used] = text[at];
+        used += 1 - is_escape;
+    }
+    raw.append(buffer.data(), used);
+    return at;
+}
+
 }  // namespace
 
 bool is_utf8(std::string_view text) {
@@ -253,13 +272,13 @@ bool append_unescaped(std::string& raw, std::string_view text) {
         raw.append(text.substr(0, at));
         if (at + 1 == text.size()) return false;
         const char kind = text[at + 1];
-        text.remove_prefix(at + 2);
+        text.remove_prefix(kind == '"' ? at : at + 2);
         switch (kind) {
             case 'n': raw += '\n'; break;
             case 'r': raw += '\r'; break;
             case 't': raw += '\t'; break;
-            case '\\':
-            case '"': raw += kind; break;
+            case '\\': raw += kind; break;
+            case '"': text.remove_prefix(append_unquoted(raw, text)); break;
             case 'x':
             case 'u': {
                 const auto number = take_hex(text, kind == 'x' ? 2 : 4);

@@ -142,9 +142,10 @@ private:
         if (broken_) return;
         MessageParser parser{round};
         while (const auto* message = parser.next()) {
+            const auto payload = message->payload();
+            if (!payload) break;
             const auto fields = message->client.value_or(ParsedMessage::ClientFields{});
-            received_.push_back({message->sequence, round.round, round.wall_us, message->node,
-                                 std::string{message->payload},
+            received_.push_back({message->sequence, round.round, round.wall_us, message->node, std::string{*payload},
                                  to_text(Cursor{tailer_->cursor().ledger, message->sequence, round.hash}),
                                  std::string{fields.client_id}, fields.client_sequence, fields.timestamp});
         }

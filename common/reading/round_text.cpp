@@ -30,14 +30,12 @@ bool take_number(std::string_view& text, std::integral auto& number) {
     return error == std::errc{};
 }
 
-/// The bytes that `escaped` stands for: the same, or else in `buffer`.
-bool unescape(std::string_view escaped, std::string& buffer, std::string_view& raw) {
-    raw = escaped;
-    if (escaped.find('\\') == std::string_view::npos) return true;
+/// The bytes that `encoded` stands for: the same, or else in `buffer`. None: the ring writes no such text.
+std::optional<std::string_view> decode_value(std::string_view encoded, bool is_base64, std::string& buffer) {
+    if (!is_base64 && encoded.find('\\') == std::string_view::npos) return encoded;
     buffer.clear();
-    const bool is_valid = append_unescaped(buffer, escaped);
-    raw = buffer;
-    return is_valid;
+    if (is_base64 ? append_from_base64(buffer, encoded) : append_unescaped(buffer, encoded)) return buffer;
+    return std::nullopt;
 }
 
 /// Where a JSON string ends: at the first quotation mark that follows an even number of backslashes.
@@ -56,13 +54,19 @@ bool take_json_value(std::string_view& text, std::string& buffer, std::string_vi
     if (!take_word(text, R"(":")")) return false;
     const auto end = closing_quote(text);
     if (end == std::string_view::npos) return false;
-    const auto value = text.substr(0, end);
+    const auto value = decode_value(text.substr(0, end), is_base64, buffer);
     text.remove_prefix(end + 1);
-    if (!is_base64) return unescape(value, buffer, raw);
-    buffer.clear();
-    const bool is_valid = append_from_base64(buffer, value);
-    raw = buffer;
-    return is_valid;
+    raw = value.value_or("");
+    return value.has_value();
+}
+
+/// Reads up to the end of the line, which has to be `ending`.
+bool take_rest_of_line(std::string_view& text, std::string_view ending, std::string_view& before) {
+    const auto line = text.substr(0, text.find('\n') + 1);
+    if (!line.ends_with(ending)) return false;
+    text.remove_prefix(line.size());
+    before = line.substr(0, line.size() - ending.size());
+    return true;
 }
 
 }  // namespace
@@ -91,8 +95,15 @@ std::uint64_t RoundText::messages_before(std::size_t bytes) const {
     return messages;
 }
 
+std::optional<std::string_view> ParsedMessage::payload() const {
+    if (!payload_) payload_ = decode_value(encoded_, is_base64, buffer_);
+    if (!payload_) is_malformed_ = true;
+    return payload_;
+}
+
 const ParsedMessage* MessageParser::next() {
-    if (left_ == 0) return nullptr;
+    if (left_ == 0 || message_.is_malformed_) return nullptr;
+    message_.payload_.reset();
     auto text = rest_;
     if (!(text.starts_with('{') ? parse_jsonl(text) : parse_classic(text))) return nullptr;
     message_.sequence = next_;
@@ -103,28 +114,33 @@ const ParsedMessage* MessageParser::next() {
     return &message_;
 }
 
-bool MessageParser::is_whole() const { return left_ == 0 && (rest_.empty() || rest_ == classic_separator); }
+bool MessageParser::is_whole() const {
+    return left_ == 0 && !message_.is_malformed_ && (rest_.empty() || rest_ == classic_separator);
+}
 
 bool MessageParser::parse_classic(std::string_view& text) {
     message_.client.reset();
+    message_.is_base64 = false;
     return take_word(text, "Container ") && take_number(text, message_.node.value) &&
-           take_word(text, " \nMensagem: ") && text.ends_with('\n') &&
-           unescape(take_until('\n', text), payload_, message_.payload);
+           take_word(text, " \nMensagem: ") && take_rest_of_line(text, "\n", message_.encoded_);
 }
 
 bool MessageParser::parse_jsonl(std::string_view& text) {
     auto& client = message_.client.emplace(ParsedMessage::ClientFields{});
     std::uint64_t sequence = 0;
     std::uint64_t round = 0;
-    return take_word(text, R"({"sequence":)") && take_number(text, sequence) && sequence == next_.value &&
-           take_word(text, R"(,"round":)") && take_number(text, round) &&                            //
-           take_word(text, R"(,"time":")") && !take_until('"', text).empty() &&                      //
-           take_word(text, R"(,"node":)") && take_number(text, message_.node.value) &&               //
-           take_word(text, R"(,"client)") && take_json_value(text, client_id_, client.client_id) &&  //
-           take_word(text, R"(,"client_sequence":)") && take_number(text, client.client_sequence.value) &&
-           take_word(text, R"(,"timestamp":)") && take_number(text, client.timestamp) &&            //
-           take_word(text, R"(,"message)") && take_json_value(text, payload_, message_.payload) &&  //
-           take_word(text, "}\n");
+    const bool has_head = take_word(text, R"({"sequence":)") && take_number(text, sequence) &&
+                          sequence == next_.value && take_word(text, R"(,"round":)") && take_number(text, round) &&  //
+                          take_word(text, R"(,"time":")") && !take_until('"', text).empty() &&                       //
+                          take_word(text, R"(,"node":)") && take_number(text, message_.node.value) &&                //
+                          take_word(text, R"(,"client)") && take_json_value(text, client_id_, client.client_id) &&   //
+                          take_word(text, R"(,"client_sequence":)") &&
+                          take_number(text, client.client_sequence.value) && take_word(text, R"(,"timestamp":)") &&
+                          take_number(text, client.timestamp) &&  //
+                          take_word(text, R"(,"message)");
+    message_.is_base64 = take_word(text, "_base64");
+    // The payload is the last member, so its quotation marks need not be examined to find its end.
+    return has_head && take_word(text, R"(":")") && take_rest_of_line(text, "\"}\n", message_.encoded_);
 }
 
 }  // namespace anel

@@ -29,7 +29,8 @@ struct RoundText {
 };
 
 /// A message as it was pushed. Its views are valid until the parser is asked again.
-struct ParsedMessage {
+class ParsedMessage {
+public:
     /// What only the format `jsonl` has.
     struct ClientFields {
         std::string_view client_id;
@@ -38,9 +39,20 @@ struct ParsedMessage {
     };
     Sequence sequence;
     NodeId node;
-    std::string_view payload;
     std::optional<ClientFields> client;
-    std::string_view text;  ///< its one or two lines in the output
+    std::string_view text;   ///< its one or two lines in the output
+    bool is_base64 = false;  ///< the text has the payload as base64; otherwise with escapes
+
+    /// The bytes that were pushed. They are decoded on the first call, because many readers never need them.
+    /// None: the text is not what the ring writes, and the parser's is_whole() is false from then on.
+    [[nodiscard]] std::optional<std::string_view> payload() const;
+
+private:
+    friend class MessageParser;
+    std::string_view encoded_;
+    mutable std::optional<std::string_view> payload_;  ///< none: not decoded yet
+    mutable std::string buffer_;
+    mutable bool is_malformed_ = false;
 };
 
 class MessageParser {
@@ -60,8 +72,7 @@ private:
     Sequence next_;
     std::uint64_t left_;
     ParsedMessage message_;
-    std::string payload_;  ///< if the text has it with escapes
-    std::string client_id_;
+    std::string client_id_;  ///< if the text has it with escapes
 };
 
 }  // namespace anel

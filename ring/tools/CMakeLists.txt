@@ -15,7 +15,8 @@ target_link_libraries(anel_tools
 find_package(ZLIB REQUIRED)
 add_library(anel_streams STATIC
   export/export_folder.cpp
-  read/client_filter.cpp read/cursor_file.cpp read/rows.cpp read/time_text.cpp
+  read/cursor_file.cpp read/filtered_source.cpp read/forwarder.cpp read/json_payload.cpp read/message_filter.cpp
+  read/rows.cpp read/time_text.cpp
   send/decompressor.cpp send/line_reader.cpp send/one_source.cpp
   send/follow/endings.cpp send/follow/first_scan.cpp send/follow/follower.cpp send/follow/log_files.cpp
   send/follow/log_folder.cpp send/follow/log_names.cpp send/follow/origin.cpp send/follow/unread_files.cpp)
@@ -29,7 +30,7 @@ add_executable(anel
   maintenance/backup.cpp maintenance/prune.cpp maintenance/reader_names.cpp maintenance/repair.cpp maintenance/reset.cpp
   maintenance/rotate.cpp maintenance/settings.cpp maintenance/verify.cpp
   mirror/command.cpp mirror/mirror.cpp
-  read/chosen_source.cpp read/options.cpp read/read.cpp
+  read/chosen_source.cpp read/options.cpp read/read.cpp read/report.cpp
   send/command.cpp send/plain.cpp send/resume_errors.cpp send/resuming.cpp send/summary.cpp
   signing/prove.cpp signing/sign.cpp signing/verify_signed.cpp
   status/status.cpp

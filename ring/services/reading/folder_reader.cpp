@@ -176,6 +176,15 @@ Result<std::optional<IndexEntry>> FolderReader::round_of(Sequence sequence) {
     return has_it(entry) ? entry : std::nullopt;
 }
 
+Result<Sequence> FolderReader::end_of_chunk(Sequence first, std::uint64_t bytes) {
+    const auto entry = ANEL_TRY(round_of(first));
+    if (!entry) return first;
+    const auto is_beyond = [&](const IndexEntry& one) { return one.output_offset >= entry->output_offset + bytes; };
+    const Round last = rounds_->last_round_of(file_of(first));
+    const Round beyond = ANEL_TRY(first_round_that(*rounds_, entry->round.next(), last, is_beyond));
+    return std::max(entry->last(), ANEL_TRY(sequence_before(*rounds_, beyond)));
+}
+
 Result<std::optional<Round>> FolderReader::first_round_out_of_order() {
     return anel::first_round_out_of_order(*rounds_);
 }

@@ -49,10 +49,13 @@ public:
     /// As in DurableRounds.
     [[nodiscard]] Result<void> make_durable_here() { return rounds_->make_durable_here(); }
     [[nodiscard]] const Manifest& manifest() const { return rounds_->output().manifest(); }
+    [[nodiscard]] const Folders& folders() const { return rounds_->ledger().folders; }
     /// The bytes of its files, unchecked.
     [[nodiscard]] const OutputReader& output() const { return rounds_->output(); }
     /// The entry of the round with this durable message; none: the index does not have it.
     [[nodiscard]] Result<std::optional<IndexEntry>> round_of(Sequence sequence);
+    /// The last message of the rounds that begin with the one of `first`, and have about `bytes` of text in one file.
+    [[nodiscard]] Result<Sequence> end_of_chunk(Sequence first, std::uint64_t bytes);
     /// As in search.hpp.
     [[nodiscard]] Result<std::optional<Round>> first_round_out_of_order();
 

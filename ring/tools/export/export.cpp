@@ -31,7 +31,11 @@ struct ExportFlags {
     std::string reader;
     bool follow = false;
     bool json = false;
-    [[nodiscard]] RowFormat row_format() const { return format == "csv" ? RowFormat::csv : RowFormat::json; }
+    bool parse_json = false;
+    [[nodiscard]] RowFormat row_format() const {
+        if (format == "csv") return RowFormat::csv;
+        return parse_json ? RowFormat::parsed_json : RowFormat::json;
+    }
 };
 
 class Exporter {
@@ -189,6 +193,8 @@ private:
 
 int run(const ExportFlags& flags) {
     catch_signals();
+    if (flags.parse_json && flags.format == "csv")
+        return fail("export", "--parse-json needs the format jsonl", exit_usage);
     if (const auto good = check_reader_name(flags.reader); !good && !flags.reader.empty()) {
         return fail("export", "--reader: " + good.error().message(), exit_usage);
     }
@@ -226,6 +232,8 @@ Command export_command() {
     auto& format = command.add("--format", &flags->format, "Format of the new files");
     format.show_default = true;
     format.one_of = {"jsonl", "csv"};
+    command.add("--parse-json", &flags->parse_json,
+                "Write the rows of anel read --parse-json; use it for all runs on TARGET, or none");
     command.add("--follow", &flags->follow, "Keep exporting files as they are rotated, until stopped");
     command.add("--reader", &flags->reader, "Be a named reader, so that retention waits; it writes to FOLDER", "NAME");
     command.add("--json", &flags->json, "Print one JSON object for each exported file");

@@ -17,7 +17,7 @@ class ExportFolder {
 public:
     /// Makes the folder if only its last part is missing. `bad_configuration`: it cannot be used, or another process
     /// uses it.
-    /// @param format  `json` or `csv`
+    /// @param format  `json`, `parsed_json` or `csv`
     [[nodiscard]] static Result<ExportFolder> open(const std::filesystem::path& path, RowFormat format);
 
     [[nodiscard]] std::filesystem::path path_of(std::uint64_t file) const;

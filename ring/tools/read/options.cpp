@@ -23,6 +23,8 @@ struct ReadFlags {
     std::optional<std::string> cursor_file;
     std::optional<std::string> reader;
     std::optional<std::string> client;
+    std::optional<std::string> grep;
+    std::optional<std::string> exec;
     std::optional<std::uint64_t> offset;
     std::string from;
     std::string key_file;
@@ -30,6 +32,7 @@ struct ReadFlags {
     bool raw = false;
     bool nul = false;
     bool json = false;
+    bool parse_json = false;
     ReadOptions options;  ///< with those that need no check
 };
 
@@ -75,13 +78,38 @@ Result<void> choose_messages(const ReadFlags& flags, ReadOptions& options) {
     if (flags.cursor && !cursor)
         return misuse("--cursor '{}': allowed: what --show-cursor or --position printed", *flags.cursor);
     if (flags.cursor_file) cursor = options.cursor_file.emplace(ANEL_TRY(CursorFile::open(*flags.cursor_file))).found();
-    if (flags.client == "") return misuse("--client '': allowed: a client id, or a pattern such as 'orders/*'");
-    options.client = flags.client.value_or("");
     if (const auto good = check_reader_name(flags.reader.value_or("none")); !good)
         return misuse("--reader '{}': {}", *flags.reader, good.error().message());
     options.reader = flags.reader.value_or("");
     if (cursor || options.cursor_file) selection.resume(cursor);
     if (flags.until_end) selection.follow = false;
+    return {};
+}
+
+Result<void> choose_filter(const ReadFlags& flags, FilterOptions& filter) {
+    if (flags.client == "") return misuse("--client '': allowed: a client id, or a pattern such as 'orders/*'");
+    if (flags.grep == "") return misuse("--grep '': allowed: a text of one byte or more");
+    filter.client = flags.client.value_or("");
+    filter.text = flags.grep.value_or("");
+    return {};
+}
+
+Result<void> choose_output(const ReadFlags& flags, ReadOptions& options) {
+    if (flags.raw) options.format = RowFormat::raw;
+    if (flags.nul) options.format = RowFormat::nul;
+    if (flags.json) options.format = RowFormat::json;
+    if (flags.parse_json) options.format = RowFormat::parsed_json;
+    if (options.show_cursor && !flags.json && !flags.parse_json)
+        return misuse("--show-cursor requires --json or --parse-json");
+    // The shell exits with 0 for a blank command, which would commit messages that went nowhere.
+    if (flags.exec && flags.exec->find_first_not_of(" \t\r\n") == std::string::npos)
+        return misuse("--exec '': allowed: a shell command");
+    auto& forward = options.forward;
+    forward.command = flags.exec.value_or("");
+    if (forward.messages_max == 0) return misuse("--batch-messages 0: allowed: 1 or more");
+    if (forward.bytes_max == 0 || forward.bytes_max > 1U << 30U)
+        return misuse("--batch-bytes {}: allowed: 1 to {}", forward.bytes_max, 1U << 30U);
+    if (forward.delay_ms > 86'400'000) return misuse("--batch-ms {}: allowed: 0 to 86400000", forward.delay_ms);
     return {};
 }
 
@@ -94,11 +122,49 @@ Result<void> choose_source(const ReadFlags& flags, ReadOptions& options) {
 
 int run(ReadFlags& flags) {
     auto options = std::move(flags.options);
-    if (flags.raw) options.format = RowFormat::raw;
-    if (flags.nul) options.format = RowFormat::nul;
-    if (flags.json) options.format = RowFormat::json;
-    const auto chosen = choose_messages(flags, options).and_then([&] { return choose_source(flags, options); });
+    const auto chosen = choose_output(flags, options)
+                            .and_then([&] { return choose_filter(flags, options.filter); })
+                            .and_then([&] { return choose_messages(flags, options); })
+                            .and_then([&] { return choose_source(flags, options); });
     return chosen ? read_messages(std::move(options)) : fail(options.command, chosen.error());
+}
+
+/// For an option whose empty value differs from a missing one.
+std::function<void(const std::string&)> into(std::optional<std::string>& value) {
+    return [&value](const std::string& text) { value = text; };
+}
+
+void add_output_options(Command& command, ReadFlags& flags) {
+    command.add("--raw", &flags.raw, "Print the payloads, byte for byte, each followed by a line feed");
+    command.add("-z", &flags.nul, "Print the payloads, each followed by NUL; anel send -z reads that");
+    command
+        .add("--json", &flags.json,
+             "Print an object for each message: sequence, round, time, node, and message "
+             "or, where that is not UTF-8, message_base64")
+        .excludes = {"--raw", "-z"};
+    command
+        .add("--parse-json", &flags.parse_json,
+             "As --json, but message is the payload's own JSON object, for jq .message.verb; any other text is in "
+             "message_text")
+        .excludes = {"--raw", "-z"};
+    command.add("--show-cursor", &flags.options.show_cursor,
+                "Add to each object the cursor after its message; needs --json or --parse-json");
+    command
+        .add(
+            "--exec", into(flags.exec),
+            "Run this shell command with each batch on its standard input, and move the cursor only after exit code 0. "
+            "It gets ANEL_BATCH_FIRST, ANEL_BATCH_LAST and ANEL_BATCH_COUNT",
+            "COMMAND")
+        .excludes = {"--position"};
+    const auto add_limit = [&](const char* name, std::uint64_t& limit, const char* help) {
+        auto& option = command.add(name, &limit, help, "N");
+        option.show_default = true;
+        option.needs = "--exec";
+    };
+    auto& forward = flags.options.forward;
+    add_limit("--batch-messages", forward.messages_max, "Most messages in a batch");
+    add_limit("--batch-bytes", forward.bytes_max, "Most bytes in a batch; a larger message makes a batch of its own");
+    add_limit("--batch-ms", forward.delay_ms, "Longest time that a message waits for its batch to fill");
 }
 
 Command reading_command(const char* name, const char* summary, bool follow) {
@@ -106,9 +172,7 @@ Command reading_command(const char* name, const char* summary, bool follow) {
     auto& options = flags->options;
     options.command = name;
     options.selection.follow = follow;
-    const auto into = [](std::optional<std::string>& value) {
-        return std::function<void(const std::string&)>{[&value](const std::string& text) { value = text; }};
-    };
+    options.retries_command = follow;
     Command command{name, summary, [flags] { return run(*flags); }};
     add_where_option(command, flags->where);
     command.add("--sequence", into(flags->sequence), "The messages with these numbers, as acks name them",
@@ -118,6 +182,12 @@ Command reading_command(const char* name, const char* summary, bool follow) {
     command.add("-n", &options.last_messages, "Begin with the last N of the chosen messages", "N");
     command.add("--client", into(flags->client),
                 "Only messages of these client ids, such as 'orders/*'; format jsonl only", "PATTERN");
+    command.add("--grep", into(flags->grep), "Only messages whose payload contains this fixed text, as it was sent",
+                "TEXT");
+    command
+        .add("-w", &options.filter.whole_words,
+             "Match whole words only, as grep -w does; archives have an index for that")
+        .needs = "--grep";
     command.add("--offset", &flags->offset, "Begin with the first message at or after this byte of the output",
                 "BYTES");
     auto& from = command.add(
@@ -137,15 +207,7 @@ Command reading_command(const char* name, const char* summary, bool follow) {
     command.add("--count", &options.messages_max, "Stop after this many messages", "N");
     command.add("--rounds", &options.rounds_max, "Stop after this many rounds with messages", "N");
     if (follow) command.add("--until-end", &flags->until_end, "Stop where the output ends at the start, as read does");
-    command.add("--raw", &flags->raw, "Print the payloads, byte for byte, each followed by a line feed");
-    command.add("-z", &flags->nul, "Print the payloads, each followed by NUL; anel send -z reads that");
-    command
-        .add("--json", &flags->json,
-             "Print an object for each message: sequence, round, time, node, and message "
-             "or, where that is not UTF-8, message_base64")
-        .excludes = {"--raw", "-z"};
-    command.add("--show-cursor", &options.show_cursor, "Add to each object the cursor after its message").needs =
-        "--json";
+    add_output_options(command, *flags);
     command
         .add("--position", &options.position, "Only print the oldest and the last sequence, and the cursor after that")
         .excludes = {"--reader"};
@@ -153,29 +215,31 @@ Command reading_command(const char* name, const char* summary, bool follow) {
     command.footer =
         "Only durable messages are shown. Without --raw, -z or --json they look as in output.txt.\n"
         "Exit code: 0 all were shown, or Ctrl-C ended the wait for new ones, 1 a message is removed, damaged or not\n"
-        "there, the cursor belongs to another history, the name is refused, or it was stopped early, 2 usage, or\n"
-        "there is no ledger, 4 no feed answered (a watch keeps trying).\n\n";
+        "there, the cursor belongs to another history, the name is refused, the command of --exec failed, or it was\n"
+        "stopped early, 2 usage, or there is no ledger, 4 no feed answered. A watch retries feeds and the command.\n\n";
     return command;
 }
 
 }  // namespace
 
 Command read_command() {
-    auto command = reading_command("read", "Print messages by sequence, time or client, and exit", false);
+    auto command = reading_command("read", "Print messages by sequence, time, client or text, and exit", false);
     command.footer +=
-        "Examples: one message; the last ten minutes from two nodes; all that is new since the last run\n"
+        "Examples: one message; the last ten minutes from two nodes; all that is new since the last run; one user\n"
         "  anel read shared_data --sequence 42 --raw\n"
         "  anel read 127.0.0.1:7000..7001 --since -10m --json\n"
-        "  anel read shared_data --cursor-file billing.cursor --raw";
+        "  anel read shared_data --cursor-file billing.cursor --raw\n"
+        "  anel read shared_data --grep u0012345 -w --parse-json";
     return command;
 }
 
 Command watch_command() {
     auto command = reading_command("watch", "Print messages as they become durable", true);
     command.footer +=
-        "Examples: the last ten messages and all that follow; the same from two nodes\n"
+        "Examples: the last ten messages and all that follow; the same from two nodes; forward all messages\n"
         "  anel watch shared_data -n 10 --raw\n"
-        "  anel watch 127.0.0.1:7000..7001 -n 10 --json";
+        "  anel watch 127.0.0.1:7000..7001 -n 10 --json\n"
+        "  anel watch shared_data --reader siem --json --exec 'curl -fsS -m 30 --data-binary @- http://siem/events'";
     return command;
 }
 

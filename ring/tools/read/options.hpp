@@ -7,6 +7,8 @@
 
 #include "common/reading/tailer.hpp"
 #include "ring/tools/read/cursor_file.hpp"
+#include "ring/tools/read/forwarder.hpp"
+#include "ring/tools/read/message_filter.hpp"
 #include "ring/tools/read/rows.hpp"
 
 namespace anel::command {
@@ -19,7 +21,9 @@ struct ReadOptions {
     std::optional<std::uint64_t> last_messages;  ///< begin this many messages before the end of the selection
     std::optional<std::uint64_t> messages_max;
     std::optional<std::uint64_t> rounds_max;
-    std::string client;  ///< a pattern; empty: all
+    FilterOptions filter;
+    ForwardOptions forward;
+    bool retries_command = false;  ///< a command of `forward` that fails is run again
     RowFormat format = RowFormat::text;
     bool show_cursor = false;
     bool position = false;  ///< only print which messages there are
@@ -29,5 +33,9 @@ struct ReadOptions {
 
 /// @return the exit code
 [[nodiscard]] int read_messages(ReadOptions options);
+
+/// Prints the error with a hint on how to continue. @return the exit code
+/// @param has_begun  the ledger was there at first
+[[nodiscard]] int report_read_error(const ReadOptions& options, const ReadError& error, bool has_begun);
 
 }  // namespace anel::command

@@ -11,7 +11,7 @@
 #include "ring/tools/cli/moved_folder.hpp"
 #include "ring/tools/cli/print_json.hpp"
 #include "ring/tools/cli/progress_line.hpp"
-#include "ring/tools/read/client_filter.hpp"
+#include "ring/tools/read/filtered_source.hpp"
 #include "ring/tools/read/options.hpp"
 #include "ring/tools/read/standard_output.hpp"
 
@@ -20,18 +20,21 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr int exit_no_answer = 4;
 /// After waiting this long, the program checks for a signal and for a closed standard output.
 constexpr auto read_slice = 200ms;
 /// One machine's copy of a replicated ledger has a message a little after its ack.
 constexpr auto copy_timeout = 3s;
 /// A sync for each batch would be slow. So after a crash the messages of this much time may be shown again.
 constexpr auto save_cursor_every = 200ms;
+/// The backoff of a watch whose command fails.
+constexpr auto command_backoff_min = 100ms;
+constexpr std::chrono::milliseconds command_backoff_max = 30s;
 
 class Reading {
 public:
     explicit Reading(ReadOptions options)
-        : options_{std::move(options)}, selection_{options_.selection}, filter_{options_.client} {
+        : options_{std::move(options)}, selection_{options_.selection}, filter_{options_.filter} {
+        if (!options_.forward.command.empty()) forwarder_.emplace(options_.forward);
         if (!options_.reader.empty()) named_.emplace(*options_.source, options_.reader);
     }
 
@@ -40,7 +43,8 @@ public:
         auto read = options_.position ? print_position() : read_all();
         progress_.clear();
         if (const auto saved = save_cursor().and_then([this] { return leave_name(); }); read && !saved) read = saved;
-        if (!read) return report(read.error());
+        if (!read) return report_read_error(options_, read.error(), shown_.has_value());
+        if (!undelivered_.empty()) return fail(options_.command, undelivered_, exit_incomplete);
         if (options_.folder) warn_if_moved(options_.command, *options_.folder);
         if (is_complete_ && !is_cut_) return exit_code_;
         if (has_lost_reader()) std::raise(SIGPIPE);  // as the next write would
@@ -53,6 +57,8 @@ public:
     }
 
 private:
+    enum class Batches { due, all };
+
     [[nodiscard]] bool must_stop() const { return signalled() || is_cut_ || has_lost_reader(); }
 
     /// Asks until there is an answer. A watch also waits for nodes to come back, and for a ring's first start.
@@ -79,8 +85,22 @@ private:
     ReadResult<std::optional<Bounds>> find(const Search& search) {
         return retry([&] { return options_.source->find(search, read_slice); });
     }
+    /// @param last  of the tailer's selection   @return false: the program has to stop
+    ReadResult<bool> start(Tailer& tailer, FilteredSource& source, std::optional<Sequence> last) {
+        if (!ANEL_TRY(retry([&] { return tailer.start(read_slice); }))) return false;
+        const Sequence found = std::min(tailer.bounds().last, tailer.bounds().end);
+        if (options_.folder && !filter_.passes_all())
+            source.search_up_to(std::min(found, last.value_or(found)), *options_.folder);
+        return true;
+    }
     /// The next messages, perhaps none yet; nothing: the program has to stop.
     ReadResult<std::optional<std::span<const RoundText>>> next(Tailer& tailer) {
+        if (forwarder_ && !forwarder_->is_empty() && !must_stop()) {
+            if (const auto rounds = tailer.next(std::min(read_slice, forwarder_->time_left(steady_now()))))
+                return *rounds;
+            // The messages before an error are delivered first. The tailer then reports it again.
+            if (!ANEL_TRY(deliver(Batches::all))) return std::nullopt;
+        }
         return retry([&]() -> ReadResult<std::optional<std::span<const RoundText>>> {
             const auto rounds = ANEL_TRY(tailer.next(read_slice));
             if (!rounds.empty() || tailer.has_caught_up()) has_warned_ = false;
@@ -93,7 +113,7 @@ private:
         if (!ANEL_TRY(retry([&] { return tailer.start(read_slice); }))) return {};
         const auto& bounds = tailer.bounds();
         const auto cursor = to_text(tailer.cursor());
-        if (options_.format == RowFormat::json) {
+        if (options_.format == RowFormat::json || options_.format == RowFormat::parsed_json) {
             print_json_line(
                 {{"oldest_sequence", bounds.oldest.value}, {"last_sequence", bounds.end.value}, {"cursor", cursor}});
         } else {
@@ -118,7 +138,7 @@ private:
             bounds = ANEL_TRY(find({}));
         }
         if (!bounds) return {};
-        if (!filter_.passes_all() && bounds->format == OutputFormat::classic) {
+        if (!options_.filter.client.empty() && bounds->format == OutputFormat::classic) {
             return read_failure(ReadFault::malformed,
                                 "--client: this output has the format classic, whose lines do not name their clients; "
                                 "the format jsonl does");
@@ -127,10 +147,11 @@ private:
         if (named_) selection_.resume(named_->committed());
         if (options_.last_messages && !std::holds_alternative<Cursor>(selection_.start))
             ANEL_TRY(go_back(*options_.last_messages));
-        Tailer tailer{*options_.source, selection_};
-        if (!ANEL_TRY(retry([&] { return tailer.start(read_slice); }))) return {};
+        FilteredSource source{*options_.source, filter_};
+        Tailer tailer{source, selection_};
+        if (!ANEL_TRY(start(tailer, source, selection_.last))) return {};
         if (named_ && !ANEL_TRY(take_name(tailer.cursor(), tailer.bounds()))) return {};
-        shown_ = tailer.cursor();
+        shown_ = examined_ = tailer.cursor();
         const auto& found = tailer.bounds();
         if (shown_->sequence > found.end) saved_ = shown_;  // do not save a cursor that is past the end
         ANEL_TRY(save_cursor());
@@ -180,7 +201,9 @@ private:
     /// The last `count` messages from `first` to `last` that would be shown.
     ReadResult<std::deque<Sequence>> last_passing(Sequence first, Sequence last, std::uint64_t count) {
         std::deque<Sequence> found;
-        Tailer tailer{*options_.source, {.start = first, .search = selection_.search, .last = last}};
+        FilteredSource source{*options_.source, filter_};
+        Tailer tailer{source, {.start = first, .search = selection_.search, .last = last}};
+        if (!ANEL_TRY(start(tailer, source, last))) return found;
         while (!tailer.is_done()) {
             const auto rounds = ANEL_TRY(next(tailer));
             if (!rounds) break;
@@ -208,12 +231,12 @@ private:
             const bool is_over = selection_.search.is_late(moment_now().wall_us - WallTime{1'000'000});
             const auto rounds = ANEL_TRY(next(tailer));
             if (!rounds) return {};
-            Cursor after = *shown_;
-            const bool took_all = ANEL_TRY(print(writer, *rounds, after));
+            const auto took_all = print(writer, *rounds);
             if (is_cut_) return {};
-            shown_ = took_all ? tailer.cursor() : after;
-            // The ledger ends with a whole round.
-            if (!took_all || tailer.has_caught_up()) is_inside_round_ = false;
+            if (took_all == true) examined_ = tailer.cursor();
+            if (!ANEL_TRY(deliver(took_all ? Batches::due : Batches::all))) return {};
+            // The ledger ends with a whole round, and so does each batch of a folder.
+            if (!ANEL_TRY(took_all) || tailer.has_caught_up() || options_.folder) is_inside_round_ = false;
             if (steady_now() >= save_at_) ANEL_TRY(save_cursor());
             if (shows_progress)
                 progress_.show("reading", shown_->sequence.value - begin, tailer.bounds().last.value - begin);
@@ -225,33 +248,62 @@ private:
                 break;
             }
         }
-        is_complete_ = true;
+        is_complete_ = ANEL_TRY(deliver(Batches::all));
         return {};
     }
 
-    /// Prints rounds until there is enough, and moves `after` over what it has printed or passed over.
+    /// Runs the command of --exec for batches, and commits the cursor after each. If no batch is left, or there is no
+    /// command, all that was examined counts as shown. @return false: the program has to stop
+    ReadResult<bool> deliver(Batches which) {
+        auto backoff = command_backoff_min;
+        while (forwarder_ && !forwarder_->is_empty()) {
+            if (which == Batches::due && forwarder_->time_left(steady_now()) > 0ms) return true;
+            if (must_stop()) return false;
+            progress_.clear();
+            const auto delivered = forwarder_->deliver();
+            undelivered_ = delivered ? "" : delivered.error().message();
+            if (delivered) {
+                backoff = command_backoff_min;
+                shown_ = *delivered;
+                ANEL_TRY(save_cursor());
+                // The next command may take long, or fail for hours, so this commit is not left for later.
+                if (named_) ANEL_TRY(retry([&] { return named_->commit_cursor(*shown_, read_slice); }));
+                continue;
+            }
+            if (!options_.retries_command || must_stop()) return false;
+            warn(fmt::format("{}; retrying in {} ms", undelivered_, backoff.count()));
+            sleep_for(std::exchange(backoff, std::min(2 * backoff, command_backoff_max)));
+        }
+        shown_ = examined_;
+        return true;
+    }
+
+    /// Prints rounds until there is enough, and moves `examined_` over what it has printed or passed over.
     /// @return whether that is all of them
-    ReadResult<bool> print(RowWriter& writer, std::span<const RoundText> rounds, Cursor& after) {
-        bool took_all = true;
-        rows_.clear();
+    ReadResult<bool> print(RowWriter& writer, std::span<const RoundText> rounds) {
+        ReadResult<bool> took_all = true;
         for (const auto& whole : rounds) {
             if (whole.round != last_round_) is_inside_round_ = false;
             took_all = !has_enough();
-            if (!took_all) break;
+            if (!*took_all) break;
             const std::uint64_t before = messages_;
-            const Sequence last = ANEL_TRY(append(writer, whole));
-            after = {after.ledger, last, whole.hash};
-            took_all = last == whole.last();
+            took_all = append(writer, whole);
+            if (!took_all) break;
             if (messages_ > before && !std::exchange(is_inside_round_, true)) ++rounds_;
             last_round_ = whole.round;
         }
         write(rows_);
+        rows_.clear();
         return took_all;
     }
 
-    /// Adds the messages of a round that pass, as many as may be shown. @return the last one that was examined
-    ReadResult<Sequence> append(RowWriter& writer, const RoundText& whole) {
-        if (filter_.passes_all()) {
+    /// Adds the messages of a round that pass, as many as may be shown. @return whether all were examined
+    ReadResult<bool> append(RowWriter& writer, const RoundText& whole) {
+        const auto examine = [&](Sequence last) {
+            examined_ = {examined_.ledger, last, whole.hash};
+            return last == whole.last();
+        };
+        if (filter_.passes_all() && !forwarder_) {
             const auto round = whole.front(options_.messages_max.value_or(UINT64_MAX) - messages_);
             constexpr std::size_t copied_bytes_max = 16 * 1024;
             if (writer.is_verbatim(round) && round.text.size() > copied_bytes_max) {
@@ -262,16 +314,21 @@ private:
                 ANEL_TRY(writer.append(rows_, round));
             }
             messages_ += round.count;
-            return round.last();
+            return examine(round.last());
         }
         MessageParser parser{whole};
         while (const auto* message = parser.next()) {
             if (!filter_.passes(*message)) continue;
-            writer.append(rows_, whole, *message);
-            if (++messages_ == options_.messages_max) return message->sequence;
+            if (!writer.append(rows_, whole, *message)) break;
+            const bool is_last = examine(message->sequence);
+            if (forwarder_) {
+                forwarder_->add(rows_, examined_, steady_now());
+                rows_.clear();
+            }
+            if (++messages_ == options_.messages_max) return is_last;
         }
         if (!parser.is_whole()) return tl::unexpected{not_messages(whole)};
-        return whole.last();
+        return examine(whole.last());
     }
 
     void write(std::string_view text) { is_cut_ = is_cut_ || !write_out(text); }
@@ -326,47 +383,17 @@ private:
         return {};
     }
 
-    /// Prints the error with a hint on how to continue. @return the exit code
-    int report(const ReadError& error) const {
-        auto forget = options_.cursor_file ? fmt::format("remove {} and ", options_.cursor_file->name()) : "";
-        if (!options_.reader.empty()) forget += fmt::format("run anel reader remove {} and ", options_.reader);
-        switch (error.fault) {
-            case ReadFault::removed:
-            case ReadFault::damaged:
-                if (!options_.reader.empty() && !options_.cursor_file) {
-                    return fail(options_.command,
-                                fmt::format("{}. To go on after that, run it once with --cursor :{}:", error.text,
-                                            error.resume.value - 1),
-                                exit_incomplete);
-                }
-                return fail(options_.command,
-                            fmt::format("{}. To go on after that, {}use --sequence {}..", error.text, forget,
-                                        error.resume.value),
-                            exit_incomplete);
-            case ReadFault::other_ledger:
-            case ReadFault::other_history:
-                return fail(
-                    options_.command,
-                    fmt::format("{}. To go on, {}choose a position with --sequence or --since", error.text, forget),
-                    exit_incomplete);
-            case ReadFault::malformed: return fail(options_.command, error.text, exit_usage);
-            case ReadFault::no_ledger: return fail(options_.command, error.text, shown_ ? exit_incomplete : exit_usage);
-            case ReadFault::unreachable: return fail(options_.command, error.text, exit_no_answer);
-            case ReadFault::name_refused:
-            case ReadFault::unreadable:
-            case ReadFault::too_many_readers:
-            case ReadFault::shutting_down: break;
-        }
-        return fail(options_.command, error.text, exit_incomplete);
-    }
-
     ReadOptions options_;
     Selection& selection_;
-    ClientFilter filter_;
+    MessageFilter filter_;
+    std::optional<Forwarder> forwarder_;
+    std::string undelivered_;  ///< why the last command failed; empty: it did not
     std::optional<NamedReader> named_;
     ProgressLine progress_{options_.command};
-    std::string rows_;             ///< not written yet
-    std::optional<Cursor> shown_;  ///< everything before it was printed; none: reading has not begun
+    std::string rows_;  ///< not written yet
+    Cursor examined_;   ///< everything before it was printed, passed over or put into a batch
+    std::optional<Cursor>
+        shown_;  ///< the same, but batches count only once they are delivered; none: reading has not begun
     std::optional<Cursor> saved_;
     Instant save_at_{};
     std::uint64_t messages_ = 0;  ///< that were shown

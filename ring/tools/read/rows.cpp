@@ -5,6 +5,7 @@
 #include "common/base64.hpp"
 #include "common/escape.hpp"
 #include "common/utc_time.hpp"
+#include "ring/tools/read/json_payload.hpp"
 
 namespace anel::command {
 namespace {
@@ -33,6 +34,14 @@ void append_cells(std::string& rows, std::string_view bytes) {
     rows += "\",";
 }
 
+/// Appends `message`, `message_text` or `message_base64`, so that each of them has one type in all rows.
+void append_parsed(std::string& rows, std::string_view payload) {
+    if (!is_json_object(payload))
+        return append_json_member(rows, is_utf8(payload) ? "message_text" : "message", payload);
+    rows += R"("message":)";
+    append_json_object(rows, payload);
+}
+
 }  // namespace
 
 std::string_view csv_head(OutputFormat format) {
@@ -55,28 +64,42 @@ ReadResult<void> RowWriter::append(std::string& rows, const RoundText& round) {
         return {};
     }
     MessageParser parser{round};
-    while (const auto* message = parser.next()) append(rows, round, *message);
+    while (const auto* message = parser.next()) {
+        if (!append(rows, round, *message)) break;
+    }
     if (!parser.is_whole()) return tl::unexpected{not_messages(round)};
     return {};
 }
 
-void RowWriter::append(std::string& rows, const RoundText& round, const ParsedMessage& message) {
+bool RowWriter::append(std::string& rows, const RoundText& round, const ParsedMessage& message) {
+    const bool needs_payload = format_ != RowFormat::text && !(format_ == RowFormat::json && message.client);
+    const auto payload = needs_payload ? message.payload() : "";
+    if (!payload) return false;
     switch (format_) {
-        case RowFormat::text: rows.append(message.text); return;
-        case RowFormat::raw: rows.append(message.payload) += '\n'; return;
-        case RowFormat::nul: rows.append(message.payload) += '\0'; return;
-        case RowFormat::json: return append_json(rows, round, message);
-        case RowFormat::csv: return append_csv(rows, round, message);
+        case RowFormat::text: rows.append(message.text); break;
+        case RowFormat::raw: rows.append(*payload) += '\n'; break;
+        case RowFormat::nul: rows.append(*payload) += '\0'; break;
+        case RowFormat::json:
+        case RowFormat::parsed_json: append_json(rows, round, message, *payload); break;
+        case RowFormat::csv: append_csv(rows, round, message, *payload); break;
     }
+    return true;
 }
 
-void RowWriter::append_json(std::string& rows, const RoundText& round, const ParsedMessage& message) {
-    if (message.client) {
-        rows.append(message.text.substr(0, message.text.size() - 2));  // without the brace and the line feed
-    } else {
+void RowWriter::append_json(std::string& rows, const RoundText& round, const ParsedMessage& message,
+                            std::string_view payload) {
+    if (!message.client) {
         append_short(rows, FMT_COMPILE(R"({{"sequence":{},"round":{},"time":"{}","node":{},)"), message.sequence.value,
                      round.round.value, time_of(round), message.node.value);
-        append_json_member(rows, "message", message.payload);
+    }
+    if (format_ == RowFormat::parsed_json) {
+        // A client id cannot have this, because its quotation marks follow a backslash.
+        if (message.client) rows.append(message.text.substr(0, message.text.find(R"(,"message)") + 1));
+        append_parsed(rows, payload);
+    } else if (message.client) {
+        rows.append(message.text.substr(0, message.text.size() - 2));  // without the brace and the line feed
+    } else {
+        append_json_member(rows, "message", payload);
     }
     if (cursors_of_) {
         rows += ',';
@@ -85,14 +108,15 @@ void RowWriter::append_json(std::string& rows, const RoundText& round, const Par
     rows += "}\n";
 }
 
-void RowWriter::append_csv(std::string& rows, const RoundText& round, const ParsedMessage& message) {
+void RowWriter::append_csv(std::string& rows, const RoundText& round, const ParsedMessage& message,
+                           std::string_view payload) {
     append_short(rows, FMT_COMPILE("{},{},{},{},"), message.sequence.value, round.round.value, time_of(round),
                  message.node.value);
     if (const auto& client = message.client) {
         append_cells(rows, client->client_id);
         append_short(rows, FMT_COMPILE(",{},{},"), client->client_sequence.value, client->timestamp);
     }
-    append_cells(rows, message.payload);
+    append_cells(rows, payload);
     rows += '\n';
 }
 

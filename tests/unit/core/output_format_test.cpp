@@ -259,7 +259,7 @@ BOOST_AUTO_TEST_CASE(every_message_is_read_back_exactly_in_both_formats) {
         for (auto at = skipped; at < skipped + part.count; ++at) {
             const auto* message = parser.next();
             BOOST_REQUIRE(message != nullptr && message->sequence.value == 10 + at && message->node.value == 3);
-            BOOST_REQUIRE(message->payload == payloads[at]);
+            BOOST_REQUIRE(message->payload() == payloads[at]);
             if (format == OutputFormat::classic) continue;
             const auto& sender = message->client.value();
             BOOST_REQUIRE(sender.client_id == client_id && sender.client_sequence.value == 4 + at);

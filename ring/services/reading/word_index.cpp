@@ -1,0 +1,276 @@
+// docs/reference/DISK.md has the layout. The audit compares an index with one that it makes anew, so nothing that shapes
+// the bytes may change: another layout needs another folder.
+#include "ring/services/reading/word_index.hpp"
+
+#include <fcntl.h>
+
+#include <algorithm>
+#include <bit>
+#include <cerrno>
+#include <cstring>
+
+#include "ring/core/xxh3.hpp"
+#include "ring/os/bytes.hpp"
+#include "ring/os/crc32c.hpp"
+
+namespace anel {
+namespace {
+
+constexpr std::size_t word_bytes_min = 5;
+/// A block ends with the round that brings it to this much text.
+constexpr std::size_t word_block_bytes = 256 * 1024;
+/// With these, a filter wrongly claims about one key in 300.
+constexpr std::size_t filter_bits_per_key = 12;
+constexpr int filter_probes = 8;
+
+constexpr std::array<char, 8> words_magic{'A', 'N', 'E', 'L', 'W', 'R', 'D', '1'};
+
+struct WordsHeader {
+    std::uint32_t crc = 0;          ///< of all bytes after it
+    std::uint32_t archive_crc = 0;  ///< of the archive's last bytes: its seek table and the checksum of its last frame
+    std::uint64_t archive_bytes = 0;
+    // From here on the bytes depend on the messages alone.
+    std::array<char, 8> magic = words_magic;
+    std::uint64_t ledger = 0;
+    std::uint64_t base_sequence = 0;
+    friend bool operator==(const WordsHeader&, const WordsHeader&) = default;
+};
+
+/// Its filter follows it.
+struct BlockHeader {
+    std::uint64_t last = 0;
+    std::uint64_t hash = 0;
+    std::uint64_t filter_bytes = 0;
+};
+
+/// A bit for each of 64 bytes, set for word bytes.
+std::uint64_t word_mask(const char* text) {
+    using Vector = std::uint8_t __attribute__((vector_size(16)));
+    std::uint64_t mask = 0;
+    for (unsigned at = 0; at < 64; at += sizeof(Vector)) {
+        Vector bytes;
+        std::memcpy(&bytes, text + at, sizeof bytes);
+        const auto is_word = (bytes - '0' < 10) | ((bytes | 0x20) - 'a' < 26) | (bytes == '_');
+        std::array<std::uint64_t, 2> halves{};
+        std::memcpy(halves.data(), &is_word, sizeof halves);
+        // The product gathers the lowest bits of eight bytes in its highest byte.
+        const auto bits_of = [](std::uint64_t half) { return (half & 0x0101010101010101) * 0x0102040810204080 >> 56U; };
+        mask |= (bits_of(halves[0]) | bits_of(halves[1]) << 8U) << at;
+    }
+    return mask;
+}
+
+/// Calls `each(byte, mask)` for the bits of a key, by double hashing (Kirsch and Mitzenmacher, 2006).
+void for_each_probe(WordKey key, std::size_t filter_bytes, const auto& each) {
+    const WordKey step = std::rotl(key, 32);
+    for (int probe = 0; probe < filter_probes; ++probe, key += step) {
+        const std::uint64_t bit = (key >> 32U) * (filter_bytes * 8) >> 32U;
+        each(bit / 8, std::byte{1} << bit % 8);
+    }
+}
+
+/// Gathers the distinct keys of a block. Most words repeat, and this is several times faster than sorting them all.
+class FilterBuilder {
+public:
+    void add(WordKey key) {
+        if (2 * keys_.size() >= slots_.size()) {
+            slots_.assign(std::max<std::size_t>(4 * slots_.size(), 16 * 1024), 0);
+            for (const auto known : keys_) slot_of(known) = known;
+        }
+        if (std::exchange(slot_of(key), key) == 0) keys_.push_back(key);
+    }
+
+    /// Appends the block, and begins the next one.
+    void finish(Bytes& index, const RoundText& last) {
+        const std::size_t bytes = keys_.size() * filter_bits_per_key / 8 + 8;
+        ByteWriter{index}.number(BlockHeader{last.last().value, last.hash, bytes});
+        index.resize(index.size() + bytes);
+        const auto filter = std::span{index}.last(bytes);
+        for (const auto key : keys_)
+            for_each_probe(key, bytes, [&](std::size_t at, std::byte bit) { filter[at] |= bit; });
+        keys_.clear();
+        std::ranges::fill(slots_, 0);
+    }
+
+private:
+    WordKey& slot_of(WordKey key) {
+        const std::size_t mask = slots_.size() - 1;
+        std::size_t at = key >> 1U & mask;
+        while (slots_[at] != 0 && slots_[at] != key) at = (at + 1) & mask;
+        return slots_[at];
+    }
+    std::vector<WordKey> keys_;
+    std::vector<WordKey> slots_;  ///< a hash table with linear probing; 0: free
+};
+
+void append_client_keys(std::vector<WordKey>& keys, std::string_view id) {
+    for (std::size_t size = 1; size < id.size(); ++size) {
+        if (!is_word_byte(id[size - 1])) keys.push_back(client_key(id.substr(0, size)));
+    }
+    keys.push_back(client_key(id));
+}
+
+ReadResult<void> add_round(FilterBuilder& filter, const RoundText& round) {
+    std::vector<WordKey> keys;
+    std::optional<std::string> client;
+    MessageParser parser{round};
+    while (const auto* message = parser.next()) {
+        keys.clear();
+        append_word_keys(keys, message->payload().value_or(""));
+        if (message->client && message->client->client_id != client)
+            append_client_keys(keys, client.emplace(message->client->client_id));
+        for (const auto key : keys) filter.add(key);
+    }
+    if (!parser.is_whole()) return tl::unexpected{not_messages(round)};
+    return {};
+}
+
+/// The header that an index of this file needs now, without its `crc`; none: the file is no archive.
+std::optional<WordsHeader> header_for(const FolderReader& reader, std::uint64_t number) {
+    const auto& manifest = reader.manifest();
+    if (number == 0 || number >= manifest.back().number || manifest.is_trimmed(number)) return std::nullopt;
+    const auto& file = manifest.file(number);
+    const auto archive = reader.output().archive_of(file);
+    const auto status = archive ? status_at(*archive, "") : std::nullopt;
+    if (!status) return std::nullopt;
+    constexpr std::uint64_t tail_bytes = 8 * 1024;
+    Bytes tail(std::min(status->bytes, tail_bytes));
+    if (!read_at(*archive, tail, status->bytes - tail.size(), "an archive")) return std::nullopt;
+    return WordsHeader{.archive_crc = crc32c(tail),
+                       .archive_bytes = status->bytes,
+                       .ledger = reader.identity().id.value,
+                       .base_sequence = file.base_sequence.value};
+}
+
+/// None: there is no index, or it cannot be read. Empty: it is too large to be one.
+std::optional<Bytes> read_word_index(const FolderReader& reader, std::uint64_t file) {
+    const auto name = word_index_name(file);
+    const Descriptor fd{open_at(reader.folders().data.get(), name.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC)};
+    const auto status = fd.valid() ? status_at(fd.get(), "") : std::nullopt;
+    if (!status || !status->is_regular) return std::nullopt;
+    const std::uint64_t text_bytes = reader.output().end_of(file) - reader.manifest().file(file).base;
+    Bytes bytes(status->bytes <= 2 * text_bytes + 4096 ? status->bytes : 0);
+    if (!read_at(fd.get(), bytes, 0, name)) return std::nullopt;
+    return bytes;
+}
+
+std::uint32_t crc_of_index(BytesView index) { return crc32c(index.subspan(sizeof(WordsHeader::crc))); }
+
+bool is_intact(BytesView index) {
+    return index.size() >= sizeof(WordsHeader) && ByteReader{index}.number<std::uint32_t>() == crc_of_index(index);
+}
+
+/// Invalid: there is none yet.
+Result<Descriptor> open_words_folder(FileSystem& files, const Folders& folders) {
+    return open_existing(files, folders.anel.get(), words_folder, O_RDONLY | O_DIRECTORY);
+}
+
+}  // namespace
+
+WordKey client_key(std::string_view id) { return XXH3_64bits_withSeed(id.data(), id.size(), 1) | 1U; }
+
+void append_word_keys(std::vector<WordKey>& keys, std::string_view text) {
+    std::size_t begin = 0;
+    std::uint64_t carry = 0;  // whether the byte before these 64 is a word byte
+    for (std::size_t at = 0; at <= text.size(); at += 64) {
+        std::array<char, 64> part{};
+        text.copy(part.data(), part.size(), at);
+        const std::uint64_t mask = word_mask(part.data());
+        const std::uint64_t before = mask << 1U | carry;
+        const std::uint64_t begins = mask & ~before;
+        for (auto ends = ~mask & before; ends != 0; ends &= ends - 1) {
+            const auto earlier = begins & ((ends & -ends) - 1);
+            if (earlier != 0) begin = at + std::bit_width(earlier) - 1;
+            const std::size_t size = at + static_cast<std::size_t>(std::countr_zero(ends)) - begin;
+            if (size >= word_bytes_min) keys.push_back(XXH3_64bits(text.data() + begin, size) | 1U);
+        }
+        if (begins != 0) begin = at + std::bit_width(begins) - 1;
+        carry = mask >> 63U;
+    }
+}
+
+std::string word_index_name(std::uint64_t file) { return fmt::format("{}/{}/{}", ledger_folder, words_folder, file); }
+
+bool WordIndex::Block::may_have(std::span<const WordKey> keys) const {
+    bool has_all = true;
+    for (const auto key : keys) {
+        for_each_probe(key, filter.size(),
+                       [&](std::size_t at, std::byte bit) { has_all = has_all && (filter[at] & bit) == bit; });
+    }
+    return has_all;
+}
+
+std::optional<WordIndex> WordIndex::load(FolderReader& reader, std::uint64_t file) {
+    auto header = header_for(reader, file);
+    auto bytes = header ? read_word_index(reader, file) : std::nullopt;
+    if (!bytes || !is_intact(*bytes)) return std::nullopt;
+    const auto stored = ByteReader{*bytes}.number<WordsHeader>();
+    header->crc = stored.crc;
+    if (stored != *header) return std::nullopt;
+    WordIndex index;
+    index.bytes_ = std::make_unique<Bytes>(std::move(*bytes));
+    Cursor end{{stored.ledger}, {stored.base_sequence}, 0};
+    for (auto rest = BytesView{*index.bytes_}.subspan(sizeof stored); !rest.empty();) {
+        ByteReader fields{rest};
+        const auto block = fields.number<BlockHeader>();
+        if (block.filter_bytes == 0 || block.filter_bytes > fields.left() || block.last <= end.sequence.value)
+            return std::nullopt;
+        end = {end.ledger, {block.last}, block.hash};
+        index.blocks_.push_back({end, rest.subspan(sizeof block, block.filter_bytes)});
+        rest = rest.subspan(sizeof block + block.filter_bytes);
+    }
+    if (end.sequence != reader.manifest().after(file).base_sequence) return std::nullopt;
+    if (index.blocks_.empty()) return index;
+    // The hash of a round covers all rounds before it.
+    const auto last = reader.round_of(end.sequence).value_or(std::nullopt);
+    if (!last || last->hash != end.hash) return std::nullopt;
+    return index;
+}
+
+ReadResult<Bytes> make_word_index(FolderReader& reader, std::uint64_t file, const std::function<bool()>& go_on) {
+    const auto header = header_for(reader, file);
+    if (!header) return read_failure(ReadFault::removed, archive_name(file) + " is not there");
+    const Sequence last = reader.manifest().after(file).base_sequence;
+    Bytes index;
+    ByteWriter{index}.number(*header);
+    FilterBuilder filter;
+    std::size_t text_bytes = 0;
+    for (Cursor cursor{{header->ledger}, {header->base_sequence}, 0}; cursor.sequence < last;) {
+        if (!go_on()) return read_failure(ReadFault::shutting_down, "the caller is stopping");
+        const auto batch = ANEL_TRY(reader.read(cursor, word_block_bytes));
+        if (batch.rounds.empty()) return read_failure(ReadFault::unreadable, "the ledger ends within an archive");
+        for (const auto& round : batch.rounds) {
+            ANEL_TRY(add_round(filter, round));
+            text_bytes += round.text.size();
+            if (text_bytes < word_block_bytes && round.last() < last) continue;
+            filter.finish(index, round);
+            text_bytes = 0;
+        }
+        cursor = batch.next;
+    }
+    const std::uint32_t crc = crc_of_index(index);
+    std::memcpy(index.data(), &crc, sizeof crc);
+    return index;
+}
+
+bool has_wrong_word_index(FolderReader& reader, std::uint64_t file) {
+    const auto stored = header_for(reader, file) ? read_word_index(reader, file) : std::nullopt;
+    if (!stored) return false;
+    if (!is_intact(*stored)) return true;
+    const auto right = make_word_index(reader, file, [] { return true; });
+    const auto of_messages = [](BytesView index) { return as_text(index).substr(offsetof(WordsHeader, magic)); };
+    return right && of_messages(*right) != of_messages(*stored);
+}
+
+Result<std::vector<std::uint64_t>> list_word_indexes(FileSystem& files, const Folders& folders) {
+    const auto folder = ANEL_TRY(open_words_folder(files, folders));
+    return folder.valid() ? list_numbers(folder.get(), ".anel/words") : std::vector<std::uint64_t>{};
+}
+
+Result<void> remove_word_index(FileSystem& files, const Folders& folders, std::uint64_t file) {
+    const auto folder = ANEL_TRY(open_words_folder(files, folders));
+    if (!folder.valid() || files.unlink(folder.get(), std::to_string(file).c_str()) == 0 || errno == ENOENT) return {};
+    return io_failure("remove " + word_index_name(file), errno);
+}
+
+}  // namespace anel

@@ -1,0 +1,137 @@
+#include "ring/tools/read/filtered_source.hpp"
+
+#include <algorithm>
+#include <thread>
+
+namespace anel::command {
+namespace {
+
+/// Each task unpacks the frames at its ends once more than necessary, and may keep all its text in memory.
+constexpr std::uint64_t chunk_bytes = 4 << 20;
+constexpr std::size_t scan_bytes = 256 * 1024;
+constexpr unsigned scan_threads_max = 16;
+/// After passing over this many archives, the caller gets to save its cursor and to check for signals.
+constexpr int skipped_files_max = 64;
+
+/// Also true if the text cannot be parsed, so that the caller finds that out and reports it.
+bool has_match(MessageFilter& filter, const RoundText& round) {
+    MessageParser parser{round};
+    while (const auto* message = parser.next()) {
+        if (filter.passes(*message)) return true;
+    }
+    return !parser.is_whole();
+}
+
+}  // namespace
+
+void FilteredSource::search_up_to(Sequence last, const std::filesystem::path& folder) {
+    last_ = last;
+    planner_.emplace(folder);
+    const unsigned threads = std::clamp(std::thread::hardware_concurrency(), 1U, scan_threads_max);
+    // One more, so that no core idles while the oldest task holds up the others.
+    while (readers_.size() <= threads) readers_.emplace_back(folder);
+}
+
+ReadResult<std::optional<ReadBatch>> FilteredSource::read(const Cursor& cursor, std::size_t bytes,
+                                                          std::chrono::milliseconds wait) {
+    if (bytes == 0) return source_.read(cursor, bytes, wait);
+    if (cursor.sequence >= last_) {
+        // A watch goes on for ever, and open files keep their space after retention has removed them.
+        tasks_.clear();
+        readers_.clear();
+        planner_.reset();
+        last_ = {};
+        return source_.read(cursor, bytes, wait);
+    }
+    if (answers_.batches.empty() || answers_.at != cursor) {
+        answers_ = {cursor};
+        if (!tasks_.empty() && tasks_.front().begin != cursor) tasks_.clear();
+        if (tasks_.empty()) planned_ = cursor;
+        start_tasks();
+        if (!tasks_.empty()) {
+            answers_ = tasks_.front().answers.get();
+            tasks_.pop_front();
+        }
+    }
+    if (answers_.batches.empty()) return source_.read(cursor, bytes, wait);
+    auto batch = std::move(answers_.batches.front());
+    answers_.batches.pop_front();
+    answers_.at = batch.next;
+    batch.end = std::max(planner_end_, batch.next.sequence);
+    return batch;
+}
+
+void FilteredSource::start_tasks() {
+    while (tasks_.size() < readers_.size() && planned_.sequence < last_) {
+        const auto chunk = plan_chunk(planned_);
+        if (!chunk) return;
+        auto& reader = readers_[started_++ % readers_.size()];
+        // If no thread can be started, the task runs when its answers are needed.
+        tasks_.push_back({planned_, std::async(scan, std::ref(reader), filter_, *chunk, last_)});
+        planned_ = chunk->end;
+    }
+}
+
+ReadResult<FilteredSource::Chunk> FilteredSource::plan_chunk(const Cursor& begin) {
+    planner_end_ = ANEL_TRY(planner_->read(begin, 0)).end;  // the indexes have to be of the cursor's history
+    Chunk chunk{begin, begin, begin};
+    const Sequence last = skip_blocks(chunk.scan_from);
+    chunk.end = chunk.scan_from;
+    if (last > chunk.scan_from.sequence) {
+        const Sequence full = ANEL_TRY(planner_->end_of_chunk(chunk.scan_from.sequence.next(), chunk_bytes));
+        const auto entry = ANEL_TRY(planner_->round_of(std::min({last, full, last_})));
+        if (entry) chunk.end = {begin.ledger, entry->last(), entry->hash};
+    }
+    if (chunk.end == begin) return read_failure(ReadFault::damaged, "the round index lacks an entry");
+    ANEL_TRY(planner_->read(chunk.end, 0));  // closes the files
+    return chunk;
+}
+
+Sequence FilteredSource::skip_blocks(Cursor& cursor) {
+    if (keys_.empty()) return last_;
+    for (int files = 0; files < skipped_files_max && cursor.sequence < last_; ++files) {
+        const auto file = planner_->manifest().with_sequence(cursor.sequence.next()).number;
+        if (std::exchange(indexed_file_, file) != file) index_ = WordIndex::load(*planner_, file);
+        if (!index_) return last_;
+        const auto& blocks = index_->blocks();
+        const auto must_read = [&](const WordIndex::Block& one) {
+            return one.end.sequence > last_ || one.may_have(keys_);
+        };
+        const auto next =
+            std::ranges::partition_point(blocks, [&](const auto& one) { return one.end.sequence <= cursor.sequence; });
+        const auto first = std::find_if(next, blocks.end(), must_read);
+        if (first != next) cursor = std::prev(first)->end;
+        if (first == blocks.end()) continue;
+        const auto limit = first + std::min<std::ptrdiff_t>(blocks.end() - first, chunk_bytes / scan_bytes);
+        return std::prev(std::find_if_not(first, limit, must_read))->end.sequence;
+    }
+    return cursor.sequence;
+}
+
+FilteredSource::Answers FilteredSource::scan(FolderReader& reader, MessageFilter filter, const Chunk& chunk,
+                                             Sequence last) {
+    Answers answers{chunk.begin};
+    // Rounds in a row share a batch if all of them match, or none does.
+    const auto add = [&](const Cursor& next, std::optional<RoundText> match) {
+        auto& batches = answers.batches;
+        if (batches.empty() || batches.back().rounds.empty() == match.has_value()) batches.emplace_back();
+        batches.back().next = next;
+        if (!match) return;
+        match->text = answers.texts.emplace_back(match->text);
+        batches.back().rounds.push_back(*match);
+    };
+    if (chunk.scan_from != chunk.begin) add(chunk.scan_from, std::nullopt);
+    for (Cursor cursor = chunk.scan_from; cursor.sequence < chunk.end.sequence;) {
+        const auto batch = reader.read(cursor, scan_bytes);
+        if (!batch || batch->rounds.empty()) break;
+        for (const auto& round : batch->rounds) {
+            if (round.first > chunk.end.sequence) break;
+            cursor = {cursor.ledger, round.last(), round.hash};
+            // The caller has to stop inside a round that goes beyond the last message.
+            add(cursor, round.last() > last || has_match(filter, round) ? std::optional{round} : std::nullopt);
+        }
+    }
+    return answers;
+}
+
+}  // namespace anel::command

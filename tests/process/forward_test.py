@@ -1,0 +1,154 @@
+"""Messages for other programs: `--parse-json` gives rows that jq can query, and `--exec` forwards without loss."""
+
+import http.server
+import json
+import pathlib
+import signal
+import subprocess
+import threading
+
+from tests.support.process import TIMEOUT, main, wait_until
+from tests.support.reading import FORMATS, KnownRing, ReadingTest, exported, json_rows, lines, numbered, payload_of, run
+
+
+def nested(levels):
+    return b'{"a":' * levels + b"1" + b"}" * levels
+
+
+OBJECTS = [b'{"verb":"create"}', b' {\r\n\t"a" : [1, -0.5e+3, true, null, {}, []]\n}\n', b"{}", nested(100),
+           b'{"big":12345678901234567890123}', r'{"a":"\"\\\/\n\ud83d\ude00 ã'.encode() + '\x7f\x85\u2028"}'.encode()]
+OTHERS = [b"", b"plain", b"[1]", b'"text"', b"7", b"{", b'{"a":1}x', b'{"a":1}{}', b'{"a":1}\0', b'{"a":01}', b'{"a":1.}',
+          b'{"a":1,}', b'{"a":[1,]}', b'{"a":NaN}', b'{"a":"\n"}', rb'{"a":"\x"}', rb'{"a":"\ud83d"}', rb'{"a":"\ude00"}',
+          b'{a:1}', b'{"a" 1}', b"\xef\xbb\xbf{}", nested(101), b'{"a":"\xff"}', b'{"a":1},"sequence":0']
+
+
+class ParsedJson(ReadingTest):
+    def test_objects_are_rows_and_nothing_else_breaks_a_query(self):
+        for output_format in FORMATS:
+            ring = self.enterContext(KnownRing(output_format))
+            ring.write(OBJECTS + OTHERS, ',"message":')
+            code, out, _ = self.everywhere(ring, "--parse-json")
+            rows = [json.loads(line) for line in out.decode().splitlines()]
+            self.assertEqual((code, [row.get("message") for row in rows]),
+                             (0, [*map(json.loads, OBJECTS), *[None] * len(OTHERS)]))
+            self.assertEqual([payload_of({"message": row.get("message_text")} | row) for row in rows[len(OBJECTS):]], OTHERS)
+            for parsed, plain in zip(rows, json_rows(self.must("read", ring.data, "--json")), strict=True):
+                self.assertEqual(*({key: row[key] for key in row if not key.startswith("message")} for row in (parsed, plain)))
+            verbs = subprocess.check_output(["jq", "-r", ".message.verb // empty"], input=out, timeout=TIMEOUT)
+            self.assertEqual(verbs, b"create\n")
+            self.assertIn("cursor", json.loads(self.must("read", ring.data, "--parse-json", "--show-cursor", "-n", 1)))
+            ring.rotate()
+            for _ in range(2):
+                self.must("export", ring.data, ring.rows, "--parse-json")
+            self.assertEqual(exported(ring.rows), rows)
+        self.assert_fails(run("export", ring.data, ring.rows, "--parse-json", "--format", "csv"), 2, "needs the format jsonl")
+
+
+class Receiver(http.server.ThreadingHTTPServer):
+    """Stores the rows of each POST by their sequences. `answer()` gives the status, or holds the request."""
+
+    def __init__(self, answer):
+        self.rows, self.repeats = {}, 0
+        receiver = self
+
+        class Handler(http.server.BaseHTTPRequestHandler):
+            def do_POST(self):
+                rows = json_rows(self.rfile.read(int(self.headers["Content-Length"])))
+                status = answer()
+                for row in rows if status == 200 else []:
+                    receiver.repeats += row["sequence"] in receiver.rows
+                    receiver.rows[row["sequence"]] = payload_of(row)
+                self.send_response(status)
+                self.end_headers()
+
+            def log_message(self, *_):
+                pass
+        super().__init__(("127.0.0.1", 0), Handler)
+        self.curl = f"curl -fs --noproxy '*' --data-binary @- http://127.0.0.1:{self.server_port}/"
+        threading.Thread(target=self.serve_forever, args=[0.01], daemon=True).start()
+
+
+class Exec(ReadingTest):
+    RANGE = 'echo $ANEL_BATCH_FIRST $ANEL_BATCH_LAST $ANEL_BATCH_COUNT $(wc -l)'
+
+    def receiver(self, answer):
+        receiver = self.enterContext(Receiver(answer))
+        self.addCleanup(receiver.shutdown)
+        return receiver
+
+    def committed(self, ring):
+        return int(self.must("reader", "list", ring.data).split()[5])
+
+    def test_batches_are_bounded_and_know_their_sequences(self):
+        ring = self.filled(1)
+
+        def batches(*options):
+            code, out, said = self.everywhere(ring, "--raw", "--exec", self.RANGE, "--batch-ms", 600_000, *options)
+            self.assertEqual((code, said), (0, ""))
+            return out.decode().splitlines()
+        self.assertEqual(batches(), ["1 8 8 8"])
+        self.assertEqual(batches("--batch-messages", 3), ["1 3 3 3", "4 6 3 3", "7 8 2 2"])
+        self.assertEqual(batches("--batch-bytes", 59, "--count", 7), ["1 5 5 5", "6 7 2 2"])
+        self.assertEqual(batches("--batch-bytes", 1, "--grep", "e 5"), ["5 5 1 1"])
+        self.assertEqual(batches("--grep", "nothing"), [])
+        for where in ring.places():  # a watch does not wait for the batch to fill
+            watch = self.start("watch", where, "-n", 1, "--raw", "--exec", self.RANGE, "--batch-ms", 20)
+            self.assertEqual(watch.stdout.readline(), b"8 8 1 1\n")
+        for options in (["--exec", " "], ["--batch-ms", 5], ["--exec", "cat", "--batch-messages", 0]):
+            self.assert_fails(run("read", ring.data, *options), 2, "")
+
+    def test_read_stops_at_a_failure_with_the_cursor_after_the_last_ack(self):
+        ring = self.filled(1)
+        statuses = iter([200, 503])
+        receiver = self.receiver(lambda: next(statuses, 200))
+        cursor = pathlib.Path(ring.folder, "cursor")
+        read = ["read", ring.data, "--json", "--reader", "siem", "--cursor-file", cursor, "--batch-messages", 3,
+                "--batch-ms", 600_000, "--exec"]
+        code, _, said = run(*read, receiver.curl)
+        self.assertEqual(code, 1)
+        self.assertIn("sequences 4 to 6 not delivered: the command exited with status 22", said)
+        self.assert_fails(run(*read, "kill -9 $$"), 1, "sequences 4 to 6 not delivered: .* killed by signal 9")
+        self.assertEqual((self.committed(ring), cursor.read_text().split(":")[1]), (3, "3"))
+        self.must(*read, receiver.curl)
+        self.assertEqual((list(receiver.rows.values()), receiver.repeats, self.committed(ring)), (numbered(1, 8), 0, 8))
+
+    def test_messages_before_a_missing_file_are_delivered(self):
+        ring = self.filled(2)
+        ring.file(2).unlink()
+        self.assert_fails(self.everywhere(ring, "--raw", "--exec", "cat", "--batch-ms", 600_000), 1,
+                          "sequences 7 to 12 cannot be read", numbered(1, 6))
+
+    def test_a_watch_retries_and_loses_nothing_when_it_is_killed_during_each_batch(self):
+        ring = self.filled(1)
+        for name, where in enumerate(ring.places()):
+            requests = []
+
+            def answer():
+                requests.append(None)
+                if len(requests) % 3 == 0:
+                    watch.kill()
+                    watch.wait()
+                return 500 if len(requests) % 3 == 1 else 200
+            receiver = self.receiver(answer)
+            while len(receiver.rows) < 8:
+                watch = self.start("watch", where, "--json", "--reader", f"siem{name}", "--batch-messages", 2,
+                                   "--batch-ms", 600_000, "--exec", receiver.curl)
+                self.assertIn(b"retrying in 100 ms", watch.communicate(timeout=TIMEOUT)[1])
+            self.assertEqual((list(receiver.rows.values()), receiver.repeats), (numbered(1, 8), 4))
+
+    def test_a_command_gets_its_whole_batch_even_if_the_reader_is_killed(self):
+        ring = self.enterContext(KnownRing())
+        ring.write([b"x" * 500_000])
+        self.assertEqual(run("read", ring.data, "--raw", "--exec", "kill -9 $PPID; cat")[:2], (-9, lines([b"x" * 500_000])))
+
+    def test_a_watch_that_is_stopped_during_a_command_commits_nothing_and_says_so(self):
+        ring = self.filled(0)
+        watch = self.start("watch", ring.data, "--reader", "siem", "--exec", "echo begun; exec sleep 600")
+        watch.stdout.readline()
+        wait_until(lambda: watch.send_signal(signal.SIGTERM) or watch.poll() is not None, "the watch ends")
+        self.assertIn(b"sequences 1 to 2 not delivered", watch.stderr.read())
+        self.assertEqual((watch.returncode, self.committed(ring)), (1, 0))
+
+
+if __name__ == "__main__":
+    main()
