@@ -24,6 +24,7 @@ COMMANDS = [
     "completion bash", "send --timeout 0.01 text", "rotate --timeout 0.01", "demo", "status data --timeout 0.01",
     "status data --page --timeout 0.01", "doctor data --port 5999 --timeout 0.01", "verify data",
     "read data --reader old --cursor-file out/cursor", "watch data --from start --until-end --reader new",
+    "read data --grep absent -w --exec true",
     "export data out/rows --reader rows", "mirror data out/mirror",
     "sign data --signing-key signing.key --heads out/heads --until-end",
     "prove 1 data --heads out/heads --timeout 0", "verify data --heads out/heads --public-key signing.key.pub",
@@ -79,8 +80,8 @@ class AsRoot(unittest.TestCase):
         self.top = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="anel-privilege-")))
         self.data, self.out = self.top / "data", self.top / "out"
 
-    def run_command(self, line, before=()):
-        """@return (exit code, all that it has printed)"""
+    def run_command(self, line, before=(), until=lambda: True):
+        """@param until  an endless command runs at least that long   @return (exit code, all that it has printed)"""
         words = [str(self.top / word) if word.split("/")[0] in ("data", "out") else word for word in line.split()]
         command = [ANELD, "--port", "5999"] if line == "aneld" else [ANEL, *words]
         log = self.top / "log"
@@ -93,7 +94,7 @@ class AsRoot(unittest.TestCase):
                     if words[0] == "up":
                         return any(path.stat().st_size for path in self.top.glob("anel-up-*/node_0.log"))
                     return b"incarnation" in log.read_bytes() if line == "aneld" else catches_signals(process)
-                wait_until(lambda: process.poll() is not None or has_begun(), f"{line} begins", 0.002)
+                wait_until(lambda: process.poll() is not None or (has_begun() and until()), f"{line} begins", 0.002)
                 process.terminate()
             return process.wait(TIMEOUT), log.read_text(errors="replace")
         finally:
@@ -145,7 +146,7 @@ class DataFolder(AsRoot):
         os.chown(self.data, OWNER, OWNER)
         self.must("repair data --adopt")
         shutil.rmtree(self.data / ".anel.old-1")
-        self.must("aneld")
+        self.must("aneld", until=(self.data / ".anel/words/1").exists)
         self.run_command("status data --page --timeout 0.01")  # makes the token
         (self.data / ".anel/lock").touch()
         os.chown(self.data / ".anel/lock", OWNER, OWNER)
@@ -204,6 +205,11 @@ class DataFolder(AsRoot):
         self.must("repair data --adopt")
         self.assertEqual(owners(self.data), {OWNER})
         self.assertTrue(self.must("read data --raw").endswith("more\nmost\n"))
+
+    def test_the_command_of_exec_runs_with_the_rights_of_the_caller(self):
+        done = subprocess.check_output([ANEL, "read", self.data, "-n", "1", "--exec", "id -u; id -G; cat /dev/stdin"], timeout=TIMEOUT)
+        self.assertTrue(done.startswith(subprocess.check_output("id -u; id -G", shell=True)), done)
+        self.assertIn(b"last", done)
 
     def test_no_command_follows_a_symbolic_link(self):
         def plant(path, outside):

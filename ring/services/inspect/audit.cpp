@@ -32,7 +32,9 @@ public:
         // The journal comes first, because a running ring trims it while the older text is read.
         ANEL_TRY(check_journal());
         if (scope_ == AuditScope::journal) return {};
-        return audit_older_text(view_, output_, untrimmed_.mark, from_, journal_begin_, progress, report_);
+        ANEL_TRY(audit_older_text(view_, output_, untrimmed_.mark, from_, journal_begin_, progress, report_));
+        audit_word_indexes(view_, progress, report_);
+        return {};
     }
 
 private:

@@ -30,6 +30,7 @@ enum class FindingKind {
     trailing,         ///< text after the last round that a power cut, a lost volume or a restore may have left
     index_differs,    ///< entries of rounds that the journal has are damaged or missing
     index_lost,       ///< older entries are, so readers cannot get those rounds
+    word_index,       ///< the word index of an archive is damaged, or does not describe its messages
     sessions,         ///< the sessions of the journal and of the checkpoint do not add up
     damaged,          ///< the pass could not go on
 };

@@ -6,6 +6,7 @@
 
 #include "common/reading/source.hpp"
 #include "ring/os/errors.hpp"
+#include "ring/services/reading/word_index.hpp"
 
 namespace anel {
 namespace {
@@ -61,6 +62,10 @@ void explain_finding(AuditFinding& finding, const OutputReader& output, const st
         finding.text = fmt::format("{} is damaged or missing (rounds {} to {})", index_name(finding.file),
                                    finding.first_round.value, finding.last_round.value);
         finding.hint = "put it back, or " + finding.hint;
+    } else if (finding.kind == word_index) {
+        finding.text = fmt::format("{} is not the word index of {}, so a search may be slow or miss messages",
+                                   word_index_name(finding.file), archive_name(finding.file));
+        finding.hint = "remove it, and a node makes it again";
     } else if (finding.kind == differs) {
         finding.text = sequences.empty() ? fmt::format("byte {} of the output should be blank", begin)
                                          : fmt::format("{}: byte {} of the output is not what round {} wrote there",
@@ -166,6 +171,17 @@ Result<void> audit_older_text(const LedgerView& view, const OutputReader& output
     }
     if (mark) report.checked_from = std::max(retained_from, std::min(from.offset, journal_begin.offset));
     return {};
+}
+
+void audit_word_indexes(const LedgerView& view, const Progress& progress, AuditReport& report) {
+    // Indexes that cannot be listed or read mislead no search of this user either.
+    const auto files = list_word_indexes(view.files, view.folders).value_or(std::vector<std::uint64_t>{});
+    FolderReader reader{view.folders.path};
+    for (std::size_t done = 0; const auto file : files) {
+        progress("checking word indexes", done++, files.size());
+        if (reader.refresh() && has_wrong_word_index(reader, file))
+            report.add({.kind = FindingKind::word_index, .file = file});
+    }
 }
 
 Result<void> explain_findings(const LedgerView& view, const OutputReader& output, AuditReport& report) {

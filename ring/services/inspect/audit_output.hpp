@@ -16,6 +16,9 @@ namespace anel {
                                             const TextEnd& journal_begin, const Progress& progress,
                                             AuditReport& report);
 
+/// Compares each word index with the messages of its archive. A missing one is no finding.
+void audit_word_indexes(const LedgerView& view, const Progress& progress, AuditReport& report);
+
 /// Fills in the message and hint of findings about text and index, and drops those about an index that retention has
 /// removed.
 [[nodiscard]] Result<void> explain_findings(const LedgerView& view, const OutputReader& output, AuditReport& report);

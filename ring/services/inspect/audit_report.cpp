@@ -34,8 +34,8 @@ std::vector<ByteRange> AuditReport::ranges(FindingKind kind) const {
 std::string_view name_of(FindingKind kind) {
     constexpr std::array names{"ledger_copied", "output_replaced", "output_missing", "file_missing", "file_extra",
                                "file_expired",  "differs",         "changed",        "unchecked",    "lost",
-                               "appended",      "trailing",        "index_differs",  "index_lost",   "sessions",
-                               "damaged"};
+                               "appended",      "trailing",        "index_differs",  "index_lost",   "word_index",
+                               "sessions",      "damaged"};
     static_assert(names.size() == static_cast<std::size_t>(FindingKind::damaged) + 1);
     return names[static_cast<std::size_t>(kind)];
 }

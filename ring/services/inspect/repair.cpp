@@ -14,6 +14,7 @@
 #include "ring/services/inspect/backup_commit.hpp"
 #include "ring/services/inspect/new_ledger.hpp"
 #include "ring/services/inspect/unpack_archives.hpp"
+#include "ring/services/reading/word_index.hpp"
 
 namespace anel {
 namespace {
@@ -25,6 +26,10 @@ public:
         : view_{view}, output_{output}, report_{report} {}
 
     Result<void> rewrite() {
+        for (const auto& finding : report_.findings) {
+            if (finding.kind == FindingKind::word_index)
+                ANEL_TRY(remove_word_index(view_.files, view_.folders, finding.file));
+        }
         ANEL_TRY(unpack({}));
         const auto end = ANEL_TRY(write_journal());
         return report_.has(FindingKind::index_differs) ? end.index.write(view_.files, view_.folders) : Result<void>{};

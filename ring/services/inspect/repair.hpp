@@ -46,8 +46,10 @@ struct RepairReport : AuditReport {
     std::optional<std::string> old_ledger;        ///< the folder that now has the old one
     std::optional<OutputFormat> first_ledger;     ///< there was no old one, and the new one has this format
 
-    /// Something differs that the journal has.
-    [[nodiscard]] bool needs_rewrite() const { return has(FindingKind::differs, FindingKind::index_differs); }
+    /// Something differs that the journal has, or that a node makes again.
+    [[nodiscard]] bool needs_rewrite() const {
+        return has(FindingKind::differs, FindingKind::index_differs, FindingKind::word_index);
+    }
     /// A plain repair writes only to the ledger's own file, and never after a hole, which the next check would miss.
     [[nodiscard]] bool may_rewrite() const {
         return !is_restored() && !has(FindingKind::output_missing, FindingKind::lost);

@@ -35,6 +35,7 @@ std::string line_of(const AuditFinding& finding, const RepairReport& report, con
                                 ? "after the last round, kept: clients may send the acked parts of it again"
                                 : "after the last round, never acked: it becomes blanks");
         case index_differs: return fmt::format("{}: {}", from_journal, finding.text);
+        case word_index: return (wrote ? "removed, and a node makes it again: " : "can be removed: ") + finding.text;
         case index_lost:
             return (adopts ? "accepted, so readers cannot get these rounds: " : "older than the journal: ") +
                    finding.text;

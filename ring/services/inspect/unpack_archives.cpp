@@ -4,6 +4,7 @@
 #include <cerrno>
 
 #include "ring/os/durable_file.hpp"
+#include "ring/services/reading/word_index.hpp"
 
 namespace anel {
 namespace {
@@ -51,6 +52,7 @@ Result<std::vector<std::string>> unpack_archives(FileSystem& files, const Folder
         if (files.rename(data, archive_name(file.number).c_str(), put_aside.back().c_str()) != 0) {
             return io_failure("rename " + archive_name(file.number), errno);
         }
+        ANEL_TRY(remove_word_index(files, folders, file.number));
         ANEL_TRY(fsync_folder(files, data, "the data folder"));
         output.forget_rotated();
     }

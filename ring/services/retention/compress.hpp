@@ -17,6 +17,7 @@ using Backoff = std::map<std::uint64_t, Env::Time>;
 struct CompressReport {
     std::vector<std::uint64_t> archived;    ///< numbers of the files
     std::map<std::uint64_t, Error> failed;  ///< these stay plain files; the text says why, and what to do
+    bool has_plain_files = false;           ///< there were some at the start, so a later call may have work
 };
 
 /// Compresses each rotated file that a checkpoint has passed, so that the journal no longer has its text. The newest

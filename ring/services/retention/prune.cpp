@@ -11,6 +11,7 @@
 #include "ring/ledger/markers.hpp"
 #include "ring/services/reading/folder_reader.hpp"
 #include "ring/services/reading/opened_ledger.hpp"
+#include "ring/services/reading/word_index.hpp"
 #include "ring/services/retention/disk_space.hpp"
 #include "ring/services/retention/free_in_steps.hpp"
 
@@ -108,7 +109,7 @@ public:
 private:
     /// A rotated file of which the text or the index is there.
     struct Rotated {
-        std::uint64_t bytes = 0;         ///< of both
+        std::uint64_t bytes = 0;         ///< of both, and of its word index
         std::uint64_t compressible = 0;  ///< how many of these may go when it becomes an archive
         bool has_text = false;
     };
@@ -155,7 +156,8 @@ private:
         if ((!plain && !archive) || ANEL_TRY(output_.is_expired(number))) return Rotated{.bytes = index};
         const auto text = plain ? *plain : *archive;
         const bool waits = stored_.compress != Compress::off && !options_.not_compressible.contains(number);
-        return Rotated{text + index, waits ? text - std::min(text, archive.value_or(0)) : 0, true};
+        const auto words = archive ? bytes_of_file(word_index_name(number)).value_or(0) : 0;
+        return Rotated{text + index + words, waits ? text - std::min(text, archive.value_or(0)) : 0, true};
     }
 
     /// Sets `retained_bytes` and `compressible_`. @return the files by their numbers
@@ -195,6 +197,7 @@ private:
         }
         if (files_.fsync(data) != 0) return io_failure("sync the data folder", errno);
         for (auto& file : removed) free_gradually(std::move(file));
+        ANEL_TRY(remove_word_index(files_, folders_, number));
         auto index = open_to_free(index_name(number));
         // A delayed checkpoint may have made this index again after the file's entry in the manifest was trimmed.
         const auto gone = manifest_.is_trimmed(number) ? OutputFile{.number = number} : manifest_.file(number);

@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <sys/resource.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -10,6 +11,7 @@
 
 #include "ring/ledger/last_backup.hpp"
 #include "ring/os/log.hpp"
+#include "ring/services/reading/word_index.hpp"
 
 namespace anel {
 namespace {
@@ -24,6 +26,19 @@ constexpr auto closed_within = 5s;
 constexpr std::string_view held_back = "retention is held back: ";
 /// Low, but a machine that is always busy must still free disk space.
 constexpr int retention_niceness = 10;
+
+std::vector<std::int64_t> times_of(const Folders& folders) {
+    std::vector<std::int64_t> times;
+    const auto add = [&](const Descriptor& folder, const char* name) {
+        struct stat status{};
+        ::fstatat(folder.get(), name, &status, AT_EMPTY_PATH | AT_SYMLINK_NOFOLLOW);  // a missing one has the time 0
+        times.push_back(std::int64_t{status.st_ctim.tv_sec} * 1'000'000'000 + status.st_ctim.tv_nsec);
+    };
+    add(folders.data, "");
+    add(folders.checkpoint, "");
+    for (const char* name : {"", index_folder, words_folder}) add(folders.anel, name);
+    return times;
+}
 
 }  // namespace
 
@@ -44,7 +59,8 @@ void RetentionThread::run(const std::stop_token& stop) {
     ::setpriority(PRIO_PROCESS, self, std::max(retention_niceness, ::getpriority(PRIO_PROCESS, self)));
     do {
         tend(stop);
-        if (settings_.compress != Compress::off) make_archives(stop);
+        make_archives(stop);
+        make_word_indexes(stop);
     } while (rest(settings_.retention.bytes != 0 ? rest_min : rest_max, stop));
 }
 
@@ -65,7 +81,10 @@ void RetentionThread::tend(const std::stop_token& stop) {
     output_ = output;
     Seen seen;
     const auto report = inspect(seen).and_then([&] { return scan(seen, stop); });
-    if (!report) seen.warnings.push_back("retention does not work: " + report.error().message());
+    if (!report) {
+        seen.warnings.push_back("retention does not work: " + report.error().message());
+        prune_gate_.reopen();
+    }
     // An obstacle is usually gone a moment later.
     poll_after_ = has_grown ? rest_min : std::min<Clock::duration>(2 * poll_after_, rest_max);
     if (report && report->obstacle == PruneReport::Obstacle::none) poll_after_ = rest_max;
@@ -79,6 +98,7 @@ Result<void> RetentionThread::inspect(Seen& seen) {
     if (!ANEL_TRY(open_inner_folders(folders))) return {};
     seen.backup_age =
         age_of_last_backup(files_, folders, std::chrono::floor<std::chrono::seconds>(std::chrono::system_clock::now()));
+    times_ = times_of(folders);
     settings_ = {};
     settings_ = seen.settings = ANEL_TRY(read_settings(files_, folders));
     seen.readers = ANEL_TRY(list_readers(files_, folders));
@@ -117,10 +137,15 @@ Result<PruneReport> RetentionThread::scan(Seen& seen, const std::stop_token& sto
     const auto now = std::chrono::floor<std::chrono::microseconds>(std::chrono::system_clock::now().time_since_epoch());
     PruneOptions options{.now_us = now.count(), .pause = [&] { return rest(10ms, stop); }};
     for (const auto& [file, why] : not_compressed_) options.not_compressible.insert(file);
-    auto report = ANEL_TRY(prune(files_, folder_, options));
-    for (const auto& file : report.removed) {
-        log_info("retention has removed {}, up to sequence {}", rotated_name(file.number), file.last.value);
+    if (prune_gate_.opens(prune_inputs(seen, options), Clock::now())) {
+        pruned_ = ANEL_TRY(prune(files_, folder_, options));
+        pruned_output_ = output_.bytes;
+        for (const auto& file : pruned_.removed) {
+            log_info("retention has removed {}, up to sequence {}", rotated_name(file.number), file.last.value);
+        }
+        manifest_ = ANEL_TRY(open_to_read(files_, folder_)).output.manifest();
     }
+    const auto& report = pruned_;
     if (report.slowest) seen.held = report.held_text();
     const bool is_oversized = report.obstacle == PruneReport::Obstacle::oversized;
     if (is_oversized) seen.held = report.oversized_text(settings_.retention.bytes);
@@ -128,6 +153,22 @@ Result<PruneReport> RetentionThread::scan(Seen& seen, const std::stop_token& sto
         seen.warnings.push_back(std::string{held_back} + seen.held);
     }
     return report;
+}
+
+RetentionThread::PruneInputs RetentionThread::prune_inputs(const Seen& seen, const PruneOptions& options) const {
+    PruneInputs inputs{times_, settings_, options.not_compressible, seen.disk.has_room(),
+                       count_old_files(manifest_, settings_.retention.days, options.now_us)};
+    // Sizes are counted in whole blocks, so a single byte may add this much.
+    constexpr std::uint64_t block_bytes = 4096;
+    const auto limit = settings_.retention.bytes;
+    if (limit != 0 && pruned_.retained_bytes + output_.bytes + block_bytes > limit + pruned_output_)
+        inputs.output_bytes = output_.bytes;
+    const auto slowest = std::ranges::min_element(seen.readers, {}, &ReaderName::committed_to);
+    if (slowest != seen.readers.end() && slowest->committed_to < manifest_.back().base_sequence) {
+        inputs.slowest_file = manifest_.with_sequence(slowest->committed_to.next()).number;
+        inputs.slowest = slowest->name;
+    }
+    return inputs;
 }
 
 void RetentionThread::publish(Seen seen) {
@@ -142,13 +183,26 @@ void RetentionThread::publish(Seen seen) {
     std::swap(seen_, seen);
 }
 
+void RetentionThread::make_word_indexes(const std::stop_token& stop) {
+    if (Clock::now() < index_at_) return;
+    index_at_ = Clock::now() + rest_max;
+    const auto go_on = [&] {
+        tend(stop);
+        make_archives(stop);  // they free space, so they do not wait until years of old archives are indexed
+        return !stop.stop_requested();
+    };
+    if (index_gate_.opens(times_, Clock::now()) && !indexer_.run(go_on)) index_gate_.reopen();
+}
+
 void RetentionThread::make_archives(const std::stop_token& stop) {
-    if (Clock::now() < compress_at_) return;
+    if (settings_.compress == Compress::off || Clock::now() < compress_at_) return;
     compress_at_ = Clock::now() + rest_max / 2;
+    if (!compress_gate_.opens(times_, Clock::now())) return;
     const auto report = compress_rotated(files_, folder_, backoff_, [&] {
         tend(stop);
         return !stop.stop_requested() && settings_.compress != Compress::off;
     });
+    if (!report || report->has_plain_files) compress_gate_.reopen();
     compress_error_ = report ? "" : "no file is compressed: " + report.error().message();
     if (!report) return;
     for (const auto& [file, error] : report->failed) {

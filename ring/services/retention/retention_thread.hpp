@@ -1,5 +1,5 @@
-// The thread of a node that tends its folder as the ledger's settings say: it applies retention, makes archives, and
-// watches the named readers and the free space. No ack waits for it.
+// The thread of a node that tends its folder as the ledger's settings say: it applies retention, makes archives and
+// their word indexes, and watches the named readers and the free space. No ack waits for it.
 //
 // Every node of a folder has one, so a frozen node stops nothing.
 #pragma once
@@ -16,11 +16,13 @@
 #include <thread>
 #include <vector>
 
+#include "ring/services/retention/change_gate.hpp"
 #include "ring/services/retention/compress.hpp"
 #include "ring/services/retention/disk_space.hpp"
 #include "ring/services/retention/folder_checks.hpp"
 #include "ring/services/retention/prune.hpp"
 #include "ring/services/retention/removed_files.hpp"
+#include "ring/services/retention/word_indexer.hpp"
 
 namespace anel {
 
@@ -47,16 +49,34 @@ public:
 
 private:
     using Clock = std::chrono::steady_clock;
+    /// When the data folder, `.anel` and the folders in it last gained or lost a name, in nanoseconds.
+    using FolderTimes = std::vector<std::int64_t>;
+    /// What the result of prune() depends on.
+    struct PruneInputs {
+        FolderTimes times;
+        OutputSettings settings;
+        std::set<std::uint64_t> not_compressible;
+        bool has_room = false;
+        std::uint64_t old_files = 0;
+        std::uint64_t output_bytes = 0;  ///< 0: output.txt cannot have outgrown the limit
+        std::uint64_t slowest_file = 0;  ///< the rotated file that the slowest reader is in; 0: none
+        std::string slowest{};           ///< that reader
+        friend bool operator==(const PruneInputs&, const PruneInputs&) = default;
+    };
+
     void run(const std::stop_token& stop);
     /// Scans if a scan is due, or if output.txt has grown much.
     void tend(const std::stop_token& stop);
     /// Fills in all that needs no scan of the output.
     [[nodiscard]] Result<void> inspect(Seen& seen);
     [[nodiscard]] Result<PruneReport> scan(Seen& seen, const std::stop_token& stop);
+    [[nodiscard]] PruneInputs prune_inputs(const Seen& seen, const PruneOptions& options) const;
     /// Logs the warnings that are new, and lets other threads see it.
     void publish(Seen seen);
     /// Compresses the files that are due, if it is time to check for some. Retention goes on meanwhile.
     void make_archives(const std::stop_token& stop);
+    /// The same for the indexes of archives, also if the ledger no longer compresses. Compression goes on meanwhile.
+    void make_word_indexes(const std::stop_token& stop);
     /// @return false: the thread has to end
     bool rest(std::chrono::milliseconds time, const std::stop_token& stop);
 
@@ -68,10 +88,19 @@ private:
     std::atomic<std::uint64_t> damaged_ = 0;  ///< from check_again(); 0: none
     Backoff backoff_;
     Clock::time_point compress_at_{};
+    Clock::time_point index_at_{};
     std::map<std::uint64_t, std::string> not_compressed_;  ///< why each such file stays plain, by its number
     std::string compress_error_;  ///< why the last call could compress nothing at all; empty: it could
     RemovedFiles files_;
-    FileStatus output_;  ///< output.txt at the last scan
+    WordIndexer indexer_{files_, folder_};
+    FolderTimes times_;  ///< at the last inspection
+    ChangeGate<FolderTimes> compress_gate_;
+    ChangeGate<FolderTimes> index_gate_;
+    ChangeGate<PruneInputs> prune_gate_;
+    PruneReport pruned_;               ///< by the last call of prune()
+    Manifest manifest_;                ///< at that time
+    std::uint64_t pruned_output_ = 0;  ///< the size of output.txt at that time
+    FileStatus output_;                ///< output.txt at the last scan
     Clock::time_point poll_at_{};
     Clock::duration poll_after_{};
     Clock::time_point log_held_at_{};
