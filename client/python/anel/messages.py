@@ -22,6 +22,7 @@ _PLAIN_CLASSIC = re.compile(b"(?m)^" + _CLASSIC.pattern)
 _PLAIN_JSONL = re.compile(b"(?m)^" + _JSONL.pattern.replace(_VALUE, rb'":"([^"\\]*)"').replace(b"(_base64)?", b""))
 _ESCAPE = re.compile(rb'\\(?:([nrt\\"])|x([0-9a-fA-F]{2})|u([0-9a-fA-F]{4})|)')
 _LETTERS = {b"n": b"\n", b"r": b"\r", b"t": b"\t", b"\\": b"\\", b'"': b'"'}
+_OTHER_ESCAPE = re.compile(rb'\\[^"]')  # than that of a quotation mark
 _decode_json = json.JSONDecoder().decode
 
 
@@ -109,8 +110,8 @@ def _value(base64_suffix: bytes | None, text: bytes) -> bytes:
 def _json_string(text: bytes) -> bytes:
     """The bytes of a JSON string, given without its quotation marks. A JSON payload has about a hundred escapes, which is
     too many for a loop in Python."""
-    if b"\\" not in text:
-        return text
+    if not _OTHER_ESCAPE.search(text) and not text.endswith(b"\\"):
+        return text.translate(None, b"\\")  # twice as fast as the json module
     string: str = _decode_json(f'"{text.decode()}"')
     return string.encode(errors="surrogatepass")
 

@@ -102,6 +102,13 @@ class Payloads(WithARing):
         messages = self.come_back("jsonl")
         self.assertEqual([one.client_sequence for one in messages], [one.sequence for one in messages])
 
+    def test_rounds_of_json_events_come_back_as_they_were_pushed(self):
+        """Python has a faster way for rounds without base64, and one for payloads with no escape but that of `"`."""
+        self.start(ANEL_FORMAT="jsonl")
+        payloads = [b'{"a":"b"}', b'"', b'""}', rb'{"a":"\"b\\"}', '{\n"é":"\u2028"}'.encode(), b"plain", b'"\\']
+        self.push(*payloads)
+        self.expect(self.readers(), *payloads)
+
     def test_a_message_in_jsonl_names_its_sender_its_node_its_round_and_its_time(self):
         self.start(2, ANEL_FORMAT="jsonl")
         name = 'a "té\\a'
