@@ -7,7 +7,8 @@
 namespace anel {
 
 void Gathering::append_took(Duration took) {
-    append_ = std::clamp(took, remote_wait_min, remote_wait_max);
+    // It doubles at most, so that one stalled append causes no long wait.
+    append_ = std::clamp(took, remote_wait_min, 2 * append_.value_or(remote_wait_min));
     if (took < remote_wait_min) is_log_near_ = true;
 }
 

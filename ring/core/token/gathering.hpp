@@ -18,10 +18,9 @@ class Gathering {
 public:
     /// The longest wait, from the first request on. That is about the time of a quick sync.
     static constexpr Duration wait_max = std::chrono::microseconds{200};
-    /// With a replicated log the wait may be as long as an append takes, within these limits. A wait pays off only if
-    /// the clients are back sooner than that, so it is used only if they were the last time (docs/decisions/0061).
+    /// With a replicated log the wait may be as long as an append takes, and at least this long. A wait pays off only
+    /// if the clients are back sooner than that, so it is used only if they were the last time (docs/decisions/0061).
     static constexpr Duration remote_wait_min = std::chrono::milliseconds{2};
-    static constexpr Duration remote_wait_max = std::chrono::milliseconds{10};
     /// If none of the clients has come back this long after their acks, they are not expected any more.
     static constexpr Duration expected_for = std::chrono::milliseconds{3};
     /// A round with this many bytes is worth a sync already.
@@ -48,7 +47,7 @@ private:
     /// How long the next wait may last; 0: there is none.
     [[nodiscard]] Duration wait_limit() const;
 
-    std::optional<Duration> append_;  ///< the time of the last one, within the limits; none: the ledger is local
+    std::optional<Duration> append_;  ///< about the time of the last one; none: the ledger is local
     bool is_log_near_ = false;       ///< some append was quicker than `remote_wait_min`, so that much is always allowed
     bool are_clients_near_ = false;  ///< the last clients that were acked together all came back within `append_`
     std::size_t returning_ = 0;      ///< how many of those are not back yet, whether we wait for them or not
