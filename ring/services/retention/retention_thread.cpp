@@ -20,6 +20,8 @@ using namespace std::chrono_literals;
 
 constexpr auto rest_min = 50ms;
 constexpr auto rest_max = 1000ms;
+/// More than a ring writes within `rest_max`.
+constexpr std::uint64_t written_per_rest_max = std::uint64_t{2} << 30U;
 constexpr auto check_every = 5s;
 /// Nodes close a removed file within a second.
 constexpr auto closed_within = 5s;
@@ -61,7 +63,7 @@ void RetentionThread::run(const std::stop_token& stop) {
         tend(stop);
         make_archives(stop);
         make_word_indexes(stop);
-    } while (rest(settings_.retention.bytes != 0 ? rest_min : rest_max, stop));
+    } while (rest(is_near_limit(written_per_rest_max) ? rest_min : rest_max, stop));
 }
 
 bool RetentionThread::rest(std::chrono::milliseconds time, const std::stop_token& stop) {
@@ -144,6 +146,7 @@ Result<PruneReport> RetentionThread::scan(Seen& seen, const std::stop_token& sto
             log_info("retention has removed {}, up to sequence {}", rotated_name(file.number), file.last.value);
         }
         manifest_ = ANEL_TRY(open_to_read(files_, folder_)).output.manifest();
+        old_files_ = {};
     }
     const auto& report = pruned_;
     if (report.slowest) seen.held = report.held_text();
@@ -155,20 +158,32 @@ Result<PruneReport> RetentionThread::scan(Seen& seen, const std::stop_token& sto
     return report;
 }
 
-RetentionThread::PruneInputs RetentionThread::prune_inputs(const Seen& seen, const PruneOptions& options) const {
-    PruneInputs inputs{times_, settings_, options.not_compressible, seen.disk.has_room(),
-                       count_old_files(manifest_, settings_.retention.days, options.now_us)};
+RetentionThread::PruneInputs RetentionThread::prune_inputs(const Seen& seen, const PruneOptions& options) {
+    PruneInputs inputs{times_, settings_, options.not_compressible, seen.disk.has_room(), old_files_at(options.now_us)};
     // Sizes are counted in whole blocks, so a single byte may add this much.
     constexpr std::uint64_t block_bytes = 4096;
-    const auto limit = settings_.retention.bytes;
-    if (limit != 0 && pruned_.retained_bytes + output_.bytes + block_bytes > limit + pruned_output_)
-        inputs.output_bytes = output_.bytes;
+    if (is_near_limit(block_bytes)) inputs.output_bytes = output_.bytes;
     const auto slowest = std::ranges::min_element(seen.readers, {}, &ReaderName::committed_to);
     if (slowest != seen.readers.end() && slowest->committed_to < manifest_.back().base_sequence) {
         inputs.slowest_file = manifest_.with_sequence(slowest->committed_to.next()).number;
         inputs.slowest = slowest->name;
     }
     return inputs;
+}
+
+bool RetentionThread::is_near_limit(std::uint64_t bytes) const {
+    const auto limit = settings_.retention.bytes;
+    return limit != 0 && pruned_.retained_bytes + output_.bytes + bytes > limit + pruned_output_;
+}
+
+std::uint64_t RetentionThread::old_files_at(WallTime now_us) {
+    constexpr WallTime ahead_us = 60'000'000;
+    if (now_us < old_files_.from_us || now_us >= old_files_.until_us) {
+        const auto count_at = [&](WallTime time) { return count_old_files(manifest_, settings_.retention.days, time); };
+        const auto count = count_at(now_us);
+        old_files_ = {count, now_us, count_at(now_us + ahead_us) == count ? now_us + ahead_us : now_us};
+    }
+    return old_files_.count;
 }
 
 void RetentionThread::publish(Seen seen) {

@@ -64,13 +64,24 @@ private:
         friend bool operator==(const PruneInputs&, const PruneInputs&) = default;
     };
 
+    /// The number of files that are too old, for as long as the time is in this range.
+    struct OldFiles {
+        std::uint64_t count = 0;
+        WallTime from_us = 0;
+        WallTime until_us = 0;
+    };
+
     void run(const std::stop_token& stop);
     /// Scans if a scan is due, or if output.txt has grown much.
     void tend(const std::stop_token& stop);
     /// Fills in all that needs no scan of the output.
     [[nodiscard]] Result<void> inspect(Seen& seen);
     [[nodiscard]] Result<PruneReport> scan(Seen& seen, const std::stop_token& stop);
-    [[nodiscard]] PruneInputs prune_inputs(const Seen& seen, const PruneOptions& options) const;
+    [[nodiscard]] PruneInputs prune_inputs(const Seen& seen, const PruneOptions& options);
+    /// Whether output.txt would exceed the limit of bytes if it grew by this much.
+    [[nodiscard]] bool is_near_limit(std::uint64_t bytes) const;
+    /// As count_old_files() for `manifest_`, which is too slow to call each second.
+    [[nodiscard]] std::uint64_t old_files_at(WallTime now_us);
     /// Logs the warnings that are new, and lets other threads see it.
     void publish(Seen seen);
     /// Compresses the files that are due, if it is time to check for some. Retention goes on meanwhile.
@@ -97,6 +108,7 @@ private:
     ChangeGate<FolderTimes> compress_gate_;
     ChangeGate<FolderTimes> index_gate_;
     ChangeGate<PruneInputs> prune_gate_;
+    OldFiles old_files_;
     PruneReport pruned_;               ///< by the last call of prune()
     Manifest manifest_;                ///< at that time
     std::uint64_t pruned_output_ = 0;  ///< the size of output.txt at that time
