@@ -13,6 +13,9 @@ target_link_libraries(bench_load PRIVATE anel_client anel_common PkgConfig::zmq 
 anel_program_of_full(bench_pipeline pipeline/main.cpp pipeline/server.cpp pipeline/log.cpp)
 target_link_libraries(bench_pipeline PRIVATE anel_flags ring_core ring_inspect PkgConfig::zmq CLI11::CLI11)
 
+anel_program_of_full(bench_events events.cpp)
+target_link_libraries(bench_events PRIVATE anel_flags fmt::fmt)
+
 # A ring alone: `./dev bench throughput`, `failover` and so on.
 anel_program_of_full(bench_ring ring/main.cpp ring/failover.cpp ring/idle.cpp ring/latency.cpp ring/load.cpp ring/ring.cpp
                      ring/summary.cpp ring/throughput.cpp)

@@ -12,7 +12,7 @@ import os
 import sys
 import time
 
-from tests.bench import (archives, backups, longrun, machine, measure, page, pictures, reading, retention, rows,
+from tests.bench import (archives, backups, events, longrun, machine, measure, page, pictures, reading, retention, rows,
                          sending, signing, tables, waiting, watching)
 from tests.bench.common import TimedOut
 from tests.bench.results import Results
@@ -100,7 +100,7 @@ def all_rows(options, bench):
     earlier = [waiting.fixed_rate(bench.with_binaries(options.before))] if options.before else []
     return [*waiting.rows(), *watching.rows(), *earlier, *rows.anel_rows(), *rows.peer_rows(), *rows.sweep_rows(options.quick),
             *reading.rows(gigabytes), *sending.rows(gigabytes), *retention.rows(), *archives.rows(gigabytes),
-            *backups.rows(2 * gigabytes), *signing.rows(options.quick)]
+            *backups.rows(2 * gigabytes), *signing.rows(options.quick), *events.rows(options.quick)]
 
 
 def chosen(options, bench):
@@ -134,7 +134,7 @@ def main():
             bench.take_in_turn(several)
         print(f"{len(picked)} rows in {(time.monotonic() - begun) / 60:.1f} minutes")
     made = tables.all_tables(bench.results)
-    for name in ("waiting", "watching", "lone", "musts", "peers", "reading", "sending", "retention", "backups",
+    for name in ("waiting", "watching", "lone", "musts", "peers", "reading", "sending", "retention", "backups", "events",
                  "long" if options.long else "latency"):
         print(f"\n{made[name]}")
     if options.before:

@@ -83,6 +83,20 @@ def backup_musts(results):
             for name, shape in backups.SHAPES.items() for what, limit in (("time", 10), ("bytes", 2))]
 
 
+def events_musts(results):
+    def at_most(what, limit, name, key, unit="times"):
+        return figure(results, what, limit, unit, name, key, at_least=False)
+    return [at_most("one rare user in the year: `--grep -w` against `zstdcat` and `grep -F`", 0.05, "events-year", "word"),
+            at_most("the same without `-w`, which reads everything", 1, "events-year", "part"),
+            at_most("archives with their word indexes against archives alone", 1.12, "events-year", "disk"),
+            at_most("ack of a lone message while indexes are made, p50, against afterwards", 1.15, "events-year", "ack"),
+            at_most("`anel read --client` on a plain file against `grep -F`", 1.2, "events-plain", "client"),
+            at_most("`anel sign` against the same text without escapes", 1.2, "events-plain", "sign"),
+            figure(results, "rate of Python's reader against redis-py with hiredis", 0.2, "times", "events-python", "ratio"),
+            at_most("idle ring of three with limits and 2,555 archives", 1, "events-idle", "percent_of_a_core",
+                    "% of a core")]
+
+
 def all_musts(results):
     rate = "messages_per_second"
     latency = ("anel-latency", "client_at_node_0"), ("anel-latency", "client_where_the_token_never_rests")

@@ -1,6 +1,6 @@
 """A Python program reads stored messages: with the package of client/python, or redis-py with hiredis.
 
-    python_reading.py anel|redis ADDRESS COUNT
+    python_reading.py anel|redis ADDRESS COUNT BYTES
 """
 
 import itertools
@@ -27,11 +27,11 @@ def of_redis(address):
 
 
 def main():
-    if len(sys.argv) != 4 or not redis.utils.HIREDIS_AVAILABLE:
+    if len(sys.argv) != 5 or not redis.utils.HIREDIS_AVAILABLE:
         sys.exit(__doc__)
     payloads, count = {"anel": of_anel, "redis": of_redis}[sys.argv[1]](sys.argv[2]), int(sys.argv[3])
     begun = time.perf_counter()
-    assert sum(map(len, itertools.islice(payloads, count))) == 100 * count
+    assert sum(map(len, itertools.islice(payloads, count))) == int(sys.argv[4])
     print(json.dumps({"messages_per_second": round(count / (time.perf_counter() - begun))}))
     payloads.close()
 

@@ -1,6 +1,7 @@
 """Pairs, as in waiting.py, for what users feel beside their acks: readers, three machines, and very many clients."""
 
 import contextlib
+import dataclasses
 import glob
 import json
 import subprocess
@@ -63,13 +64,21 @@ redis_delays = on_redis(lambda place, server, seconds: delays(
 
 
 @contextlib.contextmanager
-def three_machines(bench):
+def three_machines(bench, sync_delay_us=0):
     """Three nodes and three servers on loopback. The servers also have a stream `bench` with three copies."""
     servers.Nats.program()
     from tests.engine.engine import EngineRing
 
     class Machines(EngineRing):
         DEFAULTS = {}
+
+        def make_engine(self):
+            engine = super().make_engine()
+            # The servers are written in Go, so a preloaded library would not see their syncs.
+            for server in engine.servers if sync_delay_us else []:
+                server.command[:0] = ["strace", "-D", "-f", "--seccomp-bpf", "-o", "/dev/null", "-e", "trace=fsync,fdatasync",
+                                      "-e", f"inject=fsync,fdatasync:delay_exit={sync_delay_us}"]
+            return engine
     ring = Machines(bench.place.binaries)
     for node, port in zip(ring.nodes, free_ports(3)):
         node.environment["ANEL_FEED_PORT"] = str(port)
@@ -80,11 +89,14 @@ def three_machines(bench):
         yield ring
 
 
+@dataclasses.dataclass
 class OnThreeMachines(Pair):
     """Both sides use the same servers. A side is a function of the place, the ring and the seconds."""
 
+    sync_delay_us: int = 0  # added to each sync of the servers
+
     def runs(self, bench, count, seconds):
-        with three_machines(bench) as ring:
+        with three_machines(bench, self.sync_delay_us) as ring:
             sides = (lambda _, once=once: contextlib.nullcontext(lambda length: once(bench.place, ring, length))
                      for once in (self.ours, self.theirs))
             return Pair(self.name, self.load, self.peer, *sides, figure=self.figure).runs(bench, count, seconds)
@@ -95,13 +107,15 @@ def remote_delays(place, ring, seconds):
     return delays(place, watch(place, feed_of(ring, 1)), seconds, send_slowly(place, "library", ports_of(ring)))
 
 
-def on_machines(clients):
-    options = {"clients": clients, "warm_up": warm_up(clients), "processes": "true"}
+def on_machines(clients, sync_delay_us=0):
+    name, note = ("-slow", f", syncs {sync_delay_us / 1000:g} ms slower") if sync_delay_us else ("", "")
+    # A client goes to the holder after 16 acks, which takes longer with slow syncs.
+    options = {"clients": clients, "warm_up": warm_up(clients) + sync_delay_us / 2000, "processes": "true"}
     return OnThreeMachines(
-        f"machines-{clients}", f"three machines, {clients} clients of the library", "JetStream itself",
+        f"machines-{clients}{name}", f"three machines, {clients} clients of the library{note}", "JetStream itself",
         lambda place, ring, seconds: measure.load(place, "library", seconds, ports_of(ring), **options),
         lambda place, ring, seconds: measure.load(place, "nats", seconds, [4222], hosts=",".join(ring.engine.hosts),
-                                                  **options), 0.9)
+                                                  **options), 0.9, sync_delay_us=sync_delay_us)
 
 
 def beside_a_reader(place, ring, seconds):
@@ -114,7 +128,7 @@ def python_reader(system, on_server, address_of, fill):
         if not getattr(server, "is_filled", False):
             fill(place, server)
             server.is_filled = True
-        return script("python_reading.py", system, address_of(server), STORED_MESSAGES)
+        return script("python_reading.py", system, address_of(server), STORED_MESSAGES, 100 * STORED_MESSAGES)
     return on_server(once)
 
 
@@ -140,6 +154,7 @@ PAIRS = [
          python_reader("anel", lambda once: on_ring(once, feeds=True), feed_of, fill_ring),
          python_reader("redis", on_redis, lambda server: f"127.0.0.1:{server.ports[0]}", fill_redis), 0.8),
     on_machines(5),
+    on_machines(5, sync_delay_us=2000),
     on_machines(50),
     Pair("many-500", "500 clients of the library", "bare libzmq sockets", anel("library", 500, 5), anel("dealer", 500, 1), 0.6),
 ]

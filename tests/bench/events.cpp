@@ -1,0 +1,94 @@
+// `bench_events COUNT DAY`: prints a day of audit events as JSON lines, about 680 bytes and 117 quotation marks each.
+// A few of the 200,000 users cause most of them. The same arguments give the same events.
+#include <fmt/format.h>
+
+#include <array>
+#include <cmath>
+#include <random>
+#include <string>
+
+namespace {
+
+constexpr std::array resources{"invoice", "order", "customer", "payment", "shipment", "contract", "ticket", "role"};
+constexpr std::array actions{"create", "update", "update", "read", "read", "delete", "approve", "export"};
+constexpr std::array people{"alba", "boris", "chen", "dalia", "emil", "fatima", "gus", "hana", "ivo", "joy", "kenji"};
+constexpr std::array fields{"state",        "total",       "currency", "deadline",
+                            "billing.town", "billing.zip", "assignee", "remark"};
+constexpr std::array values{"new",
+                            "settled",
+                            "waiting",
+                            "withdrawn",
+                            "USD",
+                            "CHF",
+                            "Zürich",
+                            "Oslo",
+                            "urgent",
+                            "minor",
+                            "paused",
+                            "customer asked for a copy",
+                            "checked by accounting",
+                            "sent twice by mistake"};
+constexpr std::array browsers{"Mozilla/5.0 (Macintosh; Intel Mac OS X 15_1) Safari/605.1.15", "curl/8.14.1",
+                              "Mozilla/5.0 (Linux; Android 15; Pixel 9) Chrome/140.0.0.0 Mobile", "Go-http-client/2.0",
+                              "Mozilla/5.0 (Windows NT 10.0; rv:143.0) Firefox/143.0"};
+
+class Events {
+public:
+    explicit Events(std::uint64_t day) : day_{day}, random_{day} {}
+
+    /// @param ms  since midnight
+    std::string next(std::uint64_t ms) {
+        const auto user = static_cast<std::uint64_t>(std::pow(200'000, std::uniform_real_distribution{}(random_)));
+        const auto address = user * 40'503;
+        const auto* resource = any_of(resources);
+        const auto id = below(5'000'000);
+        auto event = fmt::format(R"({{"id":"{:08x}-{:04x}-4{:03x}-b{:03x}-{:012x}",)", below(1ULL << 32U),
+                                 below(1 << 16), below(1 << 12), below(1 << 12), below(1ULL << 48U));
+        event += fmt::format(R"("time":"2026-{:02}-{:02}T{:02}:{:02}:{:02}.{:03}Z",)", day_ / 28 % 12 + 1,
+                             day_ % 28 + 1, ms / 3'600'000, ms / 60'000 % 60, ms / 1000 % 60, ms % 1000);
+        event += fmt::format(R"("action":"{}.{}","outcome":"{}",)", resource, any_of(actions),
+                             below(30) == 0 ? "denied" : "success");
+        event += fmt::format(R"("actor":{{"type":"user","id":"u{0:07}","email":"{1}{0}@example.org"}},)", user,
+                             people[user % people.size()]);
+        event += fmt::format(R"("resource":{{"type":"{}","id":{}}},"source":{{"ip":"10.{}.{}.{}")", resource, id,
+                             address / 65'536 % 256, address / 256 % 256, address % 256);
+        if (below(100) < 85) {
+            event += fmt::format(R"(,"user_agent":"{}"}},"request":{{"method":"POST","path":"/api/v1/{}s/{}",)",
+                                 browsers[user % browsers.size()], resource, id);
+            event += fmt::format(R"("trace_id":"{:016x}{:016x}","duration_ms":{})", random_(), random_(), below(300));
+        }
+        return event + R"(},"changes":[)" + changes() + "]}";
+    }
+
+private:
+    std::uint64_t below(std::uint64_t end) { return random_() % end; }
+    const char* any_of(const auto& list) { return list[below(list.size())]; }
+    std::string amount() { return fmt::format("{}.{:02}", below(2000), below(100)); }
+
+    std::string changes() {
+        const auto kind = below(100);
+        std::string list;
+        for (auto left = kind < 40 ? 0 : kind < 85 ? 1 + below(8) : 9 + below(16); left > 0; --left) {
+            const bool is_amount = below(3) == 0;
+            const auto value = [&] { return is_amount ? amount() : any_of(values); };
+            list += fmt::format(R"({{"field":"{}","old":"{}","new":"{}"}}{})", is_amount ? "amount" : any_of(fields),
+                                value(), value(), left > 1 ? "," : "");
+        }
+        return list;
+    }
+
+    std::uint64_t day_;
+    std::mt19937_64 random_;
+};
+
+}  // namespace
+
+int main(int argc, char** argv) {
+    if (argc != 3) {
+        fmt::print(stderr, "usage: bench_events COUNT DAY\n");
+        return 2;
+    }
+    const std::uint64_t count = std::stoull(argv[1]);
+    Events events{std::stoull(argv[2])};
+    for (std::uint64_t done = 0; done < count; ++done) fmt::print("{}\n", events.next(done * 86'400'000 / count));
+}
