@@ -102,6 +102,59 @@ class Update(WithRing):
         self.anel("repair", "--adopt", self.backup)
         self.assertEqual(self.messages(self.backup), ["one"])
 
+    def test_a_backup_of_1_0_is_updated_without_its_empty_folders(self):
+        self.anel("backup", self.data, self.backup)
+        shutil.rmtree(self.backup / ".anel/checkpoint")
+        self.anel("send", "one")
+        self.update()
+        self.assertEqual(self.messages(self.backup), ["one"])
+
+    def test_a_damaged_key_or_setting_does_not_replace_the_good_one(self):
+        self.anel("key", "new", "alice", self.data, "--out", self.copy)
+        self.anel("settings", self.data, "--retention-days", "30", "--yes")
+        self.ring.stop()
+        self.update()
+        for name, shares in (("server.key_secret", (0, 0.5)), ("clients/alice.key", (0, 0.3)), ("settings", (0.5,))):
+            file = self.data / ".anel" / name
+            good = file.read_bytes()
+            for share in shares:
+                file.write_bytes(good[:int(len(good) * share)])
+                self.assertIn(f"{name} is damaged", self.update(code=1))
+                self.assertEqual((self.backup / ".anel" / name).read_bytes(), good)
+            file.write_bytes(good)
+        self.update()
+
+    def test_a_damaged_plain_backup_does_not_become_a_good_one(self):
+        self.ring.stop()
+        for node in self.ring.nodes:
+            node.environment["ANEL_SEGMENT_BYTES"] = "65536"
+        self.ring.start()
+        for _ in range(12):
+            self.anel("send", "x" * 30_000)
+        self.ring.stop()
+        self.anel("backup", self.data, self.backup)
+        with open(self.backup / "output.txt", "r+b") as file:
+            file.seek(2000)
+            file.write(b"y")
+        self.assertIn(f"{self.backup} is damaged", self.update(code=1))
+
+    def test_adopted_text_is_never_taken_from_the_original_again(self):
+        self.ring.stop()
+        self.anel("reset", self.data, "--yes")
+        (self.data / "output.txt").write_text("old text\n")
+        self.anel("repair", "--adopt", self.data)
+        self.anel("settings", self.data, "--compress", "zstd")
+        self.ring.start()
+        self.anel("send", "one")
+        self.update()
+        with open(self.data / "output.txt", "r+b") as file:
+            file.write(b"new")
+        self.anel("rotate")
+        self.anel("send", "two")
+        wait_until(lambda: not (self.data / "output.000001.txt").exists(), "the file is compressed")
+        self.update()
+        self.assertTrue((self.backup / "output.000001.txt").read_text().startswith("old text"))
+
     def test_nothing_is_more_open_than_in_the_original(self):
         self.anel("send", "one")
         self.anel("rotate")

@@ -33,7 +33,9 @@ void narrow_all(int original, int copy, const std::vector<std::string>& names, m
     std::vector<mode_t> allowed;
     allowed.reserve(names.size());
     for (const AsOwner reading; const auto& name : names) {
-        allowed.push_back(status_at(original, name.c_str()).value_or(FileStatus{.rights = usual}).rights);
+        auto status = status_at(original, name.c_str());
+        if (!status) status = status_at(original, (name + ".zst").c_str());  // it was compressed since
+        allowed.push_back(status ? status->rights : usual);
     }
     for (std::size_t at = 0; at < names.size(); ++at) {
         const auto* name = names[at].c_str();

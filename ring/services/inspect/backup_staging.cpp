@@ -3,15 +3,18 @@
 // What the backup has is never taken from the original again: the staging folder gets a hard link to it. What is new is
 // appended to those files, or copied.
 #include <fcntl.h>
+#include <fmt/format.h>
 
 #include <cerrno>
 #include <cstring>
 
+#include "ring/ledger/output_settings.hpp"
 #include "ring/os/durable_file.hpp"
 #include "ring/os/errors.hpp"
 #include "ring/os/privilege.hpp"
 #include "ring/services/inspect/backup_commit.hpp"
 #include "ring/services/inspect/backup_steps.hpp"
+#include "ring/services/keys/key_files.hpp"
 
 namespace anel {
 namespace {
@@ -48,6 +51,7 @@ public:
         ANEL_TRY(stage_journal());
         ANEL_TRY(stage_checkpoint());
         ANEL_TRY(with_rights_for(from_.folders.path, [&] { return copy_rest(moment_, from_, to_); }));
+        ANEL_TRY(check_side_files());
         ANEL_TRY(fill_empty_folders(files_, to_));
         return check();
     }
@@ -129,7 +133,9 @@ private:
             return output_.read(into, old_file_.base + at);
         };
         if (!is_rotated()) return append(to_.data.get(), output_name, read, moment_.end.output_end - old_file_.base);
-        if (const auto archive = with_rights_for(from_.folders.path, [&] { return output_.archive_of(old_file_); })) {
+        const auto archive = with_rights_for(from_.folders.path, [&] { return output_.archive_of(old_file_); });
+        // Adopted text has no checksum, so no check could tell whether the archive has it right.
+        if (archive && old_file_.base >= backup_.file.identity().adopted_bytes) {
             if (checked_from_.offset > old_file_.base) checked_from_ = end_before(old_file_);
             return copy_whole(files_, *archive, to_.data.get(), archive_name(old_file_.number));
         }
@@ -169,6 +175,31 @@ private:
         const auto name = std::to_string(checkpoint->mark.round.value);
         if (files_.unlink(to_.checkpoint.get(), name.c_str()) != 0) return io_failure("replace a checkpoint", errno);
         return write_checkpoint(files_, to_, from_.id(), *checkpoint);
+    }
+
+    /// Keys and settings are copied anew each time. One that is damaged must not replace one that works.
+    Result<void> check_side_files() {
+        const auto damaged = [&](const std::string& name) {
+            return modified_externally(
+                fmt::format("nothing was backed up, because {} is damaged",
+                            (from_.folders.path / ledger_folder / name).string()),
+                fmt::format("{} has a good copy", (backup_.folders.path / ledger_folder).string()));
+        };
+        const auto key_in = [&](const Folders& folders, const std::string& name) {
+            return read_key_file(files_, folders.anel.get(), name).and_then(parse_certificate);
+        };
+        std::vector<std::string> keys{server_secret, server_public};
+        for (const auto& client : ANEL_TRY(clients_with_keys(backup_.folders)))
+            keys.push_back(fmt::format("{}/{}.key", clients_folder, client));
+        for (const auto& name : keys) {
+            const auto old = key_in(backup_.folders, name);
+            const auto fresh = key_in(to_, name);
+            if (!old || (fresh && fresh->secret_key.empty() == old->secret_key.empty())) continue;
+            const RightsFor reading{from_.folders.path};
+            if (ANEL_TRY(is_named(from_.folders.anel.get(), name))) return damaged(name);
+        }
+        if (read_settings(files_, backup_.folders) && !read_settings(files_, to_)) return damaged("settings");
+        return {};
     }
 
     Result<AuditReport> check() {

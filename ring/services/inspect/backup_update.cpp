@@ -24,6 +24,9 @@ namespace fs = std::filesystem;
 /// In `.anel`, while the first run fills the target. It shows that the next run may remove what is there.
 constexpr const char* first_run = "first-backup";
 
+/// In `.anel`. All text of this backup was found sound once. A plain `anel backup` keeps a damaged copy, too.
+constexpr const char* verified_sign = "verified";
+
 constexpr const char* new_target = "keep it, and back up into a new folder";
 
 /// The ledger that is backed up.
@@ -56,6 +59,11 @@ Result<void> check_sound(const BackupReport& report, const fs::path& folder, con
         fmt::format("nothing was backed up, because the copy would be damaged: {}",
                     fault != report.check.findings.end() ? fault->text : "its journal ends too early"),
         fmt::format("anel verify {} says where; if that is clean, {} is damaged", folder.string(), target.string()));
+}
+
+Result<void> put_verified_sign(FileSystem& files, int anel) {
+    ANEL_TRY(create_file(files, anel, verified_sign, {.kind = verified_sign, .what = "the backup"}, {}));
+    return {};
 }
 
 // --- the first run -------------------------------------------------------------------------------
@@ -92,6 +100,7 @@ Result<BackupReport> fill_target(FileSystem& files, Original& original, const Fo
         return copy_moment(original.moment, original.opened.view(files), original.opened.output, target.path, progress);
     }));
     ANEL_TRY(check_sound(report, source.path, target.path));
+    ANEL_TRY(put_verified_sign(files, anel.get()));
     ANEL_TRY(finish_backup(files, source, target.path, report));
     files.unlink(anel.get(), first_run);  // it means nothing beside the marker `backup`
     return report;
@@ -204,8 +213,19 @@ Result<void> check_end(FileSystem& files, const OpenedLedger& backup) {
         new_target);
 }
 
+/// An update reads old text no more, so the first one checks all of a backup that was made in another way.
+Result<void> check_old_text(const Folders& backup, const Progress& progress) {
+    if (ANEL_TRY(is_named(backup.anel.get(), verified_sign))) return {};
+    const auto report = ANEL_TRY(audit(backup.path, AuditScope::all_of_any_copy, progress));
+    const auto fault = std::ranges::find_if(report.findings, &AuditFinding::is_fault);
+    if (!report.failure && fault == report.findings.end()) return {};
+    const auto why = report.failure ? report.failure->cause : fault->text;
+    return modified_externally(fmt::format("{} is damaged: {}", backup.path.string(), why), new_target);
+}
+
 Result<void> commit(FileSystem& files, const fs::path& target, const BackupReport& report) {
     const auto staged = ANEL_TRY(open_staged_ledger(files, target));
+    ANEL_TRY(put_verified_sign(files, staged.anel.get()));
     return put_marker(files, staged, Marker::backup, report.is_of_replica ? "" : backup_of_one_folder);
 }
 
@@ -216,8 +236,13 @@ Result<BackupReport> update(FileSystem& files, const fs::path& folder, const Fol
     const auto old = ANEL_TRY(open_rounds(files, target.path));
     ANEL_TRY(check_continues(files, original, *old));
     ANEL_TRY(check_end(files, old->ledger()));
+    ANEL_TRY(check_old_text(old->ledger().folders, progress));
     narrow_rights(source.folders, target);  // before new text gets there
-    const auto report = stage_update(original.moment, source.view(files), source.output, *old, progress);
+    auto report = stage_update(original.moment, source.view(files), source.output, *old, progress);
+    // The damage was found in the staged copy, but it has most likely come from the original.
+    if (!report && report.error().code == ErrorCode::ledger_damaged)
+        report.error().hint =
+            fmt::format("nothing was backed up; anel verify {} says whether the original is damaged", folder.string());
     const auto committed = report.and_then([&](const BackupReport& staged) {
         return check_sound(staged, folder, target.path).and_then([&] { return commit(files, target.path, staged); });
     });
@@ -246,8 +271,11 @@ Result<BackupReport> update_backup(const fs::path& folder, const fs::path& targe
                         "try again when that has finished, or name another folder");
     }
     ANEL_TRY(settle_update(files, target));
-    return ANEL_TRY(is_backup(folders)) ? update(files, folder, folders, progress)
-                                        : make_first(files, folder, folders, progress);
+    if (!ANEL_TRY(is_backup(folders))) return make_first(files, folder, folders, progress);
+    // A store may have dropped the empty folders of a backup of 1.0.
+    ANEL_TRY(open_inner_folders(folders));
+    if (!folders.journal.valid() || !folders.checkpoint.valid()) ANEL_TRY(make_inner_folders(files, folders));
+    return update(files, folder, folders, progress);
 }
 
 }  // namespace anel
