@@ -27,9 +27,12 @@ struct Record {
     bool may_lose = false;
     bool has_files_alike = false;
 
-    [[nodiscard]] bool has_sent_from(const FollowWorld& world, int file) const {
-        return std::ranges::any_of(
-            world.ledger, [&](const auto& line) { return written.contains(line) && written.at(line).first == file; });
+    [[nodiscard]] bool has_sent_from(const FollowWorld& world, int file, std::size_t lines = 1) const {
+        std::set<std::string_view> sent;
+        for (const auto& line : world.ledger) {
+            if (written.contains(line) && written.at(line).first == file) sent.insert(line);
+        }
+        return sent.size() >= lines;
     }
 };
 
@@ -131,8 +134,8 @@ private:
         then("write to the old file", [this] {
             auto& file = old_.back();
             const auto text = lines(file);
-            // If its archive is sent before it, this file can no longer be told from a new one.
-            record_.has_files_alike |= !file.suffix.empty() && file.removed_in_run == 0;
+            // If its archive is sent before it, or has these lines first, one of them cannot be told from a new file.
+            record_.has_files_alike |= !suffix_.empty() && file.removed_in_run == 0;
             append(file, text);
             for (std::string_view rest = text; !rest.empty();) {
                 const std::string line{take_until('\n', rest)};
@@ -157,9 +160,9 @@ private:
     void copy(const std::string& name) { write_in_two_steps(name, live_.text); }
     void replace() {
         then("replace by a longer copy", [this] {
-            // If the sender has read nothing of a file that is replaced, it cannot know what that had.
+            // If the sender has read at most a header of a file that is replaced, it cannot know what that had.
             const bool is_read = added_.empty() || std::ranges::count(world_.ledger, added_) > 0;
-            record_.may_lose |= !is_read || !record_.has_sent_from(world_, live_.number);
+            record_.may_lose |= !is_read || !record_.has_sent_from(world_, live_.number, 9);
             const auto text = lines(live_);
             added_ = text.substr(0, text.find('\n'));
             live_.text += text;
@@ -343,8 +346,8 @@ void run_sender(FollowWorld& world, Dice& dice) {
 }
 
 void judge(const FollowWorld& world, const Record& record) {
-    const bool may_repeat = world.times_said("may be repeated") > 0;
-    BOOST_TEST((record.has_files_alike || !may_repeat));
+    const bool may_repeat = record.has_files_alike && world.times_said("may be repeated") > 0;
+    BOOST_TEST((record.has_files_alike || world.times_said("begins like") == 0));
     BOOST_TEST((record.may_lose || world.times_said("possible loss") == 0));
     std::set<std::string> arrived;
     std::map<int, int> last_of_file;
@@ -439,7 +442,7 @@ BOOST_AUTO_TEST_CASE(that_holds_for_many_logs_with_any_bytes_and_writers_that_ke
 }
 
 BOOST_AUTO_TEST_CASE(worlds_that_once_had_a_false_alarm) {
-    for (const auto known : {20690U, 530479U}) run_one_log(known);
+    for (const auto known : {20690U, 530479U, 1732887008U}) run_one_log(known);
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -18,6 +18,11 @@ struct Log : FollowWorld {
         return text;
     }
     std::string header() { return expected.emplace_back("time,text") + "\n"; }
+    /// The lines of this text are expected, perhaps once more.
+    std::string expect(const std::string& text) {
+        for (std::string_view rest = text; !rest.empty();) expected.emplace_back(take_until('\n', rest));
+        return text;
+    }
     /// A log of ten lines that were sent.
     void begin(const std::vector<std::string>& names = {"app.log"}, const std::string& file = "app.log") {
         append(file, lines(10));
@@ -42,7 +47,7 @@ struct Log : FollowWorld {
         BOOST_TEST_CONTEXT(said) {
             BOOST_TEST(ledger == expected, boost::test_tools::per_element());
             BOOST_TEST(times_said("possible loss") == losses);
-            BOOST_TEST(times_said("may be repeated") == repeats);
+            BOOST_TEST(times_said("begins like") == repeats);
         }
     }
 };
@@ -148,7 +153,7 @@ BOOST_AUTO_TEST_CASE(a_link_that_a_pattern_matches_is_rotated_where_it_points) {
 
 BOOST_AUTO_TEST_CASE(the_names_may_change_between_runs) {
     append("app.log.1", "old\n");
-    append("audit.log", lines(1));
+    append("audit.log", lines(9));
     begin({"app.log", "audit.log"});
     stop();
     append("audit.log", "no longer named\n");
@@ -218,13 +223,82 @@ BOOST_AUTO_TEST_CASE(a_longer_copy_and_a_new_inode_go_on_after_the_match) {
     end();
 }
 
-BOOST_AUTO_TEST_CASE(a_short_log_goes_on_when_its_volume_has_moved) {
-    append("app.log", lines(1));
+BOOST_AUTO_TEST_CASE(a_header_in_common_does_not_hide_that_a_file_has_gone) {
+    append("app.log", header());
     start({"app.log"});
+    run({});
+    kill();
+    append("app.log", "unread\n");
+    append("old/keep", "");
+    rename("app.log", "old/app.log");
+    append("app.log", header());
+    append("app.log", lines(1));
+    end(1, 1);
+}
+
+BOOST_AUTO_TEST_CASE(the_archive_of_a_log_with_another_number_is_no_copy) {
+    start({"job.*", "run-*"});
+    for (const auto* name : {"job.2026-01-01.log", "run-1.log"}) append(name, expect(fmt::format("{:.3}\n", name)));
+    run();
+    for (const auto* name : {"job.2026-01-02.log.gz", "run-10.log.gz"})
+        append(name, gzip_of(expect(fmt::format("{:.3}\n", name))));
+    end(0, 2);
+}
+
+BOOST_AUTO_TEST_CASE(the_archive_of_a_log_with_another_number_hides_no_loss) {
+    append("job.1.log", expect("start\n"));
+    start({"job.*"});
     stop();
-    append(".new", read("app.log") + lines(1));
-    rename(".new", "app.log");
+    append("job.1.log", "unread\n");
+    remove("job.1.log");
+    append("job.2.log.gz", gzip_of(expect("start\nother\n")));
+    end(1, 1);
+    start();
+    append("job.3.log", "unseen\n");
+    remove("job.3.log");
+    append("job.4.log.gz", gzip_of(lines(1)));
+    end(2, 1);
+}
+
+BOOST_AUTO_TEST_CASE(the_archive_of_the_next_run_does_not_continue_a_file_that_has_ended) {
+    begin({"job.log"}, "job.log");
+    const auto text = read("job.log");
+    remove("job.log");
     end();
+    append("job.log.1.gz", gzip_of(expect(text + "one more\n")));
+    end(0, 1);
+    append("job.log-20260131.gz", gzip_of(text));
+    end(0, 1);
+    BOOST_TEST(times_said("is taken for a copy of") == 1U);
+}
+
+BOOST_AUTO_TEST_CASE(a_rewrite_in_place_is_found_far_behind_the_position) {
+    const auto filler = [](std::size_t lines) {
+        return fmt::format("{}\n", fmt::join(std::vector<std::string>(lines, "filler"), "\n"));
+    };
+    struct Rewrite {
+        std::size_t lines_before;
+        std::string old;
+        bool grows;
+    };
+    start({"*.log"});
+    std::size_t losses = 0;
+    for (const auto& [before, old, grows] : {Rewrite{1, "old\n", false},
+                                             {1100, "old\n", true},
+                                             {1, "old\n", true},
+                                             {50'000, "old\n", false},
+                                             {50'000, std::string(4, '\0'), false}}) {
+        const auto name = fmt::format("{}.log", ++losses);
+        const auto head = name + "\n" + filler(before);
+        const auto footer = filler(before == 1 ? 50'000 : 1000);
+        append(name, head + old + footer);
+        run();
+        write_at(name, head.size(), "new\n");
+        append(name, grows ? "more\n" : "");
+        run();
+        BOOST_TEST(std::ranges::count(ledger, "new") == losses);
+        BOOST_TEST(times_said("truncated or rewritten") == losses);
+    }
 }
 
 BOOST_AUTO_TEST_CASE(a_file_that_is_written_anew_in_place_goes_on_after_the_match) {
@@ -247,7 +321,7 @@ BOOST_AUTO_TEST_CASE(a_copy_is_not_sent_whenever_it_was_made) {
     compress("app.log.20260130");
     append("app.log", lines(3));
     end();
-    BOOST_TEST(times_said("is taken for a copy of") == 2U);
+    BOOST_TEST(times_said("is taken for a copy of") == 3U);
 }
 
 BOOST_AUTO_TEST_CASE(files_with_the_same_header_arrive_whole_also_if_one_has_nothing_else) {
@@ -356,7 +430,27 @@ BOOST_AUTO_TEST_CASE(an_edited_file_is_sent_whole_with_a_warning) {
     append(".new", "line 10\n");
     rename(".new", "app.log");
     expected.emplace_back("line 10");
-    end(0, 1);
+    append("app.log", lines(2));
+    end();
+    start();  // this run has read nothing of it
+    run();
+    append(".new", expect("line 11\n"));
+    rename(".new", "app.log");
+    end();
+    BOOST_TEST(times_said("replaces a file that was sent") == 2U);
+}
+
+BOOST_AUTO_TEST_CASE(a_file_that_is_trimmed_in_place_gets_its_warning_however_many_were_closed_before) {
+    begin({"*.log"});
+    for (int job = 0; job < 9; ++job) {
+        append(fmt::format("job-{}.log", job), lines(1));
+        run();
+        remove(fmt::format("job-{}.log", job));
+    }
+    run();
+    truncate("app.log");
+    append("app.log", expect("line 10\n"));
+    end(1, 1);
 }
 
 BOOST_AUTO_TEST_CASE(after_copytruncate_nothing_is_doubled_if_the_copy_lacks_lines_that_were_sent) {
@@ -387,6 +481,16 @@ BOOST_AUTO_TEST_CASE(gzip_and_zstd_are_known_by_their_bytes_and_may_have_several
     remove("current");
     append("@2.s", zstd_of(lines(200'000)));
     append("current", lines(1));
+    end();
+}
+
+BOOST_AUTO_TEST_CASE(an_archive_with_a_date_comes_after_an_older_plain_file) {
+    begin();
+    stop();
+    append("app.log-20260102", lines(2));
+    const auto compressed_late = lines(2);
+    append("app.log-20260104", lines(2));
+    append("app.log-20260103.gz", gzip_of(compressed_late));
     end();
 }
 
@@ -585,6 +689,30 @@ BOOST_AUTO_TEST_CASE(half_a_line_waits_beside_a_new_log_and_in_a_rotated_file_th
     append(*writer, " and rest\n");
     expected.emplace_back("half and rest");
     end();
+}
+
+BOOST_AUTO_TEST_CASE(half_a_line_waits_for_the_idle_time_beside_what_may_be_the_next_file) {
+    begin({"*.log"}, "worker.1.log");
+    append("worker.1.log", "hal");
+    append("worker.2.log", lines(1));
+    run();
+    append("worker.1.log", "f\nnever ended");
+    append("worker.2.log", "later\n");
+    expect("half\nlater\n");
+    run();
+    BOOST_TEST(times_said("is cut") == 0U);
+    pass_time(5min);
+    expect("never ended\n");
+    end();
+}
+
+BOOST_AUTO_TEST_CASE(a_rotated_file_in_a_folder_beside_that_of_its_log_comes_first) {
+    begin({"live/*.log", "old/*"}, "live/app.log");
+    stop();
+    remove("live/app.log");
+    append("old/app.log.1", lines(200'000));
+    append("live/app.log", lines(1));
+    end(1);
 }
 
 BOOST_AUTO_TEST_CASE(a_removed_file_is_read_until_its_writer_closes_it) {

@@ -48,6 +48,7 @@ bool Endings::check(bool is_last) {
     find_newest();
     for (auto next = files_.all().begin(); next != files_.all().end();) {
         auto& file = next++->second;
+        files_.recheck(file);
         if (entry(file.key).is_overwritten) continue;
         if (file.due_at == never && has_half_line(file) && fate_of_half_line(file, is_last) != Turn::done) file.wake();
         if (file.is_listed) check_listed(file, is_last);
@@ -104,6 +105,11 @@ bool Endings::has_half_line(const FollowedFile& file) const {
 Turn Endings::fate_of_half_line(const FollowedFile& file, bool is_last) {
     if (entry(file.key).is_archive || (is_last && !file.is_listed)) return Turn::more;
     if (!is_rotated(file) || has_writer(file) == true) return Turn::done;
+    // `worker.2.log` may be the next file of `worker.1.log`, or another log.
+    if (const auto* newer = file.file.role == Role::matched ? newer_than(file) : nullptr) {
+        const auto name = newer->file.path.filename().native();
+        if (log_name_of(name) != name && !files_.is_quiet(file, idle_time)) return Turn::done;
+    }
     return is_last || files_.is_quiet(file, quiet_time) ? Turn::more : Turn::wait;
 }
 

@@ -16,6 +16,8 @@ namespace anel::command {
 namespace {
 
 constexpr std::size_t tails_max = 8;
+/// No file has this stamp. It tells our entries from those of release 1.0, which has left zeros there.
+constexpr FileStamp not_closed_yet{.written_ns = 1};
 
 /// Makes a rotation durable before the new log is synced. Otherwise a power cut leaves f2fs with only one of the two
 /// files (seen with Linux 6.1 and 6.12). An error is no reason to stop sending: many shares cannot sync a folder.
@@ -75,6 +77,7 @@ void LogFiles::scan() {
         const bool may_open = !has_error(key) && (open_count_ < open_max_ || file.due_at != never);
         if (const auto opened = may_open ? open(file) : false; !opened) set_error(file, opened.error());
     }
+    find_oldest_dated();
     if (files_.size() > open_max_ && !std::exchange(has_warned_of_limit_, true)) {
         context_.say(
             fmt::format("only {} of {} files can be open, so the idlest are closed. Lines may be missed if such a "
@@ -129,9 +132,21 @@ void LogFiles::take_in_listing() {
     for (const auto* file : added) take_in(known_[id_of(file->identity)] = add_entry(*file), *file);
 }
 
+void LogFiles::find_oldest_dated() {
+    oldest_dated_.clear();
+    for (const auto& [key, file] : files_) {
+        const auto& entry = state_.files.at(key);
+        if (entry.is_archive || entry.is_copy || !is_new(file) || !has_date(file.file.path.filename().native()))
+            continue;
+        auto& oldest = oldest_dated_[file.series];
+        if (oldest == 0 || is_older(file.file, files_.at(oldest).file)) oldest = key;
+    }
+}
+
 std::uint64_t LogFiles::add_entry(const LogFile& file) {
     const auto key = state_.files.next_key();
-    state_.files.change(key) = {.name = escaped_for_state(file.path.native()), .identity = file.identity};
+    state_.files.change(key) = {
+        .name = escaped_for_state(file.path.native()), .identity = file.identity, .closed = not_closed_yet};
     return key;
 }
 
@@ -210,8 +225,8 @@ bool LogFiles::make_room() {
 
 void LogFiles::close(FollowedFile& file) {
     if (!file.descriptor) return;
-    if (file.reader) tails_[file.key] = {file.reader->position(), file.reader->tail()};
-    if (tails_.size() > tails_max) tails_.erase(tails_.begin());
+    if (file.reader) tails_.emplace_front(file.key, Tail{file.reader->position(), file.reader->tail()});
+    if (tails_.size() > tails_max) tails_.pop_back();
     folders_.unwatch(file.watch);
     watches_.erase(file.watch);
     file.reader.reset();
@@ -262,6 +277,7 @@ void LogFiles::refresh(FollowedFile& file) {
         const bool may_be_mapped = file.text_bytes < stamp.bytes && !file.zeros_from;
         if (file.file.stamp == stamp && !(may_be_mapped && has_text_after(file.descriptor->get(), file.text_bytes)))
             return {};
+        file.recheck = file.file.stamp.bytes == stamp.bytes && !may_be_mapped ? Recheck::all : Recheck::first_lines;
         return take_in_change(file);
     });
     if (!refreshed) set_error(file, refreshed.error());
@@ -320,12 +336,30 @@ void LogFiles::record_size(std::uint64_t key, std::uint64_t bytes) {
 Result<void> LogFiles::check_first_lines(FollowedFile& file) {
     auto reader = ANEL_TRY(text_of(file));
     reader.limit_to(is_new(file) ? std::min(file.text_bytes, first_lines_bytes) : first_lines_bytes);
+    // Of a short file we have more than the fingerprint: the hash of all that was read.
+    const auto read =
+        file.reader && file.reader->position().bytes <= first_lines_bytes ? file.reader->position() : Prefix{};
+    ANEL_TRY(reader.skip_to(read.bytes));
+    const bool has_same_hash = reader.position().hash == read.hash;
     ANEL_TRY(reader.skip_to(first_lines_bytes));
     const auto& known = state_.files.at(file.key).fingerprint;
-    if (!reader.fingerprint().agrees_with(known)) overwritten(file);
+    if (!has_same_hash || !reader.fingerprint().agrees_with(known)) overwritten(file);
     else if (is_new(file) && reader.fingerprint().marks.size() > known.marks.size())
         state_.files.change(file.key).fingerprint = reader.fingerprint();
     return {};
+}
+
+void LogFiles::recheck(FollowedFile& file) {
+    if (file.due_at != never || state_.has_batch_of(file.key)) return;
+    const auto what = std::exchange(file.recheck, Recheck::nothing);
+    const auto& entry = state_.files.at(file.key);
+    if (what == Recheck::nothing || !file.reader || entry.is_archive || entry.is_overwritten) return;
+    if (what == Recheck::all && file.reader->position().bytes > first_lines_bytes) {
+        file.reader.reset();  // its next turns hash it from the start, as after a restart
+        file.wake();
+    } else if (const auto checked = check_first_lines(file); !checked) {
+        set_error(file, checked.error());
+    }
 }
 
 // --- questions -----------------------------------------------------------------------------------
@@ -346,9 +380,19 @@ bool LogFiles::is_new(const FollowedFile& file) const {
     return entry.is_copy || (!entry.has_position() && !state_.has_batch_of(file.key));
 }
 
+/// Whether both its date and its time put an archive after a plain file that has not begun.
+bool LogFiles::follows_plain_file(const FollowedFile& archive) const {
+    const auto oldest = oldest_dated_.find(archive.series);
+    const auto plain = oldest == oldest_dated_.end() ? files_.end() : files_.find(oldest->second);
+    if (plain == files_.end() || !is_new(plain->second) || !is_older(plain->second.file, archive.file)) return false;
+    const auto name = archive.file.path.filename().native();
+    return has_older_name(plain->second.file.path.filename(), std::string{stem_of(name)});
+}
+
 bool LogFiles::is_read_earlier(const FollowedFile& one, const FollowedFile& other) const {
     const auto rank = [&](const FollowedFile& file) {
-        return std::tuple{is_new(file), is_new(file) || !file.is_removed(), !state_.files.at(file.key).is_archive};
+        const bool is_first = state_.files.at(file.key).is_archive && !follows_plain_file(file);
+        return std::tuple{is_new(file), is_new(file) || !file.is_removed(), !is_first};
     };
     return rank(one) != rank(other) ? rank(one) < rank(other) : is_older(one.file, other.file);
 }
@@ -368,7 +412,7 @@ Result<LineReader> LogFiles::text_of(const FollowedFile& file) const {
 Tail LogFiles::tail_of(std::uint64_t key) {
     if (const auto* file = find(key); file != nullptr && file->reader)
         return {file->reader->position(), file->reader->tail()};
-    const auto found = tails_.find(key);
+    const auto found = std::ranges::find(tails_, key, &decltype(tails_)::value_type::first);
     return found == tails_.end() ? Tail{} : found->second;
 }
 

@@ -1,6 +1,7 @@
 // The files of the followed logs: each has an entry in the state, and stays open until it is gone.
 #pragma once
 
+#include <deque>
 #include <map>
 #include <memory>
 #include <optional>
@@ -30,6 +31,13 @@ enum class Turn {
     wait,  ///< It waits for acks, for another file, or for its writer to pause.
 };
 
+/// How much of what was sent is compared with a file that has changed. Each read compares only the last 4 KiB.
+enum class Recheck {
+    nothing,
+    first_lines,
+    all,  ///< Its last change has kept its size, so that was no append.
+};
+
 /// The progress of the search for the place from which a file is read.
 struct Search {
     std::optional<LineReader> reader{};
@@ -54,6 +62,7 @@ struct FollowedFile {
 
     FollowTime due_at = never;  ///< when it gets its next turn
     bool holds_back = false;    ///< it may have lines that must be sent before a newer file of its series begins
+    Recheck recheck = Recheck::nothing;
     Search search{};
     std::optional<LineReader> reader{};  ///< stands after all that was sent; none: the search has not ended
 
@@ -100,6 +109,8 @@ public:
     void record_size(std::uint64_t key, std::uint64_t bytes);
     /// Compares the file's first lines with those that it had. A new file's entry gets their fingerprint.
     [[nodiscard]] Result<void> check_first_lines(FollowedFile& file);
+    /// Looks for a rewrite in place, if the file has changed since the last call and has nothing to do.
+    void recheck(FollowedFile& file);
     /// The file no longer has the text of its entry. That counts as gone, and the next scan finds the file as a new one.
     void overwritten(FollowedFile& file);
     /// Closes the file, and keeps only its entry.
@@ -116,8 +127,8 @@ public:
     [[nodiscard]] bool was_found(std::uint64_t key) const { return !gone_at_start_.contains(key); }
     /// Whether we have yet to decide from where the file is read. So it is for a copy, too.
     [[nodiscard]] bool is_new(const FollowedFile& file) const;
-    /// The order of turns. Files that have begun come first, and of them those that are gone. Archives come before plain
-    /// files: a writer compresses its oldest files, and not every writer keeps their times.
+    /// The order of turns. Files that have begun come first, and of them those that are gone. In doubt, archives come before
+    /// plain files: a writer compresses its oldest files, and not every writer keeps their times.
     [[nodiscard]] bool is_read_earlier(const FollowedFile& one, const FollowedFile& other) const;
     /// Whether nothing was written to the file for so long.
     [[nodiscard]] bool is_quiet(const FollowedFile& file, std::chrono::milliseconds time) const;
@@ -153,6 +164,8 @@ private:
     [[nodiscard]] FollowTime scan_time() const;
     void list();
     void take_in_listing();
+    void find_oldest_dated();
+    [[nodiscard]] bool follows_plain_file(const FollowedFile& archive) const;
     void take_in(std::uint64_t key, const LogFile& listed);
     [[nodiscard]] std::uint64_t add_entry(const LogFile& file);
     [[nodiscard]] Result<void> take_in_change(FollowedFile& file);
@@ -166,10 +179,12 @@ private:
     LogFolders folders_;
     LogListing listing_;
     std::map<std::uint64_t, FollowedFile> files_;
-    std::map<FileId, std::uint64_t> known_;  ///< the keys of the entries
-    std::map<int, std::uint64_t> watches_;   ///< the keys of the open files
-    std::map<std::uint64_t, Tail> tails_;    ///< of the last files that were closed
+    std::map<FileId, std::uint64_t> known_;             ///< the keys of the entries
+    std::map<int, std::uint64_t> watches_;              ///< the keys of the open files
+    std::deque<std::pair<std::uint64_t, Tail>> tails_;  ///< of the last files that were closed, the latest first
     std::set<std::uint64_t> gone_at_start_;
+    /// For each series, the key of the oldest plain file with a date that had not begun at the last scan.
+    std::map<std::string, std::uint64_t> oldest_dated_;
     std::map<ErrorSource, LastingError> errors_;
     std::size_t open_count_ = 0;
     std::size_t open_max_ = 0;

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <array>
 #include <cstring>
+#include <set>
 
 #include "common/lines.hpp"
 
@@ -38,6 +39,16 @@ std::optional<std::uint64_t> last_number(std::string_view name) {
     return number <= rotations_max ? number : std::nullopt;
 }
 
+/// Each run of digits between blanks: ` 2026 01 ` for `app-2026-01.log`.
+std::string numbers_in(std::string_view name) {
+    std::string numbers = " ";
+    for (const char sign : name) {
+        if (is_digit(sign)) numbers += sign;
+        else if (numbers.back() != ' ') numbers += ' ';
+    }
+    return numbers.back() == ' ' ? numbers : numbers + ' ';
+}
+
 /// Where the stamp is in a rotation of `log`: its offset, and its size.
 std::pair<std::size_t, std::size_t> find_stamp(std::string_view name, std::string_view log) {
     return {name.starts_with(log) ? log.size() : log.rfind('.'), without_compression(name).size() - log.size()};
@@ -57,6 +68,13 @@ bool is_rotation_of(std::string_view name, std::string_view log) {
     }
     const auto stamp = name.substr(dot, name.size() - log.size());
     return is_stamp(stamp) && (is_date(stamp) || (stamp[0] == '.' && stamp.size() <= 3));
+}
+
+bool has_date(std::string_view name) {
+    const auto log = log_name_of(name);
+    if (!is_rotation_of(name, log)) return false;
+    const auto [at, size] = find_stamp(name, log);
+    return is_date(name.substr(at, size));
 }
 
 std::optional<std::uint64_t> rotation_number(std::string_view name, std::string_view log) {
@@ -80,6 +98,10 @@ bool differs_only_in_digits(std::string_view name, std::string_view log) {
     std::erase_if(one, is_digit);
     std::erase_if(other, is_digit);
     return one == other;
+}
+
+bool keeps_numbers_of(std::string_view name, std::string_view earlier) {
+    return numbers_in(name).find(numbers_in(earlier)) != std::string::npos;
 }
 
 std::string_view stem_of(std::string_view name) {
@@ -117,11 +139,16 @@ std::string series_of(const std::filesystem::path& path, const std::vector<std::
         return exists(folder / log, ignored);
     };
     auto home = path.parent_path();
-    // A rotated file may have been moved to a folder below that of its log, or to any folder if the log has a plain name.
+    // A rotated file may have been moved to a folder below that of its log, or to any folder if that of the log is named.
     if (const auto log = log_name_of(name); log != name && !has(home, log)) {
         auto above = home.parent_path();
         while (above.has_relative_path() && !has(above, log)) above = above.parent_path();
+        std::set<std::filesystem::path> named;
+        for (const std::filesystem::path given : followed) {
+            if (has(given.parent_path(), log)) named.insert(given.parent_path());
+        }
         if (has(above, log)) home = above;
+        else if (named.size() == 1) home = *named.begin();
     }
     for (const std::filesystem::path given : followed) {
         if (is_pattern(given.native()) || series_name_of(given.filename().native()) != series) continue;

@@ -16,12 +16,16 @@ namespace anel::command {
 /// The usual rotations: `app.log.1`, `app.1.log`, `app.log-20260131` and `app-2026-01-31.log`, with or without `.gz` or
 /// `.zst`. But `app_8080.log` and `app1.log` may well be other logs.
 [[nodiscard]] bool is_rotation_of(std::string_view name, std::string_view log);
+/// Whether it is a usual rotation with a date, such as `app.log-20260131`.
+[[nodiscard]] bool has_date(std::string_view name);
 /// 3 for `app.log.3`, `app.log.03` and `app.log.3.gz`; none for a date, or any other name.
 [[nodiscard]] std::optional<std::uint64_t> rotation_number(std::string_view name, std::string_view log);
 /// A name that may have lines of the log: `app1.log`, `app.log.old`, `20260131-app.log`.
 [[nodiscard]] bool looks_related(std::string_view name, std::string_view log);
 /// `app1.log`: the name is that of the log with other digits.
 [[nodiscard]] bool differs_only_in_digits(std::string_view name, std::string_view log);
+/// Whether `name` has all the numbers of `earlier`. `run-1-20260131.log` has those of `run-1.log`, and `run-10.log` has not.
+[[nodiscard]] bool keeps_numbers_of(std::string_view name, std::string_view earlier);
 
 /// The name without `.gz` or `.zst`, and without the suffix that a file has while it is rotated, such as `.tmp`.
 [[nodiscard]] std::string_view stem_of(std::string_view name);

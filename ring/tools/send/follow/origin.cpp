@@ -68,7 +68,10 @@ bool Origins::may_come_from(const FollowedFile& file, std::uint64_t key) {
         return is_free && !is_present && (name == earlier || (other.is_skipped && own.is_archive)) && is_in_series();
     if (is_named_after(name, earlier)) return (is_free || is_present) && is_in_series();
     if (!is_free || !own.is_archive) return false;
-    if (looks_related(name, earlier) || (!is_present && is_shifted_from(name, earlier))) return is_in_series();
+    if (looks_related(name, earlier) && keeps_numbers_of(name, earlier)) return is_in_series();
+    // Under a pattern, `job.1.log` and `job.2.log.gz` may be two logs.
+    const bool may_shift = file.file.role != Role::matched || rotation_number(name, log_name_of(name));
+    if (may_shift && !is_present && is_shifted_from(name, earlier)) return is_in_series();
     // The archives of the only log that has a plain name may be called anything.
     const auto is_another = [&](const std::string& given) { return !is_pattern(given) && given != path.native(); };
     return file.file.role == Role::matched && std::ranges::count(options_.follow, path.native()) > 0 &&
@@ -182,17 +185,18 @@ bool Origins::is_proof(const FollowedFile& file, Length length) {
     const auto& twin = entry(file.search.twin);
     const bool is_long = file.search.reader->position().lines > header_lines_max;
     if (twin.name == entry(file.key).name) {
+        // Release 1.0 has not saved the time. As it did, we take it that the volume has moved while we were down.
+        if (twin.closed.written_ns == 0 && !files_.was_found(file.search.twin)) return true;
+        if (length == Length::longer) return is_long;
         // A job may write its file anew, with the same text. A restore keeps the time of the last write, at least to
         // the second.
         const auto written_ns = twin.closed.written_ns;
         const bool keeps_time = file.file.stamp.written_ns == written_ns ||
                                 file.file.stamp.written_ns == written_ns - written_ns % 1'000'000'000;
-        // If it was replaced while we were down, its volume may have moved. Release 1.0 has not saved the time.
-        const bool has_moved = !files_.was_found(file.search.twin);
-        if (length == Length::longer) return is_long || has_moved;
-        return keeps_time || (has_moved && written_ns == 0) || twin.counted.bytes > banner_bytes_max;
+        return keeps_time || twin.counted.bytes > banner_bytes_max;
     }
-    if (twin.is_copy && length == Length::longer) return false;  // the rest may have been sent from its original
+    // The rest may have been sent from the original of a copy. And what has more than a finished file may be the next run.
+    if ((twin.is_copy || twin.finished) && length == Length::longer) return false;
     if (!files_.is_present(file.search.twin) || twin.is_archive) return true;
     // A copy cannot have more than its original. A pattern may match app.log.1 because the writer goes on there.
     return length != Length::longer && (is_long || entry(file.key).is_archive || file.file.role != Role::matched);
@@ -212,7 +216,9 @@ Result<Turn> Origins::conclude(FollowedFile& file, Length length) {
     auto& reader = *file.search.reader;
     const auto position = reader.position();
     const bool is_taken = is_proof(file, length);
-    const bool is_replaced = entry(key).name == entry(file.key).name;
+    // A header in common does not show what has become of a file that went while we were down.
+    const bool is_replaced =
+        entry(key).name == entry(file.key).name && (files_.was_found(key) || position.lines > header_lines_max);
     const auto turn = is_taken ? Turn::more : reject(file);
     // Only one file may go on from the twin's position. And even if it is sent whole, it may have all of the twin.
     const bool has_all =
@@ -224,8 +230,8 @@ Result<Turn> Origins::conclude(FollowedFile& file, Length length) {
 
     auto& own = state_.files.change(file.key);
     own.started_ns = entry(key).started_ns;
-    // That a file has become an archive is no news.
-    if (own.is_archive == entry(key).is_archive) {
+    // That a file has become an archive is no news, unless it may have been gone long before.
+    if (own.is_archive == entry(key).is_archive || (entry(key).finished && !files_.was_found(key))) {
         context_.say(fmt::format("{} is taken for a copy of {}: its first {} lines are not sent again", file.name(),
                                  entry(key).name, position.lines));
     }
@@ -266,9 +272,8 @@ Result<bool> Origins::is_alike(const FollowedFile& file, std::uint64_t key) {
     if (marks.empty() || others.empty()) return file.search.rejected.contains(key);
     const bool agrees = entry(file.key).fingerprint.agrees_with(other.fingerprint);
     if (other.name == entry(file.key).name && !files_.is_present(key)) {
-        if (agrees || other.successor != 0) return agrees;
-        // After `sed -i` or `tail`, it has the first or the last line that was sent.
-        if (marks.front() == others.front() && !other.is_overwritten) return true;
+        if (agrees || other.successor != 0 || !other.is_overwritten) return agrees;
+        // If it was trimmed in place, it has the last line that was sent.
         const auto tail = files_.tail_of(key).text;
         if (tail.size() <= 2) return false;
         auto reader = ANEL_TRY(files_.text_of(file));
@@ -277,6 +282,17 @@ Result<bool> Origins::is_alike(const FollowedFile& file, std::uint64_t key) {
     }
     // A new live file may have only its header yet.
     return agrees && !(file.file.role == Role::live && marks.size() == 1 && others.size() > 1);
+}
+
+/// Whether the last file that was sent under this name is gone, and nothing was made from it. After `sed -i`, the new
+/// file may have any of its lines.
+bool Origins::replaces_sent_file(const FollowedFile& file) {
+    const auto& own = entry(file.key);
+    for (const auto& [key, other] : state_.files.all() | std::views::reverse) {
+        if (key == file.key || other.name != own.name || (!other.has_position() && !state_.has_batch_of(key))) continue;
+        return !own.is_archive && !files_.is_present(key) && !other.is_overwritten && other.successor == 0;
+    }
+    return false;
 }
 
 Result<void> Origins::warn_if_alike(const FollowedFile& file) {
@@ -292,8 +308,10 @@ Result<void> Origins::warn_if_alike(const FollowedFile& file) {
         context_.say(fmt::format(
             "{} begins like {}, but cannot be told from a new file. It is sent whole, so lines may be repeated",
             file.name(), other.name));
-        break;
+        return {};
     }
+    if (replaces_sent_file(file))
+        context_.say(file.name() + " replaces a file that was sent. It is sent whole, so lines may be repeated");
     return {};
 }
 

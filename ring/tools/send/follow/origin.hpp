@@ -34,6 +34,7 @@ private:
     [[nodiscard]] Result<Turn> conclude(FollowedFile& file, Length length);
     [[nodiscard]] Result<Turn> start_whole(FollowedFile& file);
     [[nodiscard]] Result<bool> is_alike(const FollowedFile& file, std::uint64_t key);
+    [[nodiscard]] bool replaces_sent_file(const FollowedFile& file);
     [[nodiscard]] Result<void> warn_if_alike(const FollowedFile& file);
     [[nodiscard]] Result<bool> may_contain_unread(const FollowedFile& file, std::uint64_t key);
     [[nodiscard]] Result<void> succeed_unread_original(const FollowedFile& file);
