@@ -120,7 +120,7 @@ class Zsh(unittest.TestCase):
         """Every specification is read by zsh's own _arguments, which names what it cannot read."""
         for command in COMMANDS:
             for spec in self.offered(command).splitlines()[1:]:
-                self.assertRegex(spec, r"^(-{1,2}[a-z][a-z-]*\[.+\](:.*:.*)?|\*:.*:.*)$")
+                self.assertRegex(spec, r"^(-{1,2}[a-zA-Z][a-z-]*\[.+\](:.*:.*)?|\*:.*:.*)$")
 
 
 if __name__ == "__main__":
