@@ -166,8 +166,10 @@ Result<bool> push_lines(int file, std::string_view name, char separator, PlainSe
             got == 0 ? std::string_view{&separator, 1} : std::string_view{chunk.data(), static_cast<std::size_t>(got)};
         const auto more = std::min(fresh.find(separator), fresh.size());
         const auto line_bytes = text.size() + dropped + more;
-        if (!limit && line_bytes > limits::ClientLimits{}.message_bytes && !(limit = sender.message_limit()))
-            return false;
+        if (!limit && line_bytes > limits::ClientLimits{}.message_bytes) {
+            limit = sender.message_limit();
+            if (!limit) return false;
+        }
         if (limit && line_bytes > *limit) {
             text += fresh.substr(0, more);
             text.resize(*limit);

@@ -116,7 +116,9 @@ std::string log_name_of(std::string_view name) {
     const auto extension = name.substr(std::min(name.rfind('.'), name.size()));
     for (auto end = name.find_first_of(".-_", 1); end != name.npos; end = name.find_first_of(".-_", end + 1)) {
         std::string log{name.substr(0, end)};
-        if (is_rotation_of(name, log) || is_rotation_of(name, log += extension)) return log;
+        if (is_rotation_of(name, log)) return log;
+        log += extension;
+        if (is_rotation_of(name, log)) return log;
     }
     return std::string{name};
 }
