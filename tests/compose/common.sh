@@ -12,7 +12,7 @@ root=$(cd "$here/../.." && pwd)
 # ctest kills what takes too long, and then nobody cleans up: so nothing here may hang.
 # shellcheck disable=SC2034  # read by compose() of engine.sh
 compose_limit=240
-healthy_within=90 # seconds; the ring needs a few of them, a machine at its limits some more
+healthy_within=240 # seconds; the ring needs a few of them, so this only ends a hang
 
 project=anel_test_$$_$RANDOM
 stage=$(mktemp -d "${TMPDIR:-/tmp}/anel-compose.XXXXXX")

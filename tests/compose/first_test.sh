@@ -23,10 +23,11 @@ if [ "$1" != --from-sources ]; then
 fi
 stage_clone "$programs"
 engine_start
-[ "$1" != --from-sources ] || healthy_within=1800
 
+is_attached() { kill -0 "$attached" || { tail -n 40 "$log"; fail "docker compose up has ended"; }; }
+has_containers() { is_attached && [ -n "$(containers)" ]; }
 has_started() {
-    kill -0 "$attached" || { tail -n 40 "$log"; fail "docker compose up has ended"; }
+    is_attached
     [ "$(state '{{.State.Running}}' client_{1,2,3,4,5} | grep -c true)" -eq 5 ] && healthy "${nodes[@]}"
 }
 first_command() {
@@ -34,7 +35,9 @@ first_command() {
     docker compose up --build >"$log" 2>&1 </dev/null &
     attached=$!
     set +m
-    wait_until "$healthy_within" "the ring does not start" has_started
+    # The image comes first, and its packages or its compilers take minutes on a busy machine.
+    (wait_until 1800 "the image is not built" has_containers &&
+        wait_until "$healthy_within" "the ring does not start" has_started) || { tail -n 60 "$log"; exit 1; }
 }
 press_ctrl_c() {
     # Only to docker, which tells Compose. If Compose gets the signal itself it may count it twice, and kills everything.
