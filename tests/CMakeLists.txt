@@ -1,26 +1,24 @@
 # Every folder registers its own tests. tests/run.py runs them, and docs/internals/TESTING.md says what belongs in which tier.
 
-# anel_test(NAME [TIER full|release|none] [SANITIZED] [FIGURES] [COMPILES] [LOCK RESOURCE] [COMMAND WORD...])
+# anel_test(NAME [TIER full|release|none] [SANITIZED] [ASAN] [TSAN] [FIGURES] [COMPILES] [LOCK RESOURCE] [COMMAND WORD...])
 #
 # Registers FOLDER.NAME, with its tier as a label. Without a COMMAND it runs NAME_test.py or NAME_test.sh of the folder.
 #   TIER       `quick` if none is named; `none`: only `./dev bench --limits` runs it
-#   SANITIZED  it also runs with the address sanitizer, one tier later, and with the thread sanitizer: most unit tests
-#              in `full`, the others in `release`
+#   SANITIZED  `release` also runs it with the address sanitizer and with the thread sanitizer
+#   ASAN TSAN  `full` already does so, with this sanitizer. A script may then need no program but aneld and anel
 #   FIGURES    it reports figures, whose limits `./dev bench --limits` demands
 #   COMPILES   it runs a compiler, so no other test runs beside it
 #   LOCK       no other test with this lock runs beside it
 function(anel_test name)
-  cmake_parse_arguments(PARSE_ARGV 1 test "SANITIZED;FIGURES;COMPILES" "TIER;LOCK" COMMAND)
+  cmake_parse_arguments(PARSE_ARGV 1 test "SANITIZED;ASAN;TSAN;FIGURES;COMPILES" "TIER;LOCK" COMMAND)
   file(RELATIVE_PATH folder ${PROJECT_SOURCE_DIR}/tests ${CMAKE_CURRENT_SOURCE_DIR})
   string(REGEX REPLACE "^(integration/|verification/)?([^/]+).*" "\\2" folder ${folder})
   if(ANEL_SANITIZE AND NOT test_SANITIZED)
     return()
-  # These unit tests have no threads, except `ledger`, whose own hooks race with the checkpoint thread.
-  elseif((ANEL_SANITIZE MATCHES thread AND (NOT folder STREQUAL unit OR name MATCHES "^(common|core|follow|ledger)$"))
-         OR (ANEL_SANITIZE AND test_TIER))
-    set(labels release)
-  elseif(ANEL_SANITIZE)
+  elseif((ANEL_SANITIZE MATCHES address AND test_ASAN) OR (ANEL_SANITIZE MATCHES thread AND test_TSAN))
     set(labels full)
+  elseif(ANEL_SANITIZE)
+    set(labels release)
   elseif(test_TIER)
     set(labels ${test_TIER})
   else()
@@ -43,6 +41,8 @@ function(anel_test name)
     list(APPEND labels target=${program})
   elseif(test_COMMAND MATCHES "<TARGET_FILE:([a-z_]+)>")
     list(APPEND labels target=${CMAKE_MATCH_1})
+  elseif(ANEL_SANITIZE AND labels STREQUAL full)
+    list(APPEND labels target=aneld target=anel)
   endif()
 
   add_test(NAME ${folder}.${name} COMMAND ${test_COMMAND} WORKING_DIRECTORY ${CMAKE_BINARY_DIR})

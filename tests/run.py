@@ -1,7 +1,7 @@
 """Builds and runs the tests of a tier, and says what came of them. docs/internals/TESTING.md has more.
 
   ./dev test            everything that proves the ring on one machine
-  ./dev test full       that, each real part once, the address sanitizer, and most unit tests with the thread sanitizer
+  ./dev test full       that, each real part once, and some tests with the address and thread sanitizers
   ./dev test release    that, the other Debian, models, mutants, fuzzers and campaigns; --part runs it piece by piece
 
 Names after the tier choose tests: `unit` is all unit tests, `process.life` is one test, `asan:unit.core` is one with the

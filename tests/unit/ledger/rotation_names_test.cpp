@@ -31,15 +31,20 @@ namespace {
 class Drowsy : public HookedFiles {
 public:
     void sleep_before(int calls, std::function<void()> meanwhile) {
+        const std::lock_guard lock{mutex_};
         meanwhile_ = std::move(meanwhile);
         left_ = calls;
     }
+    /// The ledger's own threads make calls, too. This waits for one that sleeps, and lets no other one sleep.
+    void stay_awake() { sleep_before(0, {}); }
 
 private:
     void before_change() override {
-        if (meanwhile_ && left_.fetch_sub(1) == 0) meanwhile_();
+        const std::lock_guard lock{mutex_};
+        if (meanwhile_ && left_-- == 0) meanwhile_();
     }
-    std::atomic<int> left_ = 0;
+    std::mutex mutex_;
+    int left_ = 0;
     std::function<void()> meanwhile_;
 };
 
@@ -189,6 +194,7 @@ bool sleeps(int calls, const std::function<Result<void>(FileLedger&, SegmentNumb
         meanwhile();
     });
     const auto done = work(*slow, segment);
+    files.stay_awake();
     name.refresh();
     if (!asleep) {
         return false;
