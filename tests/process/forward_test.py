@@ -1,11 +1,13 @@
 """Messages for other programs: `--parse-json` gives rows that jq can query, and `--exec` forwards without loss."""
 
+import datetime
 import http.server
 import json
 import pathlib
 import signal
 import subprocess
 import threading
+import time
 
 from tests.support.process import TIMEOUT, main, wait_until
 from tests.support.reading import FORMATS, KnownRing, ReadingTest, exported, json_rows, lines, numbered, payload_of, run
@@ -59,12 +61,13 @@ class Receiver(http.server.ThreadingHTTPServer):
                     receiver.repeats += row["sequence"] in receiver.rows
                     receiver.rows[row["sequence"]] = payload_of(row)
                 self.send_response(status)
+                self.send_header("Location", "/login")
                 self.end_headers()
 
             def log_message(self, *_):
                 pass
         super().__init__(("127.0.0.1", 0), Handler)
-        self.curl = f"curl -fs --noproxy '*' --data-binary @- http://127.0.0.1:{self.server_port}/"
+        self.curl = f"curl -fsL --max-redirs 0 --noproxy '*' --data-binary @- http://127.0.0.1:{self.server_port}/"
         threading.Thread(target=self.serve_forever, args=[0.01], daemon=True).start()
 
 
@@ -128,13 +131,28 @@ class Exec(ReadingTest):
                 if len(requests) % 3 == 0:
                     watch.kill()
                     watch.wait()
-                return 500 if len(requests) % 3 == 1 else 200
+                return 302 if len(requests) % 3 == 1 else 200
             receiver = self.receiver(answer)
             while len(receiver.rows) < 8:
                 watch = self.start("watch", where, "--json", "--reader", f"siem{name}", "--batch-messages", 2,
                                    "--batch-ms", 600_000, "--exec", receiver.curl)
                 self.assertIn(b"retrying in 100 ms", watch.communicate(timeout=TIMEOUT)[1])
             self.assertEqual((list(receiver.rows.values()), receiver.repeats), (numbered(1, 8), 4))
+
+    def test_a_watch_until_a_time_delivers_what_came_while_its_command_ran(self):
+        ring = self.enterContext(KnownRing("jsonl"))
+        for _ in range(3):
+            ring.write([b"x" * 300_000])
+        gate = pathlib.Path(ring.folder, "gate")
+        until = datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(seconds=1)
+        watch = self.start("watch", ring.data, "--from", "start", "--until", until.isoformat(), "--batch-messages", 1,
+                           "--exec", f"echo $ANEL_BATCH_LAST; until [ -e {gate} ]; do sleep 0.01; done")
+        self.assertEqual(watch.stdout.readline(), b"1\n")
+        ring.write([b"in time, unless the machine is busy"])
+        wait_until(lambda: time.time() > until.timestamp() + 1.1, "the watch has waited for late rounds")
+        gate.touch()
+        wanted = json_rows(self.must("read", ring.data, "--json", "--until", until.isoformat()))
+        self.assertEqual((watch.stdout.read().split(), watch.wait()), ([b"%d" % row["sequence"] for row in wanted[1:]], 0))
 
     def test_a_command_gets_its_whole_batch_even_if_the_reader_is_killed(self):
         ring = self.enterContext(KnownRing())

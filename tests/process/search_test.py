@@ -108,6 +108,11 @@ class Matches(Searching):
         self.assert_fails(run("read", ring.data, "--grep", ""), 2, "--grep '': allowed")
         self.assert_fails(run("read", ring.data, "-w"), 2, "-w requires --grep")
 
+    def test_a_client_id_does_not_end_at_a_nul(self):
+        ring = self.enterContext(KnownRing("jsonl"))
+        ring.write([b"one"], "admin\0guest")
+        self.assertEqual([self.found(ring, "--client", pattern) for pattern in ("admin", "*guest")], [[], [1]])
+
     def test_cursors_pass_what_does_not_match_and_a_watch_goes_on_after_the_archives(self):
         ring = self.indexed()
         cursor = pathlib.Path(ring.folder, "cursor")

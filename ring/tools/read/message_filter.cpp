@@ -69,7 +69,10 @@ bool MessageFilter::has_client(const ParsedMessage& message) {
     if (!message.client) return false;
     if (message.client->client_id != last_id_) {
         const auto& id = last_id_.emplace(message.client->client_id);
-        last_passed_ = id == options_.client || ::fnmatch(options_.client.c_str(), id.c_str(), 0) == 0;
+        // fnmatch() stops at a NUL, and would take "admin\0x" for "admin". No word of the index has the stand-in either.
+        auto whole = id;
+        std::ranges::replace(whole, '\0', '\x01');
+        last_passed_ = id == options_.client || ::fnmatch(options_.client.c_str(), whole.c_str(), 0) == 0;
     }
     return last_passed_;
 }

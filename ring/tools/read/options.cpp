@@ -239,7 +239,8 @@ Command watch_command() {
         "Examples: the last ten messages and all that follow; the same from two nodes; forward all messages\n"
         "  anel watch shared_data -n 10 --raw\n"
         "  anel watch 127.0.0.1:7000..7001 -n 10 --json\n"
-        "  anel watch shared_data --reader siem --json --exec 'curl -fsS -m 30 --data-binary @- http://siem/events'";
+        "  anel watch shared_data --reader siem --json --exec 'curl -fsSL --max-redirs 0 -m 30 --data-binary @- "
+        "http://siem/events'";
     return command;
 }
 

@@ -226,6 +226,7 @@ private:
         const std::uint64_t begin = shown_->sequence.value;
         const bool shows_progress = !selection_.follow && isatty(STDOUT_FILENO) == 0;
         bool is_moved = false;
+        bool was_over = false;
         while (!tailer.is_done() && !has_enough()) {
             // No round of that time can come any more, unless the ring's clock is behind this one.
             const bool is_over = selection_.search.is_late(moment_now().wall_us - WallTime{1'000'000});
@@ -240,7 +241,8 @@ private:
             if (steady_now() >= save_at_) ANEL_TRY(save_cursor());
             if (shows_progress)
                 progress_.show("reading", shown_->sequence.value - begin, tailer.bounds().last.value - begin);
-            if (is_over && tailer.has_caught_up()) break;
+            // The end that the source has named may be from before a slow consumer held us up, so we read once more.
+            if (is_over && tailer.has_caught_up() && std::exchange(was_over, true)) break;
             if (!selection_.follow || !options_.folder || !rounds->empty() || !tailer.has_caught_up()) continue;
             // The last messages may have come just before the marker, so we read once more before we stop.
             if (std::exchange(is_moved, was_moved(*options_.folder))) {
