@@ -134,7 +134,7 @@ struct SegmentState {
 };
 
 /// The shared ledger as one node sees it. Calls come one after the other. The errors `sync_failed`, `io_failed`,
-/// `ledger_damaged` and `modified_externally` end the node. `fenced`, `newer_epoch` and `disk_full` are expected.
+/// `ledger_damaged` and `modified_externally` end the node. `fenced`, `cancelled`, `newer_epoch` and `disk_full` are expected.
 /// docs/DESIGN.md, section 6, says what each call does on the volume, and why each may be repeated.
 class Ledger {
 public:
@@ -189,7 +189,7 @@ public:
     /// The node has left the ring cleanly. If its folder is a replica, this completes it up to the round `applied`,
     /// provided that the servers answer. May be called while another call runs.
     [[nodiscard]] virtual Result<void> finish(Round /*applied*/) { return {}; }
-    /// The node is exiting. A call that waits for other machines returns `fenced`. May be called while another call
+    /// The node is exiting. A call that waits for other machines returns `cancelled`. May be called while another call
     /// runs.
     virtual void stop() {}
 };

@@ -5,6 +5,12 @@
 #include "ring/os/log.hpp"
 
 namespace anel {
+namespace {
+
+/// The call had no effect, and this node decides nothing more in its epoch.
+bool ends_epoch(const Error& error) { return error.code == ErrorCode::fenced || error.code == ErrorCode::cancelled; }
+
+}  // namespace
 
 LedgerCalls::Outcome LedgerCalls::perform(LedgerAction action) {
     return std::visit(Overloaded{
@@ -53,8 +59,7 @@ LedgerCalls::Outcome LedgerCalls::grant(const AskGrant& action) {
     const bool disk_full = !granted && granted.error().code == ErrorCode::disk_full;
     if (disk_full) {
         log_refusal("no epoch can be granted", granted.error());
-    } else if (!granted && granted.error().code != ErrorCode::newer_epoch &&
-               granted.error().code != ErrorCode::fenced) {
+    } else if (!granted && granted.error().code != ErrorCode::newer_epoch && !ends_epoch(granted.error())) {
         return tl::unexpected{granted.error()};
     }
     // Only a refusal that needs the operator has a hint.
@@ -75,7 +80,7 @@ LedgerCalls::Outcome LedgerCalls::decide(DecideRound& action) {
 }
 
 LedgerCalls::Outcome LedgerCalls::refuse_round(std::string_view what, const Error& error) {
-    if (error.code == ErrorCode::fenced) return RoundRefused{DecideRefusal::fenced};
+    if (ends_epoch(error)) return RoundRefused{DecideRefusal::fenced};
     if (error.code != ErrorCode::disk_full) return tl::unexpected{error};
     log_refusal(what, error);
     return RoundRefused{DecideRefusal::disk_full};

@@ -185,7 +185,7 @@ void LogLedger::fail(Error error) {
 
 Result<void> LogLedger::check() const {
     if (error_) return tl::unexpected{*error_};
-    if (stopped_) return failure(ErrorCode::fenced, "the node ends");
+    if (stopped_) return failure(ErrorCode::cancelled, "the node is shutting down");
     return {};
 }
 
@@ -290,7 +290,7 @@ Result<void> LogLedger::commit(SegmentNumber segment, RoundRecord&& record) {
             went_on = ANEL_TRY(try_append(lock, parts->count(), part_after));
         } else if (!parts->fits(log_->entry_bytes_max())) {
             // It cannot be cut anew in this epoch: a part that is still under way would be joined with the new ones.
-            return failure(ErrorCode::fenced, "the servers now take only smaller entries than those of this round");
+            return failure(ErrorCode::cancelled, "the servers now take only smaller entries than those of this round");
         } else {
             // If a barrier takes the position of part 1, part 2 gets in after it and counts for nothing. It would be in
             // the way of the next row of parts as the barrier was, and so on. So the missing ones go one by one.

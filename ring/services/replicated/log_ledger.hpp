@@ -85,7 +85,7 @@ private:
     [[nodiscard]] Result<void> catch_up(Lock& lock);
     /// Waits until this position was read, or the ledger has failed. @return false: nothing more comes
     [[nodiscard]] bool read_up_to(Lock& lock, std::uint64_t end);
-    /// Why the ledger cannot be used any more: an error of the copy, or `fenced` after stop().
+    /// Why the ledger cannot be used any more: an error of the copy, or `cancelled` after stop().
     [[nodiscard]] Result<void> check() const;
     void fail(Error error);
     [[nodiscard]] LogEntry entry(LogEntry::Kind kind) const;
