@@ -80,7 +80,7 @@ void free_hash(XXH3_state_t* hash) { XXH3_freeState(hash); }
 
 }  // namespace
 
-void tell_sender(const std::string& text) {
+void print_send_notice(const std::string& text) {
     std::fputs(fmt::format("anel send: {}\n", printable(text)).c_str(), stderr);
 }
 
@@ -325,8 +325,8 @@ Result<ReadLines> LineReader::take(std::size_t piece_bytes) {
     for (const auto before : cut.long_lines) {
         const auto line = position_.lines + before + 1;
         if (std::exchange(long_line_, line) == line) continue;
-        tell_sender(fmt::format("{}: line {} is longer than a message, and is sent in pieces of {} bytes", name(), line,
-                                piece_bytes));
+        print_send_notice(fmt::format("{}: line {} is longer than a message, and is sent in pieces of {} bytes", name(),
+                                      line, piece_bytes));
     }
     return give({{.piece_bytes = piece_bytes}, std::move(cut.messages)}, cut.bytes, cut.lines);
 }

@@ -129,6 +129,6 @@ private:
 [[nodiscard]] Result<bool> trim_zeros(int file, std::uint64_t& bytes, std::string_view name);
 
 /// Prints one line on standard error.
-void tell_sender(const std::string& text);
+void print_send_notice(const std::string& text);
 
 }  // namespace anel::command

@@ -85,7 +85,7 @@ Result<void> restart_at(const SendOptions& options, StateFile& file, const std::
     state.producer = client::Producer::state_at(state.durable);
     state.restarts = true;
     ANEL_TRY(file.save(state));
-    if (!options.quiet) tell_sender("saved, and nothing was sent. Now run the command without --restart-at");
+    if (!options.quiet) print_send_notice("saved, and nothing was sent. Now run the command without --restart-at");
     return {};
 }
 
@@ -217,7 +217,7 @@ private:
         auto progress = producer_->progress();
         if (progress.count > state_.durable || state_.batches.empty()) {
             last_progress_ = Clock::now();
-            if (std::exchange(has_warned_, false)) tell_sender("the ring answers again");
+            if (std::exchange(has_warned_, false)) print_send_notice("the ring answers again");
         }
         state_.settle(progress.count);
         state_.producer = std::move(progress.state);
@@ -230,7 +230,7 @@ private:
         const auto waited = seconds_since(last_progress_);
         if (options_.resume) return waited >= options_.timeout_s;
         if (waited >= std::min(warn_after_s, options_.timeout_s) && !std::exchange(has_warned_, true))
-            tell_sender("waiting for the ring" + why_stuck());
+            print_send_notice("waiting for the ring" + why_stuck());
         return false;
     }
 

@@ -25,7 +25,7 @@ using FollowTime = std::chrono::steady_clock::time_point;
 
 struct FollowContext {
     std::filesystem::path state_file{};  ///< is never read as a file of the log
-    std::function<void(const std::string&)> say = tell_sender;
+    std::function<void(const std::string&)> say = print_send_notice;
     std::function<FollowTime()> now = std::chrono::steady_clock::now;
     std::function<std::chrono::system_clock::time_point()> wall = std::chrono::system_clock::now;
     std::optional<std::size_t> open_files_max{};  ///< none: as many as the limit on descriptors allows
