@@ -1,6 +1,8 @@
 # The programs aneld and anel. README.md has a map of these folders.
 find_package(PkgConfig REQUIRED)
 find_package(Boost CONFIG REQUIRED)  # for Beast, which has headers only
+find_package(OpenSSL 3 REQUIRED)  # TLS, SHA-256 and Ed25519
+find_package(prometheus-cpp CONFIG REQUIRED COMPONENTS core)
 pkg_check_modules(xxhash REQUIRED IMPORTED_TARGET GLOBAL libxxhash)
 pkg_check_modules(zstd REQUIRED IMPORTED_TARGET GLOBAL libzstd)
 include(CheckSymbolExists)

@@ -1,4 +1,4 @@
 # What can run beside the ring. Each is a library that aneld, anel or both use.
-foreach(service keys reading feed retention inspect signing replicated status)
+foreach(service http keys reading feed retention inspect signing replicated status)
   add_subdirectory(${service})
 endforeach()

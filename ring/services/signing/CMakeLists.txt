@@ -1,5 +1,4 @@
 # Signed heads and proofs: `anel sign`, `anel prove`, and `anel verify` with a public key. Nodes have no part in it.
-find_package(OpenSSL 3 REQUIRED COMPONENTS Crypto)  # SHA-256 and Ed25519
 add_library(ring_signing STATIC
     consistency.cpp head.cpp heads_audit.cpp heads_folder.cpp note.cpp proof.cpp signer.cpp stray_text.cpp tree.cpp)
 target_link_libraries(ring_signing PUBLIC ring_reading PRIVATE OpenSSL::Crypto)

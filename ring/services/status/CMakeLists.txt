@@ -6,13 +6,9 @@ add_custom_command(
   COMMAND ${CMAKE_COMMAND} -D FOLDER=${page_folder} -D OUT=${page_source} -P ${CMAKE_CURRENT_SOURCE_DIR}/embed_page.cmake
   DEPENDS embed_page.cmake page/index.html page/page.js page/page.css
   VERBATIM)
-find_package(prometheus-cpp CONFIG REQUIRED COMPONENTS core)
-# The server knows nothing of what it serves, so a fuzzer can link it alone.
-add_library(ring_http STATIC http_access.cpp http_server.cpp)
-target_link_libraries(ring_http PUBLIC anel_common PRIVATE ring_transport Boost::headers Threads::Threads)
 add_library(ring_status STATIC
-  metrics_json.cpp health_monitor.cpp metrics_text.cpp cluster_health.cpp output_tail.cpp report_text.cpp ring_picture.cpp
-  status_page.cpp ${page_source})
+  http_access.cpp page_server.cpp metrics_json.cpp health_monitor.cpp metrics_text.cpp cluster_health.cpp output_tail.cpp
+  report_text.cpp ring_picture.cpp status_page.cpp ${page_source})
 target_link_libraries(ring_status
   PUBLIC anel_common ring_daemon ring_http ring_retention nlohmann_json::nlohmann_json
   PRIVATE ring_ledger fmt::fmt prometheus-cpp::core Threads::Threads)

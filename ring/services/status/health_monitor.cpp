@@ -17,11 +17,11 @@ constexpr std::chrono::milliseconds stop_noticed_within{20};
 
 /// Whether another node's metrics say that it cannot reach this one.
 bool names_unreached(const std::string& metrics, NodeId self) {
-    const auto document = nlohmann::json::parse(metrics, nullptr, false);
-    const nlohmann::json::json_pointer pointer{"/status/unreached"};
+    const auto document = nlohmann::ordered_json::parse(metrics, nullptr, false);
+    const nlohmann::ordered_json::json_pointer pointer{"/status/unreached"};
     if (!document.contains(pointer)) return false;
     const auto& nodes = document[pointer];
-    return std::find(nodes.begin(), nodes.end(), nlohmann::json(self.value)) != nodes.end();
+    return std::find(nodes.begin(), nodes.end(), nlohmann::ordered_json(self.value)) != nodes.end();
 }
 
 }  // namespace

@@ -25,14 +25,6 @@ bool is_for_another_site(const HttpRequest& request) {
     return (site == "cross-site" || site == "same-site") && request.header("Sec-Fetch-Mode") != "navigate";
 }
 
-/// Compares in constant time.
-bool same_token(std::string_view left, std::string_view right) {
-    if (left.size() != right.size()) return false;
-    unsigned differ = 0;
-    for (std::size_t at = 0; at < left.size(); ++at) differ |= static_cast<unsigned>(left[at] ^ right[at]);
-    return differ == 0;
-}
-
 /// @param list  for example `theme=dark; anel_token=4f1c...`, where the separator is `;`
 bool has_entry(std::string_view list, char separator, std::string_view entry) {
     while (!list.empty()) {

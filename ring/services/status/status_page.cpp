@@ -33,7 +33,7 @@ Result<void> StatusPage::start(RefusalLog& refusals) {
     FileSystem files;
     const auto token = ANEL_TRY(page_token(files, settings.data));
     const auto local = settings.read_access == ReadAccess::open ? LocalAccess::all : LocalAccess::metrics;
-    http_ = ANEL_TRY(HttpServer::start(
+    http_ = ANEL_TRY(PageServer::start(
         listening_hosts(settings.http_bind), settings.http_port, token, refusals,
         [this](std::string_view path) { return answer(path); }, local));
     return {};
@@ -60,7 +60,7 @@ HttpAnswer StatusPage::answer(std::string_view path) {
     const auto report = ask_loop();
     if (!report) return plain_answer(503, "the node does not answer");
     if (path == "/status") return {200, "application/json", status_json(*report, process_) + "\n"};
-    if (path == "/metrics") return {200, "text/plain; version=0.0.4; charset=utf-8", metrics_text(*report, process_)};
+    if (path == "/metrics") return {200, prometheus_content_type, metrics_text(*report, process_)};
     if (path == "/picture") return {200, "application/json", picture(*report) + "\n"};
     const auto state = state_of(report->node);
     const auto why = refuses_because(report->node.readiness);

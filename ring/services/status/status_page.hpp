@@ -6,7 +6,7 @@
 
 #include <future>
 
-#include "ring/services/status/http_server.hpp"
+#include "ring/services/status/page_server.hpp"
 #include "ring/services/status/report_text.hpp"
 #include "ring/services/status/ring_picture.hpp"
 
@@ -37,7 +37,7 @@ private:
     RingPicture ring_;
     std::string picture_;
     Instant picture_until_{};           ///< when `picture_` is too old
-    std::unique_ptr<HttpServer> http_;  ///< last: its thread uses all other members, and is the only one to do so
+    std::unique_ptr<PageServer> http_;  ///< last: its thread uses all other members, and is the only one to do so
 };
 
 }  // namespace anel

@@ -11,7 +11,8 @@ import unittest
 from tests.support.harness import BINARIES, REPOSITORY
 
 RING = ["ring/core", "ring/os", "ring/ledger"]
-KEYS, READING, INSPECT, RETENTION = (f"ring/services/{name}" for name in ("keys", "reading", "inspect", "retention"))
+HTTP, KEYS, READING, INSPECT, RETENTION = (f"ring/services/{name}"
+                                           for name in ("http", "keys", "reading", "inspect", "retention"))
 # What each module may include beside itself and `common`. A file is in the module with the longest path that it begins
 # with.
 ARROWS = {
@@ -23,16 +24,17 @@ ARROWS = {
     "ring/ledger/journal": ["ring/core", "ring/os", "ring/ledger/output"],
     "ring/ledger": ["ring/core", "ring/os"],
     "ring/transport": ["ring/core", KEYS],
+    HTTP: ["ring/core", "ring/os", KEYS, "ring/transport"],
     KEYS: ["ring/core", "ring/os"],
     READING: [*RING, KEYS],
     RETENTION: [*RING, KEYS, READING],
     INSPECT: [*RING, KEYS, READING],
     "ring/services/signing": [*RING, READING, INSPECT],
     "ring/services/feed": [*RING, KEYS, READING, "ring/transport"],
-    "ring/services/replicated": [*RING, KEYS, READING, INSPECT, "ring/transport"],
+    "ring/services/replicated": [*RING, HTTP, KEYS, READING, INSPECT, "ring/transport"],
     "ring/node/settings": [*RING, KEYS, READING, RETENTION, "ring/transport", "ring/services/replicated"],
     "ring/node": [*RING, KEYS, READING, RETENTION, "ring/transport"],
-    "ring/services/status": [*RING, KEYS, READING, RETENTION, "ring/transport", "ring/node", "ring/services/feed",
+    "ring/services/status": [*RING, HTTP, KEYS, READING, RETENTION, "ring/transport", "ring/node", "ring/services/feed",
                              "ring/services/replicated"],
     "ring/node/backend": [*RING, "ring/transport", "ring/node", "ring/services"],
     "ring/node/main.cpp": [*RING, "ring/transport", "ring/node", "ring/services"],

@@ -1,5 +1,5 @@
-// The HTTP server on loopback.
-#include "ring/services/status/http_server.hpp"
+// The server of the status page, on loopback.
+#include "ring/services/status/page_server.hpp"
 
 #include <netinet/in.h>
 #include <sys/socket.h>
@@ -17,10 +17,10 @@ using namespace anel;
 namespace {
 
 struct OnLoopback {
-    explicit OnLoopback(const HttpServer::Handler& handler) {
+    explicit OnLoopback(const PageServer::Handler& handler) {
         while (!server) {
             BOOST_REQUIRE(++port < 9200);
-            if (auto started = HttpServer::start({"127.0.0.1"}, port, "token", refusals, handler))
+            if (auto started = PageServer::start({"127.0.0.1"}, port, "token", refusals, handler))
                 server = std::move(*started);
         }
     }
@@ -34,7 +34,7 @@ struct OnLoopback {
     }
     RefusalLog refusals;
     std::uint16_t port = 9100;
-    std::unique_ptr<HttpServer> server;
+    std::unique_ptr<PageServer> server;
 };
 
 std::string status_line_of(const Descriptor& client) {
@@ -68,6 +68,6 @@ BOOST_AUTO_TEST_CASE(requests_beyond_a_limit_wait_in_the_kernel_and_all_are_answ
     for (const auto& client : clients) page.ask(client);
     for (const auto& client : clients) BOOST_TEST(status_line_of(client) == "HTTP/1.1 200");
     page.server.reset();
-    // The server has 48 connections at most. Each of its 2 threads may still be closing one that no longer counts.
+    // The server has 48 connections at most. It accepts one more before it cuts another, while we count.
     BOOST_TEST(most - before <= 48 + 2);
 }

@@ -1,0 +1,44 @@
+// The connections of an HTTP server: how each reads requests and writes answers, and which one is cut at a limit.
+#pragma once
+
+#include <boost/asio/steady_timer.hpp>
+#include <list>
+
+#include "ring/services/http/server.hpp"
+#include "ring/services/http/stream.hpp"
+
+namespace anel::web {
+
+class Connections {
+public:
+    Connections(asio::io_context& io, HttpOptions options, HttpRouter router);
+
+    /// Whether add() may be called: there is room, or a connection that can be cut.
+    [[nodiscard]] bool can_add() const;
+    void add(Socket socket, asio::ssl::context* tls);
+    [[nodiscard]] std::size_t count() const { return waiting_.size() + handled_.size(); }
+
+    /// Turns away the requests that are not complete. Every other connection is closed after its answer.
+    void drain();
+    [[nodiscard]] bool is_drained() const { return is_draining_ && handled_.empty() && writes_ == 0; }
+
+private:
+    class Connection;
+    using List = std::list<std::shared_ptr<Connection>>;
+
+    void cut_one();
+    void watch_deadlines();
+    void free_memory();
+
+    HttpOptions options_;
+    HttpRouter router_;
+    asio::steady_timer timer_;
+    bool is_timer_set_ = false;
+    bool is_draining_ = false;
+    List waiting_;                ///< for their peers; the first has waited longest
+    List handled_;                ///< their requests wait for the handler's answer
+    std::size_t body_bytes_ = 0;  ///< of all bodies that are being received
+    std::size_t writes_ = 0;      ///< that have begun and not ended
+};
+
+}  // namespace anel::web

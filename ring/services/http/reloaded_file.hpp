@@ -1,0 +1,26 @@
+// A small file of secrets that may be edited or replaced while a server runs.
+#pragma once
+
+#include <string>
+
+#include "common/result.hpp"
+
+namespace anel {
+
+class ReloadedFile {
+public:
+    explicit ReloadedFile(std::string path) : path_{std::move(path)} {}
+
+    /// Reads the file again. That takes a few microseconds, and unlike a timestamp it cannot miss a change.
+    /// @return whether text() has changed
+    bool reload();
+    /// What the last reload() found. `bad_configuration`: the file cannot be read, is not regular, or exceeds 1 MiB.
+    [[nodiscard]] const Result<std::string>& text() const { return text_; }
+    [[nodiscard]] const std::string& path() const { return path_; }
+
+private:
+    std::string path_;
+    Result<std::string> text_ = failure(ErrorCode::bad_configuration, "not read yet");
+};
+
+}  // namespace anel

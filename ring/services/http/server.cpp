@@ -1,0 +1,107 @@
+#include "ring/services/http/server.hpp"
+
+#include <fmt/format.h>
+#include <netinet/tcp.h>
+
+#include <boost/asio/ip/v6_only.hpp>
+#include <boost/asio/post.hpp>
+
+#include "common/try.hpp"
+#include "ring/services/http/connection.hpp"
+#include "ring/services/http/server_certificate.hpp"
+
+namespace anel::web {
+namespace {
+
+constexpr std::chrono::milliseconds accept_pause{2};  ///< at `connections_max`, or while no descriptor is free
+
+class Server final : public HttpServer {
+public:
+    Server(HttpOptions options, HttpRouter router, std::optional<ServerCertificate> certificate)
+        : certificate_{std::move(certificate)}, connections_{io_, std::move(options), std::move(router)} {}
+
+    [[nodiscard]] error_code listen_at(const std::string& host, std::uint16_t port) try {
+        const tcp::endpoint at{asio::ip::make_address(host), port};
+        Acceptor acceptor{io_.get_executor(), at.protocol()};
+        acceptor.set_option(Acceptor::reuse_address{true});
+        if (at.protocol() == tcp::v6()) acceptor.set_option(asio::ip::v6_only{false});
+        // A client that connects and sends nothing waits in the kernel.
+        const int on = 1;
+        for (const int name : {TCP_DEFER_ACCEPT, TCP_NODELAY}) {
+            setsockopt(acceptor.native_handle(), IPPROTO_TCP, name, &on, sizeof on);
+        }
+        acceptor.bind(at);
+        acceptor.listen();
+        accept(acceptors_.emplace_back(std::move(acceptor)));
+        return {};
+    } catch (const boost::system::system_error& error) {
+        return error.code();
+    }
+
+    void run() override {
+        // A request may wait for a task from another thread while nothing else is going on.
+        const auto keep_running = asio::make_work_guard(io_);
+        while (!connections_.is_drained() && io_.run_one() > 0) {
+        }
+    }
+    void post(std::function<void()> task) override { asio::post(io_, std::move(task)); }
+    void stop() override { io_.stop(); }
+
+    void post_after(std::chrono::milliseconds delay, std::function<void()> task) override {
+        const auto timer = std::make_shared<asio::steady_timer>(io_, delay);
+        timer->async_wait([timer, task = std::move(task)](error_code) { task(); });
+    }
+    void drain() override {
+        error_code ignored;
+        for (auto& acceptor : acceptors_) acceptor.close(ignored);
+        connections_.drain();
+    }
+    [[nodiscard]] std::size_t connections() const override { return connections_.count(); }
+
+private:
+    using Acceptor = asio::basic_socket_acceptor<tcp, Executor>;
+
+    void accept(Acceptor& acceptor) {
+        if (!acceptor.is_open()) return;
+        if (!connections_.can_add()) return accept_later(acceptor);
+        acceptor.async_accept([this, &acceptor](error_code error, Socket socket) {
+            if (error || !acceptor.is_open()) return accept_later(acceptor);
+            connections_.add(std::move(socket), certificate_ ? &certificate_->current() : nullptr);
+            accept(acceptor);
+        });
+    }
+    void accept_later(Acceptor& acceptor) {
+        post_after(accept_pause, [this, &acceptor] { accept(acceptor); });
+    }
+
+    asio::io_context io_;  ///< before all that holds a socket
+    std::optional<ServerCertificate> certificate_;
+    std::list<Acceptor> acceptors_;
+    Connections connections_;
+};
+
+}  // namespace
+}  // namespace anel::web
+
+namespace anel {
+
+Result<std::unique_ptr<HttpServer>> HttpServer::listen(const std::vector<std::string>& hosts, std::uint16_t port,
+                                                       HttpOptions options, HttpRouter router) {
+    std::optional<web::ServerCertificate> certificate;
+    if (!options.certificate_file.empty())
+        certificate.emplace(ANEL_TRY(web::ServerCertificate::load(options.certificate_file, options.private_key_file)));
+    auto server = std::make_unique<web::Server>(std::move(options), std::move(router), std::move(certificate));
+    for (const auto& host : hosts) {
+        auto error = server->listen_at(host == "*" ? "::" : host, port);
+        // The machine may have no IPv6.
+        if (error && host == "*" && error != boost::asio::error::address_in_use)
+            error = server->listen_at("0.0.0.0", port);
+        if (!error) continue;
+        return failure(
+            error == boost::asio::error::address_in_use ? ErrorCode::address_in_use : ErrorCode::bad_configuration,
+            fmt::format("http://{}:{}: {}", host, port, error.message()));
+    }
+    return server;
+}
+
+}  // namespace anel

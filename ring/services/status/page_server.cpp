@@ -1,0 +1,77 @@
+#include "ring/services/status/page_server.hpp"
+
+#include "common/try.hpp"
+
+namespace anel {
+namespace {
+
+/// The page consists of one document, one script and one style sheet, all from this node. The browser must load nothing
+/// else.
+constexpr std::string_view headers_of_all_answers =
+    "Cache-Control: no-store\r\n"
+    "X-Content-Type-Options: nosniff\r\n"
+    "Referrer-Policy: no-referrer\r\n"
+    "Content-Security-Policy: default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self' "
+    "http://127.0.0.1:* http://localhost:*; "
+    "img-src 'self' data:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'\r\n";
+
+HttpOptions page_options(RefusalLog& refusals) {
+    const auto count_malformed = [&refusals](const std::string& address, const HttpAnswer& answer) {
+        if (answer.status != 400 && answer.status != 405 && answer.status != 413 && answer.status != 431) return;
+        refusals.add(&RefusalCounters::http_malformed, address,
+                     "the status page takes only GET and HEAD of plain HTTP");
+    };
+    return {.connections_max = 48,
+            .timeout = std::chrono::seconds{2},
+            .headers = headers_of_all_answers,
+            .on_answer = count_malformed};
+}
+
+}  // namespace
+
+Result<std::unique_ptr<PageServer>> PageServer::start(const std::vector<std::string>& hosts, std::uint16_t port,
+                                                      std::string token, RefusalLog& refusals, Handler handler,
+                                                      LocalAccess local) {
+    auto started = std::make_unique<PageServer>();
+    auto* page = started.get();
+    const auto route = [page, token = std::move(token), &refusals,
+                        local](const HttpRequest& request) -> std::variant<HttpAnswer, HttpHandler> {
+        if (request.method != "GET" && request.method != "HEAD")
+            return plain_answer(405, "GET only", {{"Allow", "GET, HEAD"}});
+        if (auto refusal = check_access(request, token, refusals, local)) return std::move(*refusal);
+        return page->queue_for_handler(std::string{request.path});
+    };
+    page->server_ = ANEL_TRY(HttpServer::listen(hosts, port, page_options(refusals), route));
+    page->worker_ = std::jthread{
+        [page, handler = std::move(handler)](const std::stop_token& stop) { page->run_jobs(stop, handler); }};
+    page->serving_ = std::jthread{[page] { page->server_->run(); }};
+    return started;
+}
+
+HttpHandler PageServer::queue_for_handler(std::string path) {
+    return [this, path = std::move(path)](const std::string&, std::shared_ptr<HttpExchange> exchange) {
+        const std::lock_guard lock{mutex_};
+        jobs_.push_back({path, std::move(exchange)});
+        has_job_.notify_one();
+    };
+}
+
+void PageServer::run_jobs(const std::stop_token& stop, const Handler& handler) {
+    while (true) {
+        std::unique_lock lock{mutex_};
+        has_job_.wait(lock, stop, [&] { return !jobs_.empty(); });
+        if (stop.stop_requested()) return;
+        auto job = std::move(jobs_.front());
+        jobs_.pop_front();
+        lock.unlock();
+        HttpAnswer answer;
+        try {
+            answer = handler(job.path);
+        } catch (const std::exception& error) {  // a page that cannot be made is no reason to end the node
+            answer = plain_answer(500, error.what());
+        }
+        server_->post([exchange = std::move(job.exchange), answer = std::move(answer)] { exchange->answer(answer); });
+    }
+}
+
+}  // namespace anel

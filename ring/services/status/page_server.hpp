@@ -1,0 +1,49 @@
+// Serves the status page of a node, on threads of its own, to those who may see it.
+#pragma once
+
+#include <condition_variable>
+#include <deque>
+#include <mutex>
+#include <thread>
+
+#include "ring/services/http/server.hpp"
+#include "ring/services/status/http_access.hpp"
+
+namespace anel {
+
+/// Accepts GET and HEAD only.
+class PageServer {
+public:
+    using Handler = std::function<HttpAnswer(std::string_view path)>;
+    /// @param hosts  the addresses to listen on, numeric or `*`.
+    /// @param token  Requests from other machines must have it, except those for `/healthz` and `/readyz`. It comes as
+    /// a bearer token or as a cookie. A link with `?token=` sets the cookie.
+    /// @param handler  answers one request at a time, on a thread of the server. All others wait meanwhile.
+    /// @param refusals  must outlive the server.
+    [[nodiscard]] static Result<std::unique_ptr<PageServer>> start(const std::vector<std::string>& hosts,
+                                                                   std::uint16_t port, std::string token,
+                                                                   RefusalLog& refusals, Handler handler,
+                                                                   LocalAccess local = LocalAccess::all);
+    /// Waits for the handler if it is running.
+    ~PageServer() {
+        if (server_) server_->stop();
+    }
+
+private:
+    struct Job {
+        std::string path;
+        std::shared_ptr<HttpExchange> exchange;
+    };
+
+    [[nodiscard]] HttpHandler queue_for_handler(std::string path);
+    void run_jobs(const std::stop_token& stop, const Handler& handler);
+
+    std::unique_ptr<HttpServer> server_;
+    std::mutex mutex_;  ///< guards `jobs_`
+    std::condition_variable_any has_job_;
+    std::deque<Job> jobs_;
+    std::jthread worker_;   ///< runs the handler, which may block
+    std::jthread serving_;  ///< does all input and output
+};
+
+}  // namespace anel
