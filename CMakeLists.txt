@@ -16,7 +16,7 @@ set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 # Most of the time that a file takes to compile goes into headers and templates that its neighbours have, too. So all
 # presets but `dev` compile neighbours as one (CMAKE_UNITY_BUILD).
-set(CMAKE_UNITY_BUILD_BATCH_SIZE 20)
+set(CMAKE_UNITY_BUILD_BATCH_SIZE 40)
 
 # A compiler takes up to 1.2 GiB, and Ninja would start more of them than there are processors. So only as many run at once
 # as fit into the memory of the machine, with 1 GiB left for everything else.
@@ -28,6 +28,8 @@ if(PROJECT_IS_TOP_LEVEL)
   endif()
   set_property(GLOBAL PROPERTY JOB_POOLS compilers=${compilers})
   set(CMAKE_JOB_POOL_COMPILE compilers)
+  # g++ would spend almost a tenth of its time on garbage collection. With this it does not begin below 800 MB.
+  add_compile_options($<$<COMPILE_LANG_AND_ID:CXX,GNU>:--param=ggc-min-heapsize=400000>)
 endif()
 
 # Files that are compiled as one are included by their whole paths, which must not get into __FILE__.

@@ -2,10 +2,7 @@
 add_library(ring_transport STATIC
   address.cpp client_port.cpp control_port.cpp metrics_asker.cpp frames.cpp links.cpp own_host.cpp peers.cpp route.cpp
   sockets.cpp transport.cpp zap_handler.cpp
-  guard/guard.cpp guard/guarded_port.cpp guard/public_port.cpp guard/refusal_log.cpp)
-target_link_libraries(ring_transport PUBLIC anel_common ring_core ring_keys ring_version ring_wire PkgConfig::zmq
-                      PRIVATE fmt::fmt Threads::Threads)
-
-# The messages between nodes, as bytes.
-add_library(ring_wire STATIC wire/codec.cpp wire/wire.cpp)
-target_link_libraries(ring_wire PUBLIC anel_common ring_core PRIVATE msgpack::cxx)
+  guard/guard.cpp guard/guarded_port.cpp guard/public_port.cpp guard/refusal_log.cpp
+  wire/codec.cpp wire/wire.cpp)
+target_link_libraries(ring_transport PUBLIC anel_common ring_core ring_keys ring_version PkgConfig::zmq
+                      PRIVATE fmt::fmt msgpack::cxx Threads::Threads)

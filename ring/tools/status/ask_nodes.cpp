@@ -30,7 +30,7 @@ void read_answer(const Result<std::optional<ClientReply>>& reply, NodeAnswer& an
         answer.problem = reply ? "its answer is not a status" : reply.error().message();
         return;
     }
-    auto json = nlohmann::json::parse(status->json, nullptr, false);
+    auto json = nlohmann::json::parse(std::string_view{status->json}, nullptr, false);
     if (json.is_object()) answer.status = std::move(json);
     else answer.problem = "its status is not a JSON object";
 }

@@ -32,4 +32,4 @@ foreach(release 1.0)
 endforeach()
 
 add_executable(ring_messages ring_messages.cpp ../../unit/transport/random_messages.cpp)
-target_link_libraries(ring_messages PRIVATE ring_wire msgpack::cxx)
+target_link_libraries(ring_messages PRIVATE ring_transport msgpack::cxx)
