@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "common/reading/source.hpp"
 #include "ring/core/node_register.hpp"
 #include "ring/ledger/file_ledger.hpp"
 #include "ring/node/ledger_calls.hpp"
@@ -62,6 +63,9 @@ public:
     [[nodiscard]] virtual ClientKeys read_keys() = 0;
     /// Becomes readable when they may have changed.
     [[nodiscard]] virtual int keys_descriptor() const = 0;
+
+    /// Checks that this node's folder may store the cursor of a named reader. Only the feed's thread may call.
+    [[nodiscard]] virtual ReadResult<void> admit_reader(const CommitCursor&) { return {}; }
 
     /// What a node whose disk is full waits for, outside the ring. None: the ring shares the disk, and waits as a whole.
     [[nodiscard]] virtual std::optional<SpaceCheck> space_check() const { return std::nullopt; }

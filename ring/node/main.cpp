@@ -207,7 +207,8 @@ private:
                     if (is_paused_) return "its disk is full";
                     return health_.now().reaches_quorum() ? "" : "it reaches no majority of the servers";
                 },
-                .found_damage = [this](Sequence first) { retention_->check_again(first); }};
+                .found_damage = [this](Sequence first) { retention_->check_again(first); },
+                .admit_reader = [this](const CommitCursor& request) { return backend_->admit_reader(request); }};
     }
 
     ExitStatus run_loop(const History& history) {

@@ -54,7 +54,7 @@ class Retention(ReadingTest):
             wait_pruned(2)
 
             ring.nodes[0].stop()
-            self.assert_fails(run("read", *feeds, "--reader", "billing"), 4, "the first feed stores the name")
+            self.assert_fails(run("read", *feeds, "--reader", "billing"), 4, "node 0 stores the cursor of the reader billing")
             readers = [kind(",".join(feeds), name=kind.__name__) for kind in READERS]
             for reader in readers:
                 self.addCleanup(reader.close)

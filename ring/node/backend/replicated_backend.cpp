@@ -12,6 +12,7 @@
 #include "ring/services/replicated/key_sync.hpp"
 #include "ring/services/replicated/log_ledger.hpp"
 #include "ring/services/replicated/own_log.hpp"
+#include "ring/services/replicated/reader_homes.hpp"
 #include "ring/services/replicated/shared_rotation.hpp"
 #include "ring/services/status/health_monitor.hpp"
 
@@ -51,6 +52,7 @@ public:
         self_ = ANEL_TRY(nodes_->take_id(settings_.id));
         slow_->waits_for("the ring's keys, from the servers of ANEL_LEDGER");
         key_sync_ = ANEL_TRY(KeySync::start(*keys_, {.folder = settings_.data, .self = self_, .warnings = warnings_}));
+        reader_homes_.emplace(*readers_, replica_->folders(), self_);
         slow_->waits_for("the rest of the log, from the servers of ANEL_LEDGER");
         return Opened{self_, format, rotation_};
     }
@@ -94,6 +96,8 @@ public:
     }
     int keys_descriptor() const override { return key_sync_->descriptor(); }
 
+    ReadResult<void> admit_reader(const CommitCursor& request) override { return reader_homes_->admit(request); }
+
     std::optional<SpaceCheck> space_check() const override { return SpaceCheck{settings_}; }
     std::vector<std::string> warnings() const override { return warnings_->all(); }
 
@@ -126,6 +130,7 @@ private:
         watch_ = engine.watch;
         ask_copies_ = engine.ask_copies;
         keys_ = std::move(engine.keys);
+        readers_ = std::move(engine.readers);
         return engine.format;
     }
 
@@ -142,6 +147,8 @@ private:
     AskCopies ask_copies_;
     std::unique_ptr<SharedValue> keys_;
     std::unique_ptr<KeySync> key_sync_;
+    std::unique_ptr<SharedValue> readers_;
+    std::optional<ReaderHomes> reader_homes_;
     std::optional<RegisterFiles> in_folder_;
 };
 

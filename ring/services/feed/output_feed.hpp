@@ -12,7 +12,7 @@
 #include <zmq.hpp>
 
 #include "common/instant.hpp"
-#include "common/result.hpp"
+#include "common/reading/source.hpp"
 #include "ring/services/feed/cursors_ahead.hpp"
 #include "ring/services/feed/feed_metrics.hpp"
 #include "ring/services/keys/client_keys.hpp"
@@ -36,6 +36,8 @@ struct FeedOptions {
     std::function<std::string_view()> why_stale;
     /// A reader could not be given this message, because the folder is damaged. Called on the feed's thread.
     std::function<void(Sequence)> found_damage = [](Sequence) {};
+    /// Checks that this folder may store the cursor of a named reader. Called on the feed's thread.
+    std::function<ReadResult<void>(const CommitCursor&)> admit_reader{};
 };
 
 class OutputFeed {

@@ -6,7 +6,8 @@ add_subdirectory(nats)
 # The ledger of a ring that spans machines: such a log, and a copy on each machine.
 # Records are compressed on their way (docs/decisions/0021).
 add_library(ring_replicated STATIC copy_thread.cpp find_start.cpp local_copy.cpp log_entry.cpp log_ledger.cpp
-                                   log_ledger_trust.cpp log_search.cpp own_log.cpp round_parts.cpp shared_rotation.cpp)
+                                   log_ledger_trust.cpp log_search.cpp own_log.cpp reader_homes.cpp round_parts.cpp
+                                   shared_rotation.cpp)
 target_link_libraries(ring_replicated PUBLIC anel_common ring_core ring_engines ring_ledger
                                       PRIVATE ring_inspect PkgConfig::xxhash PkgConfig::zstd fmt::fmt)
 

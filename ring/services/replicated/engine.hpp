@@ -34,6 +34,7 @@ struct Engine {
     std::unique_ptr<NodeRegister> nodes;
     std::unique_ptr<SharedValue> keys;      ///< of clients (ring/services/keys/key_set.hpp)
     std::unique_ptr<SharedValue> rotation;  ///< of the output (shared_rotation.hpp)
+    std::unique_ptr<SharedValue> readers;   ///< where their names are (reader_homes.hpp)
     std::shared_ptr<Warnings> warnings;
     std::shared_ptr<void> watch;  ///< polls the servers for warnings for as long as it lives
     AskCopies ask_copies;

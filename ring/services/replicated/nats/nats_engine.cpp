@@ -161,6 +161,7 @@ Result<Engine> open_nats(const EngineAddress& address, const std::optional<LogSt
         std::make_unique<NatsLog>(std::move(for_log), stream_of(address), log_subject_of(address, about.start.id));
     engine.keys = std::make_unique<NatsValue>(second, address, about.start.id, "");
     engine.rotation = std::make_unique<NatsValue>(second, address, about.start.id, "-rotation");
+    engine.readers = std::make_unique<NatsValue>(second, address, about.start.id, "-readers");
     engine.watch = std::make_shared<NatsWatch>(second, address);
     engine.ask_copies = [second, what = "STREAM.INFO." + stream_of(address)] {
         const auto info = second->ask(what, nlohmann::json::object(), 1s);

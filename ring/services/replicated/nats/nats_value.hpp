@@ -10,8 +10,8 @@
 
 namespace anel {
 
-/// The keys or the rotation of a ledger. The stream is made whenever it is found missing: the nodes restore its values from their
-/// folders.
+/// The keys, the rotation or the named readers of a ledger. The stream is made whenever it is found missing: the nodes
+/// restore its values from their folders.
 class NatsValue final : public SharedValue {
 public:
     /// @param suffix  of the subject; it tells the values of a ledger apart

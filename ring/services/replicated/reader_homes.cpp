@@ -1,0 +1,94 @@
+#include "ring/services/replicated/reader_homes.hpp"
+
+#include <fmt/format.h>
+
+#include <map>
+
+#include "common/lines.hpp"
+#include "common/reading/named_reader.hpp"
+#include "ring/services/reading/reader_names.hpp"
+
+namespace anel {
+namespace {
+
+struct ReaderHome {
+    /// The identity of its folder `.anel`. A node's id would not do: it stays when a lost folder is replaced.
+    std::string folder;
+    NodeId node;
+};
+using HomesByName = std::map<std::string, ReaderHome>;
+
+/// Each line is `NAME FOLDER NODE`.
+HomesByName parse_homes(std::string_view text) {
+    HomesByName homes;
+    while (!text.empty()) {
+        auto line = take_until('\n', text);
+        auto& home = homes[std::string{take_until(' ', line)}];
+        home.folder = take_until(' ', line);
+        home.node = NodeId{parse_number(take_until(' ', line)).value_or(0)};
+    }
+    return homes;
+}
+
+std::string homes_text(const HomesByName& homes) {
+    std::string text;
+    for (const auto& [name, home] : homes) text += fmt::format("{} {} {}\n", name, home.folder, home.node.value);
+    return text;
+}
+
+}  // namespace
+
+ReaderHomes::ReaderHomes(SharedValue& list, const Folders& folders, NodeId self)
+    : list_{list}, folders_{folders}, self_{self}, thread_{[this](const std::stop_token& stop) { run(stop); }} {}
+
+void ReaderHomes::run(const std::stop_token& stop) {
+    std::unique_lock lock{mutex_};
+    while (!stop.stop_requested()) {
+        (void)update({}, false);  // the node reports servers that are away, and the next turn tries again
+        stopped_.wait_for(lock, stop, std::chrono::seconds{2}, [] { return false; });
+    }
+}
+
+ReadResult<void> ReaderHomes::admit(const CommitCursor& request) {
+    const auto& name = request.name;
+    if (!check_reader_name(name)) return {};  // the folder refuses it
+    FileSystem files;
+    if (ANEL_TRY(find_reader(files, folders_, name))) return {};
+    const std::lock_guard lock{mutex_};
+    const auto other = ANEL_TRY(update(name, request.done && request.may_make));
+    if (!other) return {};
+    return read_failure(
+        ReadFault::unreachable,
+        fmt::format("node {} stores the cursor of the reader {}: name that node's feed first, or, if its "
+                    "folder is lost, use a new name",
+                    other->value, name));
+}
+
+Result<std::optional<NodeId>> ReaderHomes::update(const std::string& name, bool claims_it) {
+    FileSystem files;
+    const auto readers = ANEL_TRY(list_readers(files, folders_));
+    const auto identity = ANEL_TRY(identity_of(folders_.anel.get(), ledger_folder));
+    // New volumes all have the same inode here, so something else must tell them apart if there is no time.
+    const auto created = identity.created_ns != 0 ? identity.created_ns : self_.value;
+    const ReaderHome own{fmt::format("{:x}.{:x}", identity.inode, created), self_};
+    for (int attempt = 0; attempt < attempts_max; ++attempt) {
+        const auto seen = ANEL_TRY(list_.read());
+        auto homes = parse_homes(seen.text);
+        std::erase_if(homes, [&](const auto& one) { return one.second.folder == own.folder; });
+        for (const auto& reader : readers) {
+            // A folder that was moved has a new identity. If two nodes have the name, the first one stays its home.
+            auto& home = homes.try_emplace(reader.name, own).first->second;
+            if (home.node == self_) home = own;
+        }
+        const auto found = homes.find(name);
+        const bool is_elsewhere = found != homes.end() && found->second.folder != own.folder;
+        if (claims_it && !is_elsewhere) homes[name] = own;
+        // For an answer even an unchanged list is written, because only that shows that it was the newest.
+        const auto text = homes_text(homes);
+        if ((!name.empty() || text != seen.text) && !ANEL_TRY(list_.replace(seen.position, text))) continue;
+        return is_elsewhere ? std::optional{found->second.node} : std::nullopt;
+    }
+    return failure(ErrorCode::unreachable, "the list of named readers changes faster than it can be read");
+}
+
+}  // namespace anel
