@@ -66,6 +66,43 @@ class Retention(ReadingTest):
                 self.must("watch", feeds[0], "--reader", name, "--cursor", f":{sent - 1}:", "--count", 1)
             wait_pruned(0)
 
+    def test_a_named_reader_continues_at_its_own_node_or_is_refused(self):
+        ring, feeds = ring_with_feeds(BINARIES, {})
+
+        def read(node):
+            return run("read", feeds[node], "--reader", "billing", "--raw")
+        with ring:
+            ring.wait_healthy()
+            self.must("send", "--nodes", ring.addresses(), "one", "two")
+            self.assertEqual(self.must("watch", feeds[1], "--reader", "billing", "--from", "start", "--count", 1, "--raw"), b"one\n")
+            for node in 0, 2:
+                self.assert_fails(read(node), 4, "node 1 stores the cursor of the reader billing")
+                self.assertEqual(list(pathlib.Path(ring.data_of(node), ".anel", "readers").glob("*")), [])
+            self.assertEqual(self.must("watch", feeds[1], "--reader", "billing", "--count", 1, "--raw"), b"two\n")
+
+            self.must("reader", "remove", "billing", ring.data_of(1))
+            wait_until(lambda: read(2)[0] == 0, "the name is free again", step=0.2)
+            ring.nodes[2].stop()
+            shutil.rmtree(ring.data_of(2))
+            os.mkdir(ring.data_of(2))
+            ring.nodes[2].start()
+            ring.wait_healthy()
+            self.assert_fails(read(2), 4, "if its folder is lost, use a new name")
+
+    def test_a_replica_without_messages_can_be_reset_and_one_with_messages_cannot(self):
+        ring, _ = ring_with_feeds(BINARIES, {})
+        with ring:
+            ring.wait_healthy()
+            ring.nodes[2].stop()
+            self.must("send", "--nodes", ring.addresses(), "one")
+            wait_until(lambda: self.must("read", ring.data_of(1)), "node 1 has the message")
+            ring.nodes[1].stop()
+            self.assert_fails(run("reset", "--yes", ring.data_of(1)), 2, "belongs to a ring on several machines")
+            self.must("reset", "--yes", ring.data_of(2))
+            self.must("backup", ring.data_of(1), ring.data_of(2))
+            ring.nodes[2].start()
+            ring.wait_healthy([0, 2])
+
     def test_format_and_rotation_are_those_of_the_ring_and_retention_is_that_of_each_folder(self):
         ring, _ = ring_with_feeds(BINARIES, {"ANEL_FORMAT": "jsonl", "ANEL_OUTPUT_BYTES": "1M", "ANEL_RETENTION_DAYS": "30"})
 

@@ -11,6 +11,7 @@
 #include "ring/ledger/markers.hpp"
 #include "ring/os/durable_file.hpp"
 #include "ring/os/errors.hpp"
+#include "ring/os/file_lock.hpp"
 #include "ring/os/privilege.hpp"
 #include "ring/services/inspect/backup_steps.hpp"
 #include "ring/services/inspect/ledger_files.hpp"
@@ -155,6 +156,10 @@ Result<BackupReport> backup(const std::filesystem::path& folder, const std::file
     const auto original = ANEL_TRY(open_to_read(files, folder)).folders;  // no target is made without a ledger
     ANEL_TRY(add_target_folder(target));
     ANEL_TRY(make_empty_folder(files, target, folder));
+    // The target may be the volume of a node that is restarted again and again. That node must not start on half a copy.
+    const auto locked = ANEL_TRY(with_rights_for(target, [&] { return open_folder_to_read(target); }));
+    if (lock_file(locked.data.get(), LockKind::exclusive) == Lock::busy)
+        return failure(ErrorCode::folder_unusable, target.string() + " is in use by a node or by another backup");
     auto report = ANEL_TRY(copy_ledger(folder, target, progress));
     ANEL_TRY(finish_backup(files, original, target, report));
     return report;

@@ -52,6 +52,12 @@ Result<Sequence> last_shared(LogSearch& search, ReplicatedLog::Range range, cons
 
 /// A folder may be given up only if it is proved that all its messages are in the log.
 std::string hint_for_copy(const CopyEnd& copy, Sequence shared) {
+    if (copy.at.sequence == Sequence{}) {
+        return fmt::format(
+            "it has no message, so empty it with anel reset --yes {0}, and fill it from a backup or from another "
+            "machine's folder with anel backup SOURCE {0}",
+            copy.folder.string());
+    }
     if (shared >= copy.at.sequence) {
         return "it has no message of its own, so move it aside, and start on a backup of another machine's folder";
     }

@@ -8,6 +8,7 @@
 #include "ring/os/errors.hpp"
 #include "ring/os/folder_lock.hpp"
 #include "ring/os/remove_tree.hpp"
+#include "ring/services/reading/folder_reader.hpp"
 #include "ring/tools/cli/commands.hpp"
 
 namespace anel::command {
@@ -26,14 +27,22 @@ Result<std::vector<std::string>> names_of_ring(const Folders& folders) {
     return names;
 }
 
+/// False also if that cannot be read. A node leaves such a replica if the log does not reach back to its first round.
+bool has_no_message(const std::string& folder) {
+    FolderReader reader{folder};
+    return reader.refresh() && reader.end() == Sequence{};
+}
+
 Result<int> reset(ResetFlags flags) {
     if (flags.folder.empty()) flags.folder = ANEL_TRY(default_folder_to_change());
     auto folders = ANEL_TRY(open_data_folder(flags.folder, std::nullopt));
     ANEL_TRY(take_folder_lock_alone(folders.data.get(), folders));
-    if (open_inner_folders(folders).value_or(false) && ANEL_TRY(is_bound_to_log(folders))) {
+    if (open_inner_folders(folders).value_or(false) && ANEL_TRY(is_bound_to_log(folders)) &&
+        !has_no_message(flags.folder)) {
         return unusable(
             fmt::format("{} belongs to a ring on several machines, whose servers have its ledger", flags.folder),
-            "give all nodes empty folders, and a new name at the end of ANEL_LEDGER");
+            "to replace only this copy, give its node another folder or volume; to start afresh, give all nodes empty "
+            "folders, and a new name at the end of ANEL_LEDGER");
     }
     const auto names = ANEL_TRY(names_of_ring(folders));
     if (!names.empty() && !flags.yes) {

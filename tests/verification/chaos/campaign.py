@@ -173,7 +173,7 @@ class Campaign:
     def give_up_folder(self, node, line):
         """reference/machines.md, "A folder that does not fit". @return where the folder is kept; None: it is gone."""
         folder = folder_of(node)
-        if "it has no message of its own" in line:
+        if "it has no message" in line:
             self.events.append(Advised(folder, output_of(folder), None))
             empty(folder)
             return None
