@@ -9,8 +9,8 @@ import tempfile
 import unittest
 
 from tests.support.keys import RingWithKeys
-from tests.support.process import (ANELD, BINARIES, TIMEOUT, Ring, enter_namespaces, free_ports, main, push_text,
-                                   wait_until)
+from tests.support.process import (ANELD, BINARIES, TIMEOUT, HttpRing, Ring, enter_namespaces, free_ports, main,
+                                   push_text, wait_until)
 from tests.support.readers import ANEL
 from tests.support.reading import FORMATS, ReadingTest, exported, lines, numbered, payload_of
 
@@ -108,6 +108,21 @@ class Namespaces(unittest.TestCase):
                                       env=ring.nodes[0].environment, capture_output=True, text=True).stdout
                 self.assertEqual("secret key" in told, warned, told)
             self.assertFalse(os.path.exists(own))
+
+    def test_the_token_of_the_status_page_can_be_a_secret_that_is_mounted(self):
+        ring = HttpRing(BINARIES, nodes=1, settings={"ANEL_READ_ACCESS": "restricted"})
+        token = pathlib.Path(ring.folder, "secrets", "token")
+        token.parent.mkdir()
+        token.write_text("too short\n")
+        mounted = 'mount -t tmpfs none /run && mount --mkdir --bind --read-only $1 $2 && shift 2 && exec "$@"'
+        ring.nodes[0].command = ["unshare", "--mount", "sh", "-c", mounted, "sh", token.parent, "/run/secrets/anel_http", ANELD]
+        with ring:
+            self.assertEqual(ring.nodes[0].process.wait(TIMEOUT), 2)
+            self.assertIn("anel_http/token must have at least 32", ring.log_tail(0))
+            token.write_text("s" * 32 + "\n")
+            ring.start()
+            ring.wait_healthy()
+            self.assertEqual([ring.get("/status", headers={"Authorization": f"Bearer {letter * 32}"})[0] for letter in "st"], [200, 401])
 
 
 class ReadOnly(ReadingTest):

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cctype>
 #include <cerrno>
 #include <span>
 
@@ -185,6 +186,19 @@ std::optional<Certificate> read_status_certificate(const std::filesystem::path& 
 }
 
 Result<std::string> page_token(FileSystem& files, const std::filesystem::path& data) {
+    if (std::error_code ignored; std::filesystem::exists(secret_page_token, ignored)) {
+        const auto text = ANEL_TRY(read_key_file(files, AT_FDCWD, secret_page_token));
+        const auto token = text.substr(0, text.find_first_of("\r\n"));
+        // It has to fit into a link and into a cookie.
+        const auto fits = [](char letter) {
+            return std::isalnum(static_cast<unsigned char>(letter)) != 0 || letter == '-' || letter == '_';
+        };
+        if (token.size() >= token_letters && std::ranges::all_of(token, fits)) return token;
+        return failure(
+            ErrorCode::bad_configuration,
+            fmt::format("{} must have at least {} letters, digits, - and _", secret_page_token, token_letters),
+            "openssl rand -hex 16 makes such a token");
+    }
     const auto folders = ANEL_TRY(open_key_folders(data));
     ANEL_TRY(write_missing_key(files, folders.anel.get(), page_secret, new_token() + "\n"));
     auto text = ANEL_TRY(read_key_file(files, folders.anel.get(), page_secret));

@@ -14,6 +14,8 @@ namespace anel {
 inline constexpr const char* server_secret = "server.key_secret";
 /// A secret of Compose or Kubernetes with that pair. If it is there, it is used instead.
 inline constexpr const char* secret_ring_key = "/run/secrets/anel_ring/server.key_secret";
+/// A secret with the token of the status page and the metrics. If it is there, it is used instead of the folder's own.
+inline constexpr const char* secret_page_token = "/run/secrets/anel_http/token";
 /// In `.anel`. The public half of that pair.
 inline constexpr const char* server_public = "server.key";
 /// In `.anel`. A key pair that may ask for the status and nothing else. Whoever reads the folder may use it.
