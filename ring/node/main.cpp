@@ -287,7 +287,8 @@ ExitStatus run_with_restarts(const Settings& settings) {
     keep_freed_memory();
     const auto space_check = make_backend(settings)->space_check();
     while (true) {
-        start_log(settings.log_level, settings.id);
+        start_log(settings.log_level);
+        name_in_log(settings.id);
         for (const auto& line : unknown_variables(own_variables())) log_warning("{}", line);
         const auto ran = RunningNode{settings}.run();
         if (ran && ran->exit_code == exit_code_restart) continue;

@@ -28,6 +28,15 @@ public:
     }
 };
 
+/// @param name  stands before the text of each line
+void set_log_pattern(const std::string& name) {
+    const std::string start = logs_to_journal() ? "%*" : "%Y-%m-%dT%H:%M:%S.%eZ %L ";
+    auto formatter = std::make_unique<spdlog::pattern_formatter>(spdlog::pattern_time_type::utc);
+    formatter->add_flag<PriorityFlag>('*');
+    formatter->set_pattern(start + name + "%v");
+    spdlog::set_formatter(std::move(formatter));
+}
+
 }  // namespace
 
 void write_log(LogLevel level, fmt::string_view format, fmt::format_args arguments) {
@@ -37,19 +46,15 @@ void write_log(LogLevel level, fmt::string_view format, fmt::format_args argumen
     if (log->should_log(wanted)) log->log(wanted, spdlog::string_view_t{fmt::vformat(format, arguments)});
 }
 
-void start_log(const std::string& level, std::optional<NodeId> id) {
+void start_log(const std::string& level) {
     auto log = std::make_shared<spdlog::logger>("aneld", std::make_shared<spdlog::sinks::stderr_sink_mt>());
     log->set_level(spdlog::level::from_str(level));
     spdlog::set_default_logger(std::move(log));
-    name_in_log(id);
+    set_log_pattern("");
 }
 
 void name_in_log(std::optional<NodeId> id) {
-    const auto* start = logs_to_journal() ? "%*" : "%Y-%m-%dT%H:%M:%S.%eZ %L ";
-    auto formatter = std::make_unique<spdlog::pattern_formatter>(spdlog::pattern_time_type::utc);
-    formatter->add_flag<PriorityFlag>('*');
-    formatter->set_pattern(fmt::format("{}node {}: %v", start, id ? std::to_string(id->value) : "?"));
-    spdlog::set_formatter(std::move(formatter));
+    set_log_pattern(fmt::format("node {}: ", id ? std::to_string(id->value) : "?"));
 }
 
 int report_exit(const ExitStatus& status) {

@@ -1,4 +1,4 @@
-// The log of a node. A line begins with its time and level; in the journal, which adds the time itself, it begins with
+// The log of a node or a gateway. A line begins with its time and level; in the journal, which adds the time itself, it begins with
 // its priority instead (sd-daemon(3)).
 //
 // spdlog writes the lines. Only log.cpp includes it, because its templates cost each file eight seconds to compile.
@@ -37,7 +37,7 @@ void log_error(fmt::format_string<Args...> format, Args&&... args) {
 }
 
 /// Sends the log to standard error. @param level  the lowest that is written, as ANEL_LOG_LEVEL names it
-void start_log(const std::string& level, std::optional<NodeId> id);
+void start_log(const std::string& level);
 
 /// Puts the node's id into every log line. Other threads may be logging meanwhile.
 void name_in_log(std::optional<NodeId> id);

@@ -14,7 +14,9 @@ target_link_libraries(anel_tools
 # What handles each message that is sent or read. Writers of logs compress with gzip or zstd.
 find_package(ZLIB REQUIRED)
 add_library(anel_streams STATIC
+  cli/json_scanner.cpp
   export/export_folder.cpp
+  gateway/body.cpp
   read/cursor_file.cpp read/filtered_source.cpp read/forwarder.cpp read/json_payload.cpp read/message_filter.cpp
   read/rows.cpp read/time_text.cpp
   send/decompressor.cpp send/line_reader.cpp send/one_source.cpp
@@ -26,6 +28,7 @@ add_executable(anel
   main.cpp cli/completion.cpp
   doctor/command.cpp
   export/export.cpp
+  gateway/command.cpp gateway/gateway.cpp gateway/outbox.cpp gateway/tokens.cpp
   key/key.cpp key/key_change.cpp
   maintenance/backup.cpp maintenance/prune.cpp maintenance/reader_names.cpp maintenance/repair.cpp maintenance/reset.cpp
   maintenance/rotate.cpp maintenance/settings.cpp maintenance/verify.cpp
@@ -35,5 +38,5 @@ add_executable(anel
   signing/prove.cpp signing/sign.cpp signing/verify_signed.cpp
   status/status.cpp
   up/demo.cpp up/up.cpp)
-set_target_properties(anel PROPERTIES UNITY_BUILD_BATCH_SIZE 32)  # each batch would instantiate the JSON library again
-target_link_libraries(anel PRIVATE anel_streams ring_replicated ring_retention ring_signing PkgConfig::zmq)
+target_link_libraries(anel PRIVATE anel_streams ring_http ring_replicated ring_retention ring_signing PkgConfig::zmq
+                                   prometheus-cpp::core)

@@ -8,11 +8,11 @@
 #include "ring/tools/cli/commands.hpp"
 
 std::vector<anel::command::Command> anel::command::all_commands() {
-    return {send_command(),   read_command(),      watch_command(), export_command(), mirror_command(),
-            status_command(), up_command(),        demo_command(),  verify_command(), sign_command(),
-            prove_command(),  repair_command(),    reset_command(), backup_command(), migrate_command(),
-            rotate_command(), settings_command(),  prune_command(), doctor_command(), key_command(),
-            reader_command(), completion_command()};
+    return {send_command(),    gateway_command(), read_command(),      watch_command(), export_command(),
+            mirror_command(),  status_command(),  up_command(),        demo_command(),  verify_command(),
+            sign_command(),    prove_command(),   repair_command(),    reset_command(), backup_command(),
+            migrate_command(), rotate_command(),  settings_command(),  prune_command(), doctor_command(),
+            key_command(),     reader_command(),  completion_command()};
 }
 
 int main(int argc, char** argv) {

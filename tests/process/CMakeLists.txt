@@ -10,7 +10,9 @@ anel_test(mirror SANITIZED)
 anel_test(first_use SANITIZED)
 anel_test(forward SANITIZED)
 anel_test(pages)  # a sanitizer has an mmap of its own
-foreach(name admission feed hostile http)
+anel_test(hostile SANITIZED ASAN FIGURES)
+anel_test(gateway SANITIZED ASAN FIGURES)
+foreach(name admission feed http)
   anel_test(${name} SANITIZED FIGURES)
 endforeach()
 
@@ -19,6 +21,7 @@ foreach(name disk full_disk lost_volume namespaces no_ipv6 power_cut_risk real_i
              slow_reading)
   anel_test(${name} TIER full SANITIZED)
 endforeach()
+anel_test(gateway_killed TIER full)
 anel_test(retention TIER full SANITIZED)
 anel_test(archives TIER full SANITIZED)
 set(backup ${python} ${CMAKE_CURRENT_SOURCE_DIR}/backup_test.py --verbose --failfast)

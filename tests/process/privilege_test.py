@@ -21,8 +21,8 @@ SECRET = "only for root\n"
 
 # How each command is run, in a folder that has `data`. Those that remove something come last. A new command needs a line.
 COMMANDS = [
-    "completion bash", "send --timeout 0.01 text", "rotate --timeout 0.01", "demo", "status data --timeout 0.01",
-    "status data --page --timeout 0.01", "doctor data --port 5999 --timeout 0.01", "verify data",
+    "completion bash", "send --timeout 0.01 text", "rotate --timeout 0.01", "demo", "gateway --bind 192.0.2.1 --allow-anonymous",
+    "status data --timeout 0.01", "status data --page --timeout 0.01", "doctor data --port 5999 --timeout 0.01", "verify data",
     "read data --reader old --cursor-file out/cursor", "watch data --from start --until-end --reader new",
     "read data --grep absent -w --exec true",
     "export data out/rows --reader rows", "mirror data out/mirror",
@@ -32,7 +32,7 @@ COMMANDS = [
     "reader list data", "reader remove old data", "settings data --retention-days 30 --yes",
     "prune data --retention-bytes 64K", "repair data", "up data --nodes 1 --clients 0 --feed-base-port 0", "aneld",
     "repair data --adopt", "migrate data out/a out/b", "reset data --yes"]
-NEED_NODES = ("send", "rotate", "demo", "status", "doctor")
+NEED_NODES = ("send", "gateway", "rotate", "demo", "status", "doctor")
 ENDLESS = ("demo", "mirror", "up", "aneld")
 
 

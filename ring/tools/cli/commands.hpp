@@ -19,6 +19,7 @@ inline constexpr int exit_usage = 2;
 /// In the order of --help.
 [[nodiscard]] std::vector<Command> all_commands();
 Command send_command();
+Command gateway_command();
 Command read_command();
 Command watch_command();
 Command status_command();

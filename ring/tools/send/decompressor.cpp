@@ -24,7 +24,6 @@ public:
     }
     ~Gzip() override { inflateEnd(&stream_); }
 
-private:
     tl::expected<bool, std::string> step(std::span<char>& input, std::span<char>& text) override {
         stream_.next_in = reinterpret_cast<Bytef*>(input.data());
         stream_.avail_in = static_cast<uInt>(input.size());
@@ -39,6 +38,7 @@ private:
         return true;
     }
 
+private:
     z_stream stream_{};
 };
 
@@ -110,6 +110,23 @@ Result<std::size_t> Decompressor::read(std::span<char> text) {
         is_complete_ = *has_ended;
     }
     return text.size() - left.size();
+}
+
+Result<std::string> gunzip(std::span<char> input, std::size_t bytes_max) {
+    Gzip gzip;
+    std::string text;
+    std::array<char, 16'384> piece{};
+    while (true) {
+        std::span<char> left{piece};
+        const auto has_ended = gzip.step(input, left);
+        if (!has_ended) return failure(ErrorCode::malformed, "invalid gzip data: " + has_ended.error());
+        text.append(piece.data(), left.data());
+        if (text.size() > bytes_max)
+            return failure(ErrorCode::too_large,
+                           fmt::format("the gzip data expands beyond the limit of {} bytes", bytes_max));
+        if (input.empty() && *has_ended) return text;
+        if (input.empty() && !left.empty()) return failure(ErrorCode::malformed, "the gzip data is cut off");
+    }
 }
 
 }  // namespace anel::command

@@ -1,4 +1,4 @@
-// Reads the text of a file that gzip or zstd has compressed.
+// Reads text that gzip or zstd has compressed.
 #pragma once
 
 #include <cstdint>
@@ -29,11 +29,11 @@ public:
 protected:
     Decompressor() = default;
 
-private:
     /// Takes bytes from the front of `input`, and fills the front of `text`. Both spans shrink.
     /// @return whether a gzip member or a zstd frame has ended, or what is wrong with the input
     [[nodiscard]] virtual tl::expected<bool, std::string> step(std::span<char>& input, std::span<char>& text) = 0;
 
+private:
     int file_ = -1;
     std::string name_;
     std::uint64_t offset_ = 0;  ///< in the file, after the bytes of `buffer_`
@@ -42,5 +42,8 @@ private:
     bool has_more_text_ = false;  ///< the library may hold text that did not fit
     bool is_complete_ = false;
 };
+
+/// The text of gzip data in memory. `malformed`: it is damaged or cut off. `too_large`: it has more than `bytes_max`.
+[[nodiscard]] Result<std::string> gunzip(std::span<char> input, std::size_t bytes_max);
 
 }  // namespace anel::command

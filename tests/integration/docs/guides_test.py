@@ -12,6 +12,7 @@ import subprocess
 import unittest
 
 from tests.integration.docs.common import BINARIES, REPOSITORY, TIMEOUT, free_ports, wait_until
+from tests.support.gateway import Gateway
 from tests.support.harness import TimedOut  # after common, which says where they are
 from tests.support.ring import Ring
 
@@ -142,6 +143,10 @@ class Guides(unittest.TestCase):
 
     def test_recipes(self):
         self.play(*sessions("RECIPES"), "$ anel read --raw\none\ntwo\nthree\n")
+
+    def test_http(self):
+        self.places["http://localhost:8090"] = self.enterContext(Gateway(self.ring)).url
+        self.play(*sessions("HTTP"), '$ anel read --raw\nhello, ring\none\ntwo\n{"id":1}\n{"id":2}\n')
 
     def test_clients(self):
         client = REPOSITORY / "client"

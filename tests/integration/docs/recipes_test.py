@@ -38,8 +38,10 @@ def program(name, *folders):
 
 
 class Recipe(unittest.TestCase):
+    settings = {}  # of the nodes
+
     def setUp(self):
-        self.ring = self.enterContext(Ring(BINARIES, nodes=2))
+        self.ring = self.enterContext(Ring(BINARIES, nodes=2, settings=self.settings))
         self.ring.wait_healthy()
         self.folder = pathlib.Path(self.ring.folder)
         (self.folder / "app").mkdir(mode=0o755)
@@ -176,6 +178,20 @@ class Logging(Recipe):
             # This takes a round, so the last record is written by now if it ever is.
             self.assertEqual(self.ring.anel("send", "a later message").returncode, 0)
             self.assertIn(self.orders()[before:], (lines[:len(returned)], lines[:len(returned) + 1]))
+
+
+class ChildProcess(Recipe):
+    def test_each_line_gets_its_answer_while_nodes_are_killed(self):
+        child = self.start("bash", "-c", self.blocks("A child process")[0], stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+        for node in self.ring.nodes:
+            for number, line in enumerate(self.new_lines()[:20], len(self.expected) - LINES):
+                child.stdin.write(f"{line}\n".encode())
+                if number % LINES == 10:
+                    node.kill()
+                self.assertRegex(child.stdout.readline(), rb"\A(\d+|unknown)\n\Z")
+            node.start()
+        child.stdin.close()
+        self.assertEqual((child.wait(TIMEOUT), self.orders()), (0, self.expected[:20] + self.expected[LINES:LINES + 20]))
 
 
 def mount_empty(*folders):

@@ -1,12 +1,14 @@
-// Requests over HTTP, to a node's real server on loopback.
+// Requests over HTTP, to a node's real server on loopback, and the bodies that a gateway splits.
 #include <netinet/in.h>
 #include <sys/socket.h>
 
 #include <array>
 #include <atomic>
+#include <nlohmann/json.hpp>
 
 #include "common/descriptor.hpp"
-#include "ring/services/status/http_server.hpp"
+#include "ring/services/status/page_server.hpp"
+#include "ring/tools/gateway/body.hpp"
 #include "tests/verification/fuzz/target.hpp"
 
 namespace anel::fuzz {
@@ -18,12 +20,12 @@ struct Page {
     RefusalLog refusals;
     std::atomic<bool> shown{false};  ///< something was asked for that needs the token
     std::uint16_t port = 9000;
-    std::unique_ptr<HttpServer> server;
+    std::unique_ptr<PageServer> server;
 
     Page() {
         while (!server) {
             require(++port < 9100, "a port is free");
-            auto started = HttpServer::start({"127.0.0.1"}, port, token, refusals, [this](std::string_view path) {
+            auto started = PageServer::start({"127.0.0.1"}, port, token, refusals, [this](std::string_view path) {
                 if (path != "/healthz" && path != "/readyz") shown = true;
                 return HttpAnswer{};
             });
@@ -41,6 +43,7 @@ struct Page {
         require(TEMP_FAILURE_RETRY(connect(client.get(), reinterpret_cast<const sockaddr*>(&at), sizeof at)) == 0,
                 "the server listens");
         send(client.get(), request.data(), request.size(), MSG_NOSIGNAL);
+        shutdown(client.get(), SHUT_WR);  // or the server may wait for a body
         std::string answer;
         std::array<char, 4096> part{};
         for (ssize_t got = 0; (got = TEMP_FAILURE_RETRY(recv(client.get(), part.data(), part.size(), 0))) > 0;) {
@@ -73,8 +76,48 @@ std::vector<Bytes> http_requests() {
     });
 }
 
+/// Without its whitespace and brackets, a body that is accepted must be its messages. nlohmann's parser is the judge of
+/// what is valid, except where it refuses more than the grammar does: huge numbers and lone surrogates.
+void read_body(BytesView input) {
+    using Split = command::BodyFormat::Split;
+    constexpr std::size_t bytes_max = 65'536;
+    const std::string body{as_text(input)};
+    const auto expanded = command::split_body(body, {.is_gzip = true}, bytes_max);
+    require(!expanded || expanded->text->size() <= bytes_max, "gzip data stays within the limit");
+    if (const auto lines = command::split_body(body, {Split::lines}, bytes_max)) {
+        std::string joined;
+        for (const auto line : lines->messages) joined.append(line).push_back('\n');
+        require(joined == body || joined == body + "\n", "the lines are the body");
+    }
+    const auto parsed = nlohmann::json::parse(body, nullptr, false);
+    const bool is_plain = body.find('\0') == body.npos && !body.starts_with('\xef');  // nlohmann skips these
+    for (const std::string key : {"", "items"}) {
+        const auto split = command::split_body(body, {Split::array, key}, bytes_max);
+        const auto* array = key.empty() ? &parsed : parsed.contains(key) ? &parsed.at(key) : nullptr;
+        require(split || !key.empty() || !parsed.is_array() || !is_plain, "a valid array is accepted");
+        if (!split) continue;
+        for (const auto one : split->messages) require(one.find('\n') == one.npos, "an element is one line");
+        if (parsed.is_discarded()) {
+            require(body.find_first_of("eE\\") != body.npos || body.size() > 300, "invalid JSON is refused");
+        } else if (key.empty() || body.find('\\') == body.npos) {  // a key with escapes is another key to us
+            auto elements = nlohmann::json::array();
+            for (const auto one : split->messages) elements.push_back(nlohmann::json::parse(one));
+            require(array != nullptr && elements == *array, "the messages are the elements");
+        }
+    }
+}
+
+std::vector<Bytes> bodies() {
+    using namespace std::string_view_literals;
+    return inputs({
+        "one\r\n\nthree", R"([1.5e3, "a \" \u00e3", {"b": [true, null]}, []])",
+        "{\n \"kind\": \"list\",\n \"items\": [ {\"a\": -0} ]\n}\n",
+        "\x1f\x8b\x08\0\0\0\0\0\0\x03\x4b\x04\0\x43\xbe\xb7\xe8\x01\0\0\0"sv,  // "a"
+    });
+}
+
 }  // namespace
 
-Target http_target() { return {"http", read_http, http_requests}; }
+std::vector<Target> http_targets() { return {{"http", read_http, http_requests}, {"body", read_body, bodies}}; }
 
 }  // namespace anel::fuzz

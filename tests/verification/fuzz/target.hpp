@@ -19,7 +19,7 @@ struct Target {
 std::vector<Target> message_targets();
 std::vector<Target> file_targets();
 std::vector<Target> conversation_targets();
-Target http_target();
+std::vector<Target> http_targets();
 Target signing_target();
 
 inline std::vector<Bytes> inputs(std::initializer_list<std::string_view> texts) {

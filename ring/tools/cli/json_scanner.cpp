@@ -1,0 +1,113 @@
+#include "ring/tools/cli/json_scanner.hpp"
+
+#include <algorithm>
+#include <charconv>
+
+namespace anel::command {
+
+bool JsonScanner::take(std::string_view word) {
+    if (!text_.starts_with(word)) return false;
+    text_.remove_prefix(word.size());
+    return true;
+}
+
+bool JsonScanner::take_one_of(std::string_view bytes) {
+    if (text_.empty() || bytes.find(text_.front()) == bytes.npos) return false;
+    text_.remove_prefix(1);
+    return true;
+}
+
+bool JsonScanner::take_while(const auto& fits) {
+    const auto size = static_cast<std::size_t>(std::ranges::find_if_not(text_, fits) - text_.begin());
+    text_.remove_prefix(size);
+    return size > 0;
+}
+
+void JsonScanner::skip_whitespace() {
+    take_while([](char byte) { return byte == ' ' || byte == '\t' || byte == '\n' || byte == '\r'; });
+}
+
+bool JsonScanner::take_mark(char mark) {
+    skip_whitespace();
+    return take({&mark, 1});
+}
+
+bool JsonScanner::is_at_end() {
+    skip_whitespace();
+    return text_.empty();
+}
+
+bool JsonScanner::take_digits() {
+    return take_while([](char byte) { return byte >= '0' && byte <= '9'; });
+}
+
+bool JsonScanner::take_number() {
+    take("-");
+    if (!take("0") && !take_digits()) return false;
+    if (take(".") && !take_digits()) return false;
+    if (!take_one_of("eE")) return true;
+    take_one_of("+-");
+    return take_digits();
+}
+
+bool JsonScanner::take_code_unit(unsigned& unit) {
+    if (!take("u") || text_.size() < 4) return false;
+    if (std::from_chars(text_.data(), text_.data() + 4, unit, 16).ptr != text_.data() + 4) return false;
+    text_.remove_prefix(4);
+    return true;
+}
+
+/// After the backslash.
+bool JsonScanner::take_escape() {
+    if (take_one_of(R"("\/bfnrt)")) return true;
+    unsigned unit = 0;
+    if (!take_code_unit(unit)) return false;
+    if (rules_.allows_lone_surrogates) return true;
+    const auto is_surrogate_from = [&](unsigned first) { return unit >= first && unit < first + 0x400; };
+    if (is_surrogate_from(0xdc00)) return false;
+    return !is_surrogate_from(0xd800) || (take("\\") && take_code_unit(unit) && is_surrogate_from(0xdc00));
+}
+
+bool JsonScanner::take_string() {
+    if (!take("\"")) return false;
+    while (true) {
+        take_while([](char byte) { return static_cast<unsigned char>(byte) >= ' ' && byte != '"' && byte != '\\'; });
+        if (take("\"")) return true;
+        if (!take("\\") || !take_escape()) return false;
+    }
+}
+
+std::optional<std::string_view> JsonScanner::take_key() {
+    skip_whitespace();
+    const auto begin = offset();
+    if (!take_string()) return std::nullopt;
+    const auto name = all_.substr(begin + 1, offset() - begin - 2);
+    return take_mark(':') ? std::optional{name} : std::nullopt;
+}
+
+/// The rest of an object or an array, after its opening bracket.
+bool JsonScanner::take_members(char closing, int depth) {
+    if (depth > rules_.depth_max) return false;
+    if (take_mark(closing)) return true;
+    do {
+        if ((closing == '}' && !take_key()) || !take_nested(depth)) return false;
+    } while (take_mark(','));
+    return take_mark(closing);
+}
+
+bool JsonScanner::take_nested(int depth) {
+    skip_whitespace();
+    if (text_.starts_with('"')) return take_string();
+    if (take("{")) return take_members('}', depth + 1);
+    if (take("[")) return take_members(']', depth + 1);
+    return take("true") || take("false") || take("null") || take_number();
+}
+
+std::optional<std::string_view> JsonScanner::take_value() {
+    skip_whitespace();
+    const auto begin = offset();
+    if (!take_nested(0)) return std::nullopt;
+    return all_.substr(begin, offset() - begin);
+}
+
+}  // namespace anel::command

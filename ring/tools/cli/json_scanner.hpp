@@ -1,0 +1,48 @@
+// Checks JSON (RFC 8259) and finds its values, without decoding them. A parser would change numbers and escapes, and
+// refuse valid numbers that no double can hold.
+#pragma once
+
+#include <optional>
+#include <string_view>
+
+namespace anel::command {
+
+/// Each `take` function skips whitespace, and then consumes what it names if that comes next. It does not check UTF-8.
+class JsonScanner {
+public:
+    struct Rules {
+        int depth_max = 0;                    ///< of nested objects and arrays; each level takes a stack frame
+        bool allows_lone_surrogates = false;  ///< such as "\ud800", which the grammar allows and many tools refuse
+    };
+    JsonScanner(std::string_view text, Rules rules) : all_{text}, text_{text}, rules_{rules} {}
+
+    /// One of `{}[],:`.
+    bool take_mark(char mark);
+    /// @return the value as it was written; none if it is invalid
+    [[nodiscard]] std::optional<std::string_view> take_value();
+    /// The name of a member and its colon. @return the name as it was written, without its quotes
+    [[nodiscard]] std::optional<std::string_view> take_key();
+    /// Whether only whitespace is left.
+    [[nodiscard]] bool is_at_end();
+    /// How many bytes were consumed. After a failure, this is where the error is.
+    [[nodiscard]] std::size_t offset() const { return all_.size() - text_.size(); }
+
+private:
+    bool take(std::string_view word);
+    bool take_one_of(std::string_view bytes);
+    bool take_while(const auto& fits);
+    void skip_whitespace();
+    bool take_digits();
+    bool take_number();
+    bool take_code_unit(unsigned& unit);
+    bool take_escape();
+    bool take_string();
+    bool take_members(char closing, int depth);
+    bool take_nested(int depth);
+
+    std::string_view all_;
+    std::string_view text_;  ///< what is left
+    Rules rules_;
+};
+
+}  // namespace anel::command

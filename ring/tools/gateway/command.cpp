@@ -1,0 +1,121 @@
+// `anel gateway`: stores the bodies of HTTP requests as messages.
+#include <fmt/format.h>
+
+#include <csignal>
+
+#include "client/src/key.hpp"
+#include "common/try.hpp"
+#include "ring/node/settings/quantity.hpp"
+#include "ring/os/log.hpp"
+#include "ring/os/systemd.hpp"
+#include "ring/tools/cli/commands.hpp"
+#include "ring/tools/gateway/gateway.hpp"
+#include "ring/transport/address.hpp"
+
+namespace anel::command {
+namespace {
+
+struct GatewayArguments {
+    std::string bind = "localhost";
+    int port = 8090;
+    std::string tokens;
+    bool allow_anonymous = false;
+    std::string tls_cert;
+    std::string tls_key;
+    std::string body_bytes = "16MiB";
+    std::string nodes;
+    std::string key_file;
+};
+
+tl::unexpected<Error> gateway_usage(std::string cause, Hint hint = {}) {
+    return failure(ErrorCode::bad_configuration, std::move(cause), std::move(hint));
+}
+
+/// What the ids of the gateway's clients begin with.
+Result<std::string> client_id_prefix(const std::string& key_file) {
+    if (key_file.empty()) return "gateway/";
+    auto ids = ANEL_TRY(client::read_key(key_file)).id_template;
+    if (!ids.ends_with('*') || Outbox::name_bytes_max(ids) < std::string_view{anonymous_sender}.size())
+        return gateway_usage(key_file + " allows no client ids such as NAME/*", "use a key from anel key new gateway");
+    ids.pop_back();
+    return ids;
+}
+
+Result<GatewayOptions> gateway_options(const GatewayArguments& given) {
+    if (given.bind != "localhost" && given.bind != "*" && !is_numeric_host(given.bind))
+        return gateway_usage(fmt::format("--bind {}: allowed: localhost, a numeric address, or *", given.bind));
+    if (given.port < 1 || given.port > 65'535)
+        return gateway_usage(fmt::format("--port {}: allowed: 1 to 65535", given.port));
+    const auto body_bytes = parse_bytes(given.body_bytes).value_or(0);
+    if (body_bytes < 1024 || body_bytes > std::uint64_t{1} << 30U)
+        return gateway_usage(fmt::format("--body-bytes {}: allowed: 1KiB to 1GiB", given.body_bytes));
+    if (given.tls_cert.empty() != given.tls_key.empty())
+        return gateway_usage("--tls-cert and --tls-key need each other");
+    if (listens_on_network(given.bind) && given.tokens.empty() && !given.allow_anonymous)
+        return gateway_usage("with --bind " + given.bind + ", anybody on the network could write",
+                             "add --tokens FILE, or --allow-anonymous");
+
+    GatewayOptions options{.bind = given.bind,
+                           .port = static_cast<std::uint16_t>(given.port),
+                           .certificate_file = given.tls_cert,
+                           .private_key_file = given.tls_key,
+                           .body_bytes = body_bytes};
+    options.client.nodes = ANEL_TRY(nodes_of(given.nodes));
+    options.client.client_id = ANEL_TRY(client_id_prefix(given.key_file));
+    if (!given.key_file.empty()) options.client.key_file = given.key_file;
+    if (!given.tokens.empty())
+        options.tokens = ANEL_TRY(Tokens::load(given.tokens, Outbox::name_bytes_max(options.client.client_id)));
+    return options;
+}
+
+int run_gateway(const GatewayArguments& given) {
+    start_log("info");
+    std::signal(SIGPIPE, SIG_IGN);  // a log that nobody reads any more must not end it
+    catch_signals();
+    auto options = gateway_options(given);
+    if (!options) return fail("gateway", options.error());
+    const auto address = to_text(Endpoint{options->bind, options->port});
+    Gateway gateway;
+    if (const auto started = gateway.start(std::move(*options)); !started) return fail("gateway", started.error());
+    const bool has_tls = !given.tls_cert.empty();
+    log_info("listening on {}://{}", has_tls ? "https" : "http", address);
+    if (!has_tls && !given.tokens.empty() && listens_on_network(given.bind))
+        log_warning("tokens and messages cross the network unencrypted; add --tls-cert and --tls-key");
+    notify_ready();
+    gateway.run();
+    return exit_success;
+}
+
+}  // namespace
+
+Command gateway_command() {
+    auto given = std::make_shared<GatewayArguments>();
+    Command command{"gateway", "Accept messages over HTTP, and answer 200 once they are durable",
+                    [given] { return run_gateway(*given); }};
+    command.add("--bind", &given->bind, "Address to listen on: localhost, a numeric one, or * for all", "ADDRESS")
+        .show_default = true;
+    command.add("--port", &given->port, "Port to listen on", "PORT").show_default = true;
+    command.add("--tokens", &given->tokens, "Require a bearer token from this file, which has lines of NAME TOKEN",
+                "FILE");
+    command.add("--allow-anonymous", &given->allow_anonymous, "Listen on the network without tokens").excludes = {
+        "--tokens"};
+    command.add("--tls-cert", &given->tls_cert, "Serve HTTPS with this certificate chain (PEM)", "FILE");
+    command.add("--tls-key", &given->tls_key, "The certificate's private key (PEM)", "FILE");
+    command.add("--body-bytes", &given->body_bytes, "Largest request body, also after decompression", "SIZE")
+        .show_default = true;
+    add_nodes_option(command, given->nodes);
+    add_key_option(command, given->key_file);
+    command.footer =
+        "POST to /message for one message, to /lines for one per line, to /array for one per element of a\n"
+        "JSON array, or to /array/KEY if that array is a member of an object. GET /healthz, /readyz and\n"
+        "/metrics show its state. Changed tokens and certificates take effect without a restart.\n\n"
+        "Delivery is at least once: what got a 200 is durable, and what is sent again may be stored twice.\n\n"
+        "Exit code: 0 after SIGTERM or Ctrl-C, once the requests that it holds are answered, 1 the port is\n"
+        "in use, 2 usage.\n\n"
+        "Examples:\n  anel gateway\n"
+        "  curl --data-binary @events.log http://localhost:8090/lines\n"
+        "  anel gateway --bind '*' --tokens tokens.txt --tls-cert cert.pem --tls-key key.pem";
+    return command;
+}
+
+}  // namespace anel::command

@@ -1,0 +1,289 @@
+"""`anel gateway` answers 200 only for what is durable, writes nothing of a bad request, and is closed by default."""
+
+import contextlib
+import gzip
+import json
+import pathlib
+import re
+import select
+import shutil
+import signal
+import socket
+import ssl
+import unittest
+
+from tests.support.gateway import Gateway, answer_on, make_certificate, request_bytes, rows_of
+from tests.support.keys import RingWithKeys
+from tests.support.process import REPOSITORY, TIMEOUT, end_session, main, report_figure, wait_until
+
+GZIP = {"Content-Encoding": "gzip"}
+ALICE, BOB = "a" * 16, "b" * 16
+
+
+def bearer(token):
+    return {"Authorization": f"Bearer {token}"}
+
+
+def has_answer(connection):
+    return bool(select.select([connection], [], [], 0)[0])
+
+
+class GatewayTest(unittest.TestCase):
+    def setUp(self):
+        self.ring = self.enterContext(RingWithKeys(1, settings={"ANEL_FORMAT": "jsonl", "ANEL_MESSAGE_BYTES": "2MiB"}))
+        self.ring.wait_healthy()
+        self.node, = self.ring.nodes
+        self.tokens = pathlib.Path(self.ring.folder, "tokens")
+        self.tokens.write_text(f"# senders\nalice {ALICE}\n\n  bob\t{BOB}\r\n")
+
+    def start(self, *options, **more):
+        return self.enterContext(Gateway(self.ring, *options, **more))
+
+    def messages(self):
+        return [row["message"] for row in rows_of(self.ring)]
+
+    def assert_refused(self, response, status, pattern):
+        self.assertEqual(response.status, status, response.text)
+        self.assertRegex(response.text, rf"\A[^\n]*{pattern}[^\n]*\n\Z")
+
+
+class Bodies(GatewayTest):
+    def test_the_url_says_how_a_body_is_split(self):
+        gateway = self.start()
+        deep = "[" * 10_000 + "]" * 10_000
+        elements = ['{"a":"x \\" \\\\","b":[1.50,1e999,12345678901234567890123]}', '"\\u00e3 ã \\ud800"', "-0", "null", deep]
+        indented = json.dumps({"kind": {"items": 1}, "items": [{"a": [1, 2]}, {}], "more": []}, indent=2)
+        for path, body, wanted in [("/message", "one\ntwo\n", ["one\ntwo\n"]),
+                                   ("/message", "x" * 1_200_000, ["x" * 1_200_000]),
+                                   ("/lines", "a\r\n\nb", ["a\r", "", "b"]),
+                                   ("/lines", "".join(f"{number}\n" for number in range(999)), list(map(str, range(999)))),
+                                   ("/array", " [\n" + " ,\n".join(elements) + "\n]\n", elements),
+                                   ("/array", "[]", []),
+                                   ("/array/items?timeout=30s", indented, ['{"a":[1,2]}', "{}"])]:
+            data = body.encode()
+            two_members = gzip.compress(data[:1]) + gzip.compress(data[1:])
+            sent = [gateway.post(path, data), gateway.post(path, two_members, GZIP), gateway.post(path, iter([data[:1], data[1:]]))]
+            stored = {row["sequence"]: row["message"] for row in rows_of(self.ring)}
+            for sequences in sent:
+                self.assertEqual([stored[sequence] for sequence in sequences], wanted, path)
+                self.assertEqual(sequences, sorted(sequences))
+
+    def test_nothing_of_a_bad_request_is_written(self):
+        gateway = self.start("--body-bytes", "3MiB")
+        large, too_large = b"x" * (2**21 + 1), b"x\n" * 2**21
+        for path, body, headers, status, pattern in [
+                ("/lines", b"", {}, 400, "empty"), ("/message", iter([]), {}, 400, "empty"),
+                ("/message", gzip.compress(b""), GZIP, 400, "empty"),
+                *(("/array", text, {}, 400, "not valid JSON") for text in (b"[1,]", b"[1", b"[1] 2", b"[1,01]", b'[1,"\n"]', b'[1,"\xff"]')),
+                ("/array", b"[" * 20_000 + b"]" * 20_000, {}, 400, "not valid JSON"),
+                ("/array", b"{}", {}, 400, "not a JSON array"), ("/array/items", b"[1]", {}, 400, 'the key "items"'),
+                ("/array/items", b'{"item":[1]}', {}, 400, 'the key "items"'),
+                ("/array/items", b'{"items":7}', {}, 400, "not a JSON array"),
+                ("/array/items", b'{"items":[1],"items":[2]}', {}, 400, "twice"),
+                ("/array/items", b'{"items":[1],"more":}', {}, 400, "not valid JSON"),
+                ("/lines", b"first\n" + large, {}, 413, "message 2 has 2097153 bytes; the ring's limit is 2097152"),
+                ("/lines", too_large, {}, 413, "the limit is 3145728"), ("/lines", iter([too_large]), {}, 413, "the limit is"),
+                ("/lines", gzip.compress(too_large), GZIP, 413, "expands beyond"), ("/lines", b"\n" * 100_001, {}, 413, "100000"),
+                ("/lines", b"plain", GZIP, 400, "invalid gzip"), ("/lines", gzip.compress(b"a\nb\n")[:-1], GZIP, 400, "cut off"),
+                ("/lines", gzip.compress(b"a\n") + b"more", GZIP, 400, "invalid gzip"),
+                ("/lines", b"a", {"Content-Encoding": "br"}, 415, "gzip"),
+                ("/lines", b"1\r\na\r\n0\r\n\r\n", {"Transfer-Encoding": "gzip, chunked"}, 400, "chunked"),
+                ("/lines", b"a", {"Origin": "http://localhost"}, 403, "web pages"),
+                ("/lines", b"a", {"X-Long": "x" * 40_000}, 431, "32768"),
+                ("/", b"a", {}, 404, "/lines"), ("/array/", b"[1]", {}, 404, "/array/KEY"), ("/metrics", b"a", {}, 405, "GET")]:
+            with self.subTest(path=path, pattern=pattern):
+                self.assert_refused(gateway.request("POST", path, body, headers), status, pattern)
+        self.assert_refused(gateway.request("GET", "/lines"), 405, "POST")
+        with gateway.connect(request_bytes("/lines", b"a\nb\n")[:-1]) as cut_off:
+            cut_off.shutdown(socket.SHUT_WR)
+            self.assertEqual(cut_off.recv(1), b"")
+        self.assertEqual(gateway.post("/message", b"good"), [1])
+        self.assertEqual(gateway.log.read_text().count("answered 415 to 127.0.0.1: "), 1)
+
+    def test_one_connection_carries_many_requests(self):
+        gateway = self.start()
+        with gateway.connect(request_bytes("/message", b"one", "Expect: 100-continue")[:-3]) as connection:
+            self.assertEqual(connection.recv(25, socket.MSG_WAITALL), b"HTTP/1.1 100 Continue\r\n\r\n")
+            connection.sendall(b"one")
+            self.assertEqual(answer_on(connection), (200, '{"sequences":[1]}\n'))
+            connection.sendall(request_bytes("/array", b"[") + request_bytes("/lines", b"two") + request_bytes("/lines", b"three"))
+            connection.shutdown(socket.SHUT_WR)
+            answers = b"".join(iter(lambda: connection.recv(4096), b""))
+        self.assertEqual(re.findall(rb"HTTP/1.1 (\d+)|(\[\d\])", answers), [(b"400", b""), (b"200", b""), (b"", b"[2]"), (b"200", b""), (b"", b"[3]")])
+        with gateway.connect(request_bytes("/nowhere", b"x" * 99, "Expect: 100-continue")[:-99]) as connection:
+            self.assertEqual(connection.recv(12, socket.MSG_WAITALL), b"HTTP/1.1 404")
+
+
+class Holding(GatewayTest):
+    def hold(self, gateway, path, body, *headers):
+        before = gateway.metric("held_requests", bearer(ALICE))
+        connection = self.enterContext(gateway.connect(request_bytes(path, body, *headers)))
+        gateway.wait_for_metric("held_requests", before + 1, bearer(ALICE))
+        return connection
+
+    def test_a_gateway_that_starts_before_its_ring_holds_requests_and_then_applies_the_rings_limit(self):
+        self.node.stop()
+        gateway = self.start()
+        small, large = self.hold(gateway, "/message", b"small"), self.hold(gateway, "/message", b"x" * 3_000_000)
+        self.assertEqual([gateway.request("GET", path).status for path in ("/healthz", "/readyz")], [200, 503])
+        self.assertFalse(has_answer(small))
+        self.node.start()
+        self.assertEqual((answer_on(small)[0], answer_on(large)[0], self.messages()), (200, 413, ["small"]))
+        wait_until(lambda: gateway.request("GET", "/readyz").status == 200, "the gateway is ready")
+        report_figure("memory of an idle gateway, MiB", self.start().memory_mib(), 20)
+
+    def test_only_a_retry_of_an_abandoned_request_joins_it(self):
+        gateway = self.start("--tokens", self.tokens)
+        alice, bob = (f"Authorization: Bearer {token}" for token in (ALICE, BOB))
+        gateway.post("/message", b"first", bearer(ALICE))
+        self.node.pause()
+        first, on_purpose = (self.hold(gateway, "/message", b"x", alice) for _ in range(2))
+        first.shutdown(socket.SHUT_WR)
+        others = [self.hold(gateway, *request) for request in [("/message", b"x", bob), ("/lines", b"x", alice),
+                                                               ("/message?a", b"x", alice), ("/message", b"y", alice)]]
+        retry = self.enterContext(gateway.connect(request_bytes("/message", b"x", alice)))
+        self.assertEqual(first.recv(1), b"")
+        self.assertEqual(gateway.metric("joined_requests_total", bearer(BOB)), 1)
+        others.append(self.hold(gateway, "/message", b"x", alice))
+        self.assertFalse(any(map(has_answer, [retry, on_purpose, *others])))
+        self.node.resume()
+        self.assertEqual([answer_on(one)[0] for one in (retry, on_purpose, *others)], [200] * 7)
+        gateway.post("/message", b"x", bearer(ALICE))
+        self.assertEqual(sorted(self.messages()), ["first", *"xxxxxxx", "y"])
+
+    def test_a_full_gateway_says_503_writes_nothing_of_that_and_stays_healthy(self):
+        gateway = self.start(before=["prlimit", "--nofile=60"])  # 30 connections, and 24 requests
+        gateway.post("/message", b"first")
+        self.node.pause()
+        held = [self.hold(gateway, "/message", b"%d" % number) for number in range(24)]
+        upload = self.enterContext(gateway.connect(request_bytes("/array", b"[]", "Expect: 100-continue")[:-2]))
+        upload.recv(25, socket.MSG_WAITALL)
+        for _ in range(40):
+            self.enterContext(gateway.connect(b"POST /message HT"))
+        response = gateway.request("POST", "/message", b"turned away")
+        self.assertEqual((response.status, response.getheader("Retry-After")), (503, "1"))
+        self.assertEqual(gateway.request("GET", "/healthz").status, 200)
+        upload.sendall(b"[]")
+        self.assertEqual(answer_on(upload)[0], 200)
+        self.node.resume()
+        self.assertEqual({answer_on(one)[0] for one in held}, {200})
+        self.assertEqual(self.messages(), ["first", *map(str, range(24))])
+
+    def test_memory_is_bounded_and_uploads_that_stall_starve_nobody(self):
+        gateway = self.start()
+        body = (b"x" * 999_999 + b"\n") * 16
+        stalled = [self.enterContext(gateway.connect(request_bytes("/lines", body)[:-1])) for _ in range(20)]
+        self.assertEqual(len(gateway.post("/lines", body)), 16)
+        self.assertEqual({answer_on(one)[0] for one in stalled[:10]}, {503})
+        self.node.pause()
+        for _ in range(4):
+            self.hold(gateway, "/lines", body)
+        self.assert_refused(gateway.request("POST", "/lines", body), 503, "waiting for the ring")
+        report_figure("most memory of a gateway, MiB", gateway.memory_mib("VmHWM"), 400)
+
+    def test_sigterm_finishes_what_is_held_and_a_second_signal_does_not_exit_with_0(self):
+        patient, hurried = self.start(), self.start()
+        self.node.pause()
+        waiting = self.hold(patient, "/message", b"waiting")
+        unfinished = self.enterContext(patient.connect(request_bytes("/message", b"unfinished")[:-1]))
+        self.hold(patient, "/message", b"abandoned").close()
+        self.hold(hurried, "/message", b"given up")
+        never_reads = self.enterContext(patient.connect())
+        never_reads.setblocking(False)
+        with contextlib.suppress(BlockingIOError):
+            while True:
+                never_reads.send(b"GET /metrics HTTP/1.1\r\n\r\n" * 1000)
+        for gateway in patient, hurried:
+            gateway.process.terminate()
+            wait_until(lambda: "shutting down" in gateway.log.read_text(), "the gateway has the signal")
+        self.assertEqual(answer_on(unfinished)[0], 503)
+        self.assertRaises(ConnectionRefusedError, patient.connect)
+        hurried.process.terminate()
+        self.assertEqual(hurried.process.wait(TIMEOUT), -signal.SIGTERM)
+        self.node.resume()
+        self.assertEqual((answer_on(waiting)[0], patient.process.wait(TIMEOUT)), (200, 0))
+        self.assertEqual(self.messages(), ["waiting", "abandoned"])
+
+    def test_a_client_whose_session_has_ended_is_replaced(self):
+        gateway = self.start()
+        gateway.post("/message", b"first")
+        end_session(self.ring, rows_of(self.ring)[0]["client"])
+        statuses = []
+        wait_until(lambda: statuses.append(gateway.request("POST", "/message", b"next").status) or statuses[-1] == 200, "it works")
+        self.assertLessEqual(set(statuses), {200, 502, 503})
+        self.assertEqual(self.messages(), ["first", "next"])
+
+    def test_an_idle_gateway_follows_a_ring_that_was_reset(self):
+        gateway = self.start()
+        gateway.post("/message", b"old")
+        self.node.stop()
+        self.ring.anel("reset", "--yes", self.ring.data).check_returncode()
+        self.node.start()
+        wait_until(lambda: "replacing client" in gateway.log.read_text(), "the gateway has met the new ring")
+        self.assertEqual(gateway.post("/message", b"new"), [1])
+
+
+class Access(GatewayTest):
+    def test_each_token_has_its_own_client_id_and_changes_count_at_once(self):
+        self.ring.anel_key("new", "web")
+        self.ring.wait_needs_keys(0)
+        gateway = self.start("--tokens", self.tokens, "--key", self.ring.key("web"))
+        for headers in {}, bearer(""), bearer(ALICE[1:]), bearer(ALICE + "a"), {"Authorization": f"Basic {ALICE}"}:
+            self.assert_refused(gateway.request("POST", "/message", b"x", headers), 401, "token")
+        self.assertEqual([gateway.request("GET", path).status for path in ("/healthz", "/metrics")], [200, 401])
+        gateway.post("/message", b"1", bearer(ALICE))
+        gateway.post("/message", b"2", {"authorization": f"bearer {BOB}"})
+        self.tokens.write_text(f"{BOB}\ncarol {ALICE[::-1]}c\n")
+        self.assert_refused(gateway.request("POST", "/message", b"x", bearer(ALICE)), 401, "not known")
+        gateway.post("/message", b"3", bearer(ALICE + "c"))
+        self.assertEqual(gateway.metric('messages_total{sender="carol"}', bearer(ALICE + "c")), 1)
+        self.tokens.unlink()
+        self.assert_refused(gateway.request("POST", "/message", b"x", bearer(ALICE + "c")), 503, "cannot read its tokens")
+        self.assertEqual([re.fullmatch(r"web/(\w+)/[0-9a-f]{8}", row["client"])[1] for row in rows_of(self.ring)], ["alice", "bob", "carol"])
+        self.assertIn("tokens, line 1: expected NAME TOKEN", gateway.log.read_text())
+        self.assertNotRegex(gateway.log.read_text(), f"{ALICE[1:]}|{BOB}")
+
+    def test_a_renewed_certificate_needs_no_restart(self):
+        (old, key), (new, new_key) = (make_certificate(self.ring.folder, name) for name in ("old", "new"))
+        in_use = shutil.copy(old, self.ring.folder + "/in-use.crt")
+        gateway = self.start("--tls-cert", in_use, "--tls-key", key, trusted=old)
+        kept_open = self.enterContext(gateway.connect())
+        shutil.copy(new, in_use)
+        self.assertEqual(gateway.post("/lines", b"half renewed\n" * 20_000)[-1], 20_000)
+        shutil.copy(new_key, key)
+        self.assertRaises(ssl.SSLCertVerificationError, gateway.connect)
+        gateway.trusted = new
+        gateway.post("/message", b"renewed")
+        kept_open.sendall(request_bytes("/message", b"on the old connection"))
+        self.assertEqual(answer_on(kept_open)[0], 200)
+
+    def test_it_listens_on_the_network_only_if_told_how(self):
+        gateway = self.start()
+        with contextlib.suppress(ConnectionRefusedError), socket.create_connection(("127.0.0.2", gateway.port)):
+            self.fail("it listens on all addresses")
+        socket.create_connection(("127.0.0.2", self.start("--bind", "127.0.0.2").port)).close()
+        certificate, _ = make_certificate(self.ring.folder, "one")
+        for options, text, code, pattern in [
+                (["--bind", "*"], "", 2, "add --tokens FILE, or --allow-anonymous"), (["--bind", "example.org"], "", 2, "allowed"),
+                (["--port", "70000"], "", 2, "1 to 65535"), (["--body-bytes", "lots"], "", 2, "1KiB to 1GiB"),
+                (["--tls-cert", certificate], "", 2, "need each other"),
+                (["--tls-cert", certificate, "--tls-key", make_certificate(self.ring.folder, "two")[1]], "", 2, "is not the"),
+                (["--tokens", "missing"], "", 2, "cannot read missing"), (["--port", gateway.port], "", 1, "in use"),
+                *((["--tokens", self.tokens], text, 2, pattern) for text, pattern in [
+                    ("# none\n", "has no token"), ("a short\n", "line 1: a token needs"), (f"a/b {ALICE}", "line 1: a name has"),
+                    (f"a {ALICE}\nb {ALICE}\n", "line 2: an earlier line")])]:
+            self.tokens.write_text(text)
+            done = self.ring.anel("gateway", *map(str, options))
+            self.assertEqual(done.returncode, code, done)
+            self.assertRegex(done.stderr, rf"\Aanel gateway: [^\n]*{re.escape(pattern)}[^\n]*\n\Z")
+
+    def test_the_reference_names_each_metric(self):
+        gateway = self.start()
+        gateway.post("/message", b"one")
+        page = (REPOSITORY / "docs" / "reference" / "gateway.md").read_text(encoding="utf-8")
+        self.assertCountEqual(re.findall(r"^# TYPE (\w+)", gateway.request("GET", "/metrics").text, re.MULTILINE),
+                              re.findall(r"^\| `(anel_gateway_\w+)", page, re.MULTILINE))
+
+
+if __name__ == "__main__":
+    main()

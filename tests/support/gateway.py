@@ -1,0 +1,105 @@
+"""A real `anel gateway` in front of a ring, and requests to it."""
+
+import contextlib
+import http.client
+import json
+import pathlib
+import socket
+import ssl
+import subprocess
+
+from tests.support.process import TIMEOUT, free_ports, wait_until
+from tests.support.readers import ANEL
+
+
+def make_certificate(folder, name):
+    """A self-signed one for localhost. @return the files of the certificate and of its key"""
+    certificate, key = (pathlib.Path(folder, f"{name}.{kind}") for kind in ("crt", "key"))
+    subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
+                    "-subj", f"/CN={name}", "-addext", "subjectAltName=DNS:localhost,IP:127.0.0.1", "-out", certificate,
+                    "-keyout", key], check=True, capture_output=True, timeout=TIMEOUT)
+    return certificate, key
+
+
+def rows_of(ring):
+    """All messages, as `anel read --json` prints them."""
+    done = ring.anel("read", ring.data, "--json")
+    done.check_returncode()
+    return [json.loads(line) for line in done.stdout.split("\n")[:-1]]
+
+
+def request_bytes(path, body, *headers):
+    return "\r\n".join([f"POST {path} HTTP/1.1", f"Content-Length: {len(body)}", *headers, "", ""]).encode() + body
+
+
+def answer_on(connection):
+    """(status, body) of the next response on this socket."""
+    response = http.client.HTTPResponse(connection)
+    response.begin()
+    return response.status, response.read().decode()
+
+
+class Gateway:
+    """`trusted`: the certificate that its clients trust, if it has TLS. `before`: a program that starts it."""
+
+    def __init__(self, ring, *options, trusted=None, before=()):
+        self.port, = free_ports(1)
+        self.url = f"{'https' if trusted else 'http'}://127.0.0.1:{self.port}"
+        self.command = [*before, ANEL, "gateway", "--port", str(self.port), "--nodes", ring.addresses(), *map(str, options)]
+        self.log = pathlib.Path(ring.folder, f"gateway_{self.port}.log")
+        self.trusted = trusted
+        self.process = None
+
+    def __enter__(self):
+        self.start()
+        return self
+
+    def __exit__(self, *_):
+        self.kill()
+
+    @property
+    def pid(self):
+        return self.process.pid
+
+    def start(self):
+        with self.log.open("wb") as log:
+            self.process = subprocess.Popen(self.command, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+        wait_until(lambda: "listening on" in self.log.read_text() or self.process.poll() is not None, "the gateway starts")
+        assert self.process.poll() is None, self.log.read_text()
+
+    def kill(self):
+        self.process.kill()
+        self.process.wait()
+
+    def connect(self, data=b""):
+        connection = socket.create_connection(("127.0.0.1", self.port), TIMEOUT)
+        if self.trusted:
+            connection = ssl.create_default_context(cafile=self.trusted).wrap_socket(connection, server_hostname="localhost")
+        connection.sendall(data)
+        return connection
+
+    def request(self, method, path, body=None, headers=None):
+        """@return the response, with its body in `text`"""
+        with contextlib.closing(http.client.HTTPConnection("127.0.0.1", self.port)) as connection:
+            connection.sock = self.connect()
+            connection.request(method, path, body, headers or {})
+            response = connection.getresponse()
+            response.text = response.read().decode()
+            return response
+
+    def post(self, path, body, headers=None):
+        """For a request that must succeed. @return its sequences"""
+        response = self.request("POST", path, body, headers)
+        assert response.status == 200, (response.status, response.text)
+        return json.loads(response.text)["sequences"]
+
+    def metric(self, name, headers=None):
+        lines = self.request("GET", "/metrics", headers=headers).text.splitlines()
+        return next((float(line.split()[-1]) for line in lines if line.startswith(f"anel_gateway_{name} ")), None)
+
+    def wait_for_metric(self, name, value, headers=None):
+        wait_until(lambda: self.metric(name, headers) == value, f"{name} is {value}")
+
+    def memory_mib(self, kind="VmRSS"):
+        status = pathlib.Path(f"/proc/{self.pid}/status").read_text(encoding="ascii")
+        return int(status.split(f"{kind}:")[1].split()[0]) / 1024
