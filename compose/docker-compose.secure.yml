@@ -37,7 +37,7 @@ services:
       - |
         give() { chown ${ANEL_UID:-1000}:${ANEL_GID:-1000} "$$1" 2>/dev/null || chmod "$$2" "$$1"; }
         give . 700
-        for client in client_1 client_2 client_3 client_4 client_5 feed_reader; do
+        for client in client_1 client_2 client_3 client_4 client_5 feed_reader gateway; do
           if ! [ -e $$client.key_secret ] || ! [ -e $$ANEL_DATA/.anel/clients/$$client.key ]; then
             rm -f $$client.key_secret
             if [ $$client = feed_reader ]; then anel key new $$client --rights read; else anel key new $$client; fi
@@ -50,6 +50,7 @@ services:
   client_3: {environment: {ANEL_KEY: /run/secrets/client_3}, secrets: [client_3]}
   client_4: {environment: {ANEL_KEY: /run/secrets/client_4}, secrets: [client_4]}
   client_5: {environment: {ANEL_KEY: /run/secrets/client_5}, secrets: [client_5]}
+  gateway: {environment: {ANEL_KEY: /run/secrets/gateway}, secrets: [gateway]}
 
 secrets:
   client_1: {file: "${ANEL_KEYS:-../keys}/client_1.key_secret"}
@@ -57,3 +58,4 @@ secrets:
   client_3: {file: "${ANEL_KEYS:-../keys}/client_3.key_secret"}
   client_4: {file: "${ANEL_KEYS:-../keys}/client_4.key_secret"}
   client_5: {file: "${ANEL_KEYS:-../keys}/client_5.key_secret"}
+  gateway: {file: "${ANEL_KEYS:-../keys}/gateway.key_secret"}

@@ -16,6 +16,7 @@
 #
 # docs/guides/CONTAINERS.md is the guide.
 #
+# With `--profile gateway` the ring takes messages over HTTP (ANEL_HOST_GATEWAY_PORT, 8090; docs/guides/HTTP.md).
 # With `--profile observe` Prometheus (ANEL_HOST_PROMETHEUS_PORT, 9090) and Grafana (ANEL_HOST_GRAFANA_PORT, 3000) run
 # beside the ring, with what compose/observe/ has for them.
 
@@ -191,6 +192,14 @@ services:
   client_5:
     <<: *client
     command: [anel, demo, --together, "5", --client, "4", --nodes, "cluster_sync_5:5005,cluster_sync_1:5001,cluster_sync_2:5002,cluster_sync_3:5003,cluster_sync_4:5004"]
+
+  # Other containers can reach it, so it needs tokens. Mounting their folder lets it see a file that was replaced.
+  gateway:
+    <<: *client
+    profiles: [gateway]
+    command: [anel, gateway, --bind, "*", --tokens, /etc/gateway/tokens, --nodes, "cluster_sync_1:5001,cluster_sync_2:5002,cluster_sync_3:5003,cluster_sync_4:5004,cluster_sync_5:5005"]
+    volumes: ["./gateway:/etc/gateway:ro,z"]
+    ports: ["127.0.0.1:${ANEL_HOST_GATEWAY_PORT:-8090}:8090"]
 
   prometheus:
     image: prom/prometheus:v2.53.0

@@ -13,10 +13,10 @@ function(install_folder_for_debian folder destination)
           PATTERN __pycache__ EXCLUDE)
 endfunction()
 install_for_debian(FILES ${debian}/aneld@.service ${debian}/anel-signer.service ${debian}/anel-backup.service
-                   ${debian}/anel-backup.timer DESTINATION lib/systemd/system)
+                   ${debian}/anel-backup.timer ${debian}/anel-gateway.service DESTINATION lib/systemd/system)
 install_for_debian(PROGRAMS ${debian}/check-mount DESTINATION libexec/anel)
 install_for_debian(FILES ${debian}/aneld.env ${debian}/aneld-0.env ${debian}/aneld-1.env ${debian}/aneld-2.env
-                   ${debian}/backup.env DESTINATION /etc/anel)
+                   ${debian}/backup.env ${debian}/gateway.env DESTINATION /etc/anel)
 install_for_debian(FILES ${PROJECT_SOURCE_DIR}/compose/observe/alarms.yml ${debian}/prometheus.yml
                    DESTINATION ${CMAKE_INSTALL_DATADIR}/anel)
 install_for_debian(FILES ${debian}/copyright DESTINATION ${documents})
@@ -25,7 +25,7 @@ install_folder_for_debian(client/python/anel lib/python3/dist-packages)
 file(GLOB top_pages ${PROJECT_SOURCE_DIR}/*.md)
 install_for_debian(FILES ${top_pages} ${PROJECT_SOURCE_DIR}/LICENSE DESTINATION ${documents})
 install_folder_for_debian(docs ${documents} FILES_MATCHING REGEX "[.](md|svg|png)$" PATTERN manual EXCLUDE)
-install_folder_for_debian(compose ${documents})
+install_folder_for_debian(compose ${documents} PATTERN tokens EXCLUDE)
 install_folder_for_debian(client/example ${documents}/client)
 add_custom_command(OUTPUT changelog.gz
                    COMMAND ${GZIP} -9nc ${PROJECT_SOURCE_DIR}/CHANGELOG.md > changelog.gz

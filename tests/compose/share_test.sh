@@ -42,8 +42,13 @@ readers() {
     port=$(host_address cluster_sync_1 7000)
     "$programs/anel" read "$port" >"$stage/from-outside" || fail "the feed does not answer the host"
     cmp "$stage/from-outside" <(the_file) || fail "the feed gave other bytes to the host"
-    down
-    say "named volume: tail, sidecar and feed have the same, and cannot write"
+    echo "billing 0123456789abcdef" >"$stage/compose/gateway/tokens"
+    COMPOSE_PROFILES=gateway up --no-deps gateway
+    curl -fsS --retry 100 --retry-delay 1 --retry-all-errors -H "Authorization: Bearer 0123456789abcdef" --data-binary "shared four" \
+        "http://$(host_address gateway 8090)/message" >/dev/null || fail "the gateway does not take a message"
+    wait_until "$read_within" "the sidecar does not have the gateway's message" rows_said 4
+    COMPOSE_PROFILES=gateway down
+    say "named volume: tail, sidecar and feed have the same, and cannot write; the gateway can"
 }
 
 # ---- two rings ---------------------------------------------------------------------------------------------------

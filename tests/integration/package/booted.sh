@@ -59,6 +59,20 @@ umount /mnt/backup
 fails systemctl start anel-backup
 [ -z "$(ls -A /mnt/backup)" ]
 
+echo "the gateway takes a new token without a restart, and cannot read the log"
+post() { python3 -c 'import http.client as h, sys
+c = h.HTTPConnection("127.0.0.1:8090"); c.request("POST", "/message", "posted", {"Authorization": "Bearer " + sys.argv[1]})
+print(c.getresponse().status)' "$1"; }
+(umask 027 && echo "first 0123456789abcdef" >/etc/anel-gateway/tokens)
+echo "GATEWAY_OPTIONS=--bind * --tokens /etc/anel-gateway/tokens" >>/etc/anel/gateway.env
+systemctl start anel-gateway
+[ "$(post 0123456789abcdef) $(post fedcba9876543210)" = "200 401" ]
+echo "second fedcba9876543210" >>/etc/anel-gateway/tokens
+[ "$(post fedcba9876543210)" = 200 ]
+fails as anel-gateway cat $data/output.txt
+systemctl stop anel-gateway
+fails systemctl is-failed anel-gateway
+
 echo "the signer signs"
 fails systemctl start anel-signer
 anel key new signer --rights read
