@@ -6,7 +6,7 @@ endif()
 # The bench beside other systems: load generators that speak the peers' own protocols, and the plain pipeline.
 anel_program_of_full(bench_load load/main.cpp load/meter.cpp load/conversation.cpp load/redis.cpp load/nats.cpp
                      load/etcd.cpp load/anel.cpp load/library.cpp load/processes.cpp load/files.cpp load/pair.cpp
-                     load/delays.cpp)
+                     load/delays.cpp load/gateway.cpp)
 target_link_libraries(bench_load PRIVATE anel_client anel_common PkgConfig::zmq fmt::fmt CLI11::CLI11
                                          nlohmann_json::nlohmann_json Threads::Threads)
 
@@ -20,6 +20,10 @@ target_link_libraries(bench_events PRIVATE anel_flags fmt::fmt)
 anel_program_of_full(bench_ring ring/main.cpp ring/failover.cpp ring/idle.cpp ring/latency.cpp ring/load.cpp ring/ring.cpp
                      ring/summary.cpp ring/throughput.cpp)
 target_link_libraries(bench_ring PRIVATE anel_tools CLI11::CLI11)
+
+add_library(slow_syncs MODULE EXCLUDE_FROM_ALL slow_syncs.c)
+set_target_properties(slow_syncs PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${CMAKE_RUNTIME_OUTPUT_DIRECTORY} PREFIX "" UNITY_BUILD OFF)
+add_dependencies(bench_load slow_syncs)
 
 # Counts allocations and copies of the nodes of a test. Of x86 alone, as it copies by hand.
 if(CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)

@@ -97,6 +97,12 @@ def events_musts(results):
                     "% of a core")]
 
 
+def gateway_musts(results):
+    return [figure(results, "one event a request, against 50 threads that share one `Client`", 0.7, "times", "gateway", "events_ratio"),
+            figure(results, "1,000 lines a request, against `anel send -`", 0.5, "times", "gateway", "bodies_ratio"),
+            figure(results, "memory of an idle gateway", 20, "MiB", "gateway", "idle_mib", at_least=False)]
+
+
 def all_musts(results):
     rate = "messages_per_second"
     latency = ("anel-latency", "client_at_node_0"), ("anel-latency", "client_where_the_token_never_rests")

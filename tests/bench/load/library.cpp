@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include <stdexcept>
+#include <thread>
 #include <zmq.hpp>
 
 #include "anel/client.hpp"
@@ -48,6 +49,22 @@ void run_library(const Load& load) {
                                      to_text(sender.last_error().value_or(anel::client::ClientError{}))};
         });
     });
+}
+
+void run_threads(const Load& load) {
+    client::Options options;
+    for (std::size_t node = 0; node < load.ports.size(); ++node) options.nodes.push_back(load.address(node));
+    client::Client shared{std::move(options)};
+    const auto send = [&](const std::string& payload) {
+        if (!std::holds_alternative<client::Durable>(shared.send(payload, std::chrono::minutes{1})))
+            throw std::runtime_error{"a message did not become durable"};
+    };
+    Meter meter{load};
+    std::vector<std::jthread> threads;
+    for (std::size_t number = 0; number < load.clients; ++number)
+        threads.emplace_back([&, number] { send_one_by_one(load, number, meter, send); });
+    threads.clear();
+    meter.report();
 }
 
 void run_dealer(const Load& load) {

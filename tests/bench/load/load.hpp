@@ -71,6 +71,9 @@ void run_nats(const Load& load);
 void run_etcd(const Load& load);
 void run_anel(const Load& load);
 void run_library(const Load& load);
+/// The clients are threads that share one client of the library.
+void run_threads(const Load& load);
+void run_gateway(const Load& load);
 void run_dealer(const Load& load);
 /// Prints the messages of the stream as they come, until it is killed.
 void run_redis_reader(const Load& load);

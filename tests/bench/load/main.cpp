@@ -7,12 +7,14 @@
 
 int main(int argc, char** argv) {
     using namespace anel::bench;
-    const std::map<std::string, void (*)(const Load&)> kinds{{"redis", run_redis},   {"nats", run_nats},
-                                                             {"etcd", run_etcd},     {"flock", run_flock},
-                                                             {"pair", run_pair},     {"disk", run_disk},
-                                                             {"anel", run_anel},     {"library", run_library},
-                                                             {"dealer", run_dealer}, {"redis-reader", run_redis_reader},
-                                                             {"delays", run_delays}};
+    const std::map<std::string, void (*)(const Load&)> kinds{
+        {"redis", run_redis},    {"nats", run_nats},
+        {"etcd", run_etcd},      {"flock", run_flock},
+        {"pair", run_pair},      {"disk", run_disk},
+        {"anel", run_anel},      {"library", run_library},
+        {"dealer", run_dealer},  {"redis-reader", run_redis_reader},
+        {"delays", run_delays},  {"threads", run_threads},
+        {"gateway", run_gateway}};
     CLI::App app{"Loads one of the systems that Anel is compared with, and prints what became durable as JSON."};
     std::string kind;
     Load load;
