@@ -39,6 +39,7 @@ PARTS = {
     "compose": ["compose.audit", "compose.sidecars", "compose.campaign", "compose.share", "compose.secure",
                 "compose.three_machines", "compose.first.classic_store"],
     "images": ["compose.from_sources", "compose.first.from_sources"],
+    "kubernetes": ["kubernetes"],
     "engine": ["engine"],
     "power": ["kernels.power_campaign", "kernels.power_nats"],
     "arm64": ["kernels.arm64"],

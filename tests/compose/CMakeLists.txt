@@ -1,7 +1,6 @@
 # The ring in containers, on a real engine; and what can be said of the files without one.
 anel_test(files)
 anel_test(check_output)
-anel_test(kubernetes TIER full)
 anel_test(demo TIER full FIGURES LOCK docker)
 foreach(name share secure three_machines)
   anel_test(${name} TIER full LOCK docker)

@@ -106,55 +106,5 @@ class Compose(unittest.TestCase):
         self.assertIn(key, services["keys"]["command"][-1])
 
 
-class Kubernetes(unittest.TestCase):
-    def setUp(self):
-        self.specs = {(one["kind"], one["metadata"]["name"]): one.get("spec") for one in documents("kubernetes.yml")}
-        self.pod = self.specs["StatefulSet", "anel"]["template"]["spec"]
-
-    def test_a_restart_keeps_the_modes_of_files(self):
-        self.assertEqual(self.pod["securityContext"].get("fsGroupChangePolicy"), "OnRootMismatch")
-
-    def test_all_pods_are_restricted_and_get_no_variables_of_services(self):
-        pods = [spec["template"]["spec"] for spec in self.specs.values() if "template" in (spec or {})]
-        self.assertEqual(len(pods), 2)
-        for pod in pods:
-            self.assertIs(pod.get("enableServiceLinks"), False)
-            self.assertEqual(pod["securityContext"].get("seccompProfile"), {"type": "RuntimeDefault"})
-            self.assertIs(pod["securityContext"].get("runAsNonRoot"), True)
-            self.assertGreater(pod["securityContext"]["runAsUser"], 0)
-            for container in pod["containers"] + pod.get("initContainers", []):
-                self.assertIs(container["securityContext"].get("allowPrivilegeEscalation"), False)
-                self.assertEqual(container["securityContext"].get("capabilities"), {"drop": ["ALL"]})
-
-    def test_a_node_has_the_number_of_its_pod(self):
-        [source] = [one["valueFrom"] for one in self.pod["containers"][0]["env"] if one["name"] == "ID"]
-        self.assertEqual(source["fieldRef"]["fieldPath"], "metadata.labels['apps.kubernetes.io/pod-index']")
-
-    def test_the_probes_that_restart_a_node_ask_only_whether_its_loop_runs(self):
-        [node] = self.pod["containers"]
-        ports = {one["name"]: str(one["containerPort"]) for one in node["ports"]}
-        settings = {one["name"]: one.get("value") for one in node["env"]}
-        for probe in ("startupProbe", "livenessProbe"):
-            asked = node[probe]["httpGet"]
-            self.assertEqual((asked["path"], ports[asked["port"]]), ("/healthz", settings["ANEL_HTTP_PORT"]))
-        self.assertEqual(settings["ANEL_HTTP_BIND"], "*")
-
-    def test_each_node_knows_how_many_there_are(self):
-        replicas = self.specs["StatefulSet", "anel"]["replicas"]
-        self.assertIn({"name": "ANEL_NODES_EXPECTED", "value": str(replicas)}, self.pod["containers"][0]["env"])
-
-    def test_the_memory_of_a_node_is_bounded(self):
-        self.assertIn("memory", self.pod["containers"][0]["resources"]["limits"])
-
-    def test_clients_reach_the_service_at_one_port(self):
-        self.assertEqual([one["port"] for one in self.specs["Service", "anel"]["ports"]], [5000])
-
-    def test_only_nodes_and_servers_reach_the_servers(self):
-        allowed = {(source["podSelector"]["matchLabels"]["app"], port["port"])
-                   for rule in self.specs["NetworkPolicy", "anel-nats"]["ingress"]
-                   for source in rule["from"] for port in rule["ports"]}
-        self.assertEqual(allowed, {("anel", 4222), ("anel", 8222), ("anel-nats", 6222)})
-
-
 if __name__ == "__main__":
     unittest.main()

@@ -157,6 +157,7 @@ class Guides(unittest.TestCase):
         self.send()
         self.play(*sessions("SCALE"))
         settings = re.sub(r" *#.*", "", (REPOSITORY / "compose" / "nats.conf").read_text(encoding="utf-8"))
+        settings = settings.replace("name: anel", "name: $NATS_CLUSTER_NAME")  # a Compose project has a network of its own
         self.assertIn(re.sub(r"nats_(\d)", lambda found: "_abc"[int(found[1])], settings).strip(), page("SCALE"))
 
 

@@ -1,16 +1,16 @@
 #!/usr/bin/env bash
-# compose/kubernetes.yml against the schemas of Kubernetes: each object, and that a wrong one would be seen.
+# The objects on standard input against the schemas of Kubernetes: each one, and that a wrong one would be seen.
 # Exit code 77: no npm here, or its packages cannot be had.
 set -euo pipefail
-manifest=$(readlink -f "$(dirname "${BASH_SOURCE[0]}")/../../compose/kubernetes.yml")
-command -v npm >/dev/null || { echo "skipped: npm is not installed"; exit 77; }
+manifest=$(cat)
+command -v npm >/dev/null || { echo "npm is not installed"; exit 77; }
 folder=$(mktemp -d)
 trap 'rm -rf "$folder"' EXIT
 cd "$folder"
 export npm_config_cache=$folder/cache
 npm init -y >/dev/null
 timeout 300 npm install --no-audit --no-fund kubernetes-models@4.5.1 js-yaml@5.6.0 >npm.log 2>&1 ||
-    { tail -n 5 npm.log; echo "skipped: npm cannot get the schemas"; exit 77; }
+    { tail -n 5 npm.log; echo "npm cannot get the schemas"; exit 77; }
 
 cat >check.js <<'JS'
 const yaml = require("js-yaml"), models = version => require(`kubernetes-models/${version}`);
@@ -27,8 +27,8 @@ for (const one of yaml.loadAll(require("fs").readFileSync(0, "utf8"))) {
 console.log(`${good} objects are right, ${bad} are not`);
 process.exit(bad === 0 && good > 5 ? 0 : 1);
 JS
-node check.js <"$manifest"
-if sed 's/replicas: 3/replicas: three/' "$manifest" | node check.js >/dev/null; then
+node check.js <<<"$manifest"
+if sed 's/replicas: 3/replicas: three/' <<<"$manifest" | node check.js >/dev/null; then
     echo "a wrong number of replicas was not seen"
     exit 1
 fi

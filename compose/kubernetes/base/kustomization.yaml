@@ -1,0 +1,14 @@
+# What both overlays share. Apply ../single or ../replicated; docs/guides/KUBERNETES.md is the guide.
+apiVersion: kustomize.config.k8s.io/v1beta1
+kind: Kustomization
+resources: [nodes.yaml]
+configMapGenerator:
+  - name: anel
+    literals:
+      # These three seed each new volume. On a volume that has a ledger, anel settings changes the last two.
+      - ANEL_FORMAT=jsonl
+      - ANEL_RETENTION_BYTES=7GiB  # of 10 GiB; the rest is for the journal, and for a file that is being compressed
+      - ANEL_COMPRESS=zstd
+      - ANEL_FEED_PORT=7000
+      - ANEL_HTTP_PORT=8080
+      - ANEL_HTTP_BIND=*

@@ -1,0 +1,94 @@
+"""What kustomize makes of compose/kubernetes: valid objects with restricted pods.
+
+With ANEL_REWRITE=1 this writes compose/kubernetes.yml again.
+"""
+
+import os
+import pathlib
+import subprocess
+import tempfile
+import unittest
+
+import yaml
+
+from tests.support.harness import REPOSITORY
+from tests.support.kubernetes import VERSION, from_conda
+
+FOLDER = REPOSITORY / "compose" / "kubernetes"
+COMPONENTS = ("backup", "gateway", "examples/client", "examples/sidecar")
+HEADER = """# The overlay kubernetes/replicated as one file, for `kubectl apply -f`. docs/guides/KUBERNETES.md is the guide.
+# Generated: ANEL_REWRITE=1 ./dev test full kubernetes.manifests
+"""
+
+
+def render(folder):
+    return subprocess.check_output([from_conda("kubectl", f"kubernetes-client={VERSION}") / "kubectl", "kustomize", folder], text=True)
+
+
+def with_all_components(overlay):
+    with tempfile.TemporaryDirectory() as folder:
+        paths = [os.path.relpath(FOLDER / name, folder) for name in (overlay, *COMPONENTS)]
+        pathlib.Path(folder, "kustomization.yaml").write_text(yaml.dump({"resources": paths[:1], "components": paths[1:]}))
+        return render(folder)
+
+
+class Manifests(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.texts = {overlay: with_all_components(overlay) for overlay in ("single", "replicated")}
+        cls.objects = {overlay: {(one["kind"], one["metadata"]["name"]): one for one in yaml.safe_load_all(text)}
+                       for overlay, text in cls.texts.items()}
+
+    def test_the_single_file_is_the_replicated_overlay(self):
+        file, fresh = FOLDER.with_suffix(".yml"), HEADER + render(FOLDER / "replicated")
+        if os.environ.get("ANEL_REWRITE") == "1":
+            file.write_text(fresh)
+        self.assertEqual(file.read_text(), fresh)
+
+    def test_each_object_fits_its_schema(self):
+        done = subprocess.run([pathlib.Path(__file__).with_name("schemas.sh")], input="---\n".join(self.texts.values()),
+                              capture_output=True, text=True, check=False)
+        if done.returncode == 77:
+            self.skipTest(done.stdout.splitlines()[-1])
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+
+    def test_all_pods_are_restricted_and_keep_the_modes_of_their_files(self):
+        specs = [one.get("spec", {}) for one in self.objects["replicated"].values()]
+        pods = [spec["template"]["spec"] for spec in (one.get("jobTemplate", {}).get("spec", one) for one in specs) if "template" in spec]
+        self.assertEqual(len(pods), 8)
+        for pod in pods:
+            context = pod["securityContext"]
+            self.assertEqual((pod["enableServiceLinks"], context["seccompProfile"], context["runAsNonRoot"]),
+                             (False, {"type": "RuntimeDefault"}, True))
+            for container in pod["containers"] + pod.get("initContainers", []):
+                self.assertEqual(container["securityContext"], {"allowPrivilegeEscalation": False, "readOnlyRootFilesystem": True,
+                                                                "capabilities": {"drop": ["ALL"]}})
+                if "data" in [mount["name"] for mount in container.get("volumeMounts", [])]:
+                    self.assertEqual(context["fsGroupChangePolicy"], "OnRootMismatch")
+
+    def test_the_nodes_know_how_many_they_are_and_retain_less_than_their_volumes_hold(self):
+        for objects in self.objects.values():
+            nodes = objects["StatefulSet", "anel"]["spec"]
+            settings = objects["ConfigMap", nodes["template"]["spec"]["containers"][0]["envFrom"][0]["configMapRef"]["name"]]["data"]
+            self.assertEqual((settings["ANEL_NODES_EXPECTED"], settings["ANEL_FORMAT"]), (str(nodes["replicas"]), "jsonl"))
+            volume = nodes["volumeClaimTemplates"][0]["spec"]["resources"]["requests"]["storage"]
+            self.assertLess(int(settings["ANEL_RETENTION_BYTES"].removesuffix("GiB")), int(volume.removesuffix("Gi")) - 1)
+
+    def test_the_servers_and_nodes_of_two_namespaces_refuse_each_other(self):
+        nats, node = (self.objects["replicated"]["StatefulSet", name]["spec"]["template"]["spec"]["containers"][0]
+                      for name in ("anel-nats", "anel"))
+        options = dict(zip(nats["args"][::2], nats["args"][1::2]))
+        self.assertEqual((options["--cluster_name"], options["--user"]), ("$(POD_NAMESPACE)",) * 2)
+        variables = {one["name"]: one.get("value") for one in node["env"]}
+        self.assertEqual(variables["ANEL_LEDGER"].count("$(POD_NAMESPACE):anel@"), 3)
+        self.assertLess(*map(list(variables).index, ("POD_NAMESPACE", "ANEL_LEDGER")))  # or it would not be expanded
+
+    def test_only_nodes_and_servers_reach_the_servers(self):
+        allowed = {(source["podSelector"]["matchLabels"]["app"], port["port"])
+                   for rule in self.objects["replicated"]["NetworkPolicy", "anel-nats"]["spec"]["ingress"]
+                   for source in rule["from"] for port in rule["ports"]}
+        self.assertEqual(allowed, {("anel", 4222), ("anel", 8222), ("anel-nats", 6222)})
+
+
+if __name__ == "__main__":
+    unittest.main()
