@@ -7,6 +7,7 @@ import pathlib
 import re
 import shutil
 import subprocess
+import tempfile
 import threading
 import unittest
 
@@ -37,6 +38,13 @@ class Sender(threading.Thread):
 
 
 class Killed(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.sources = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
+        (cls.sources / "post.go").write_text(re.search(r"^```go\n(.*?)^```", GUIDE, re.MULTILINE | re.DOTALL)[1])
+        subprocess.run(["go", "build", "post.go"], cwd=cls.sources, check=True, timeout=10 * TIMEOUT,
+                       env=os.environ | {"CGO_ENABLED": "0", "GOCACHE": str(REPOSITORY / "build" / "tools" / "go-cache")})
+
     def setUp(self):
         self.ring = self.enterContext(Ring(BINARIES, nodes=3, settings={"ANEL_FORMAT": "jsonl"}))
         folder = pathlib.Path(self.ring.folder)
@@ -45,11 +53,10 @@ class Killed(unittest.TestCase):
         self.gateway = self.enterContext(Gateway(self.ring, "--tokens", folder / "tokens", "--tls-cert", certificate,
                                                  "--tls-key", key, trusted=certificate))
         environment = os.environ | {"GATEWAY": self.gateway.url, "TOKEN": TOKEN, "SSL_CERT_FILE": str(certificate),
-                                    "CURL_CA_BUNDLE": str(certificate), "CGO_ENABLED": "0", "GOCACHE": f"{folder}/cache"}
-        (folder / "post.go").write_text(re.search(r"^```go\n(.*?)^```", GUIDE, re.MULTILINE | re.DOTALL)[1])
-        subprocess.run(["go", "build", "post.go"], cwd=folder, env=environment, check=True, timeout=10 * TIMEOUT)
+                                    "CURL_CA_BUNDLE": str(certificate)}
         curl = re.search(r"^curl --fail.*?@-.*?\n(?=```)", GUIDE, re.MULTILINE | re.DOTALL)[0]
-        self.senders = [Sender("curl", ["sh", "-c", curl], folder, environment), Sender("go", ["./post"], folder, environment)]
+        self.senders = [Sender("curl", ["sh", "-c", curl], folder, environment),
+                        Sender("go", [self.sources / "post"], folder, environment)]
         for sender in self.senders:
             sender.start()
         self.addCleanup(self.stop_senders)
