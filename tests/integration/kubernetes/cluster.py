@@ -4,6 +4,7 @@ The control plane runs here, at 10.0.0.254. Machine N is at 10.0.0.N, and its po
 outside, so all images are loaded from files. Nothing enforces NetworkPolicies.
 """
 
+import atexit
 import contextlib
 import hashlib
 import io
@@ -11,6 +12,7 @@ import json
 import os
 import pathlib
 import platform
+import re
 import shutil
 import signal
 import subprocess
@@ -19,7 +21,7 @@ import tempfile
 import threading
 
 from tests.support.harness import REPOSITORY, enter_namespaces, skip_file, wait_until
-from tests.support.kubernetes import ApiServer, control_plane_folders, from_debian
+from tests.support.kubernetes import ApiServer, control_plane_folders, from_conda, from_debian
 
 CONTROL_PLANE = "10.0.0.254"
 ARCHITECTURE = {"x86_64": "amd64", "aarch64": "arm64"}[platform.machine()]
@@ -30,10 +32,12 @@ def prepare():
     """Fetches the programs, and starts this program again in the namespaces."""
     if not os.path.exists("/sys/fs/cgroup/memory"):
         skip_file("the test cluster needs cgroup v1")
+    subprocess.run([REPOSITORY / "dev", "install", "cluster"], check=True)
     own_release = platform.freedesktop_os_release()["VERSION_CODENAME"]
     native = from_debian(f"runc-{own_release}", own_release, "runc", "busybox-static")
     folders = [*control_plane_folders(), from_debian("containerd-trixie", "trixie", "containerd") / "usr" / "bin",
-               native / "usr" / "sbin", native / "usr" / "bin"]
+               native / "usr" / "sbin", native / "usr" / "bin",
+               from_conda("prometheus", "prometheus=2.34.0")]  # Debian's cannot discover pods
     nats = subprocess.check_output([REPOSITORY / "tests" / "engine" / "fetch.sh"], text=True).strip()
     enter_namespaces("--net", "--mount", "--pid", "--fork", "--mount-proc", "--kill-child")
     os.environ["PATH"] = ":".join([*map(str, folders), os.environ["PATH"], "/usr/sbin"])
@@ -47,10 +51,12 @@ def sh(lines):
 
 
 def write_image(path, name, program, *arguments):
-    """An image that has only this static program, in the format of `docker save`."""
+    """An image that has only this program and its libraries, in the format of `docker save`."""
     layer = io.BytesIO()
     with tarfile.open(fileobj=layer, mode="w") as files:
         files.add(os.path.realpath(program), os.path.basename(program))
+        for library in re.findall(r"/\S+", subprocess.run(["ldd", program], capture_output=True, text=True, check=False).stdout):
+            files.add(os.path.realpath(library), library.lstrip("/"))
     config = {"os": "linux", "architecture": ARCHITECTURE, "config": {"Entrypoint": ["/" + os.path.basename(program), *arguments]},
               "rootfs": {"type": "layers", "diff_ids": ["sha256:" + hashlib.sha256(layer.getvalue()).hexdigest()]}}
     manifest = [{"RepoTags": [name], "Config": "config", "Layers": ["layer"]}]
@@ -71,8 +77,8 @@ class Cluster:
     def __init__(self, machines, programs, image, aliases):
         self.machines = range(1, machines + 1)
         self.folder = pathlib.Path(tempfile.mkdtemp(prefix="anel-cluster-"))
-        self.cgroups, self.ending, self.settings = [], threading.Event(), host_settings()
-        self.provisioner = threading.Thread(target=self.provide_volumes)
+        self.processes, self.cgroups, self.ending, self.settings = [], [], threading.Event(), host_settings()
+        self.provisioner = threading.Thread(target=self.provide_volumes, daemon=True)
         images = self.folder / "images"
         images.mkdir()
         shutil.copy(image, images / "anel.tar.gz")
@@ -81,25 +87,27 @@ class Cluster:
         write_image(images / "pause.tar", "localhost/pause:local", programs["busybox"], "sleep", "2000000000")
 
     def __enter__(self):
-        with contextlib.ExitStack() as on_failure:
-            on_failure.push(self)
-            sh(f"ip link set lo up; ip link add switch up type bridge; ip address add {CONTROL_PLANE}/24 dev switch\n"
-               "ip route add default via 10.0.0.1; sysctl -qw net.ipv4.ip_forward=1; mount -t tmpfs none /run")
-            self.start_control_plane()
-            for number in self.machines:
-                self.start_machine(number)
-            wait_until(lambda: len(self.api.objects("nodes")) == len(self.machines), "all machines have joined", step=1)
-            self.api.kubectl("wait", "nodes", "--all", "--for=condition=ready", "--timeout=5m")
-            self.provisioner.start()
-            on_failure.pop_all()
+        atexit.register(self.__exit__)  # unittest runs no cleanup after a signal, and cgroups outlive namespaces
+        signal.signal(signal.SIGTERM, signal.default_int_handler)
+        sh(f"ip link set lo up; ip link add switch up type bridge; ip address add {CONTROL_PLANE}/24 dev switch\n"
+           "ip route add default via 10.0.0.1; sysctl -qw net.ipv4.ip_forward=1; mount -t tmpfs none /run")
+        self.start_control_plane()
+        for number in self.machines:
+            self.start_machine(number)
+        wait_until(lambda: len(self.api.objects("nodes")) == len(self.machines), "all machines have joined", step=1)
+        self.api.kubectl("wait", "nodes", "--all", "--for=condition=ready", "--timeout=5m")
+        self.provisioner.start()
         return self
 
     def __exit__(self, *_):
+        atexit.unregister(self.__exit__)
         self.ending.set()
         if self.provisioner.is_alive():
             self.provisioner.join()
         assert os.getpid() == 1, "only then are all other processes the cluster's"
         os.kill(-1, signal.SIGKILL)
+        for process in self.processes:
+            process.wait()
         with contextlib.suppress(ChildProcessError):
             while True:
                 os.wait()
@@ -110,7 +118,9 @@ class Cluster:
 
     def start(self, name, *command, folder="."):
         with open(self.folder / f"{name}.log", "wb") as log:
-            return subprocess.Popen(list(map(str, command)), cwd=self.folder / folder, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+            self.processes.append(subprocess.Popen(list(map(str, command)), cwd=self.folder / folder, stdin=subprocess.DEVNULL,
+                                                   stdout=log, stderr=log))
+        return self.processes[-1]
 
     def start_control_plane(self):
         self.api = ApiServer(self.folder, CONTROL_PLANE, self.start, "--kubelet-preferred-address-types=InternalIP")

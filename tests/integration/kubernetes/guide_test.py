@@ -13,7 +13,6 @@ import threading
 import unittest
 import urllib.request
 
-from tests.integration.docs.recipes_test import program
 from tests.integration.kubernetes.cluster import ARCHITECTURE, Cluster, prepare
 from tests.support.harness import BINARIES, REPOSITORY, TIMEOUT, wait_until
 
@@ -84,7 +83,7 @@ class GuideTest(unittest.TestCase):
             "role: pod", f"role: pod, kubeconfig_file: {self.cluster.api.kubeconfig}")
         self.sh("kubectl get secret anel-http -o jsonpath={.data.token} | base64 -d > token")
         (self.folder / "prometheus.yml").write_text(f"global: {{scrape_interval: 1s}}\nscrape_configs:\n{job}")
-        prometheus = self.cluster.start("prometheus", program("prometheus", "/usr/bin"), "--config.file=prometheus.yml",
+        prometheus = self.cluster.start("prometheus", "prometheus", "--config.file=prometheus.yml",
                                         "--storage.tsdb.path=metrics", folder="clone")
 
         def scraped():
@@ -124,6 +123,7 @@ class GuideTest(unittest.TestCase):
 
     def disturb(self):
         app = self.sh("kubectl get pod -l app=app -o jsonpath={.items[0].metadata.name}")
+        self.sh(f"kubectl delete pod {app}")  # while the ring is up, or its last lines may be lost with it
         with self.writer():
             self.follow("Upgrade")
             self.sh("kubectl rollout restart statefulset")
