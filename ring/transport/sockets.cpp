@@ -83,7 +83,10 @@ void show_key(zmq::socket_t& socket, const NodeKeys& keys) {
 void set_heartbeat(zmq::socket_t& socket, Heartbeat heartbeat) {
     socket.set(zmq::sockopt::heartbeat_ivl, as_int(heartbeat.every));
     socket.set(zmq::sockopt::heartbeat_timeout, as_int(heartbeat.timeout));
-    socket.set(zmq::sockopt::heartbeat_ttl, as_int(heartbeat.timeout));
+    // The peer's libzmq (4.3.4 and 4.3.5, zmtp_engine.cpp) converts this to milliseconds in 16 bits. So 66 s would become
+    // half a second there, and a healthy link would drop again and again.
+    constexpr std::chrono::milliseconds ttl_max{65'500};
+    socket.set(zmq::sockopt::heartbeat_ttl, heartbeat.timeout <= ttl_max ? as_int(heartbeat.timeout) : 0);
 }
 /// Options of all ports that many peers connect to.
 void make_port(zmq::socket_t& socket) {

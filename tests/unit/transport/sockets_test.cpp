@@ -91,6 +91,15 @@ BOOST_AUTO_TEST_CASE(only_sockets_that_connect_send_heartbeats) {
     }
 }
 
+BOOST_AUTO_TEST_CASE(no_heartbeat_has_a_time_to_live_that_overflows_at_its_receiver) {
+    zmq::context_t context;
+    const NodeKeys keys{*new_key_pair(), new_key_pair()->public_key};
+    for (const auto& [timeout, ttl] : {std::pair{65'500ms, 65'500}, {66'000ms, 0}}) {
+        auto link = open_socket(context, SocketKind::link_out, 1000, {.every = 1000ms, .timeout = timeout}, keys);
+        BOOST_TEST(link.raw().get(zmq::sockopt::heartbeat_ttl) == ttl);
+    }
+}
+
 BOOST_AUTO_TEST_CASE(sockets_between_nodes_speak_curve_and_none_opens_without_keys) {
     zmq::context_t context;
     const NodeKeys keys{*new_key_pair(), new_key_pair()->public_key};
