@@ -62,6 +62,7 @@ set(python /usr/bin/python3)  # Debian's own, which has the modules that apt-get
 set(python_path ${PROJECT_SOURCE_DIR}:${PROJECT_SOURCE_DIR}/client/python)  # the packages `tests` and `anel`
 # Tests are always compiled with their neighbours, so a unit test keeps its helpers inside its suite, which is a namespace.
 set(CMAKE_UNITY_BUILD ON)
+set(CMAKE_UNITY_BUILD_BATCH_SIZE 20)  # more would need too much memory
 
 # In a new build tests begin in this order, so folders with long tests come first.
 foreach(folder support/fail_points compose engine verification integration unit process traces simulation bench)
