@@ -1,5 +1,7 @@
 #include "ring/node/observer.hpp"
 
+#include <algorithm>
+
 #include "ring/os/log.hpp"
 
 namespace anel {
@@ -15,44 +17,75 @@ std::string names_of(const std::vector<Member>& members) {
     return names;
 }
 
-}  // namespace
-
-std::string_view name_of(SuspectReason reason) {
-    switch (reason) {
-        case SuspectReason::link_dropped: return "its link dropped";
-        case SuspectReason::token_overdue: return "the token is overdue";
-        case SuspectReason::join: return "it joins";
-        case SuspectReason::leave: return "it leaves";
-        case SuspectReason::fenced: return "it cannot continue in this epoch";
-        case SuspectReason::link_failed: return "its link did not come up";
-        case SuspectReason::bid_lost: return "its bid cannot be read from the volume";
-        case SuspectReason::start_overdue: return "the first token is overdue";
+std::string text_of(NodeId reporter, const Suspect& suspect) {
+    const auto about = suspect.about.value;
+    switch (suspect.reason) {
+        case SuspectReason::link_dropped:
+            return fmt::format("node {} lost its connection to node {}", reporter.value, about);
+        case SuspectReason::token_overdue: return fmt::format("the token is overdue at node {}", about);
+        case SuspectReason::join: return fmt::format("node {} asked to join", about);
+        case SuspectReason::leave: return fmt::format("node {} is leaving", about);
+        case SuspectReason::fenced: return fmt::format("node {} cannot continue in its epoch", about);
+        case SuspectReason::link_failed: return fmt::format("the link to node {} did not come up", about);
+        case SuspectReason::bid_lost: return fmt::format("node {}'s bid cannot be read from the volume", about);
+        case SuspectReason::start_overdue: return fmt::format("the first token is overdue at node {}", about);
     }
     return "?";
+}
+
+/// Why a node is missing from a new view. Unless a report about it says more, it did not answer the coordinator's call.
+std::string_view why_gone(std::optional<SuspectReason> reported) {
+    if (reported == SuspectReason::leave) return "left gracefully";
+    if (reported == SuspectReason::link_dropped) return "was dropped because its connection was lost";
+    if (reported == SuspectReason::link_failed) return "was dropped because its link did not come up";
+    return "was dropped because it stopped responding";
+}
+
+}  // namespace
+
+void Observer::suspected(NodeId reporter, const Suspect& suspect) {
+    if (views_.empty() || suspect.epoch != views_.back().epoch) return;
+    if (epoch_) reason_ = text_of(reporter, suspect);
+    // A node that leaves also closes its links, and its neighbours may report that first.
+    if (suspect.reason == SuspectReason::leave) reported_.erase(suspect.about);
+    reported_.emplace(suspect.about, suspect.reason);
+}
+
+std::string Observer::why_changed_to(const std::vector<NodeId>& members) const {
+    if (views_.empty()) return fmt::format("node {} started", self_.value);
+    const auto& before = views_.back().members;
+    std::string text;
+    const auto add = [&](NodeId node, std::string_view what) {
+        text += fmt::format("{}node {} {}", text.empty() ? "" : "; ", node.value, what);
+    };
+    for (const auto node : before) {
+        if (std::ranges::count(members, node) > 0) continue;
+        add(node, why_gone(reported_.contains(node) ? std::optional{reported_.at(node)} : std::nullopt));
+    }
+    for (const auto node : members) {
+        if (std::ranges::count(before, node) == 0) add(node, "joined");
+    }
+    return text.empty() ? reason_ : text;
 }
 
 void Observer::saw(const Input& input, Moment now) {
     std::visit(Overloaded{
                    [&](const ControlArrived& arrived) {
                        if (const auto* suspect = std::get_if<Suspect>(&arrived.message)) {
-                           reason_ = fmt::format("node {} reports on node {}: {}", arrived.from.value,
-                                                 suspect->about.value, name_of(suspect->reason));
+                           suspected(arrived.from, *suspect);
                        }
                        log_debug("control message {} from node {}", arrived.message.index(), arrived.from.value);
                    },
                    [&](const LinkArrived& arrived) {
                        if (const auto* token = std::get_if<Token>(&arrived.message)) token_came(*token, now.steady);
                    },
-                   [&](const LinkDropped& dropped) {
-                       reason_ = "a link dropped";
-                       log_debug("link {} dropped", dropped.link.value);
-                   },
+                   [&](const LinkDropped& dropped) { log_debug("link {} dropped", dropped.link.value); },
                    [&](const ClientArrived& arrived) {
                        ++counters_.client_frames;
                        ack_timer_.arrived(arrived, now.steady, histograms_.batch_messages);
                    },
-                   [&](const LeaveAsked&) { reason_ = "this node leaves"; },
-                   [&](const LeaveForced&) { reason_ = "this node leaves"; },
+                   [&](const LeaveAsked&) { reason_ = "this node is leaving"; },
+                   [&](const LeaveForced&) { reason_ = "this node is leaving"; },
                    [&](const Granted& granted) {
                        ++counters_.grants;
                        log_debug("granted epoch {}", granted.grant.epoch.value);
@@ -64,7 +97,7 @@ void Observer::saw(const Input& input, Moment now) {
                    [&](const RoundRefused& refused) {
                        const bool fenced = refused.why == DecideRefusal::fenced;
                        ++(fenced ? counters_.rounds_fenced : counters_.rounds_disk_full);
-                       if (fenced) reason_ = "a decide was fenced";
+                       if (fenced) reason_ = fmt::format("node {} was fenced while writing a round", self_.value);
                    },
                    [&](const RoundWritten&) {
                        ++counters_.rounds_decided;
@@ -81,8 +114,7 @@ void Observer::saw(const Action& action, Moment now) {
     std::visit(Overloaded{
                    [&](const SendControl& send) {
                        if (const auto* suspect = std::get_if<Suspect>(&send.message)) {
-                           reason_ = fmt::format("node {} reports on node {}: {}", self_.value, suspect->about.value,
-                                                 name_of(suspect->reason));
+                           suspected(self_, *suspect);
                        }
                    },
                    [&](const SendLink& send) {
@@ -185,13 +217,15 @@ void Observer::after(const NodeStatus& status, Moment now) {
     if (epoch_ && epoch != epoch_) log_info("epoch {} ends: {}", epoch_->value, reason_);
     if (status.view && epoch != epoch_) {
         ++counters_.views;
-        auto& seen = views_.emplace_back();
-        seen = {status.view->epoch, status.view->coordinator, {}, reason_, now.wall_us};
-        for (const auto& member : status.view->members) seen.members.push_back(member.id);
+        std::vector<NodeId> members;
+        for (const auto& member : status.view->members) members.push_back(member.id);
+        const auto why = why_changed_to(members);
+        views_.push_back({status.view->epoch, status.view->coordinator, members, why, now.wall_us});
         if (views_.size() > views_kept) views_.pop_front();
         log_info("epoch {}: nodes {}, coordinator {}; why: {}", status.view->epoch.value,
-                 names_of(status.view->members), status.view->coordinator.value, reason_);
-        reason_ = "a node wants a new epoch";  // if this one ends and no other reason was seen
+                 names_of(status.view->members), status.view->coordinator.value, why);
+        reported_.clear();
+        reason_ = "a node asked for a new epoch";  // if this one ends and no other reason was seen
     }
     if (status.phase != phase_) log_debug("{}", name_of(status.phase));
     const bool without_ring = status.refuses_all && !status.leaving;

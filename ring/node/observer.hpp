@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -40,12 +41,12 @@ struct RingHistograms {
     Histogram batch_messages;  ///< in each push that came to this node
 };
 
-/// A view that this node entered, and why the view before it ended.
+/// A view that this node entered, and how it came about.
 struct ViewSeen {
     Epoch epoch;
     NodeId coordinator;
     std::vector<NodeId> members;
-    std::string why;
+    std::string why;  ///< for people, such as "node 2 was dropped because it stopped responding"
     std::int64_t wall_us = 0;
 };
 
@@ -80,6 +81,9 @@ public:
     [[nodiscard]] const std::deque<ViewSeen>& views() const { return views_; }
 
 private:
+    void suspected(NodeId reporter, const Suspect& suspect);
+    /// Says which nodes have left or joined since the last view, and why. If none has, says what ended that view.
+    [[nodiscard]] std::string why_changed_to(const std::vector<NodeId>& members) const;
     void token_came(const Token& token, Instant now);
     void token_goes(const Token& token, Instant now);
     void client_refused(RejectCode code, const std::string& text, Instant now);
@@ -102,12 +106,11 @@ private:
     LogLimit guard_log_;
     LogLimit dropped_log_;
     LogLimit refused_log_;
-    std::string reason_ = "start";  ///< the latest event that can end a view
+    std::string reason_;                        ///< the event that ended the last view, or may end it
+    std::map<NodeId, SuspectReason> reported_;  ///< what was reported about the members of the last view
     std::optional<Epoch> epoch_;
     Phase phase_ = Phase::seeking;
     bool without_ring_ = false;  ///< clients were told to go to another node
 };
-
-[[nodiscard]] std::string_view name_of(SuspectReason reason);
 
 }  // namespace anel

@@ -198,7 +198,7 @@ class Http(unittest.TestCase):
             seen = until(lambda one: all(node["answers"] and node["status"]["members"] == [0, 1, 2]
                                          for node in one["nodes"]), "it is back")
             # On a busy machine it may take several views.
-            self.assertIn("node 1: it joins", str([view["why"] for view in seen["views"] if view["epoch"] > before]))
+            self.assertIn("node 1 joined", str([view["why"] for view in seen["views"] if view["epoch"] > before]))
 
     def test_the_picture_shows_the_open_round_with_its_votes_and_bids(self):
         """With linger the message is gathered by a lap, whose last node is frozen."""

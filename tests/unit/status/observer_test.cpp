@@ -12,6 +12,12 @@ using namespace std::chrono_literals;
 
 BOOST_AUTO_TEST_SUITE(an_observer)
 
+static SendControl report(Epoch epoch, SuspectReason reason, std::uint64_t about) {
+    SendControl send;
+    send.message = Suspect{epoch, reason, NodeId{about}};
+    return send;
+}
+
 BOOST_AUTO_TEST_CASE(a_log_line_is_repeated_only_after_some_seconds_with_the_count_of_those_held_back) {
     LogLimit limit;
     const Instant start{1000s};
@@ -51,17 +57,45 @@ BOOST_AUTO_TEST_CASE(an_observer_says_once_why_each_epoch_ends) {
         observer.after(status, {});
     };
     now_in(Phase::operational, Epoch{1});
-    observer.saw(Input{LinkDropped{}}, Moment{});
+    observer.saw(Action{report(Epoch{1}, SuspectReason::token_overdue, 0)}, Moment{});
     now_in(Phase::seeking, std::nullopt);
     now_in(Phase::calling, std::nullopt);
     now_in(Phase::entering, Epoch{2});
     now_in(Phase::seeking, std::nullopt);
     spdlog::set_default_logger(usual);
     BOOST_TEST(log.str() ==
-               "epoch 1: nodes 0, coordinator 0; why: start\n"
-               "epoch 1 ends: a link dropped\n"
-               "epoch 2: nodes 0, coordinator 0; why: a link dropped\n"
-               "epoch 2 ends: a node wants a new epoch\n");
+               "epoch 1: nodes 0, coordinator 0; why: node 0 started\n"
+               "epoch 1 ends: the token is overdue at node 0\n"
+               "epoch 2: nodes 0, coordinator 0; why: the token is overdue at node 0\n"
+               "epoch 2 ends: a node asked for a new epoch\n");
+}
+
+BOOST_AUTO_TEST_CASE(a_view_change_names_each_node_that_is_gone_and_why) {
+    Observer observer{NodeId{0}};
+    Epoch epoch;
+    const auto enter = [&](std::initializer_list<std::uint64_t> ids) {
+        NodeStatus status;
+        epoch = epoch.next();
+        status.view = View{epoch, NodeId{0}, {}, {}};
+        for (const auto id : ids) status.view->members.emplace_back().id = NodeId{id};
+        observer.after(status, {});
+        return observer.views().back().why;
+    };
+    const auto hear = [&](SuspectReason reason, std::uint64_t about) {
+        observer.saw(Action{report(epoch, reason, about)}, Moment{});
+    };
+    enter({0, 1, 2, 3, 4});
+    hear(SuspectReason::token_overdue, 0);  // the node that waits does not know where the token is stuck
+    BOOST_TEST(enter({0, 1, 2, 3}) == "node 4 was dropped because it stopped responding");
+    hear(SuspectReason::link_dropped, 3);
+    hear(SuspectReason::leave, 3);
+    hear(SuspectReason::link_dropped, 3);
+    hear(SuspectReason::link_dropped, 2);
+    BOOST_TEST(enter({0, 1}) == "node 2 was dropped because its connection was lost; node 3 left gracefully");
+    hear(SuspectReason::link_failed, 1);
+    BOOST_TEST(enter({0, 3}) == "node 1 was dropped because its link did not come up; node 3 joined");
+    observer.saw(Action{report(Epoch{2}, SuspectReason::leave, 3)}, Moment{});  // a report from an earlier epoch
+    BOOST_TEST(enter({0}) == "node 3 was dropped because it stopped responding");
 }
 
 BOOST_AUTO_TEST_SUITE_END()
