@@ -11,6 +11,8 @@ import time
 
 import websocket  # python3-websocket
 
+from tests.support.process import wait_until
+
 FLAGS = ["--headless", "--no-sandbox", "--disable-gpu", "--disable-quic", "--no-first-run",
          "--disable-background-networking", "--disable-component-update", "--disable-sync", "--disable-dev-shm-usage",
          "--hide-scrollbars", "--remote-debugging-port=0", "--remote-allow-origins=*"]
@@ -26,6 +28,7 @@ class Browser:
             raise AssertionError("chromium is not there: ./dev page installs it")
         self.folder = tempfile.mkdtemp(prefix="anel-chromium-")
         self.complaints = []  # what the page said on its console, or failed to load
+        self.requests = []  # the URLs that the page asked for
         self.number = 0
         self.process = subprocess.Popen([program, *FLAGS, f"--user-data-dir={self.folder}", "about:blank"],
                                         stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL,
@@ -90,7 +93,9 @@ class Browser:
 
     def listen(self, said):
         method, parameters = said.get("method"), said.get("params", {})
-        if method == "Runtime.exceptionThrown":
+        if method == "Network.requestWillBeSent":
+            self.requests.append(parameters["request"]["url"])
+        elif method == "Runtime.exceptionThrown":
             details = parameters["exceptionDetails"]
             self.complaints.append(details.get("exception", {}).get("description", details["text"]))
         elif method == "Runtime.consoleAPICalled" and parameters["type"] in ("error", "warning", "assert"):
@@ -108,6 +113,17 @@ class Browser:
         if "exceptionDetails" in result:
             raise AssertionError(f"{expression}: {result['exceptionDetails']}")
         return result["result"].get("value")
+
+    def until(self, condition, what):
+        """Waits until a JavaScript expression is true."""
+        def holds():
+            try:
+                return self.ask(f"Boolean({condition})")
+            except AssertionError as error:
+                if not str(error).startswith("Runtime.evaluate: "):
+                    raise
+                return False  # the browser is on its way to another page
+        wait_until(holds, f"{what}: {condition}", step=0.1)
 
     def press(self, key, code=None, text=""):
         for kind in ("keyDown", "keyUp"):

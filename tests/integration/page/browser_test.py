@@ -16,6 +16,8 @@ if not shutil.which("chromium") or not importlib.util.find_spec("websocket"):
 from tests.integration.page.browser import Browser
 
 PICTURES = os.environ.get("ANEL_PICTURES")  # a folder: what the page looks like is kept there
+WARNINGS = "document.getElementById('warnings').textContent"
+VIEWS = "document.getElementById('views')?.textContent"
 
 
 class Page(unittest.TestCase):
@@ -27,6 +29,7 @@ class Page(unittest.TestCase):
         cls.ring.wait_healthy()
         cls.browser = Browser()
         cls.addClassCleanup(cls.browser.close)
+        cls.until = cls.browser.until
 
     def setUp(self):
         self.browser.complaints.clear()
@@ -41,17 +44,6 @@ class Page(unittest.TestCase):
         self.browser.open(f"http://127.0.0.1:{self.ring.http[node]}/")
         self.until("document.querySelectorAll('#members .member').length === 5", "the ring is drawn")
 
-    def until(self, condition, what):
-        """Until a JavaScript expression is true."""
-        def holds():
-            try:
-                return self.browser.ask(f"Boolean({condition})")
-            except AssertionError as error:
-                if not str(error).startswith("Runtime.evaluate: "):
-                    raise
-                return False  # the browser is on its way to another node's page
-        wait_until(holds, f"{what}: {condition}", step=0.1)
-
     def focus_moves_on(self):
         """By one Tab. @return whether it is within the page; behind the last element it is the browser's own."""
         self.browser.press("Tab")
@@ -65,7 +57,7 @@ class Page(unittest.TestCase):
         self.assertEqual(self.ring.anel("read", self.ring.data, "--reader", "billing").returncode, 0)
         push_text(self.ring, 0, "not read yet")
         cells = "[...document.querySelectorAll('#readers tbody tr > *')].map((cell) => cell.textContent).join(' ')"
-        self.until(f"/^billing the folder [0-9,]+ 1$/.test({cells}) && !document.getElementById('named').hidden",
+        self.until(f"/^billing data folder [0-9,]+ 1$/.test({cells}) && !document.getElementById('named').hidden",
                    "the reader is shown")
         self.ring.anel("reader", "remove", "billing", self.ring.data)
         self.until("document.getElementById('named').hidden", "the table is gone")
@@ -75,11 +67,11 @@ class Page(unittest.TestCase):
         self.until("document.getElementById('output').innerText.includes('<img src=x onerror=alert(1)> & more')",
                    "the message is among the last lines")
         self.assertEqual(self.browser.ask("document.images.length"), 0)
-        self.until("document.querySelector('#charts .line_1').getAttribute('d') !== ''", "messages a second are drawn")
+        self.until("document.querySelector('#charts .line_1').getAttribute('d') !== ''", "messages per second are drawn")
         latency = "/ms/.test(document.querySelectorAll('.chart .value')[1].innerText)"  # of the last seconds only
         wait_until(lambda: push_text(self.ring, 3, "timed") and self.browser.ask(latency), "the ack latency is shown", step=0.5)
         self.until("document.getElementById('health').innerText === 'healthy'", "the ring is healthy")
-        self.assertIn("nodes 0, 1, 2, 3, 4", self.browser.ask("document.getElementById('picture_text').textContent"))
+        self.assertIn("nodes 0, 1, 2, 3, and 4", self.browser.ask("document.getElementById('picture_text').textContent"))
         self.look("light")
 
     def test_an_open_round_shows_which_nodes_voted_and_which_bid(self):
@@ -102,7 +94,7 @@ class Page(unittest.TestCase):
         seen = self.browser.ask("drawn(half_way)")
         self.assertEqual((seen["voted"], seen["ticks"]), ("0,3,4", "0,3,4"))
         self.assertEqual((seen["bid"], seen["texts"]), ("0,3", "99+,7"))
-        self.assertIn("A round is open, begun by node 2; voted: 3, 4, 0; frames bid: 7 of node 3, 150 of node 0.",
+        self.assertIn("Node 2 started this round. So far, 3 of 5 nodes have voted, and nodes 0 and 3 have added messages.",
                       seen["round"])
         self.assertEqual(len({*seen["fills"], "rgb(0, 0, 0)"}), 3, "a vote and a bid have a colour each")
         self.look("open")
@@ -111,7 +103,9 @@ class Page(unittest.TestCase):
         self.assertEqual((seen["voted"], seen["bid"], seen["texts"]), ("0,4", "0", "99+"))
         seen = self.browser.ask("drawn(null)")
         self.assertEqual((seen["voted"], seen["bid"]), ("", ""))
-        self.assertNotIn("A round is open", seen["round"])
+        self.assertNotIn("this round", seen["round"])
+        seen = self.browser.ask("drawn({opener: 2, votes: [3], bids: []})")
+        self.assertIn("So far, 1 of 5 nodes has voted.", seen["round"])
         # A token that rests has nothing under way: its round is open for whoever comes next.
         seen = self.browser.ask("drawn(half_way, null, 2)")
         self.assertEqual((seen["voted"], seen["bid"]), ("", ""))
@@ -131,13 +125,63 @@ class Page(unittest.TestCase):
         self.until("document.querySelector('#nodes tr.gone[data-node=\"2\"]')", "and in the table")
         self.until("document.getElementById('health').innerText === '4 of 5 nodes'", "the ring lacks a node")
         self.until("document.querySelectorAll('#arcs path').length === 4", "the ring goes on without it")
+        self.until(f"/Node 2 is not responding. At .*node 2 was dropped because its connection was lost/.test({WARNINGS})",
+                   "the page says what happened")
         self.look("gone")
         without = json.dumps(self.browser.ask("document.querySelector('#views li').innerText"))
         self.ring.nodes[2].start()
         self.until(f"!{gone} && document.querySelectorAll('#arcs path').length === 5", "node 2 is back")
         # The newest view is the first, and on a busy machine it may take several.
         since = f"[...document.querySelectorAll('#views li')].map(view => view.innerText).join().split({without})[0]"
-        self.until(f"/node 2: it joins/.test({since})", "the reason is told")
+        self.until(f"/node 2 joined/i.test({since})", "the reason is told")
+
+    def test_a_frozen_node_is_named_as_dropped(self):
+        with HttpRing(3, ANEL_SILENCE_MS="0") as ring:  # the shared ring would wait for it
+            ring.wait_healthy()
+            self.browser.open(f"http://127.0.0.1:{ring.http[1]}/")
+            ring.nodes[0].pause()
+            push_text(ring, 1, "needs the token")
+            self.until(f"/node 0 was dropped because/i.test({VIEWS})", "the frozen node is named")
+            self.open(1)
+
+    def test_a_node_that_is_stopped_is_not_called_dropped(self):
+        self.until("document.title === 'Anel: healthy'", "the ring is complete")
+        self.ring.nodes[4].stop()
+        try:
+            self.until(f"/node 4 left gracefully/i.test({VIEWS})", "the stopped node is named")
+        finally:
+            self.ring.nodes[4].start()
+        self.until("document.title === 'Anel: healthy'", "it is back")
+
+    def test_each_warning_is_shown_once_and_only_faults_make_the_ring_degraded(self):
+        self.until("document.title === 'Anel: healthy'", "the ring is complete")
+        self.browser.ask("""window.rest = latest;
+            window.report = (ids, fields) => fetchPicture = async () => ({...rest, nodes: rest.nodes.map((node) => ({...node,
+                status: {...node.status, power_cut_risk: null, ...(ids.includes(node.id) ? fields : {})}}))}); 0""")
+        for ids, fields, text, health in (
+                ([0, 1], "power_cut_risk: 'a power cut can lose <b>'", "Nodes 0 and 1: a power cut can lose <b>", "healthy"),
+                ([2, 3, 4], "warnings: ['the disk is almost full']", "Nodes 2, 3, and 4: the disk is almost full", "degraded"),
+                ([4], "open_to_network: true",
+                 "Node 4: anyone on the network can write; create a key with anel key new", "healthy"),
+                ([3], "refuses_because: 'no space'", "Node 3: not accepting messages: no space", "degraded"),
+                ([2], "time_ms: rest.point.t - 3600000", "Node 2: the clock differs from node 1's by 1 h 0 m", "degraded"),
+                ([], "", "", "healthy")):
+            self.browser.ask(f"report({ids}, {{{fields}}}); 0")
+            self.until(f"{WARNINGS} === {json.dumps(text)} && document.title === 'Anel: {health}' && "
+                       f"document.getElementById('warned').hidden === {json.dumps(not text)}", "the warning is shown")
+
+    def test_the_axes_of_a_chart_are_labelled_where_the_values_are_drawn(self):
+        seen = self.browser.ask("""points.length = 0;
+            for (let t = 0; t <= 120000; t += 10000) keepPoint({t, queue: 0, messages: t == 0 ? 35000 : 20000, lap: 1500});
+            drawCharts();
+            const [rate, , lap] = document.querySelectorAll('.chart');
+            const labels = (chart, axis) => [...chart.querySelectorAll(axis + ' > *')].map((one) => one.innerText);
+            ({rate: labels(rate, '.y_axis'), lap: labels(lap, '.y_axis'), time: labels(rate, '.x_axis'),
+              offset: rate.querySelector('.line_1').getBoundingClientRect().bottom -
+                      rate.querySelectorAll('.y_axis > *')[1].getBoundingClientRect().top})""")
+        self.assertLess(abs(seen.pop("offset")), 2, "the line at 20,000 is level with its label")
+        self.assertEqual(seen, {"rate": ["40K", "20K", "0"], "lap": ["2 s", "1 s", "0"],
+                                "time": ["2 min ago", "1 min ago", "now"]})
 
     def forget_lost_connections(self):
         """The browser's own word for them is no complaint of the page."""
@@ -153,10 +197,15 @@ class Page(unittest.TestCase):
         self.forget_lost_connections()
 
     def test_without_any_node_the_page_says_that_it_is_old_and_goes_on_later(self):
+        self.until("document.title === 'Anel: healthy'", "the ring is complete")
+        # The title matters most in a background tab, and pausing must not freeze it.
+        self.browser.ask("Object.defineProperty(document, 'hidden', {value: true}); document.getElementById('pause').click()")
         for node in 0, 2, 3, 4, 1:
             self.ring.nodes[node].kill()
-        self.until("!document.getElementById('notice').hidden && "
-                   "document.getElementById('health').innerText === 'no news'", "the page says that it is old")
+        self.until("/Cannot reach node 1.*The data below is from/.test(document.getElementById('notice').innerText) && "
+                   "document.getElementById('health').innerText === 'unreachable' && "
+                   "document.title === 'Anel: unreachable'", "the page says that it is stale")
+        self.look("stale")
         self.ring.start()
         self.until("document.getElementById('notice')?.hidden && "
                    "document.getElementById('health')?.innerText === 'healthy'", "the page goes on by itself")
@@ -170,7 +219,7 @@ class Page(unittest.TestCase):
             self.assertNotIn(self.browser.ask("getComputedStyle(document.activeElement).outlineStyle"), ("none", ""),
                              reached[-1])
             self.assertLess(len(reached), 50, reached)
-        self.assertEqual(reached, ["skip", "pause", "output", "scroll", "/status", "/metrics", "/readyz"])
+        self.assertEqual(reached, ["skip", "pause", "scroll", "views", "output", "/status", "/metrics", "/readyz"])
         self.browser.ask("document.getElementById('pause').focus()")
         self.browser.press(" ", "Space", " ")
         self.assertEqual(self.browser.ask("document.getElementById('pause').getAttribute('aria-pressed')"), "true")
@@ -216,7 +265,7 @@ class Page(unittest.TestCase):
             .filter((one) => !(one.getAttribute('aria-label') || one.getAttribute('aria-labelledby') ||
                                one.textContent.trim())).map((one) => one.outerHTML)""")
         self.assertEqual(nameless, [])
-        self.until("/now .*, at most/.test(document.querySelector('.chart svg').getAttribute('aria-label'))",
+        self.until("/now .*, peak/.test(document.querySelector('.chart svg').getAttribute('aria-label'))",
                    "a chart shows its metrics")
 
 

@@ -11,8 +11,8 @@ from tests.integration.page.browser import Browser
 from tests.support.http_ring import HttpRing
 from tests.support.process import BINARIES, wait_until
 
-WIDTH, HEIGHT = 1200, 900
-SHOWN_AFTER_S = 40  # the charts then have something to show
+WIDTH, HEIGHT = 1200, 1215
+SHOWN_AFTER_S = 55  # the charts show one minute, and are almost full by then
 
 
 def clients(ring):

@@ -12,11 +12,13 @@ const MEAN_MS = 10000; // the node's rates and times cover as much
 const LAPS_SHOWN_MAX = 0.4; // a second; a token that is faster is drawn this slow, so that one can see it move
 const POLL_MS = 500; // between an answer and the next request
 const ANSWER_MS_MAX = 5000;
+const CLOCK_SKEW_MS_MAX = 300000; // the same limit as in anel status
 
 const at = (id) => document.getElementById(id);
 const still = matchMedia("(prefers-reduced-motion: reduce)");
 const points = [];
 let shown = null; // the newest picture that was drawn
+let latest = null; // the newest picture that was fetched
 let paused = false;
 
 // ---- words and numbers ----------------------------------------------------------------------------------------
@@ -45,13 +47,16 @@ function span(ms) {
   if (first < 0) return "0 s";
   let rest = seconds;
   return parts.slice(first, first + 2).map(([unit, length]) => {
-    const count = Math.floor(rest / length);
-    rest -= count * length;
-    return count + " " + unit;
+    const amount = Math.floor(rest / length);
+    rest -= amount * length;
+    return amount + " " + unit;
   }).join(" ");
 }
-const list = (ids) => (ids.length === 0 ? "none" : ids.join(", "));
-const nodes = (ids) => (ids.length === 1 ? "node " : "nodes ") + list(ids);
+const count = (value, noun) => `${number(value)} ${noun}${value === 1 ? "" : "s"}`;
+const nodes = (ids) => (ids.length === 1 ? "node " : "nodes ") + new Intl.ListFormat("en").format(ids.map(String));
+const has = (ids) => (ids.length === 1 ? "has" : "have");
+const capitalized = (text) => text.charAt(0).toUpperCase() + text.slice(1);
+const clock = (ms) => new Date(ms).toLocaleTimeString();
 
 function make(parent, tag, attributes, text) {
   const svg = parent.namespaceURI === SVG;
@@ -67,6 +72,20 @@ function put(element, text) {
 
 // ---- what the picture says ------------------------------------------------------------------------------------
 
+/// What is wrong with a node that answers. Each of these makes the ring degraded.
+function faultsOf({ status }, picture) {
+  const skew = Math.abs(status.time_ms - picture.point.t);
+  return [
+    status.refuses_because && `not accepting messages: ${status.refuses_because}`,
+    skew > CLOCK_SKEW_MS_MAX && `the clock differs from node ${picture.served_by}'s by ${span(skew)}`,
+    ...(status.warnings || []),
+  ].filter(Boolean);
+}
+/// Risks in how a node is set up. As in anel status, they are shown but leave the ring healthy.
+function risksOf({ status }) {
+  const open = "anyone on the network can write; create a key with anel key new";
+  return [status.open_to_network && open, status.power_cut_risk].filter(Boolean);
+}
 /// The ring as seen by the node in the newest epoch.
 function ringOf(picture) {
   const all = picture.nodes.map((node) => node.id);
@@ -84,7 +103,7 @@ function ringOf(picture) {
     gone: all.filter((id) => !alive.includes(id)),
     holder: holder ? holder.id : null,
     parked: Boolean(holder && holder.status.parked),
-    hasWarnings: talking.some((node) => (node.status.warnings || []).length > 0),
+    degraded: talking.some((node) => faultsOf(node, picture).length > 0),
     serving: inRing.some((node) => node.status.taking_pushes),
   };
 }
@@ -92,7 +111,26 @@ function healthOf(ring) {
   if (ring.members.length === 0) return ["bad", "no ring"];
   if (ring.alive.length < ring.expected) return ["warn", ring.alive.length + " of " + ring.expected + " nodes"];
   if (!ring.serving) return ["warn", "not serving"];
-  return ring.hasWarnings ? ["warn", "degraded"] : ["good", "healthy"];
+  return ring.degraded ? ["warn", "degraded"] : ["good", "healthy"];
+}
+function absenceOf(node, views) {
+  const state = `Node ${node.id} ${node.answers ? "is running, but is not in the ring" : "is not responding"}.`;
+  const last = views.findLastIndex((view) => view.members.includes(node.id));
+  const dropped = last >= 0 && views[last + 1];
+  return dropped ? `${state} At ${clock(dropped.wall_ms)}, ${dropped.why}.` : state;
+}
+/// One line for each missing node and each warning. A warning that several nodes report is listed once.
+function warningsOf(ring, picture) {
+  const lines = picture.nodes.filter((node) => ring.gone.includes(node.id)).map((node) => absenceOf(node, picture.views));
+  if (ring.all.length < ring.expected) lines.push(`The ring has ${ring.alive.length} of ${ring.expected} expected nodes.`);
+  const reporters = new Map();
+  for (const node of picture.nodes.filter((one) => one.answers)) {
+    for (const text of [...faultsOf(node, picture), ...risksOf(node)]) {
+      reporters.set(text, [...(reporters.get(text) ?? []), node.id]);
+    }
+  }
+  for (const [text, ids] of reporters) lines.push(`${capitalized(nodes(ids))}: ${text}`);
+  return lines;
 }
 
 // ---- the ring -------------------------------------------------------------------------------------------------
@@ -122,7 +160,7 @@ function drawMember(ring, node, open) {
   group.dataset.node = node.id;
   make(group, "circle", { class: "body", r: MEMBER });
   make(group, "text", { y: 0 }, String(node.id));
-  const said = node.answers ? node.status.state : "silent";
+  const said = node.answers ? node.status.state : "down";
   make(group, "text", { y: 15, class: "small" }, gone ? (said === "operational" ? "alone" : said) : "");
   if (gone || !open) {
     if (!gone) group.children[1].setAttribute("y", 7);
@@ -140,25 +178,26 @@ function drawMember(ring, node, open) {
   }
 }
 
+function openRoundText(ring, open) {
+  const bidders = open.bids.map((bid) => bid.node).sort((a, b) => a - b);
+  const votes = `${open.votes.length} of ${count(ring.members.length, "node")} ${has(open.votes)} voted`;
+  const bids = bidders.length > 0 ? `, and ${nodes(bidders)} ${has(bidders)} added messages` : "";
+  return `Node ${open.opener} started this round. So far, ${votes}${bids}.`;
+}
 function roundText(ring, picture) {
+  if (ring.members.length === 0) return "There is no ring, so no messages are accepted.";
   const sentences = [];
-  if (ring.members.length === 0) return "No node is in a ring; clients are refused.";
-  const work = picture.point.queue > 0 ? "messages wait for the next round" : "nobody has work";
-  if (ring.parked) sentences.push(`The token is parked at node ${ring.holder}: ${work}.`);
+  if (ring.parked) {
+    const until = picture.point.queue > 0 ? "the next round" : "a message arrives";
+    sentences.push(`The token is parked at node ${ring.holder} until ${until}.`);
+  } else {
+    if (ring.token?.open) sentences.push(openRoundText(ring, ring.token.open));
+    const hops = picture.point.hops;
+    const slowed = hops / ring.members.length > 1.5 * LAPS_SHOWN_MAX && !still.matches;
+    if (hops > 0) sentences.push(`The token makes ${short(hops)} hops per second${slowed ? " (shown in slow motion)" : ""}.`);
+  }
   const linger = Math.max(0, ...picture.nodes.map((node) => node.status?.linger_ms ?? 0));
-  if (linger > 0) sentences.push(`Each round waits ${time(linger)} on purpose (ANEL_LINGER_MS), and so do the acks.`);
-  const hops = picture.point.hops;
-  if (!ring.parked && hops > 0) {
-    const laps = hops / ring.members.length;
-    const slower = laps / LAPS_SHOWN_MAX;
-    sentences.push(`The token makes ${short(hops)} hops a second` +
-      (slower > 1.5 && !still.matches ? `, drawn ${number(slower)} times slower.` : "."));
-  }
-  const open = ring.token && !ring.parked ? ring.token.open : null;
-  if (open) {
-    const bids = open.bids.map((bid) => `${bid.frames} of node ${bid.node}`);
-    sentences.push(`A round is open, begun by node ${open.opener}; voted: ${list(open.votes)}; frames bid: ${list(bids)}.`);
-  }
+  if (linger > 0) sentences.push(`Each round waits ${time(linger)} for more messages (ANEL_LINGER_MS).`);
   return sentences.join(" ");
 }
 
@@ -171,10 +210,10 @@ function drawRing(ring, picture) {
   const tops = picture.nodes.filter((node) => node.answers).map((node) => node.status);
   const round = tops.reduce((most, status) => Math.max(most, status.round), 0);
   const sequence = tops.reduce((most, status) => Math.max(most, status.sequence), 0);
-  put(at("centre_2"), `${number(sequence)} messages, ${number(round)} rounds`);
+  put(at("centre_2"), `${count(sequence, "message")}, ${count(round, "round")}`);
   const text = roundText(ring, picture);
   put(at("round"), text);
-  const gone = ring.gone.length > 0 ? ` Gone: ${nodes(ring.gone)}.` : "";
+  const gone = ring.gone.length > 0 ? ` Missing: ${nodes(ring.gone)}.` : "";
   put(at("picture_text"), ring.members.length > 0 ? `A ring of ${nodes(ring.alive)}.${gone} ${text}` : text + gone);
 }
 
@@ -207,7 +246,7 @@ function tokenMotion(ring, picture) {
 }
 function animateToken(now) {
   token.frame = 0;
-  if (!shown || paused || shown.ring.members.length === 0) return;
+  if (!shown || paused || document.body.classList.contains("stale") || shown.ring.members.length === 0) return;
   const { ring, picture } = shown;
   const length = ring.members.length;
   const motion = tokenMotion(ring, picture);
@@ -237,35 +276,43 @@ function moveToken(ring) {
 
 // ---- charts ---------------------------------------------------------------------------------------------------
 
+const compact = new Intl.NumberFormat("en", { notation: "compact" });
+// How a unit is written: `text` for a measured value, `tick` for a round one on an axis. An axis reaches at least `least`.
+const AMOUNT = { text: short, tick: compact.format, least: 4 };
+const TIME = { text: time, tick: (ms) => (ms >= 1000 ? ms / 1000 + " s" : ms + " ms"), least: 1 };
 const CHARTS = [
-  { title: "Messages a second", keys: ["messages"], text: short },
-  { title: "Ack latency, p50 and p99", keys: ["ack_p50", "ack_p99"], text: time, least: 1 },
-  { title: "Lap of the token", keys: ["lap"], text: time, least: 1 },
-  { title: "fsync of the journal", keys: ["fsync"], text: time, least: 1 },
-  { title: "Mean queue: taken, not yet written", keys: ["queue_mean"], text: short },
+  { title: "Messages per second", keys: ["messages"], ...AMOUNT },
+  { title: "Ack latency (p50, p99)", keys: ["ack_p50", "ack_p99"], ...TIME },
+  { title: "Token lap time", keys: ["lap"], ...TIME },
+  { title: "Journal fsync time", keys: ["fsync"], ...TIME },
+  { title: "Queued messages (average)", keys: ["queue_mean"], ...AMOUNT },
 ];
+function makeAxis(figure, name) {
+  const axis = make(figure, "div", { class: name, "aria-hidden": "true" });
+  return [0, 1, 2].map(() => make(axis, "span"));
+}
 function makeCharts() {
   for (const chart of CHARTS) {
     const figure = make(at("charts"), "figure", { class: "chart" });
     const caption = make(figure, "figcaption");
     make(caption, "span", {}, chart.title);
     chart.value = make(caption, "span", { class: "value" });
+    chart.yLabels = makeAxis(figure, "y_axis");
     chart.svg = document.createElementNS(SVG, "svg");
     figure.append(chart.svg);
     for (const [name, value] of [["viewBox", "0 0 300 60"], ["preserveAspectRatio", "none"], ["role", "img"]]) {
       chart.svg.setAttribute(name, value);
     }
-    make(chart.svg, "line", { class: "base", x1: 0, x2: 300, y1: 60, y2: 60 });
+    make(chart.svg, "path", { class: "grid", d: "M0 0H300V60M0 30H300M150 0V60" });
+    make(chart.svg, "path", { class: "axes", d: "M0 0V60H300" });
     chart.lines = chart.keys.map((_, index) => make(chart.svg, "path", { class: "line_" + (index + 1) }));
-    const scale = make(figure, "div", { class: "scale" });
-    chart.since = make(scale, "span");
-    chart.top = make(scale, "span");
-    make(scale, "span", {}, "now");
+    chart.xLabels = makeAxis(figure, "x_axis");
   }
 }
+/// The top of an axis: a round number whose half is round, too.
 function niceTop(value) {
   const power = 10 ** Math.floor(Math.log10(value));
-  return [1, 2, 5, 10].map((step) => step * power).find((step) => step >= value);
+  return [1, 2, 4, 6, 8, 10].map((step) => step * power).find((step) => step >= value);
 }
 function pathOf(key, now, top, past) {
   let path = "";
@@ -273,7 +320,7 @@ function pathOf(key, now, top, past) {
   for (const point of points) {
     if (point[key] == null) continue;
     const x = (300 * (1 - (now - point.t) / past)).toFixed(1);
-    const y = (60 - 56 * Math.min(point[key] / top, 1)).toFixed(1);
+    const y = (60 - 60 * Math.min(point[key] / top, 1)).toFixed(1);
     path += before != null && point.t - before < GAP_MS ? `L${x} ${y}` : `M${x} ${y}h0.01`;
     before = point.t;
   }
@@ -283,25 +330,25 @@ function drawCharts() {
   const now = points.length > 0 ? points[points.length - 1].t : Date.now();
   const known = points.length > 0 ? now - points[0].t : 0;
   const past = Math.min(Math.max(60000 * Math.ceil(known / 60000), PAST_MS_LEAST), PAST_MS);
-  const since = past > 60000 ? past / 60000 + " minutes ago" : "a minute ago";
+  const ago = (ms) => (ms % 60000 === 0 ? ms / 60000 + " min ago" : ms / 1000 + " s ago");
   for (const chart of CHARTS) {
     const values = points.flatMap((point) => chart.keys.map((key) => point[key])).filter((value) => value != null);
-    const top = niceTop(Math.max(chart.least || 5, ...values));
-    put(chart.since, since);
-    put(chart.top, "scale up to " + chart.text(top));
-    const latest = chart.keys.map((key) => {
+    const top = niceTop(Math.max(chart.least, ...values));
+    [chart.tick(top), chart.tick(top / 2), "0"].forEach((text, index) => put(chart.yLabels[index], text));
+    [ago(past), ago(past / 2), "now"].forEach((text, index) => put(chart.xLabels[index], text));
+    const current = chart.keys.map((key) => {
       const last = points.findLast((point) => point[key] != null && now - point.t < GAP_MS);
       return chart.text(last ? last[key] : null);
     });
-    if (chart.value.textContent !== latest.join(" · ")) {
+    if (chart.value.textContent !== current.join(" · ")) {
       chart.value.replaceChildren();
-      latest.forEach((text, index) => {
+      current.forEach((text, index) => {
         if (index > 0) chart.value.append(" · ");
         make(chart.value, "span", chart.keys.length > 1 ? { class: index ? "second" : "first" } : {}, text);
       });
     }
-    const most = values.length > 0 ? chart.text(Math.max(...values)) : "nothing";
-    chart.svg.setAttribute("aria-label", `${chart.title}: now ${latest.join(" and ")}, at most ${most} since ${since}`);
+    const most = values.length > 0 ? chart.text(Math.max(...values)) : "–";
+    chart.svg.setAttribute("aria-label", `${chart.title}: now ${current.join(" and ")}, peak ${most}`);
     chart.lines.forEach((line, index) => line.setAttribute("d", pathOf(chart.keys[index], now, top, past)));
   }
 }
@@ -322,13 +369,12 @@ function drawNodes(ring, picture) {
     row.dataset.node = node.id;
     make(row, "th", { scope: "row" }, String(node.id));
     if (!node.answers) {
-      make(row, "td", {}, "no answer");
+      make(row, "td", {}, "not responding");
       make(row, "td", { colspan: 9 });
       return row;
     }
     const status = node.status;
-    const state = status.state + (status.refuses_because ? ", refuses clients: " + status.refuses_because : "");
-    make(row, "td", {}, [state, ...(status.warnings || [])].join("; "));
+    make(row, "td", {}, status.state + (status.refuses_because ? ", not accepting messages" : ""));
     make(row, "td", {}, status.holder ? (status.parked ? "parked here" : "here") : "");
     for (const text of [number(status.epoch), number(status.round), number(status.durable_round),
       number(status.pending_messages), number(node.acks), number(node.rejects + node.busys), number(status.clients),
@@ -343,7 +389,7 @@ function drawNodes(ring, picture) {
 function drawReaders(picture) {
   const rows = new Map();
   for (const node of picture.nodes.filter((one) => one.answers)) {
-    const where = "copies" in node.status ? "node " + node.id : "the folder";
+    const where = "copies" in node.status ? "node " + node.id : "data folder";
     for (const reader of node.status.readers || []) {
       const row = document.createElement("tr");
       make(row, "th", { scope: "row" }, reader.name);
@@ -367,7 +413,7 @@ function drawOutput(output) {
     const separator = /^#+$/.test(line);
     make(box, "span", separator ? { class: "separator" } : {}, line);
   }
-  if (output.lines.length === 0) make(box, "span", { class: "separator" }, "Nothing was written yet.");
+  if (output.lines.length === 0) make(box, "span", { class: "separator" }, "No messages yet.");
   if (atEnd) box.scrollTop = box.scrollHeight;
 }
 function drawViews(views) {
@@ -377,22 +423,23 @@ function drawViews(views) {
   at("views").replaceChildren();
   for (const view of views.slice().reverse()) {
     const item = make(at("views"), "li");
-    const when = new Date(view.wall_ms);
-    make(item, "time", { datetime: when.toISOString(), class: "quiet" }, when.toLocaleTimeString());
-    make(item, "span", {}, "epoch " + number(view.epoch));
-    make(item, "span", {}, nodes(view.members));
-    make(item, "span", {}, view.why);
+    make(item, "p", {}, capitalized(view.why) + ".");
+    make(item, "p", { class: "quiet" }, `${clock(view.wall_ms)} · epoch ${number(view.epoch)} · members: ${view.members.join(", ")}`);
   }
+}
+function drawWarnings(lines) {
+  const box = at("warnings");
+  if (box.textContent === lines.join("")) return; // redrawing would clear a selection
+  at("warned").hidden = lines.length === 0;
+  box.replaceChildren();
+  for (const line of lines) make(box, "li", {}, line);
 }
 function draw(picture) {
   const ring = ringOf(picture);
   shown = { ring, picture };
-  const [kind, word] = healthOf(ring);
-  at("health").className = "pill " + kind;
-  put(at("health"), word);
   put(at("served"), `as seen from node ${picture.served_by}`);
   put(at("version"), `Anel ${picture.version}`);
-  document.title = `Anel: ${word}`;
+  drawWarnings(warningsOf(ring, picture));
   drawRing(ring, picture);
   moveToken(ring);
   drawCharts();
@@ -406,20 +453,21 @@ function draw(picture) {
 
 // ---- asking the node ------------------------------------------------------------------------------------------
 
-function notice(text) {
-  put(at("notice"), text);
-  at("notice").hidden = text === "";
-}
-function lost(text) {
-  notice(text);
-  at("health").className = "pill";
-  put(at("health"), "no news");
+/// Shows the health in the header and in the tab's title. With a `problem`, the rest of the page is marked as stale.
+function showHealth([kind, word], problem = "") {
+  at("health").className = "pill " + kind;
+  put(at("health"), word);
+  document.title = `Anel: ${word}`;
+  const age = shown ? ` The data below is from ${clock(shown.picture.point.t)}.` : "";
+  put(at("notice"), problem && problem + age);
+  at("notice").hidden = !problem;
+  document.body.classList.toggle("stale", Boolean(problem));
 }
 /// On this machine the page goes on at a node that answers. Its port is as far from ours as the nodes' ports are apart, or
 /// in containers, where all have the same one, their numbers.
 async function goToAnotherNode() {
-  const all = shown ? shown.picture.nodes.filter((node) => node.answers && node.status.http_port) : [];
-  const own = all.find((node) => node.id === shown.picture.served_by);
+  const all = latest ? latest.nodes.filter((node) => node.answers && node.status.http_port) : [];
+  const own = all.find((node) => node.id === latest.served_by);
   if (!own || !["127.0.0.1", "localhost"].includes(location.hostname)) return;
   const others = all.filter((node) => node !== own).sort((a, b) => Math.abs(a.id - own.id) - Math.abs(b.id - own.id));
   for (const node of others) {
@@ -434,19 +482,20 @@ async function fetchPicture() {
   try {
     const answer = await fetch("/picture", { signal: AbortSignal.timeout(ANSWER_MS_MAX) });
     if (answer.ok) return await answer.json();
-    lost((await answer.text()).trim());
+    showHealth(["bad", "unavailable"], `HTTP ${answer.status}: ${(await answer.text()).trim().replace(/\.$/, "")}.`);
   } catch (error) {
-    lost("The node does not answer; what is shown is old.");
+    showHealth(["bad", "unreachable"], `Cannot reach ${latest ? "node " + latest.served_by : "the node"}; still trying.`);
     await goToAnotherNode();
   }
   return null;
 }
 async function poll() {
-  // A hidden page asks nothing, so it costs the nodes nothing.
-  const picture = document.hidden ? null : await fetchPicture();
+  // A background tab polls, too, or its title would go stale. Browsers slow its timers down.
+  const picture = await fetchPicture();
   setTimeout(poll, POLL_MS);
   if (!picture) return;
-  notice("");
+  latest = picture;
+  showHealth(healthOf(ringOf(picture))); // even while paused
   keepPoint(picture.point);
   if (!paused) draw(picture);
 }
