@@ -3,12 +3,17 @@
 The site has the README as its front page, the pages of docs/, and every file or folder that one of its pages links to.
 """
 
+import html
 import logging
 import os
 import pathlib
 import re
 
 from mkdocs.structure.files import File
+from pygments import highlight
+from pygments.formatters import HtmlFormatter
+from pygments.lexers import BashLexer
+from pymdownx.superfences import fence_code_format
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 LISTINGS = ROOT / "build" / "site_listings"
@@ -24,14 +29,29 @@ def links(page):
     return [from_root(page, link) for link in re.findall(r"\]\((?!\w+:)([^)#\s]+)", text)]
 
 
+def session(source, *_, **__):
+    """Renders a `console` block. Pygments' own lexer would take a line of output such as ##### for a root prompt."""
+    parts = []
+    for match in re.finditer(r"\$ ((?:.*\\\n)*.*\n)|.*\n", source + "\n"):  # a command continues after a backslash
+        if match[1]:
+            text = highlight(match[1], BashLexer(), HtmlFormatter(nowrap=True))
+            parts.append(f'<span class="prompt">$ </span><span class="command">{text}</span>')
+        else:
+            parts.append(f'<span class="output">{html.escape(match[0])}</span>')
+    return f'<div class="highlight session"><pre><code>{"".join(parts)}</code></pre></div>'
+
+
 def on_config(config):
-    """Makes the menu from the headings and links of docs/index.md."""
+    """Makes the menu from the headings and links of docs/index.md, and styles the blocks that show output."""
     def entry(title, link):
         return {title: from_root("docs/index.md", link + "index.md" if link.endswith("/") else link)}
     _, *parts = (ROOT / "docs/index.md").read_text(encoding="utf-8").split("\n## ")
     config["nav"] = [{"Home": "README.md"}, {"All pages": "docs/index.md"}]
     for part in parts:
         config["nav"].append({part.split("\n")[0]: [entry(*one) for one in re.findall(r"\[(.+?)\]\((.+?)\)", part)]})
+    config["mdx_configs"]["pymdownx.superfences"] = {"custom_fences": [
+        {"name": "console", "class": "session", "format": session},
+        {"name": "text", "class": "printed", "format": fence_code_format}]}
     return config
 
 
@@ -46,7 +66,7 @@ def listing(folder, names):
 def on_files(files, config):
     def add(path, source):
         file = File(path, str(source), config["site_dir"], use_directory_urls=False)
-        if pathlib.Path(path).suffix not in ("", ".md", ".png", ".svg"):  # a browser shows text, but would download source
+        if pathlib.Path(path).suffix not in ("", ".md", ".png", ".svg", ".css"):  # a browser shows text, but would download source
             file.dest_uri = file.url = f"{path}.txt"
             file.abs_dest_path = os.path.join(config["site_dir"], file.dest_uri)
         files.append(file)
@@ -54,7 +74,8 @@ def on_files(files, config):
     for file in list(files):
         if file.abs_src_path.startswith(config["docs_dir"]):  # the others are the theme's
             files.remove(file)
-    wanted = ["README.md", *(str(path.relative_to(ROOT)) for kind in ("md", "png") for path in ROOT.glob(f"docs/**/*.{kind}"))]
+    patterns = ("README.md", "docs/**/*.md", "docs/**/*.png", "docs/theme/*")
+    wanted = [str(path.relative_to(ROOT)) for pattern in patterns for path in ROOT.glob(pattern)]
     seen = set()
     for path in wanted:  # it grows meanwhile
         if path in seen:
@@ -76,3 +97,10 @@ def on_files(files, config):
 def on_page_markdown(markdown, **_):
     """The decisions begin lists directly below a bold word, but mkdocs needs an empty line there."""
     return re.sub(r"(?m)^(\*\*.*\*\*)\n- ", r"\1\n\n- ", markdown)
+
+
+def on_page_content(content, **_):
+    """Lets a long word in a table, such as a URL, wrap after its punctuation. Otherwise it squeezes the other columns."""
+    def breakable(word):
+        return re.sub(r"(?<=[/,.=|_])(?=\w)", "<wbr>", word[0])
+    return re.sub(r"(?s)<td.*?</td>", lambda cell: re.sub(r"[^\s<>]{24,}(?![^<]*>)", breakable, cell[0]), content)

@@ -1,23 +1,32 @@
-"""The site builds in mkdocs' strict mode, which fails on a link that leads nowhere, and is whole without the internet."""
+"""The site builds in mkdocs' strict mode, which fails on a broken link. In a real browser it works without the internet."""
 
+import functools
+import http.server
 import importlib.util
 import json
 import re
+import shutil
 import subprocess
-import sys
+import threading
 import unittest
 import urllib.parse
 
 from tests.integration.docs.common import REPOSITORY
+from tests.support.process import skip_file
+
+if not shutil.which("chromium") or not all(map(importlib.util.find_spec, ("mkdocs", "pymdownx", "websocket"))):
+    skip_file("needs ./dev install docs page")
+
+from tests.integration.page.browser import Browser
 
 SITE = REPOSITORY / "build" / "site"
 
 
-class Site(unittest.TestCase):
-    @classmethod
-    def setUpClass(cls):
-        subprocess.run(["./dev", "docs"], cwd=REPOSITORY, check=True)
+def setUpModule():
+    subprocess.run(["./dev", "docs"], cwd=REPOSITORY, check=True)
 
+
+class Site(unittest.TestCase):
     def test_all_that_a_page_loads_or_links_to_is_in_the_site(self):
         missing = set()
         for page in set(SITE.rglob("*.html")) - {SITE / "404.html"}:  # which can only have absolute paths
@@ -37,8 +46,89 @@ class Site(unittest.TestCase):
         self.assertEqual(pages - set(listed), {"index.md"})
 
 
+class QuietHandler(http.server.SimpleHTTPRequestHandler):
+    def log_message(self, *_):
+        pass
+
+
+class InABrowser(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), functools.partial(QuietHandler, directory=SITE))
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        cls.addClassCleanup(server.server_close)
+        cls.addClassCleanup(server.shutdown)
+        cls.origin = f"http://127.0.0.1:{server.server_port}/"
+        cls.browser = cls.enterClassContext(Browser())
+
+    def setUp(self):
+        self.browser.screen(1280, 800)
+        self.browser.prefer(color_scheme="light", reduced_motion="reduce")
+
+    def tearDown(self):
+        self.assertIn(self.origin + "docs/theme/site.css", self.browser.requests)
+        self.assertEqual([url for url in self.browser.requests if not url.startswith((self.origin, "data:"))], [])
+        self.assertEqual(self.browser.complaints, [])
+
+    def open(self, page):
+        self.browser.ask("window.previous = true")
+        self.browser.open(self.origin + page)
+        self.browser.until("!window.previous && document.readyState === 'complete' && document.querySelector('html.js')",
+                           f"{page} has loaded")
+
+    def style(self, selector, name):
+        return self.browser.ask(f"getComputedStyle(document.querySelector('{selector}')).{name}")
+
+    def test_the_search_finds_a_page(self):
+        self.open("index.html?q=backup")
+        self.browser.until("document.querySelector('.md-search-result a[href*=\"guides/BACKUP.html\"]')", "it is found")
+
+    def test_the_navigation_is_beside_the_text(self):
+        self.open("docs/guides/KEYS.html")
+        self.assertTrue(self.browser.ask("""
+            const link = document.querySelector('.md-nav--primary a[href="BACKUP.html"]').getBoundingClientRect();
+            link.left >= 0 && link.width > 0 && link.right <= document.querySelector('article').getBoundingClientRect().left"""))
+
+    def test_dark_mode_follows_the_system_and_has_a_switch(self):
+        self.addCleanup(self.browser.ask, "localStorage.clear()")
+        self.browser.prefer(color_scheme="dark")
+        self.open("index.html")
+        self.browser.ask("localStorage.clear()")  # the theme remembers the mode of the first visit
+        self.open("index.html")
+        self.browser.until("document.body.dataset.mdColorScheme === 'slate'", "the page is dark")
+        self.browser.ask("document.querySelector('label[title=\"Switch to light mode\"]').click()")
+        self.browser.until("getComputedStyle(document.body).backgroundColor === 'rgb(255, 255, 255)'", "the page is light")
+
+    def test_commands_look_different_from_output_and_only_they_are_copied(self):
+        source = (REPOSITORY / "docs/guides/KEYS.md").read_text(encoding="utf-8")
+        block = re.search(r"```console\n(.*?)```", source, re.DOTALL).group(1)
+        self.open("docs/start/FIRST-LOG.html")
+        self.assertNotEqual(self.style(".highlight code", "backgroundColor"), self.style(".printed code", "backgroundColor"))
+        self.open("docs/guides/KEYS.html")
+        self.assertNotEqual(self.style(".session .command", "color"), self.style(".session .output", "color"))
+        self.browser.until("document.querySelector('.session button')", "there is a copy button")
+        # The button selects its text in a hidden field, and then asks the browser to copy the selection.
+        copied = self.browser.ask("""document.execCommand = () => window.copied = document.querySelector('textarea').value;
+            document.querySelector('.session button').click(); copied""")
+        self.assertEqual(copied.strip(), "\n".join(re.findall(r"(?m)^ *\$ ((?:.*\\\n)*.*)", block)))
+
+    def test_tables_fit_and_leave_room_for_their_explanations(self):
+        widest = [page for page in (SITE / "docs/reference").glob("*.html") if re.search(r"(<th>.*\n){4}", page.read_text("utf-8"))]
+        for page in widest:
+            self.open(str(page.relative_to(SITE)))
+            self.assertEqual(self.browser.ask("""[...document.querySelectorAll('table')].filter((table) =>
+                table.offsetWidth > document.querySelector('article').offsetWidth + 1).length"""), 0, page)
+        self.open("docs/reference/settings.html")
+        *_, meaning, values = self.browser.ask("[...document.querySelector('tr').cells].map((cell) => cell.offsetWidth)")
+        self.assertGreater(meaning, 200)
+        self.assertLess(values, 1.5 * meaning)
+
+    def test_a_page_fits_on_a_phone(self):
+        self.browser.screen(360, 800, phone=True)
+        for page in ("index.html", "docs/reference/settings.html"):
+            self.open(page)
+            self.assertLessEqual(self.browser.ask("document.documentElement.scrollWidth"), 360, page)
+
+
 if __name__ == "__main__":
-    if not importlib.util.find_spec("mkdocs"):
-        print("skipped: mkdocs is not installed", file=sys.stderr)
-        sys.exit(77)
     unittest.main()
