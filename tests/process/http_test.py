@@ -138,7 +138,8 @@ class Http(unittest.TestCase):
         self.assertEqual(metrics["anel_round_messages_sum"], 4)
         self.assertGreater(metrics["anel_fsync_seconds_count"], 0)
         self.assertAlmostEqual(metrics["anel_start_time_seconds"], time.time(), delta=120)
-        documented = {name for page in PAGES for name in re.findall(r"[`(](anel_[a-z_]+)", page.read_text(encoding="utf-8"))}
+        documented = {name.removesuffix("_bucket") for page in PAGES
+                      for name in re.findall(r"[`(](anel_[a-z_]+)", page.read_text(encoding="utf-8"))}
         documented.remove("anel_backup_age_seconds")  # it appears with the first backup; process.backup checks it
         self.assertGreater(len(documented), 20)
         self.assertLessEqual(documented, set(re.findall(r"^# TYPE (anel_\w+)", text, re.MULTILINE)))

@@ -1,5 +1,6 @@
-# What Prometheus needs to watch the nodes of this machine. Add it to /etc/prometheus/prometheus.yml.
-rule_files: [/usr/share/anel/alarms.yml]
+# Monitors the nodes of this machine. Merge these entries into the same sections of /etc/prometheus/prometheus.yml.
+rule_files:
+  - /usr/share/anel/alarms.yml
 scrape_configs:
   - job_name: anel
     scrape_interval: 5s

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The Debian package on a bare Debian, booted by systemd-nspawn, and what lintian says of it.
+# The Debian package on a bare Debian, booted by systemd-nspawn: the guides in order, the units, and what lintian says.
 #
 #   systemd_test.sh BIN_DIR
 #
@@ -9,7 +9,8 @@ set -euo pipefail
 [ "$(id -u)" -eq 0 ] || { echo "skipped: only root can boot a container"; exit 77; }
 build=$(readlink -f "$1/..")
 here=$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")
-"$here/../../../dev" install nspawn
+source=$(readlink -f "$here/../../..")
+"$source/dev" install nspawn
 stage=$(mktemp -d "${TMPDIR:-/tmp}/anel-systemd.XXXXXX")
 trap 'rm -rf --one-file-system "$stage"' EXIT
 trap 'exit 143' TERM INT
@@ -17,7 +18,6 @@ trap 'exit 143' TERM INT
 (cd "$build" && cpack -B "$stage/cpack") >"$stage/cpack.log" 2>&1 || { cat "$stage/cpack.log"; exit 1; }
 mkdir "$stage/test"
 cp "$stage"/cpack/anel_*.deb "$stage/test/anel.deb"
-cp "$here/booted.sh" "$stage/test"
 earlier=$("$here/../compatibility/build_1.0.sh")
 cp "$earlier"/package/anel_*.deb "$stage/test/anel-1.0.deb"
 
@@ -27,20 +27,32 @@ root=${ANEL_BARE_ROOT:-$stage/root}
 cp "$stage/test/anel.deb" "$root/anel.deb"
 cp --remove-destination /etc/resolv.conf /etc/hosts "$root/etc"
 "$here/../systems/enter.sh" "$root" sh -c 'apt-get -qq update &&
-    apt-get -qq satisfy -y --no-install-recommends "dbus, $(dpkg-deb -f /anel.deb Depends)"' >"$stage/apt.log" 2>&1 ||
+    apt-get -qq satisfy -y --no-install-recommends "dbus, prometheus, $(dpkg-deb -f /anel.deb Depends)"' >"$stage/apt.log" 2>&1 ||
     { tail "$stage/apt.log"; exit 1; }
 
-cat >"$root/etc/systemd/system/test.service" <<END
+# boot PROGRAM: runs a program of this folder in a fresh copy of the root. It passes if it leaves the file /test/passed.
+boot() {
+    rm -rf --one-file-system "$stage/booted" "$stage/test/passed" "$stage/test/log"
+    cp -a "$root" "$stage/booted"
+    cat >"$stage/booted/etc/systemd/system/test.service" <<END
 [Unit]
 Wants=dbus.socket
 SuccessAction=poweroff
 FailureAction=poweroff
 [Service]
-ExecStart=/test/booted.sh
+Environment=HOME=/root PYTHONPATH=/source PYTHONUNBUFFERED=1
+ExecStart=/source/tests/integration/package/$1
 StandardOutput=file:/test/log
 END
-timeout --foreground 600 systemd-nspawn --quiet --boot --directory "$root" --bind "$stage/test:/test" --private-network \
-    --register=no --keep-unit --console=pipe -- systemd.unit=test.service </dev/null >"$stage/boot.log" 2>&1 || tail "$stage/boot.log"
-cat "$stage/test/log"
-[ -e "$stage/test/passed" ]
+    timeout --foreground 600 systemd-nspawn --quiet --boot --directory "$stage/booted" --bind "$stage/test:/test" \
+        --bind-ro "$source:/source" --private-network --register=no --keep-unit --console=pipe -- systemd.unit=test.service \
+        </dev/null >"$stage/boot.log" 2>&1 || tail "$stage/boot.log"
+    cat "$stage/test/log"
+    [ -e "$stage/test/passed" ]
+}
+failed=
+for program in booted_guides.py booted.sh; do
+    boot $program || failed+=" $program"
+done
+[ -z "$failed" ] || { echo "FAILED:$failed"; exit 1; }
 lintian --allow-root --fail-on error "$stage/test/anel.deb"
