@@ -1,4 +1,4 @@
-"""Runs what the README and the first tutorial tell people to run, and keeps them short."""
+"""Runs what the README and the tutorials tell people to run, and keeps them short."""
 
 import os
 import pathlib
@@ -10,7 +10,7 @@ import tempfile
 import unittest
 
 from tests.integration.docs import tutorial
-from tests.integration.docs.common import BINARIES, REPOSITORY, need_default_ports, wait_until
+from tests.integration.docs.common import BINARIES, REPOSITORY, TIMEOUT, need_default_ports, wait_until
 
 
 def text(name):
@@ -26,25 +26,50 @@ def commands(name):
                 yield words
 
 
+def block(name, language):
+    return re.search(rf"^```{language}\n(.*?)^```", text(name), re.MULTILINE | re.DOTALL)[1]
+
+
+def without_numbers(lines):
+    return re.sub(r"\d+", "_", lines)
+
+
 class Readme(unittest.TestCase):
     def test_it_has_at_most_900_words(self):
         self.assertLessEqual(len(text("README.md").split()), 900)
 
-    def test_dev_up_shows_a_growing_file_and_ends_cleanly(self):
+    def test_dev_up_shows_a_growing_file_serves_the_client_and_ends_cleanly(self):
         self.assertIn(["./dev", "up"], list(commands("README.md")))
         need_default_ports()
         folder = self.enterContext(tempfile.TemporaryDirectory())
         screen = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()), "screen")
-        message = re.compile(r"Container \d \nMensagem: client \d time: \d+ - message: \d+\n")
+        shown = without_numbers(block("README.md", "text"))
         with screen.open("wb") as file, \
                 subprocess.Popen(["./dev", "up", folder], cwd=REPOSITORY, stdout=file, stderr=file) as up:
             try:
-                wait_until(lambda: up.poll() is not None or message.search(screen.read_text()), "a round is shown")
+                wait_until(lambda: up.poll() is not None or shown in without_numbers(screen.read_text()), "a round is shown")
+                for name in "README.md", "README.pt-BR.md":
+                    self.check_the_client(block(name, "python"), folder)
             finally:
                 up.send_signal(signal.SIGINT)
         self.assertEqual(up.returncode, 0, screen.read_text())
         self.assertRegex(screen.read_text(), r"rounds?,")
         subprocess.run([BINARIES / "anel", "verify", folder], check=True)
+
+    def check_the_client(self, program, folder):
+        self.assertEqual(len(program.splitlines()), 5)
+        printed = subprocess.check_output(["/usr/bin/python3", "-B", "-c", program], cwd=REPOSITORY, text=True, timeout=TIMEOUT,
+                                          env={"PYTHONPATH": "client/python"})
+        sequence = printed.split()[-1].replace("None", "1..")  # on a busy machine it is resent, and its number can get lost
+        stored = subprocess.check_output([BINARIES / "anel", "read", folder, "--sequence", sequence, "--raw"], text=True)
+        self.assertIn(re.search(r'send\("(.*)"', program)[1], stored.splitlines())
+
+    def test_its_results_are_those_that_were_measured(self):
+        english, portuguese = (re.findall(r"\| ([\d.,]+) (?:µs|ms)", text(name)) for name in ("README.md", "README.pt-BR.md"))
+        measured = re.findall(r"\| ([\d,]+) ", text("docs/internals/PERFORMANCE.md"))
+        self.assertGreater(len(english), 5)
+        self.assertEqual(set(english) - set(measured), set())
+        self.assertEqual(english, [figure.replace(".", ",") for figure in portuguese])
 
     def test_each_tier_of_the_tests_is_named_and_exists(self):
         self.assertIn(["./dev", "test"], list(commands("README.md")))
@@ -61,6 +86,14 @@ class Readme(unittest.TestCase):
         """package.debian does the same with the installed package."""
         tutorial.follow("FIRST-LOG.md", ["bash"], cwd=self.enterContext(tempfile.TemporaryDirectory()),
                         env=os.environ | {"PATH": f"{BINARIES}:{os.environ['PATH']}"})
+
+    def test_the_assignment_works_without_docker(self):
+        need_default_ports()
+        folder = self.enterContext(tempfile.TemporaryDirectory())
+        environment = os.environ | {"PATH": f"{BINARIES}:{os.environ['PATH']}", "TMPDIR": folder}
+        del environment["ANEL_SILENCE_MS"]  # the others must notice the frozen holder
+        tutorial.follow("ASSIGNMENT.md#without-docker", ["bash"], cwd=folder, env=environment)
+        self.assertEqual(os.listdir(folder), [])
 
     def test_the_map_of_the_source_names_what_exists_and_every_folder_of_the_ring(self):
         named = set(re.findall(r"`((?:client|common|compose|docs|findings|ring|tests)/[\w/.]*)`", text("CONTRIBUTING.md")))

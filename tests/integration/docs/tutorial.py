@@ -2,6 +2,7 @@
 
     tutorial.py PAGE SHELL...       for example: tutorial.py FIRST-LOG.md docker exec -i NAME bash
 
+PAGE ends before a section "Without Docker"; PAGE#without-docker is that section.
 A block marked `sh` or `python` is run. A block marked `text` after it is its standard output.
 """
 
@@ -19,6 +20,7 @@ TIMEOUT = 120  # only ends a hang
 VARIES = {
     "FIRST-LOG.md": r'after [\d.]+ s|round"?[ :]\d+|\d+ (rounds|segments|bytes)|"time":"[^"]+"|"timestamp":\d+',
     "ASSIGNMENT.md": r"(?<=^1 durable).*|\d+|\b(parked|no)(?= +\d+$)",
+    "ASSIGNMENT.md#without-docker": r"\d+",
 }
 # This depends on the disk of the machine, so the pages leave it out.
 UNSAFE_DISK = re.compile(r"^warning: .* a power cut can lose acked messages.*\n", re.MULTILINE)
@@ -31,7 +33,9 @@ END = "-- end of the block --\n"
 
 def steps(page):
     """[(language, code, the output that is shown or None)]"""
-    blocks = re.findall(r"^```(\w+)\n(.*?)^```", (DOCS / page).read_text(encoding="utf-8"), re.MULTILINE | re.DOTALL)
+    name, _, section = page.partition("#")
+    text = (DOCS / name).read_text(encoding="utf-8").split("\n## Without Docker\n")[bool(section)]
+    blocks = re.findall(r"^```(\w+)\n(.*?)^```", text, re.MULTILINE | re.DOTALL)
     return [(language, code, shown if following == "text" else None)
             for (language, code), (following, shown) in zip(blocks, [*blocks[1:], (None, None)]) if language != "text"]
 
