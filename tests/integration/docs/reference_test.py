@@ -129,9 +129,9 @@ class Reference(unittest.TestCase):
         final = re.search(r"RestartPreventExitStatus=(.*)", read("ring", "package", "debian", "aneld@.service")).group(1)
         self.assertNotIn(code, final.split())
 
-    def test_each_alarm_says_what_to_do(self):
+    def test_each_alert_says_what_to_do(self):
         alarms = read("compose", "observe", "alarms.yml")
-        told = read(REFERENCE / "alarms.md").split("\n## Alarms")[1].split("\n## ")[0]
+        told = read(REFERENCE / "alarms.md").split("\n## Alerts")[1].split("\n## ")[0]
         rows = [row for row in told.splitlines() if row.startswith("| ") and "---" not in row][1:]
         named = [name for row in rows for name in re.findall(r"`(Anel\w+)`", row)]
         self.assertEqual(sorted(named), sorted(re.findall(r"- alert: (\w+)", alarms)))
