@@ -20,7 +20,6 @@ TIMEOUT = 120  # only ends a hang
 VARIES = {
     "FIRST-LOG.md": r'after [\d.]+ s|round"?[ :]\d+|\d+ (rounds|segments|bytes)|"time":"[^"]+"|"timestamp":\d+',
     "ASSIGNMENT.md": r"(?<=^1 durable).*|\d+|\b(parked|no)(?= +\d+$)",
-    "ASSIGNMENT.md#without-docker": r"\d+",
 }
 # This depends on the disk of the machine, so the pages leave it out.
 UNSAFE_DISK = re.compile(r"^warning: .* a power cut can lose acked messages.*\n", re.MULTILINE)
@@ -41,7 +40,8 @@ def steps(page):
 
 
 def constant_part(page, output):
-    return [line.split() for line in re.sub(VARIES[page], "*", UNSAFE_DISK.sub("", output), flags=re.MULTILINE).splitlines()]
+    varies = VARIES[page.partition("#")[0]]
+    return [line.split() for line in re.sub(varies, "*", UNSAFE_DISK.sub("", output), flags=re.MULTILINE).splitlines()]
 
 
 def typed(shell, commands):
