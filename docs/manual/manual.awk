@@ -19,7 +19,7 @@ function end_block() {
 }
 NR == 1 { description = $0 }
 /^Usage: / { usage = substr($0, 8); next }
-/^(Positionals|Options|Settings|Settings of a new ledger|Subcommands):$/ {
+/^(Positionals|Options|Settings|Settings of a new ledger|[A-Za-z]+ commands):$/ {
     end_option()
     section = $0
     if (!begun++) {
@@ -31,7 +31,7 @@ NR == 1 { description = $0 }
 section != "" && section != "footer" && /^$/ { end_option(); blank = 1; next }
 section != "" && section != "footer" && !/^  / { end_option(); section = "footer" }
 # A flag or an argument begins at column 2 and its description at column 30; a long one has a line of its own.
-section != "" && section != "footer" && section != "Subcommands:" {
+section != "" && section != "footer" && section !~ / commands:$/ {
     if ($0 ~ /^  [^ ]/) {
         end_option()
         left = substr($0, 3, 28)

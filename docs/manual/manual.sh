@@ -6,8 +6,8 @@ program=${1:?a program} prose=${2:?a file of prose}
 here=$(dirname "$(readlink -f "$0")")
 version=$("$program" --version)
 
-# The names under "Subcommands:".
-commands() { "$program" --help | sed -n '/^Subcommands:$/,/^$/s/^  \([a-z][a-z]*\) .*/\1/p'; }
+# The names under the headings "... commands:".
+commands() { "$program" --help | sed -n '/ commands:$/,/^$/s/^  \([a-z][a-z]*\) .*/\1/p'; }
 
 options() {
     "$program" --help | awk -f "$here/manual.awk"

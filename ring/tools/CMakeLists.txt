@@ -25,7 +25,7 @@ add_library(anel_streams STATIC
 target_link_libraries(anel_streams PUBLIC anel_tools PRIVATE ZLIB::ZLIB PkgConfig::zstd)
 
 add_executable(anel
-  main.cpp cli/completion.cpp
+  main.cpp cli/completion.cpp cli/help.cpp
   doctor/command.cpp
   export/export.cpp
   gateway/command.cpp gateway/gateway.cpp gateway/outbox.cpp gateway/tokens.cpp

@@ -8,11 +8,18 @@
 #include "ring/tools/cli/commands.hpp"
 
 std::vector<anel::command::Command> anel::command::all_commands() {
-    return {send_command(),    gateway_command(), read_command(),      watch_command(), export_command(),
-            mirror_command(),  status_command(),  up_command(),        demo_command(),  verify_command(),
-            sign_command(),    prove_command(),   repair_command(),    reset_command(), backup_command(),
-            migrate_command(), rotate_command(),  settings_command(),  prune_command(), doctor_command(),
-            key_command(),     reader_command(),  completion_command()};
+    std::vector<Command> all;
+    const auto add = [&all](const char* group, std::initializer_list<Command (*)()> commands) {
+        for (const auto make : commands) all.emplace_back(make()).group = group;
+    };
+    add("Messaging",
+        {send_command, gateway_command, read_command, watch_command, export_command, mirror_command, reader_command});
+    add("Ring", {up_command, demo_command, status_command, doctor_command, key_command});
+    add("Storage", {settings_command, rotate_command, prune_command, backup_command, repair_command, migrate_command,
+                    reset_command});
+    add("Audit", {verify_command, sign_command, prove_command});
+    add("Other", {completion_command, help_command});
+    return all;
 }
 
 int main(int argc, char** argv) {

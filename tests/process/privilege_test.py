@@ -21,7 +21,8 @@ SECRET = "only for root\n"
 
 # How each command is run, in a folder that has `data`. Those that remove something come last. A new command needs a line.
 COMMANDS = [
-    "completion bash", "send --timeout 0.01 text", "rotate --timeout 0.01", "demo", "gateway --bind 192.0.2.1 --allow-anonymous",
+    "completion bash", "help",
+    "send --timeout 0.01 text", "rotate --timeout 0.01", "demo", "gateway --bind 192.0.2.1 --allow-anonymous",
     "status data --timeout 0.01", "status data --page --timeout 0.01", "doctor data --port 5999 --timeout 0.01", "verify data",
     "read data --reader old --cursor-file out/cursor", "watch data --from start --until-end --reader new",
     "read data --grep absent -w --exec true",

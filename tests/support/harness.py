@@ -65,7 +65,7 @@ def crc32c(data):
 def anel_commands():
     """The names that `anel --help` lists."""
     text = subprocess.check_output([os.path.join(BINARIES, "anel"), "--help"], text=True, timeout=TIMEOUT)
-    return re.findall(r"^  ([a-z]+) ", text.split("Subcommands:\n")[1].split("\n\n")[0], re.MULTILINE)
+    return re.findall(r"^  ([a-z]+)  ", text.split("\nExamples:")[0], re.MULTILINE)
 
 
 def skip_file(why):

@@ -4,10 +4,10 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <numeric>
 
 #include "common/lines.hpp"
 #include "ring/node/settings/settings.hpp"
+#include "ring/os/edit_distance.hpp"
 
 namespace anel {
 namespace {
@@ -19,20 +19,6 @@ bool names_a_service(std::string_view name, std::string_view value) {
     const bool is_address = value.starts_with("tcp://") || value.starts_with("udp://") || value.starts_with("sctp://");
     return (name.ends_with("_PORT") && is_address) || has("_SERVICE_HOST") || has("_SERVICE_PORT") ||
            (has("_PORT_") && (has("_TCP") || has("_UDP") || has("_SCTP")));
-}
-
-/// How many letters must be added, removed or changed to make one text of the other (Levenshtein).
-std::size_t edit_distance(std::string_view one, std::string_view other) {
-    std::vector<std::size_t> row(other.size() + 1);
-    std::iota(row.begin(), row.end(), 0);
-    for (const char letter : one) {
-        auto diagonal = row[0]++;
-        for (std::size_t at = 1; at < row.size(); ++at) {
-            const auto changed = diagonal + (letter == other[at - 1] ? 0 : 1);
-            diagonal = std::exchange(row[at], std::min({changed, row[at] + 1, row[at - 1] + 1}));
-        }
-    }
-    return row.back();
 }
 
 }  // namespace

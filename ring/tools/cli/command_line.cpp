@@ -6,54 +6,83 @@
 
 #include "ring/core/version.hpp"
 #include "ring/node/settings/variables.hpp"
+#include "ring/os/edit_distance.hpp"
 #include "ring/tools/cli/commands.hpp"
 
 namespace anel::command {
 namespace {
 
 constexpr const char* program_summary =
-    "Anel: a durable token ring. Messages pushed to any node are written to one file, exactly once.";
+    "Anel: a durable token ring. Messages sent to any node are appended to one file, exactly once.";
 constexpr const char* program_examples = R"(Examples:
-  anel up                         a ring of five nodes and five clients on this machine
-  anel send "hello, ring"         push a message and wait until it is durable
-  anel COMMAND --help             the options of a command, with an example)";
+  anel up                     start a local ring of five nodes and five clients
+  anel send "hello, ring"     send a message and wait until it is durable
+  anel help send              show a command's options and examples)";
 
 int report_usage(const std::string& program, const std::string& why) {
     fmt::print(stderr, "{}: {}; see {} --help\n", program, why, program);
     return exit_usage;
 }
 
+/// Suggests the command that begins with `name`, or else one that a typo or two would explain.
+int report_unknown_command(const std::vector<Command>& commands, const std::string& name) {
+    const auto distance = [&](const Command& command) {
+        return name.size() >= 3 && command.name.starts_with(name) ? 0 : edit_distance(name, command.name);
+    };
+    const auto& nearest = *std::ranges::min_element(commands, {}, distance);
+    const auto what = printable(name) + " is not a command";
+    if (distance(nearest) > std::min<std::size_t>(2, name.size() / 2)) return report_usage("anel", what);
+    fmt::print(stderr, "anel: {}; did you mean anel {}?\n", what, nearest.name);
+    return exit_usage;
+}
+
+std::vector<Option> program_options(bool& version) { return {{"--version", &version, "Print the version and exit"}}; }
+
+/// docs/manual/manual.sh and manual.awk read this layout.
+void print_program_help(const std::vector<Command>& commands) {
+    std::string rows;
+    for (std::string_view group; const auto& command : commands) {
+        if (std::exchange(group, command.group) != command.group) rows += fmt::format("\n{} commands:\n", group);
+        rows += help_row(command.name, command.summary);
+    }
+    bool version = false;
+    fmt::print("{}\n{}{}\n{}\n", program_summary, options_help("anel", program_options(version), "COMMAND"), rows,
+               program_examples);
+}
+
 /// `anel` with nothing but options.
 int run_without_command(const std::vector<Command>& commands, std::span<const std::string> arguments) {
-    bool version = false;
-    const std::vector<Option> options{{"--version", &version, "Display program version information and exit"}};
-    const auto request = parse_arguments(options, arguments.first(std::min<std::size_t>(arguments.size(), 1)));
-    if (request && *request == Request::help) {
-        std::string rows;
-        for (const auto& command : commands) rows += help_row(command.name, command.summary);
-        fmt::print("{}\n{}\nSubcommands:\n{}\n{}\n", program_summary, options_help("anel", options, "SUBCOMMAND"), rows,
-                   program_examples);
-        return 0;
+    if (arguments.empty()) {
+        print_program_help(commands);
+        return exit_usage;
     }
+    bool version = false;
+    const auto request = parse_arguments(program_options(version), arguments.first(1));
+    if (request && *request == Request::help) return print_help(commands, "");
     if (!version) return report_usage("anel", "the first argument must be a command");
     fmt::print("anel {}\n", version_text());
-    return 0;
+    return exit_success;
 }
 
 }  // namespace
+
+int print_help(const std::vector<Command>& commands, const std::string& name) {
+    const auto command = std::ranges::find(commands, name, &Command::name);
+    if (name.empty()) print_program_help(commands);
+    else if (command == commands.end()) return report_unknown_command(commands, name);
+    else fmt::print("{}\n{}\n{}\n", command->summary, options_help("anel " + name, command->options), command->footer);
+    return exit_success;
+}
 
 int run_command_line(const std::vector<Command>& commands, int argc, char** argv) {
     const std::vector<std::string> arguments{argv + 1, argv + argc};
     if (arguments.empty() || arguments[0].starts_with('-')) return run_without_command(commands, arguments);
     const auto command = std::ranges::find(commands, arguments[0], &Command::name);
-    if (command == commands.end()) return report_usage("anel", arguments[0] + " is not a command");
+    if (command == commands.end()) return report_unknown_command(commands, arguments[0]);
     const auto program = "anel " + command->name;
     const auto request = parse_arguments(command->options, std::span{arguments}.subspan(1));
     if (!request) return report_usage(program, request.error().message());
-    if (*request == Request::help) {
-        fmt::print("{}\n{}\n{}\n", command->summary, options_help(program, command->options), command->footer);
-        return 0;
-    }
+    if (*request == Request::help) return print_help(commands, command->name);
     for (const auto& line : unknown_variables(own_variables(), true)) fmt::print(stderr, "{}: {}\n", program, line);
     return command->run();
 }

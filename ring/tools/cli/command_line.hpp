@@ -16,6 +16,7 @@ struct Command {
     std::function<int()> run;  ///< returns the exit code; it owns the destinations of the options
     std::vector<Option> options{};
     std::string footer{};  ///< the end of --help: exit codes and examples
+    std::string group{};   ///< `anel --help` lists it under "GROUP commands:"
 
     /// @return the new option, valid until the next call
     Option& add(const std::string& option, const Destination& destination, const std::string& help,
@@ -23,6 +24,9 @@ struct Command {
         return options.emplace_back(Option{option, destination, help, value_name});
     }
 };
+
+/// Prints the help of the command with this name, or of the program if the name is empty. @return the exit code
+[[nodiscard]] int print_help(const std::vector<Command>& commands, const std::string& name);
 
 /// Parses the arguments and runs the command that they name. @return the exit code
 [[nodiscard]] int run_command_line(const std::vector<Command>& commands, int argc, char** argv);

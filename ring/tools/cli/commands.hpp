@@ -26,6 +26,7 @@ Command status_command();
 Command up_command();
 Command demo_command();
 Command completion_command();
+Command help_command();
 Command export_command();
 Command mirror_command();
 Command verify_command();

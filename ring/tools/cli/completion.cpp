@@ -21,6 +21,9 @@ struct Offer {
 /// The name of the value decides: "start|end|N" offers `start` and `end`, and "FILE" offers paths.
 Offer offer_for(const Option& option) {
     Offer offer{option.one_of};
+    if (option.name == "command") {  // of anel help
+        for (const auto& command : all_commands()) offer.words.push_back(command.name);
+    }
     for (std::string_view rest = option.value_name; !rest.empty();) {
         const auto word = take_until('|', rest);
         if (word == "FILE" || word == "FOLDER" || word == "DIR" || word == "TARGET") offer.paths = true;

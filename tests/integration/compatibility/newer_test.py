@@ -23,7 +23,7 @@ ON_FOLDER = [
     "key new carol data --out carol.key", "key remove alice data", "reader list data", "reader remove auditor data",
     "up data --nodes 1 --clients 0 --base-port {port}",
 ]
-WITHOUT_FOLDER = {"send", "gateway", "demo", "rotate", "completion"}
+WITHOUT_FOLDER = {"send", "gateway", "demo", "rotate", "completion", "help"}
 
 
 def xxh3(data):

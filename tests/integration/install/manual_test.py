@@ -51,7 +51,7 @@ class Manuals(unittest.TestCase):
 
     def test_the_page_of_every_command_has_all_its_options(self):
         page = self.page("anel.1.gz")
-        self.assert_has(page, help_of("anel").split("Subcommands:")[0])
+        self.assert_has(page, help_of("anel").split("Messaging commands:")[0])
         self.assertGreater(len(COMMANDS), 10)
         for command in COMMANDS:
             start = re.search(rf"(?m)^ {{3}}anel {command}( |$)", page)
@@ -90,6 +90,7 @@ class Bash(unittest.TestCase):
         self.assertEqual(self.complete("export", "--format", ""), {"jsonl", "csv"})
         self.assertEqual(self.complete("watch", "--from", "s"), {"start"})
         self.assertEqual(self.complete("completion", ""), {"bash", "zsh"})
+        self.assertEqual(self.complete("help", "se"), {"send", "settings"})
         self.assertIn("/usr", self.complete("verify", "/us"))
         self.assertIn("/usr", self.complete("watch", "/us"))
         self.assertIn("/usr", self.complete("send", "--state", "/us"))
