@@ -239,9 +239,7 @@ bool Shell::ended() {
 
 std::optional<ClientError> Shell::last_error() {
     const std::lock_guard lock{mutex_};
-    auto error = session_.last_error();
-    if (error) error->text += fmt::format(" (now at {})", session_.node());
-    return error;
+    return session_.last_error();
 }
 
 SessionState Shell::session_state() {

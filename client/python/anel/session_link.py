@@ -149,7 +149,8 @@ class SessionLink:
         """A node's refusal says more than a failure to reach the others, so it is kept until that node's next turn."""
         outdated = self._route.failures_in_row >= self._reason_at + len(self._route.nodes)
         if code != "closed" or self.reason_code == "closed" or outdated:
-            self.reason, self.reason_code, self._reason_at = reason, code, self._route.failures_in_row
+            text = f"{reason} (at {self.node})"
+            self.reason, self.reason_code, self._reason_at = text, code, self._route.failures_in_row
 
     def _clear_error(self) -> None:
         self.reason, self.reason_code = "", "closed"

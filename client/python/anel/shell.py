@@ -122,12 +122,13 @@ class Shell:
     def last_error(self) -> Error | None:
         """Why there is no progress now, or why the client has ended; None if all is well.
 
-        Its `code` is a reject code of a node, `unreachable`, `handshake` or `closed`. Its `text` names the node.
+        Its `code` is a reject code of a node, `unreachable`, `handshake` or `closed`. If a node has failed,
+        its `text` names that node.
         """
         code, reason = self._session.reason_code, self._session.reason
         if code == "closed" and not reason:
             return None
-        return Error("unreachable" if code == "closed" and not self._ended else code, self._with_node(reason))
+        return Error("unreachable" if code == "closed" and not self._ended else code, reason)
 
     # --- for derived classes -------------------------------------------------------------------------
     def _wake(self) -> None:
@@ -181,20 +182,17 @@ class Shell:
             for event in self._link.receive():
                 self._step(event)
             self._step(Tick())
-            self._outage.update("" if self._ended else self._with_node(self._session.error_text), self._warn_of_outage)
+            self._outage.update("" if self._ended else self._session.error_text, self._warn_of_outage)
         except BaseException as error:
             self._step(Abandon("closed", f"internal error in the client: {error!r}"))  # so that nobody waits for ever
             raise
 
     def _abandon(self) -> None:
-        reason = self._with_node(self._session.reason) or NO_ACK
+        reason = self._session.reason or NO_ACK
         self._step(Abandon(self._session.reason_code, f"gave up: {reason}"))
 
     def _why_no_ack(self) -> str:
-        return self._with_node(self._session.error_text) or NO_ACK
-
-    def _with_node(self, reason: str) -> str:
-        return f"{reason} (now at {self._session.node})" if reason else ""
+        return self._session.error_text or NO_ACK
 
     def _raise_first_error(self, errors: list[Error]) -> None:
         """errors: `_errors` when the caller began to wait. Callers that wait together share it, and all raise."""

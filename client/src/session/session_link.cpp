@@ -88,7 +88,7 @@ void Session::close_link(Actions& actions) {
 void Session::record_error(const ClientError& error) {
     const bool has_refusal = last_error_ && last_error_->code != Code::unreachable;
     if (error.code == Code::unreachable && has_refusal && failures_in_row_ < last_error_at_ + nodes_.size()) return;
-    last_error_ = error;
+    last_error_ = {error.code, fmt::format("{} (at {})", error.text, node())};
     last_error_at_ = failures_in_row_;
 }
 
