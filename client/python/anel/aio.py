@@ -12,7 +12,7 @@ from . import wire
 from .events import Leave
 from .key import KeyFile
 from .messages import Message
-from .options import Options, check_process, checked_timeout
+from .options import Options, check_process, checked_timeout, nodes_and_key
 from .outcome import Durable, Error, Outcome
 from .reader import ReaderShell
 from .shell import CLOSE_TIMEOUT, INTERRUPTED_CLOSE_TIMEOUT, Shell, Text, packed
@@ -33,13 +33,14 @@ class Client(Shell):
 
     def __init__(
         self,
-        nodes: str | Iterable[str],
+        nodes: str | Iterable[str] | None = None,
         client_id: str | None = None,
         *,
         key: KeyFile | None = None,
         options: Options = Options(),
     ) -> None:
         """Starts at once. The arguments are those of `anel.Client`."""
+        nodes, key = nodes_and_key(nodes, key)
         super().__init__(nodes, client_id, key, options)
         self._loop = asyncio.get_running_loop()
         self._waiters: dict[asyncio.Future[None], None] = {}  # in the order in which they came

@@ -11,7 +11,7 @@ from types import TracebackType
 from typing import Iterable
 
 from .key import KeyFile
-from .options import Options, check_process, checked_timeout
+from .options import Options, check_process, checked_timeout, nodes_and_key
 from .outcome import Durable, Error
 from .shell import CLOSE_TIMEOUT, INTERRUPTED_CLOSE_TIMEOUT, Text, packed
 from .threaded import Threaded
@@ -62,7 +62,7 @@ class Client(Threaded):
 
     def __init__(
         self,
-        nodes: str | Iterable[str],
+        nodes: str | Iterable[str] | None = None,
         client_id: str | None = None,
         *,
         key: KeyFile | None = None,
@@ -71,10 +71,12 @@ class Client(Threaded):
         """Starts at once.
 
         nodes: a list of "host:port", or a comma-separated string; "host:5000..5004" stands for five ports of one host.
+            None: the environment variable ANEL_NODES; `key` then defaults to ANEL_KEY.
         client_id: 1 to 64 bytes, which no other client uses at the same time; None: a random one.
         key: the file that `anel key new` made for this client, if any.
         @raise ValueError: an argument cannot be used.
         """
+        nodes, key = nodes_and_key(nodes, key)
         super().__init__(nodes, client_id, key, options)
         _this_process.add(self._process)
 

@@ -16,7 +16,7 @@ from typing import Any, Iterable, Literal, Mapping, get_args
 
 from .client import Client
 from .key import KeyFile, read_key
-from .options import Options, check_client_id, parse_nodes
+from .options import Options, check_client_id, nodes_and_key, parse_nodes
 from .outcome import Durable, Error, Outcome, Refused
 from .shell import packed
 from .threaded import Token
@@ -148,7 +148,7 @@ class Handler(logging.Handler):
 
     def __init__(
         self,
-        nodes: str | Iterable[str],
+        nodes: str | Iterable[str] | None = None,
         level: int | str = logging.NOTSET,
         *,
         client_id: str | None = None,
@@ -179,6 +179,7 @@ class Handler(logging.Handler):
             check_client_id(client_id)
             check_client_id(_id_of_process(client_id))
         self._client_id = client_id
+        nodes, key = nodes_and_key(nodes, key)
         self._nodes = [str(node) for node in parse_nodes(nodes)]
         self._key = None if key is None else read_key(key)  # now, because a worker may run as another user
         self._options = options if isinstance(options, Options) else Options(**options)

@@ -6,6 +6,7 @@ import os
 from dataclasses import dataclass, fields
 from typing import Iterable, NamedTuple
 
+from .key import KeyFile
 from .wire import BATCH_MESSAGES_MAX, CLIENT_ID_BYTES_MAX, Limits
 
 NODES_MAX = 64
@@ -124,6 +125,15 @@ def parse_nodes(nodes: str | Iterable[str]) -> list[Address]:
     if not addresses:
         raise ValueError("no node is named; give at least one host:port, separated by commas")
     return addresses
+
+
+def nodes_and_key(nodes: str | Iterable[str] | None, key: KeyFile | None) -> tuple[str | Iterable[str], KeyFile | None]:
+    """Without nodes, those of ANEL_NODES, and ANEL_KEY as the default key. Named nodes may be of another ring."""
+    if nodes is not None:
+        return nodes, key
+    if not os.environ.get("ANEL_NODES"):
+        raise ValueError("no nodes were given, and ANEL_NODES is not set")
+    return os.environ["ANEL_NODES"], (os.environ.get("ANEL_KEY") or None) if key is None else key
 
 
 def checked_timeout(timeout: float | None) -> float | None:

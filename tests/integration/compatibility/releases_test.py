@@ -119,6 +119,8 @@ class Releases(unittest.TestCase):
 
     def test_no_command_option_variable_field_or_name_of_the_python_package_is_gone(self):
         present = set(interface())
+        for name, _, needed in [line.rpartition(" needs ") for line in present if " needs " in line]:
+            present.update(f"{name} needs {count}" for count in range(int(needed), 10))  # an argument may become optional
         for release in RELEASES[1:]:  # of 0.9, which was never published, only the data is kept
             self.assertEqual(set((release / "interface.txt").read_text().splitlines()) - present, set(), release.name)
 
