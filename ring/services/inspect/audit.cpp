@@ -61,7 +61,8 @@ private:
         if (!report_.is_restored()) return;
         // Use the error with which a node would refuse the folder, because it includes the hint.
         if (const auto same = check_files(view_.folders, view_.file, output_); !same) {
-            report_.findings.front().text = same.error().message();
+            report_.findings.front().text = same.error().cause;
+            report_.findings.front().hint = same.error().hint.text;
         }
     }
 
@@ -70,7 +71,8 @@ private:
         if (checkpoint_) report_.checkpoint = checkpoint_->mark.round;
         if (checkpoint_ ? checkpoint_->mark == untrimmed_.mark : !untrimmed_.mark) return {};
         if (ANEL_TRY(view_.newest_mark()) != untrimmed_.mark) return try_again("another checkpoint was made meanwhile");
-        report_sessions(checkpoint_is_damaged(view_.folders).value().message());
+        const auto damage = checkpoint_is_damaged(view_.folders).value();
+        report_.add({.kind = FindingKind::sessions, .text = damage.cause, .hint = damage.hint.text});
         return {};
     }
 
@@ -128,7 +130,8 @@ private:
             report_.add({.kind = FindingKind::trailing,
                          .is_fault = false,
                          .bytes = after,
-                         .text = text + ": a power cut or a restore has left them"});
+                         .text = text,
+                         .hint = "a power cut or a restore has left them"});
             return {};
         }
         if (newest != nullptr && ANEL_TRY(newest->count_records()) > at_.slots) return {};
@@ -139,11 +142,11 @@ private:
         // Somebody may have forged such text, so it is a fault until a node has removed it.
         if (ANEL_TRY(output_.has_torn_round_at(after.begin, view_.file.identity().format))) {
             report_.awaits_recovery = is_torn_.value_or(true);
-            report_.add(
-                {.kind = FindingKind::trailing,
-                 .bytes = after,
-                 .text = text + ", and no record has them: a disk that failed leaves such text, which was never acked",
-                 .hint = "start a node, which turns them into blanks"});
+            report_.add({.kind = FindingKind::trailing,
+                         .bytes = after,
+                         .text = text + ", and no record has them",
+                         .hint = "a disk that failed leaves such text, which was never acked: start a node, which "
+                                 "turns them into blanks"});
             return {};
         }
         const auto& folder = view_.folders.path;
@@ -222,7 +225,8 @@ private:
         if (!found) return {};
         // A holder that is paused or dead leaves a part of the text. Only a power cut may leave other bytes.
         is_torn_ = is_torn_.value_or(true) && !is_foreign && at_.round > report_.checkpoint.value_or(Round{});
-        report_.last_round_pending = last && (segment.from_earlier_boot() || !is_foreign);
+        // A backup was synced and read back, so another boot explains nothing there.
+        report_.last_round_pending = last && ((segment.from_earlier_boot() && !report_.is_backup) || !is_foreign);
         report_.add({.kind = FindingKind::differs,
                      .is_fault = !report_.last_round_pending,
                      .file = segment.header().output.number,
@@ -324,7 +328,7 @@ private:
 AuditReport concluded(AuditReport report, const Result<void>& pass) {
     if (!pass) {
         report.failure = pass.error();
-        report.add({.kind = FindingKind::damaged, .text = pass.error().message()});
+        report.add({.kind = FindingKind::damaged, .text = pass.error().cause, .hint = pass.error().hint.text});
     }
     const auto fault = std::ranges::find_if(report.findings, &AuditFinding::is_fault);
     if (fault != report.findings.end()) report.difference = fault->line();

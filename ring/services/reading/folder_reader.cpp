@@ -6,6 +6,7 @@
 
 #include "ring/ledger/check_start.hpp"
 #include "ring/os/crc32c.hpp"
+#include "ring/services/reading/repair_hint.hpp"
 #include "ring/services/reading/search.hpp"
 
 namespace anel {
@@ -262,9 +263,8 @@ ReadResult<ReadBatch> FolderReader::explain(Sequence sequence, const std::option
     const Sequence resume = ANEL_TRY(next_readable(sequence));
     if (entry) {
         return refuse(ReadFault::damaged, resume,
-                      fmt::format("{} was changed or cut after its byte {}{}; anel repair restores recent text, and a "
-                                  "backup has the rest",
-                                  name, entry->output_offset - file.base, name.ends_with(".zst") ? " of text" : ""));
+                      fmt::format("{} was changed or cut after its byte {}{}{}", name, entry->output_offset - file.base,
+                                  name.ends_with(".zst") ? " of text" : "", repair_hint));
     }
     const auto reaches_it = [&](const IndexEntry& one) { return one.last() >= sequence; };
     const Round round = ANEL_TRY(first_round_that(*rounds_, {1}, last_round(), reaches_it));

@@ -10,6 +10,7 @@
 #include "ring/os/env.hpp"
 #include "ring/os/privilege.hpp"
 #include "ring/services/reading/folder_reader.hpp"
+#include "ring/services/reading/repair_hint.hpp"
 #include "ring/services/signing/heads_folder.hpp"
 #include "ring/services/signing/stray_text.hpp"
 
@@ -132,7 +133,9 @@ private:
         const SequenceRange range{judged_.next(), file.head.last()};
         const bool has_messages = range.first <= range.last;
         if (const auto checked = has_messages ? check(file.head) : ReadResult<void>{}; !checked) {
-            report_.differing.push_back({range.first, range.last, checked.error().text});
+            auto why = checked.error().text;
+            if (why.ends_with(repair_hint)) why.resize(why.size() - repair_hint.size());
+            report_.differing.push_back({range.first, range.last, why});
             tree_.reset();
             accounted_.reset();
         } else if (has_messages && !report_.vouched.empty() && report_.vouched.back().last == judged_) {
@@ -209,9 +212,7 @@ private:
                             first.value, at));
         }
         if (ANEL_TRY(bytes_at(offset, text_.size())) != text_) {
-            return differs(
-                "the journal has them, but the output has other text or none; if the ring has just crashed, "
-                "start it and ask again");
+            return differs("the journal has them, but the output has other text or none");
         }
         accounted_ = offset + text_.size();
         return {};

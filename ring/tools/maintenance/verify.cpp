@@ -55,6 +55,13 @@ nlohmann::json report_as_json(const AuditReport& report) {
             {"last_round_pending", report.last_round_pending}};
 }
 
+/// Hints assume an accident, and say how to overwrite its traces. Neither is right for what may be evidence of a forgery.
+void drop_hints(AuditReport& report) {
+    for (auto& finding : report.findings) finding.hint.clear();
+    const auto fault = std::ranges::find_if(report.findings, &AuditFinding::is_fault);
+    if (fault != report.findings.end()) report.difference = fault->line();
+}
+
 /// @param key  none: only the ledger's own checksums are checked
 int verify_folder(const VerifyFlags& flags, const std::optional<signing::PublicKey>& key) {
     const auto folder = flags.folder.empty() ? default_data_folder() : flags.folder;
@@ -65,11 +72,12 @@ int verify_folder(const VerifyFlags& flags, const std::optional<signing::PublicK
     if (std::error_code ignored; key && !report && report.error().code == ErrorCode::folder_unusable &&
                                  std::filesystem::is_directory(reachable(folder), ignored)) {
         AuditReport lost;
-        lost.add({.text = report.error().message()});
-        lost.difference = report.error().message();
+        lost.add({.text = report.error().cause});
         report = std::move(lost);
     }
     if (!report) return fail("verify", report.error().message(), exit_usage);
+    const bool is_evidence = key || report->is_backup;
+    if (is_evidence) drop_hints(*report);
     std::optional<signing::HeadsReport> of_heads;
     if (key) {
         auto audited = signing::audit_heads(folder, flags.heads, *key, ProgressLine{"verify"}.callback());
@@ -83,7 +91,9 @@ int verify_folder(const VerifyFlags& flags, const std::optional<signing::PublicK
         print_json(json);
     } else if (!flags.quiet) {
         auto lines = describe(*report);
-        const auto more = of_heads ? signing::describe(*of_heads) : std::vector<std::string>{};
+        auto more = of_heads ? signing::describe(*of_heads) : std::vector<std::string>{};
+        if (is_evidence && report->difference)
+            more.emplace_back("keep this folder unchanged as evidence; work on a copy");
         lines.insert(lines.end() - 1, more.begin(), more.end());  // the verdict stays the last line
         for (const auto& line : lines) fmt::print("{}\n", line);
     }
