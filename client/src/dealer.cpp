@@ -89,7 +89,7 @@ Instant Dealer::deadline(Instant asked_at, Duration timeout) const {
 Dealer::Gone Dealer::why_gone(int event, int value) const {
     if (event == ZMQ_EVENT_DISCONNECTED) return {"the connection dropped"};
     if (event == ZMQ_EVENT_CLOSED || event == ZMQ_EVENT_CONNECT_RETRIED) return {"the connection was refused"};
-    if (event == ZMQ_EVENT_HANDSHAKE_FAILED_AUTH) return {"the node does not let this key in", Gone::handshake};
+    if (event == ZMQ_EVENT_HANDSHAKE_FAILED_AUTH) return {"this key is not authorized", Gone::handshake};
     const bool no_detail = event == ZMQ_EVENT_HANDSHAKE_FAILED_NO_DETAIL;
     const bool node_ended_it = no_detail && (value == EPIPE || value == ECONNRESET);
     const bool mismatch = !no_detail && value == ZMQ_PROTOCOL_ERROR_ZMTP_MECHANISM_MISMATCH;
@@ -97,7 +97,7 @@ Dealer::Gone Dealer::why_gone(int event, int value) const {
     const auto timeout = std::min(greeting_timeout_min + 2 * (now() - opened_at_), greeting_timeout_max);
     if (mismatch || (node_ended_it && greets_with_curve(endpoint_, timeout) == !key_)) {
         return {key_ ? "this ring has no keys: connect without one"
-                     : "this ring needs a key: pass the file that anel key new makes (--key, ANEL_KEY)",
+                     : "this ring needs a key: pass the file from anel key new (--key, ANEL_KEY)",
                 Gone::wrong_way};
     }
     if (no_detail && key_)

@@ -8,6 +8,7 @@
 
 #include "client/src/producer_state.hpp"
 #include "client/src/shell.hpp"
+#include "common/plural.hpp"
 #include "common/random_number.hpp"
 #include "common/try.hpp"
 
@@ -136,8 +137,8 @@ private:
             if (session.durable < state_.last) {
                 return producer_error(
                     Code::other_history,
-                    fmt::format("the last {} messages that were acked to client id '{}' are not in the ledger",
-                                state_.last.value - session.durable.value, options_.client_id));
+                    fmt::format("the ledger lacks the last {} acked to client id '{}'",
+                                plural(state_.last.value - session.durable.value, "message"), options_.client_id));
             }
             if (is_first_run() && session.durable.value > 0)
                 return producer_error(Code::conflict, "another process has pushed under this client id");
@@ -163,11 +164,10 @@ private:
     }
 
     [[nodiscard]] tl::unexpected<ClientError> stale_error() const {
-        return producer_error(
-            Code::state_stale,
-            fmt::format("the ring has acked {} messages of client id '{}', more than the program's data "
-                        "had: it was an old copy. To continue, store Producer::state_at(count)",
-                        state_.count, options_.client_id));
+        return producer_error(Code::state_stale,
+                              fmt::format("the ring has acked {} of client id '{}', more than the program's data had: "
+                                          "it was an old copy. To continue, store Producer::state_at(count)",
+                                          plural(state_.count, "message"), options_.client_id));
     }
 
     Done save() {

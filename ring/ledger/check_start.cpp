@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "common/plural.hpp"
 #include "ring/ledger/journal/checkpoint_file.hpp"
 #include "ring/ledger/markers.hpp"
 #include "ring/os/errors.hpp"
@@ -18,14 +19,14 @@ Result<void> check_output(const Folders& folders, const LedgerIdentity& identity
     const std::uint64_t certain = mark ? mark->output_end : identity.adopted_bytes;
     auto size = ANEL_TRY(output.size());
     if (size < certain) {
-        return modified_externally(
-            fmt::format("{} has {} bytes, {} are certain to have been written: it was shortened", where, size, certain),
-            hints::repair(folders.path));
+        return modified_externally(fmt::format("{} has {}, the ring wrote at least {}: it was shortened", where,
+                                               plural(size, "byte"), certain),
+                                   hints::repair(folders.path));
     }
     if (!mark || mark->tail_hash == 0) return {};
     if (const auto tail = ANEL_TRY(output.tail_hash(certain)); tail != 0 && tail != mark->tail_hash) {
-        return modified_externally(fmt::format("{} was changed somewhere in the {} bytes before byte {}", where,
-                                               std::min(certain, OutputReader::tail_bytes), certain),
+        return modified_externally(fmt::format("{} was changed somewhere in the {} before byte {}", where,
+                                               plural(std::min(certain, OutputReader::tail_bytes), "byte"), certain),
                                    hints::repair(folders.path));
     }
     return {};

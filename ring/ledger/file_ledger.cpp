@@ -7,6 +7,7 @@
 #include <cstring>
 
 #include "common/assert.hpp"
+#include "common/plural.hpp"
 #include "ring/ledger/journal/spares.hpp"
 #include "ring/os/errors.hpp"
 #include "ring/os/fail_points.hpp"
@@ -46,7 +47,7 @@ Result<void> FileLedger::check_names(const Segment& segment, std::uint64_t bytes
     }
     if (status->bytes < bytes) {
         return modified_externally(
-            fmt::format("{} was shortened to {} bytes, {} were written", name, status->bytes, bytes),
+            fmt::format("{} was shortened to {}, {} were written", name, plural(status->bytes, "byte"), bytes),
             hints::put_back(folders_.path));
     }
     return file_.check_name(folders_);

@@ -1,6 +1,7 @@
 // Opens the ledger of a data folder, or makes one, and checks it.
 #include <fmt/format.h>
 
+#include "common/plural.hpp"
 #include "ring/ledger/check_start.hpp"
 #include "ring/ledger/file_ledger.hpp"
 #include "ring/ledger/markers.hpp"
@@ -18,8 +19,8 @@ Result<void> inspect_output(FileSystem& files, const Folders& folders, bool adop
     auto size = ANEL_TRY(output->size());
     if (size == 0) return {};
     if (!adopt) {
-        return unusable(fmt::format("{} is not empty ({} bytes), and there is no ledger beside it",
-                                    (folders.path / output_name).string(), size),
+        return unusable(fmt::format("{} is not empty ({}), and there is no ledger beside it",
+                                    (folders.path / output_name).string(), plural(size, "byte")),
                         fmt::format("if its .anel was removed, put that back; otherwise move the file away, or "
                                     "continue after it with anel repair --adopt {}",
                                     folders.path.string()));

@@ -101,7 +101,7 @@ void Daemon::reload_keys() {
     keys_error_ = error;
     const bool is_open = parts_.transport.is_open();
     if (is_open && !was_open_) {
-        log_warning("anyone who can reach {} may push, because no client has a key (anel key new)",
+        log_warning("anyone who can reach {} can write, because no client has a key (anel key new)",
                     parts_.transport.registration().clients);
     }
     was_open_ = is_open;
@@ -262,7 +262,7 @@ void Daemon::end(const Error& error) {
 }
 
 void Daemon::stop_asked(const std::string& signal) {
-    log_info("told to stop by {}{}", signal, pause_ ? "" : ": finishing the accepted messages");
+    log_info("stopping on {}{}", signal, pause_ ? "" : ": finishing the accepted messages");
     if (pause_) exit_ = ExitStatus{};
     else if (!std::exchange(is_stopping_, true)) step(LeaveAsked{});
 }

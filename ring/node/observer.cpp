@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "common/plural.hpp"
 #include "ring/os/log.hpp"
 
 namespace anel {
@@ -144,8 +145,8 @@ void Observer::client_refused(RejectCode code, const std::string& text, Instant 
     if (code != RejectCode::malformed && code != RejectCode::too_large) return;
     ++counters_.unusable;
     if (const auto others = refused_log_.may_log(now)) {
-        log_warning("a client's request was refused, {}: {}; {} others since the last such line", name_of(code), text,
-                    *others);
+        log_warning("a client's request was refused, {}: {}; {} since the last such line", name_of(code), text,
+                    plural(*others, "other"));
     }
 }
 
@@ -173,14 +174,14 @@ void Observer::saw(const TransportCounters& counters, Instant now) {
     const auto cut = guard.cut - logged_.guard.cut;
     if (refused + cut > 0 && guard_log_.may_log(now)) {
         if (refused > 0)
-            log_warning("too many connections at a port: {} were closed; {} clients are connected", refused,
-                        connections);
-        if (cut > 0) log_warning("too much memory: closed all {} connections of clients and readers", cut);
+            log_warning("too many connections at a port: closed {}; {} connected", refused,
+                        plural(connections, "client"));
+        if (cut > 0) log_warning("too much memory: closed all connections of clients and readers ({})", cut);
         logged_.guard = guard;
     }
     if (clients.malformed != logged_.clients.malformed && dropped_log_.may_log(now)) {
-        log_warning("{} messages from clients were dropped: a request is one frame, or one after an empty frame",
-                    clients.malformed - std::exchange(logged_.clients.malformed, clients.malformed));
+        log_warning("dropped {} from clients: a request is one frame, or one after an empty frame",
+                    plural(clients.malformed - std::exchange(logged_.clients.malformed, clients.malformed), "message"));
     }
 }
 

@@ -65,7 +65,7 @@ public:
               while (poll(either.data(), either.size(), -1) < 0) {
               }
               if (either[0].revents == 0) return;
-              std::fprintf(stderr, "aneld: told to stop by %s while it started\n", signals.take().c_str());
+              std::fprintf(stderr, "aneld: stopping on %s during startup\n", signals.take().c_str());
               std::_Exit(0);
           }} {}
     ExitOnSignal(const ExitOnSignal&) = delete;

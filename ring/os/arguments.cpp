@@ -37,7 +37,7 @@ Result<GivenValues> split_arguments(std::span<const Option> options, std::span<c
             const auto next = std::ranges::find_if(options, [&](const Option& option) {
                 return is_positional(option) && (is_list(option) || !given.contains(option.name));
             });
-            if (next == options.end()) return usage_error("this argument was not expected: " + word);
+            if (next == options.end()) return usage_error("unexpected argument: " + word);
             given[next->name].push_back(word);
         } else if (word == "--") {
             after_dashes = true;

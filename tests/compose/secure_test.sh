@@ -58,12 +58,12 @@ refused "a client with the id of another" wrong_name --nodes "${node[4]}:5004" -
 refused "a client with the key of another ring" "ended the handshake" --nodes "${node[3]}:5003" --key "$stage/client_1.key_secret"
 
 "$anel" key remove client_5 "$ANEL_SHARED_DATA"
-refused "a client whose key was taken away" "does not let this key in" --nodes "${node[1]}:5001" --key "$ANEL_KEYS/client_5.key_secret"
+refused "a client whose key was taken away" "this key is not authorized" --nodes "${node[1]}:5001" --key "$ANEL_KEYS/client_5.key_secret"
 
 carol=(--nodes "${node[1]}:5001" --key "$ANEL_KEYS/carol.key_secret")
 "$anel" send "${carol[@]}" "from carol" >/dev/null || fail "a client whose public key is a secret is not served"
 rm "$ANEL_KEYS/carol.key"
-refused "a client whose secret was deleted on the host" "does not let this key in" "${carol[@]}"
+refused "a client whose secret was deleted on the host" "this key is not authorized" "${carol[@]}"
 
 # With everything that it could find out: the address and the public key by which nodes know each other.
 public=$(sed -n 's/^key //p' "$ANEL_SHARED_DATA/.anel/nodes/4")

@@ -60,9 +60,9 @@ class Keys(unittest.TestCase):
             ring.wait_healthy()  # by the key for the status of machine 0
 
             self.assertIn("nodes 0, 1, 2 have it", ring.key(1, "new", "bob"))
-            self.assertIn("bob has a key already", ring.key(2, "new", "bob", "--out", "second", code=2))
+            self.assertIn("bob already has a key", ring.key(2, "new", "bob", "--out", "second", code=2))
             self.assertNotIn("warning", ring.key(2, "remove", "alice"))
-            self.assertEqual(ring.key(0, "list"), "bob: may push, read as bob, bob/*\n")
+            self.assertRegex(ring.key(0, "list"), r"\ANAME .*\nbob +push,read +no limit +bob, bob/\*\n\Z")
             self.assertFalse(ring.send(0, "alice", 1))
             ring.wait_serves(0, "bob")
 
@@ -101,7 +101,7 @@ class Keys(unittest.TestCase):
             copy = os.path.join(ring.folder, "copy")
             ring.anel("backup", ring.data_of(2), copy).check_returncode()
             told = ring.anel("repair", "--adopt", copy).stdout
-            self.assertEqual(("bob: may push" in told, "alice" in told), (True, False), told)
+            self.assertEqual(("\nbob " in told, "alice" in told), (True, False), told)
             self.assertEqual(ring.anel("key", "remove", "bob", "--open", copy).returncode, 0, "it needs no node")
 
 

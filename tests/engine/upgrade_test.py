@@ -78,7 +78,7 @@ class OldRing(EngineRing):
         assert "wrong last sequence" in answer["error"]["description"], answer
 
     def rounds_of(self, node):
-        return int(re.search(r"(\d+) rounds", self.anel("verify", self.data_of(node.id)).stdout).group(1))
+        return int(re.search(r"(\d+) rounds? ", self.anel("verify", self.data_of(node.id)).stdout).group(1))
 
 
 class UpgradeTest(unittest.TestCase):

@@ -51,7 +51,7 @@ class Archives(ReadingTest):
         self.assertIn(b"archives: 3 of these files\n", self.must("verify", ring.data))
 
         ring.stop()
-        self.assertRegex(run("doctor", ring.data)[1], rb"ledger .* untouched")
+        self.assertRegex(run("doctor", ring.data)[1], rb"ledger .* intact")
         self.assertIn(b"nothing to do", self.must("repair", ring.data))
         copy = os.path.join(ring.folder, "copy")
         self.must("migrate", ring.data, copy)

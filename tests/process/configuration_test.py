@@ -58,7 +58,7 @@ class Configuration(unittest.TestCase):
         result = subprocess.run([ANELD, "--data", self.folder.name, "--id", "0", "--advertise", "nobody.invalid"],
                                 preexec_fn=told_to_stop, capture_output=True, text=True, timeout=60, check=False)
         self.assertEqual(result.returncode, 0, result.stderr)
-        self.assertIn("told to stop by SIGTERM", result.stderr)
+        self.assertIn("stopping on SIGTERM", result.stderr)
 
     def test_an_advertised_address_at_which_the_node_does_not_listen_is_refused(self):
         for advertise, bind in (("192.0.2.1", "localhost"), ("127.0.0.2", "127.0.0.1"), ("::1", "0.0.0.0")):

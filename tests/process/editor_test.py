@@ -1,13 +1,15 @@
 """An editor can write the whole data folder, and makes every checksum right again. Plain `anel verify` finds nothing.
 With the heads it finds each change, also if the editor can remove or replace files among them."""
 
+import itertools
 import pathlib
 import shutil
 import struct
 import subprocess
+import uuid
 
-from tests.support.process import main, output_bytes
-from tests.support.reading import FORMATS, change, numbered, run
+from tests.support.process import TIMEOUT, main, output_bytes
+from tests.support.reading import ANEL, FORMATS, change, numbered, run
 from tests.support.signing import SigningTest
 
 ENTRY = struct.Struct("<QqQQQIIII")  # of the index; docs/reference/DISK.md has all layouts
@@ -214,6 +216,27 @@ class Editor(SigningTest):
         self.sign(ring.data, "--unnamed")
         change(pathlib.Path(ring.data, "output.txt"), b"message 2", b"pay 90000")
         self.assertEqual(self.assert_caught(ring.data, "sequences 1 to 2: the journal has them"), {"differing": [(1, 2)]})
+
+    def test_an_audit_of_a_forged_backup_finds_no_excuse_and_advises_no_change_on_any_machine(self):
+        ring = self.filled(0)
+        self.sign(ring.data, "--unnamed")
+        (self.desk / "boot").write_text(f"{uuid.uuid4()}\n", encoding="ascii")
+        elsewhere = ["unshare", "-rm", "sh", "-c", 'mount --bind boot /proc/sys/kernel/random/boot_id && exec "$@"', "-"]
+        machines = [[], elsewhere] if subprocess.run([*elsewhere, "true"], cwd=self.desk, check=False).returncode == 0 else [[]]
+        heads = ["--heads", self.heads, "--public-key", self.public]
+        edits = {"changed": (lambda text: text.replace(b"message 2", b"pay 90000"), [heads, []]),
+                 "cut": (lambda text: text[:-70], [heads]),
+                 "inserted": (lambda text: FORGED + text, [heads, []])}
+        for name, (edit, audits) in edits.items():
+            self.must("backup", ring.data, self.desk / name)
+            output = self.desk / name / "output.txt"
+            output.write_bytes(edit(output.read_bytes()))
+            for machine, options in itertools.product(machines, audits):
+                done = subprocess.run([*machine, ANEL, "verify", name, *options], cwd=self.desk, text=True, timeout=TIMEOUT,
+                                      stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False)
+                self.assertEqual(done.returncode, 1, done.stdout)
+                self.assertIn("keep this folder unchanged", done.stdout)
+                self.assertNotRegex(done.stdout, "crash|power cut|repair|truncate|start a|put .* back")
 
     def test_a_loss_that_repair_has_accepted_and_a_missing_file_or_index_are_found(self):
         ring = self.signed_ring()

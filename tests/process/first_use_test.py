@@ -188,17 +188,47 @@ class Advice(WithRing):
         self.anel("reset", "--yes")  # nothing is left in shared_data
 
 
+class Conventions(WithRing):
+    data = None  # most of these need no ring
+
+    def test_anel_alone_and_anel_help_print_the_help_with_commands_in_groups(self):
+        text = self.anel("--help")
+        self.assertEqual((self.anel(code=2), self.anel("help")), (text, text))
+        self.assertEqual(self.anel("help", "send"), self.anel("send", "--help"))
+        self.assertRegex(text, r"\nAudit commands:\n  verify .*\n  sign .*\n  prove .*\n\n")
+
+    def test_a_misspelt_command_gets_a_suggestion_if_one_is_near(self):
+        for typed, meant in {"stauts": "status", "sned": "send", "keys": "key", "doc": "doctor"}.items():
+            said = f"anel: {typed} is not a command; did you mean anel {meant}?\n"
+            self.assertEqual((self.anel(typed, code=2), self.anel("help", typed, code=2)), (said, said))
+        for typed in "ls", "frobnicate", "":
+            self.assertEqual(self.anel(typed, code=2), f"anel: {typed} is not a command; see anel --help\n")
+
+    def test_one_thing_is_counted_in_the_singular(self):
+        self.start()
+        copy, rows = f"{self.ring.folder}/copy", f"{self.ring.folder}/rows"
+        self.assertRegex(self.anel("send", "one"), r"\AStored 1 message \(sequence 1\) in \d+ m?s\n\Z")
+        self.anel("rotate")
+        for command, count in (["verify"], "1 message"), (["backup", ".", copy], "1 message"), (["export", ".", rows], "1 row"):
+            said = self.anel(*command)
+            self.assertRegex(said, rf"\b{count}\b")
+            self.assertNotRegex(said, r"\b1 [a-z]+s\b")
+        self.assertIn("Stored 2 messages (last sequence 3)", self.anel("send", "two", "three"))
+
+    def test_a_failed_connection_names_the_address(self):
+        address = f"127.0.0.1:{free_ports(1)[0]}"
+        for command in ["send", "hi"], ["rotate"]:
+            wait_until(lambda: f"(at {address})" in self.anel(*command, "--nodes", address, "--timeout", "0.3", code=1),
+                       "an attempt has failed within the timeout")
+
+
 class NoSilence(WithRing):
     def test_a_misspelt_variable_is_named_and_those_of_kubernetes_are_not(self):
         self.start(ANEL_RETENTION_DAY="30", ANEL_SERVICE_HOST="10.0.0.1", ANEL_SERVICE_PORT_CLIENTS="5000",
                    ANEL_PORT="tcp://10.0.0.1:5000", ANEL_PORT_5000_TCP_PROTO="tcp")
-        self.assertEqual(re.findall(r"(\w+) is set, but means nothing; the nearest name is (\w+)", self.log()),
+        self.assertEqual(re.findall(r"(\w+) is not a known variable; did you mean (\w+)", self.log()),
                          [("ANEL_RETENTION_DAY", "ANEL_RETENTION_DAYS")])
-        self.assertIn("the nearest name is ANEL_NODES", self.anel("read", ANEL_NODE="127.0.0.1:1"))
-
-    def test_a_misspelt_command_is_named(self):
-        self.start()
-        self.assertIn("stauts is not a command", self.anel("stauts", code=2))
+        self.assertIn("did you mean ANEL_NODES", self.anel("read", ANEL_NODE="127.0.0.1:1"))
 
     def test_a_format_that_the_folder_cannot_have_is_refused_by_up(self):
         self.start()

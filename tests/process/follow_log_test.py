@@ -58,7 +58,7 @@ class Follow(Sending):
             self.rotate(keep=2)
             self.write(20)
             self.wait_for_all()
-        self.assertIn("1 files were rotated before this first run", self.stop())
+        self.assertIn("skipping 1 file rotated before this first run", self.stop())
 
     def test_files_that_were_rotated_while_the_sender_was_away_are_sent_in_their_order(self):
         self.follow()
@@ -105,7 +105,7 @@ class Follow(Sending):
         self.sender.send_signal(signal.SIGCONT)
         if self.sender.wait() == 1:  # a busy machine has taken more than two seconds
             self.assertIn("the same command sends the rest", self.said())
-        elif self.sender.returncode != 3 or "have no ack" not in self.said():
+        elif self.sender.returncode != 3 or "no ack for" not in self.said():
             self.assertEqual(self.sender.returncode, 0)
             self.assert_all()
 

@@ -67,7 +67,7 @@ class Gaps(ReadingTest):
         ring.start()
         ring.write(numbered(1, 2))
         ring.rotate()
-        self.assert_fails(self.everywhere(ring, "--raw"), 0, "11 bytes of the output are not shown", numbered(1, 2))
+        self.assert_fails(self.everywhere(ring, "--raw"), 0, "skipped 11 bytes of output", numbered(1, 2))
         self.assert_fails(run("export", ring.data, ring.rows), 0, "left out: 11 bytes",
                           [b"output.000001.jsonl: 2 rows"])
 

@@ -56,7 +56,7 @@ class Keys(unittest.TestCase):
             with self.subTest(bind), RingWithKeys(nodes=1, settings={"ANEL_BIND": bind}) as ring:
                 ring.wait_healthy()
                 self.assertEqual(ring.anel("status", "--timeout", str(TIMEOUT)).stdout.count(
-                    "anyone on the network may push"), warnings)
+                    "anyone on the network can write"), warnings)
                 ring.anel_key("new", "alice")
                 ring.wait_needs_keys(0)
                 self.assertNotIn("anyone", ring.anel("status", *LONG_TIMEOUT, ring.data).stdout)
@@ -229,7 +229,7 @@ class Keys(unittest.TestCase):
             bob.send("from bob", timeout=30)
             alice.send("from alice", timeout=30)
             ring.anel_key("remove", "alice")
-            wait_until(lambda: alice.push("too late") and "does not let this key in" in str(alice.last_error),
+            wait_until(lambda: alice.push("too late") and "this key is not authorized" in str(alice.last_error),
                        "alice is shut out, also where she was connected", step=0.2)
             bob.send("bob stays", timeout=30)
             for client in alice, bob:
@@ -280,7 +280,7 @@ class Keys(unittest.TestCase):
             ring.anel_key("new", "alice")
             ring.wait_needs_keys(0)
             os.remove(os.path.join(ring.data, ".anel", "clients", "alice.key"))
-            wait_until(lambda: "does not let this key in" in ring.send("--key", ring.key("alice"), "late"), "alice is out")
+            wait_until(lambda: "this key is not authorized" in ring.send("--key", ring.key("alice"), "late"), "alice is out")
             ring.wait_needs_keys(0)
             wait_until(lambda: "none is served" in ring.log_tail(0), "the node says so")
             self.assertIn("none is served", ring.anel("key", "list", ring.data).stdout)
@@ -304,8 +304,8 @@ class Keys(unittest.TestCase):
             ring.anel("backup", ring.data, before).check_returncode()
             ring.anel_key("new", "alice")
             ring.anel("backup", ring.data, after).check_returncode()
-            self.assertIn("the ring serves everybody", ring.anel("repair", "--adopt", before).stdout)
-            self.assertIn("alice: may push, read as alice", ring.anel("repair", "--adopt", after).stdout)
+            self.assertNotIn("key new", ring.anel("repair", "--adopt", before).stdout)
+            self.assertIn("alice  push,read", ring.anel("repair", "--adopt", after).stdout)
 
     def test_others_can_write_no_file_and_read_no_secret(self):
         self.addCleanup(os.umask, os.umask(0o022))
@@ -326,7 +326,8 @@ class Keys(unittest.TestCase):
         with RingWithKeys(nodes=1) as ring:
             ring.anel_key("new", "alice", "--rate", "500000")
             self.assertEqual(ring.anel("key", "list", ring.data).stdout,
-                             "alice: may push, read as alice, alice/*; 500000 bytes per second at each node\n")
+                             "NAME   RIGHTS        BYTES/S  IDS\n"
+                             "alice  push,read      500000  alice, alice/*\n")
             lines = [f"{number:01000}" for number in range(2000)]
             begun = time.monotonic()
             done = ring.anel("send", "--quiet", "--key", ring.key("alice"), "-", input="\n".join(lines) + "\n")

@@ -47,7 +47,7 @@ class Life(unittest.TestCase):
                 ring.wait_healthy()
                 ring.nodes[0].signal(signal.Signals[name])
                 self.assertEqual(ring.nodes[0].process.wait(TIMEOUT), 0)
-                self.assertRegex(ring.log_tail(0), f"(?s)told to stop by {name}.*left the ring")
+                self.assertRegex(ring.log_tail(0), f"(?s)stopping on {name}.*left the ring")
 
     def test_a_node_under_nohup_ignores_sighup(self):
         ring = Ring(BINARIES, nodes=1)

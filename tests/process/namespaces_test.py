@@ -79,14 +79,14 @@ class Namespaces(unittest.TestCase):
                 done = subprocess.run([*with_secret, os.path.join(ring.binaries, "anel"), *arguments], cwd=ring.folder,
                                       env=ring.nodes[0].environment, capture_output=True, text=True, check=False)
                 return done.stdout + done.stderr
-            self.assertIn("alice: may push", inside("key", "list"))
+            self.assertIn("alice  push", inside("key", "list"))
             self.assertIn("is a secret", inside("key", "remove", "alice"))
             self.assertNotIn("first key", inside("key", "new", "bob"))
             self.assertEqual(inside("key", "remove", "bob"), "")
             pathlib.Path(public).write_bytes(b"")
             self.assertIn("only 0 of 1 can be used", inside("doctor"))
             self.assertIn("alice has no key", inside("key", "remove", "alice"))
-            ring.wait_told("does not let this key in", *alice)
+            ring.wait_told("this key is not authorized", *alice)
             ring.wait_needs_keys(0)
 
     def test_the_rings_key_can_be_a_secret_that_is_mounted(self):

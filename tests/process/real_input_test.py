@@ -115,7 +115,7 @@ class Unreadable(unittest.TestCase):
                 done = ring.anel("send", "before", *arguments, stdin=folder)
                 self.assertEqual(done.returncode, 1)
                 self.assertIn(f"{name}: cannot be read to its end: Is a directory", done.stderr)
-                self.assertIn("1 durable", done.stdout)
+                self.assertIn("Stored 1 message ", done.stdout)
 
 
 if __name__ == "__main__":

@@ -74,14 +74,14 @@ class Resume(Sending):
         for other in true.replace(b"line 1\n", b"line 0\n"), true[:-9], true.replace(b"line 70", b"line 07") + b"new\n":
             self.log.write_bytes(other)
             refusal = self.send(code=2)
-            self.assertIn("of which 100 lines are in the ledger", refusal)
+            self.assertIn("of which the ledger has 100 lines", refusal)
         self.assert_all()
         self.restart_at("101", refusal)
         self.log.write_bytes(b"another\n")
         self.restart_at("1", self.send(code=2))
         self.expected += [b"new", b"another"]
         self.send("--restart-at", "3")
-        self.assertIn("has only 1 lines", self.send(code=2))
+        self.assertIn("has only 1 line\n", self.send(code=2))
         self.assert_all()
 
     def test_a_stream_that_stays_open_and_lacks_the_old_lines_is_refused(self):
@@ -206,7 +206,7 @@ class Resume(Sending):
         self.assertIn("nothing was sent", self.send("--timeout", "0.1", "--state", "../other", code=1))
         sender.terminate()
         self.assertEqual(sender.wait(), 3)
-        self.assertIn("2 messages have no ack", self.said())
+        self.assertIn("no ack for 2 messages", self.said())
 
     def test_options_that_make_no_sense_get_one_line(self):
         self.write(1)

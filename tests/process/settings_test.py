@@ -135,7 +135,7 @@ class Settings(ReadingTest):
         backup = pathlib.Path(ring.folder, "backup")
         self.must("backup", ring.data, backup)
         self.assertEqual([path.stat().st_mode & 0o007 for path in (backup, backup / ring.file(1).name)], [0, 0])
-        self.assertRegex(self.must("verify", backup), b"anel repair --adopt\nclean")
+        self.assertRegex(self.must("verify", backup), b"anel repair --adopt .*\nclean")
         ring.restore(backup)
         self.assertIn(b"retention 30d", self.must("settings", ring.data))
         self.assertNotIn(b"backup", self.must("verify", ring.data))

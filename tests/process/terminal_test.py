@@ -174,7 +174,7 @@ class Scripts(unittest.TestCase):
             self.addCleanup(up.wait)
             self.addCleanup(up.send_signal, signal.SIGINT)
             told = [up.stderr.readline(), up.stderr.readline()]
-            self.assertEqual(told[1], f"anel up: the ring in a browser: http://127.0.0.1:{http}/\n")
+            self.assertEqual(told[1], f"anel up: status page: http://127.0.0.1:{http}/\n")
             for node in range(2):
                 with urllib.request.urlopen(f"http://127.0.0.1:{http + node}/status", timeout=20) as answer:
                     self.assertEqual(json.load(answer)["node"], node)

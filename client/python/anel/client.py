@@ -13,6 +13,7 @@ from typing import Iterable
 from .key import KeyFile
 from .options import Options, check_process, checked_timeout, nodes_and_key
 from .outcome import Durable, Error
+from .plural import plural
 from .shell import CLOSE_TIMEOUT, INTERRUPTED_CLOSE_TIMEOUT, Text, packed
 from .threaded import Threaded
 
@@ -125,7 +126,7 @@ class Client(Threaded):
         self._refuse_own_thread()
         errors = self._errors
         if not self._wait_for(lambda: self.unsettled == 0, checked_timeout(timeout)):
-            raise TimeoutError(f"{self.unsettled} messages without an ack; {self._why_no_ack()}")
+            raise TimeoutError(f"{plural(self.unsettled, 'message')} without an ack; {self._why_no_ack()}")
         self._raise_first_error(errors)
 
     def close(self, timeout: float | None = CLOSE_TIMEOUT, *, bye: bool = True) -> None:

@@ -122,14 +122,14 @@ def why_gone(event: list[bytes], key: Key | None, opened_at: float) -> Disconnec
     if number in (zmq.EVENT_CLOSED, zmq.EVENT_CONNECT_RETRIED):
         return Disconnected("the connection was refused")
     if number == zmq.EVENT_HANDSHAKE_FAILED_AUTH:
-        return Disconnected("the node does not let this key in")
+        return Disconnected("this key is not authorized")
     no_detail = number == zmq.EVENT_HANDSHAKE_FAILED_NO_DETAIL
     node_ended_it = no_detail and value in (errno.EPIPE, errno.ECONNRESET)
     mismatch = not no_detail and value == _MECHANISM_MISMATCH
     timeout = min(_GREETING_TIMEOUT_MIN + 2 * (monotonic() - opened_at), _GREETING_TIMEOUT_MAX)  # the link may be slow
     if mismatch or (node_ended_it and _greets_with_curve(event[1].decode(), timeout) == (key is None)):
         if key is None:
-            return Disconnected("this ring needs a key: pass the file that anel key new makes, as key=...", True)
+            return Disconnected("this ring needs a key: pass the file from anel key new, as key=...", True)
         return Disconnected("this ring has no keys: connect without one", True)
     if no_detail and key is not None:
         return Disconnected("the node ended the handshake: it has too many connections, or the key is for another ring")

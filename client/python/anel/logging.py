@@ -18,6 +18,7 @@ from .client import Client
 from .key import KeyFile, read_key
 from .options import Options, check_client_id, nodes_and_key, parse_nodes
 from .outcome import Durable, Error, Outcome, Refused
+from .plural import plural
 from .shell import packed
 from .threaded import Token
 
@@ -30,10 +31,6 @@ def _say(text: str) -> None:
     """Writes to standard error. Not through `logging` or `sys.stderr`: either may lead back to the handler."""
     with suppress(OSError):
         os.write(2, f"anel.logging, process {os.getpid()}: {text}\n".encode(errors="backslashreplace"))
-
-
-def _records(count: int) -> str:
-    return "1 record" if count == 1 else f"{count} records"
 
 
 def _is_exiting() -> bool:
@@ -96,7 +93,7 @@ class _Forwarder(Client):
             self.close(timeout)
         lost, self._dropped, self._failed = self._dropped + self._failed, 0, 0
         if lost:
-            _say(f"could not deliver {_records(lost)}; the last reason was {self._why}")
+            _say(f"could not deliver {plural(lost, 'record')}; the last reason was {self._why}")
 
     def _pump(self) -> None:
         """Notices that the ring is away also if no call has a timeout: nobody waits, or all wait without a limit."""
@@ -124,7 +121,7 @@ class _Forwarder(Client):
         elif self.is_away:
             self.is_away = False
             self._codes_said.clear()
-            _say(f"the ring is back; {_records(self._dropped + self._failed)} lost so far")
+            _say(f"the ring is back; {plural(self._dropped + self._failed, 'record')} lost so far")
         super()._settle(tokens, outcomes)
 
     def _post_failed(self, error: Error) -> None:

@@ -11,6 +11,7 @@ from .events import Claim, SessionState
 from .key import Key, KeyFile, read_key
 from .options import Options, check_client_id, checked_timeout, parse_nodes
 from .outcome import Closed, Error, Refused, ResumeError
+from .plural import plural
 from .producer_state import ProducerState, parse_state
 from .shell import Text, new_instance
 from .threaded import Threaded
@@ -217,7 +218,7 @@ class Producer:
             self._state = _advanced(self._state._replace(last=session.durable), session)
             return
         if (gone := self._state.last - session.durable) > 0:
-            raise ResumeError("other_history", f"the last {gone} messages that were acked are not in the ledger")
+            raise ResumeError("other_history", f"the ledger lacks the last {plural(gone, 'acked message')}")
         if not self._state.instance and session.durable > 0:
             raise ResumeError("conflict", "another process has pushed under this client id")
         self._state = _advanced(self._state, session)
@@ -241,7 +242,7 @@ class Producer:
 
 
 def _stale_error(state: ProducerState, note: str = "") -> ResumeError:
-    why = f"the ring has acked {state.durable} messages, more than the program's data had: it was an old copy"
+    why = f"the ring has acked {plural(state.durable, 'message')}, more than the program's data had: it was an old copy"
     return ResumeError("state_stale", f"{why}. To continue, store Producer.state_at(count){note}")
 
 

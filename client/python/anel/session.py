@@ -11,6 +11,7 @@ from . import wire
 from .events import Abandon, Action, Connected, Disconnected, Event, Leave, Opening, Relink, Returned, State
 from .events import SessionState, Terms, Tick, Welcomed
 from .outcome import Closed, Lost, Refused, Unknown, durables
+from .plural import plural
 from .session_link import SessionLink
 
 HELLOS_IN_ROW_MAX = 3
@@ -157,7 +158,7 @@ class Session(SessionLink):
             return
         elif welcome.last < backlog.acked:  # the node could not check the cursor, because its index is damaged there
             gone = backlog.acked - welcome.last
-            self._lose_history(f"the last {gone} messages that were acked are no longer in the ledger", None, now)
+            self._lose_history(f"the ledger no longer has the last {plural(gone, 'acked message')}", None, now)
             return
         self._history.switch_ledger()
         self._history.forget_suspected_loss()

@@ -7,6 +7,7 @@
 
 #include "client/src/session/session.hpp"
 #include "common/assert.hpp"
+#include "common/plural.hpp"
 
 namespace anel::client {
 namespace {
@@ -142,8 +143,8 @@ void Session::on_reply(const Welcome& welcome, Instant now, Actions& actions) {
         return;
     } else if (welcome.last < acked_) {
         // The node could not check the cursor, because its index is damaged there.
-        const auto text = fmt::format("the last {} messages that were acked to this client are no longer in the ledger",
-                                      acked_.value - welcome.last.value);
+        const auto text = fmt::format("the ledger no longer has the last {} acked to this client",
+                                      plural(acked_.value - welcome.last.value, "message"));
         lose_history({std::nullopt, cursor_.sequence, text}, now, actions);
         return;
     }

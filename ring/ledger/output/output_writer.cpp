@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <cerrno>
 
+#include "common/plural.hpp"
 #include "ring/os/errors.hpp"
 #include "ring/os/fail_points.hpp"
 
@@ -155,8 +156,9 @@ Result<std::uint64_t> OutputWriter::checked_size(std::uint64_t bytes) const {
     const std::uint64_t least = bytes - std::min(bytes, newest().base);
     const auto size = status->bytes;
     if (size < least) {
-        return modified_externally(fmt::format("output.txt was shortened to {} bytes, {} were written", size, least),
-                                   hints::repair(path_));
+        return modified_externally(
+            fmt::format("output.txt was shortened to {}, {} were written", plural(size, "byte"), least),
+            hints::repair(path_));
     }
     return size;
 }

@@ -12,18 +12,17 @@ namespace anel {
 namespace {
 
 constexpr const char* description =
-    "aneld, a node of the ring: accepts messages from clients and writes them to output.txt, together with the other "
-    "nodes.";
+    "aneld runs one node of the ring: it accepts messages from clients and takes turns appending them to output.txt.";
 constexpr const char* footer =
-    R"(Each setting can also be given in the file, where --token-timeout-ms is called token_timeout_ms, or by the environment
-variable in brackets. --print-config shows the defaults. A ledger stores its settings, and all nodes go by those;
-anel settings shows and changes them.
+    R"(Each setting can also be given in the configuration file (--token-timeout-ms becomes token_timeout_ms) or by the
+environment variable in parentheses. --print-config shows the defaults. An existing ledger keeps its own settings;
+use anel settings to show or change them.
 
-A ring of three on one machine: make the folder, then run this in three terminals:
+To run three nodes on one machine, create the folder and run this in three terminals:
   aneld --data shared_data
 
-Exit codes: 0 stopped as told, 2 configuration, 10 sync failed, 11 ledger damaged, 12 data folder unusable,
-13 port in use, 14 another node with this id is running, 15 the servers of the ledger do not answer.
+Exit codes: 0 clean shutdown, 2 invalid settings, 10 sync failed, 11 ledger damaged, 12 data folder unusable,
+13 port in use, 14 another node with this id is running, 15 ledger servers unreachable.
 )";
 
 /// A higher limit does not raise the default: other processes may share the cgroup.
@@ -43,8 +42,8 @@ Result<CommandLine> read_command_line(const std::vector<std::string>& arguments,
     bool version = false;
     bool print_config = false;
     std::vector<Option> options{{"--version", &version, "Print the version and exit"},
-                                {"--config", &file, "A TOML file of settings (ANEL_CONFIG)", "FILE"},
-                                {"--print-config", &print_config, "Print all settings as such a file and exit"}};
+                                {"--config", &file, "TOML configuration file (ANEL_CONFIG)", "FILE"},
+                                {"--print-config", &print_config, "Print all settings as TOML and exit"}};
     Values flags;
     for (const auto& setting : setting_table()) {
         const auto store = [&flags, &setting](const std::string& value) { flags[setting.name] = value; };
@@ -57,7 +56,7 @@ Result<CommandLine> read_command_line(const std::vector<std::string>& arguments,
     if (!request) {
         auto what = request.error().message();  // it may repeat the value of a mistyped flag
         if (what.find("://") != what.npos) what = hide_passwords(what);
-        return failure(ErrorCode::bad_configuration, fmt::format("{}; aneld --help lists what is allowed", what));
+        return failure(ErrorCode::bad_configuration, fmt::format("{}; see aneld --help", what));
     }
     if (*request == Request::help)
         return CommandLine{{}, fmt::format("{}\n{}\n{}\n", description, options_help("aneld", options), footer)};

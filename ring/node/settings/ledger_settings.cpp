@@ -32,9 +32,8 @@ std::string difference_text(const Settings& node, const OutputSettings& stored) 
     }
     if (given.empty()) return {};
     return fmt::format(
-        "this node was given {}, but the ledger has {}, and that counts: start the node without, or change the "
-        "ledger's "
-        "with anel settings {}{}",
+        "this node was given {}, but the ledger has {}, which takes precedence: remove it from the node, or change the "
+        "ledger with anel settings {}{}",
         fmt::join(given, ", "), fmt::join(used, ", "), node.data, flags);
 }
 
@@ -54,17 +53,17 @@ std::string summary_of(OutputFormat format, const OutputSettings& settings) {
                                  seconds == 0 ? "" : "every " + seconds_text(seconds));
     const auto retention = either(bytes == 0 ? "" : bytes_text(bytes), days == 0 ? "" : fmt::format("{}d", days));
     return fmt::format("{}, {}, {}, {}", name_of(format), rotation.empty() ? "no rotation" : "a new file " + rotation,
-                       retention.empty() ? "all is retained" : "retention " + retention,
+                       retention.empty() ? "no retention limit" : "retention " + retention,
                        settings.compress == Compress::off ? "not compressed" : "compressed with zstd");
 }
 
 std::vector<std::string> warnings_about(const Settings& node, const OutputSettings& stored) {
     std::vector<std::string> lines;
     if (node.given.contains("format") && node.format != node.node.format) {
-        lines.push_back(fmt::format(
-            "this node was given ANEL_FORMAT={}, but the ledger has {}, and a format never changes: start the node "
-            "without, or begin a new ledger in another data folder",
-            name_of(node.format), name_of(node.node.format)));
+        lines.push_back(
+            fmt::format("this node was given ANEL_FORMAT={}, but the ledger has {}, and a format never changes: remove "
+                        "the setting, or start a new ledger in another data folder",
+                        name_of(node.format), name_of(node.node.format)));
     }
     if (auto line = difference_text(node, stored); !line.empty()) lines.push_back(std::move(line));
     if (stored.rotation_in_force() != node.node.rotation) {

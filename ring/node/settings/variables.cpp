@@ -46,7 +46,7 @@ std::vector<std::string> unknown_variables(const Variables& variables, bool near
         };
         const auto nearest = std::ranges::min(near_only ? of_commands : known, {}, distance);
         if (near_only && distance(nearest) > 2) continue;
-        lines.push_back(fmt::format("{} is set, but means nothing; the nearest name is {}", name, nearest));
+        lines.push_back(fmt::format("{} is not a known variable; did you mean {}?", name, nearest));
     }
     return lines;
 }

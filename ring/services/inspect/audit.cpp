@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "common/plural.hpp"
 #include "ring/ledger/check_start.hpp"
 #include "ring/ledger/markers.hpp"
 #include "ring/ledger/output/output_writer.hpp"
@@ -125,13 +126,15 @@ private:
     Result<void> check_end(Segment* newest) {
         const ByteRange after{at_.output_end, ANEL_TRY(output_.size())};
         if (after.end <= after.begin) return {};
-        const auto text = fmt::format("{} bytes follow the last round", after.end - after.begin);
+        const auto text =
+            fmt::format("the output has {} after the last round", plural(after.end - after.begin, "byte"));
         if ((newest != nullptr && newest->from_earlier_boot()) || report_.is_restored()) {
             report_.add({.kind = FindingKind::trailing,
                          .is_fault = false,
                          .bytes = after,
                          .text = text,
-                         .hint = "a power cut or a restore has left them"});
+                         .hint = report_.is_backup ? "the backup does not cover them"
+                                                   : "a power cut or a restore has left them"});
             return {};
         }
         if (newest != nullptr && ANEL_TRY(newest->count_records()) > at_.slots) return {};

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "common/plural.hpp"
 #include "common/reading/source.hpp"
 #include "ring/os/errors.hpp"
 #include "ring/services/reading/word_index.hpp"
@@ -129,7 +130,7 @@ Result<void> audit_manifest(const Folders& folders, const OutputReader& output, 
                                      archive, bytes, name)});
         } else if (*size > bytes) {
             report.add({.kind = FindingKind::file_extra,
-                        .text = fmt::format("{} has {} bytes, the ring wrote {}", name, *size, bytes),
+                        .text = fmt::format("{} has {}, the ring wrote {}", name, plural(*size, "byte"), bytes),
                         .hint = fmt::format("cut off the rest (truncate -s {} {})", bytes, name)});
         }
     }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 
+#include "common/plural.hpp"
 #include "ring/services/inspect/audit.hpp"
 
 namespace anel {
@@ -54,19 +55,20 @@ std::vector<std::string> describe(const AuditReport& report) {
         say(fmt::format("DIFFERS: {}", *report.difference));
         return lines;
     }
-    say(fmt::format("ledger: {} rounds decided, {} messages, {} bytes of output", report.last_round.value,
-                    report.last_sequence.value, report.output_bytes));
+    say(fmt::format("ledger: {} decided, {}, {} of output", plural(report.last_round.value, "round"),
+                    plural(report.last_sequence.value, "message"), plural(report.output_bytes, "byte")));
     if (report.rounds > 0) {
-        say(fmt::format("journal: rounds {} to {} ({} messages) in {} segments, checksums, hashes and order read",
-                        report.first_round.value, report.last_round.value, report.messages, report.segments));
+        say(fmt::format("journal: rounds {} to {} ({}) in {}; checksums, hashes and order verified",
+                        report.first_round.value, report.last_round.value, plural(report.messages, "message"),
+                        plural(report.segments, "segment")));
     } else {
-        say(fmt::format("journal: no rounds in {} segments", report.segments));
+        say(fmt::format("journal: no rounds in {}", plural(report.segments, "segment")));
     }
     if (report.checkpoint) {
         say(fmt::format("checkpoint: after round {}", report.checkpoint->value));
     }
     if (report.files > 1 || report.removed_files > 0) {
-        say(fmt::format("files of the output: {}, the newest is output.txt", report.files));
+        say(fmt::format("output files: {}, the newest is output.txt", report.files));
     }
     if (report.archives > 0) {
         const auto slow = fmt::format(", {} without a seek table and slow to search", report.slow_archives);
@@ -76,22 +78,22 @@ std::vector<std::string> describe(const AuditReport& report) {
         say(fmt::format("removed: the {} oldest, with output from byte 0 to {}", report.removed_files,
                         report.removed_bytes));
     }
-    say(fmt::format("exact to the byte: output from byte {} to {}", report.exact_from, report.output_bytes));
+    say(fmt::format("compared byte for byte: output from byte {} to {}", report.exact_from, report.output_bytes));
     if (report.checked_from < report.exact_from) {
-        say(fmt::format("by checksums: output from byte {} to {}", report.checked_from, report.exact_from));
+        say(fmt::format("verified by checksum: output from byte {} to {}", report.checked_from, report.exact_from));
     }
     if (report.removed_bytes < report.checked_from) {
         say(fmt::format("not covered: output from byte {} to {}", report.removed_bytes, report.checked_from));
     }
     if (report.adopted_bytes > 0) {
-        say(fmt::format("adopted: the first {} bytes were there before this folder's journal began",
-                        report.adopted_bytes));
+        say(fmt::format("adopted: {} from before this folder's journal began", plural(report.adopted_bytes, "byte")));
     }
     if (report.filler_lines > 0) {
-        say(fmt::format("blanks: {} lines, {} bytes, left by power cuts", report.filler_lines, report.filler_bytes));
+        say(fmt::format("blanks: {}, {}, left by power cuts", plural(report.filler_lines, "line"),
+                        plural(report.filler_bytes, "byte")));
     }
-    say(fmt::format("sessions: {} in the journal, each in order; messages counted in {} rounds", report.sessions,
-                    report.counted_rounds));
+    say(fmt::format("sessions: {} in the journal, each in order; messages counted in {}", report.sessions,
+                    plural(report.counted_rounds, "round")));
     if (report.last_round_pending) {
         say(fmt::format("round {} is decided and not yet in output.txt: the next holder writes it",
                         report.last_round.value));
@@ -104,7 +106,7 @@ std::vector<std::string> describe(const AuditReport& report) {
         say("backup: a node with ANEL_LEDGER starts on this folder as it is; a ring of its own needs anel repair "
             "--adopt");
     } else if (report.is_backup) {
-        say("backup: before a ring can start on this folder, it needs anel repair --adopt");
+        say("backup: run anel repair --adopt before starting a ring on this folder");
     }
     say("clean: output and ledger agree");
     return lines;

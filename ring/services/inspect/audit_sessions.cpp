@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "common/plural.hpp"
+
 namespace anel {
 namespace {
 
@@ -44,8 +46,9 @@ std::optional<std::string> SessionAudit::take(Round round, Sequence first, std::
             all_known = all_known && (before || known != table_.end() || complete_);
             written += change.session->last.value - from;
             if (before && !change.runs.empty() && messages_in(change.runs) != change.session->last.value - from) {
-                return fmt::format("client {} has {} messages and {} sequences", change.client_id,
-                                   change.session->last.value - from, messages_in(change.runs));
+                return fmt::format("client {} has {} and {}", change.client_id,
+                                   plural(change.session->last.value - from, "message"),
+                                   plural(messages_in(change.runs), "sequence"));
             }
         } else {
             all_known = false;  // it may have written in the round that retired it
@@ -54,7 +57,8 @@ std::optional<std::string> SessionAudit::take(Round round, Sequence first, std::
     }
     if (all_known) {
         ++counted_rounds_;
-        if (written != count) return fmt::format("it has {} messages, its clients advanced by {}", count, written);
+        if (written != count)
+            return fmt::format("it has {}, its clients advanced by {}", plural(count, "message"), written);
     }
     return std::nullopt;
 }

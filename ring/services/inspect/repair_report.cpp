@@ -1,5 +1,6 @@
 #include <fmt/format.h>
 
+#include "common/plural.hpp"
 #include "common/reading/source.hpp"
 #include "ring/ledger/markers.hpp"
 #include "ring/os/errors.hpp"
@@ -15,12 +16,12 @@ std::string line_of(const AuditFinding& finding, const RepairReport& report, con
     const auto* from_journal = wrote ? "rewritten from the journal" : "the journal has";
     const auto of_bytes = [&](std::string_view what) {
         const auto [begin, end] = finding.bytes;
-        return fmt::format("{}: the output from byte {} to {} ({} bytes{})", what, begin, end, end - begin,
+        return fmt::format("{}: the output from byte {} to {} ({}{})", what, begin, end, plural(end - begin, "byte"),
                            finding.first.value == 0 ? "" : ", " + sequences_text(finding.first, finding.last));
     };
     switch (finding.kind) {
         using enum FindingKind;
-        case ledger_copied: return "restored: .anel is a copy, not the one that was made here";
+        case ledger_copied: return "restored: .anel is a copy, not the original";
         case output_replaced: return "restored: output.txt is not the ledger's own file";
         case output_missing: return "missing: output.txt";
         case differs: return of_bytes(from_journal);
@@ -66,7 +67,7 @@ std::string ending(const RepairReport& report, const RepairOptions& options) {
         using enum FindingKind;
         if (!report.has(lost, changed, unchecked, index_lost, damaged, sessions)) {
             return fmt::format(
-                "nothing that this ledger has is lost, but {}. To go on with it: {}",
+                "nothing that this ledger has is lost, but {}. To use it: {}",
                 report.has(output_missing) ? "output.txt must be written anew" : "these are not its own files", accept);
         }
         return fmt::format(
@@ -85,7 +86,7 @@ std::string ending(const RepairReport& report, const RepairOptions& options) {
         return fmt::format("adopted: a new ledger continues {}; the old one is in {}, which may be removed", after,
                            (options.folder / *report.old_ledger).string());
     }
-    if (report.needs_operator()) return "CANNOT be put right by a repair: do what the lines about rotated files say";
+    if (report.needs_operator()) return "CANNOT be repaired automatically: follow the advice on rotated files above";
     if (!report.needs_rewrite()) return "nothing to do";
     return options.dry_run ? "can be repaired" : "repaired";
 }

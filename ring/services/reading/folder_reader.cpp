@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "common/plural.hpp"
 #include "ring/ledger/check_start.hpp"
 #include "ring/os/crc32c.hpp"
 #include "ring/services/reading/repair_hint.hpp"
@@ -63,8 +64,8 @@ ReadResult<Bounds> FolderReader::find(const Search& search) {
     if (search.offset != 0 && found->first > end()) {
         // An offset past the end comes from another ledger, or from before a restore.
         if (const auto bytes = ANEL_TRY(rounds_->output().size()); search.offset > bytes) {
-            return read_failure(ReadFault::malformed,
-                                fmt::format("offset {} is beyond the {} bytes of the output", search.offset, bytes));
+            return read_failure(ReadFault::malformed, fmt::format("offset {} is beyond the {} of the output",
+                                                                  search.offset, plural(bytes, "byte")));
         }
     }
     rounds_->close_files();

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "common/plural.hpp"
 #include "common/try.hpp"
 #include "ring/services/reading/durable_rounds.hpp"
 
@@ -104,7 +105,7 @@ Result<StartInLog> find_start_in(LogSearch& search, ReplicatedLog::Range range, 
     }
     const auto why = ANEL_TRY(difference(search, range, start, copy.at.round));
     const auto shared = ANEL_TRY(last_shared(search, range, start, copy));
-    return unusable(fmt::format("this node's folder has {} rounds, and {}", copy.at.round.value, why),
+    return unusable(fmt::format("this node's folder has {}, and {}", plural(copy.at.round.value, "round"), why),
                     hint_for_copy(copy, shared));
 }
 

@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "common/plural.hpp"
 #include "common/try.hpp"
 #include "ring/ledger/markers.hpp"
 #include "ring/os/errors.hpp"
@@ -145,8 +146,8 @@ Result<void> LogLedger::take_grant(const LogEntry& grant) {
     granted_ = position_;
     writer_ = grant.writer;
     if (grant.round == copy_.end().round && grant.hash == copy_.end().hash) return {};
-    return unusable(fmt::format("this node's folder has {} rounds, and the replicated log continues after {} others",
-                                copy_.end().round.value, grant.round.value),
+    return unusable(fmt::format("this node's folder has {}, and the replicated log continues after {}",
+                                plural(copy_.end().round.value, "round"), plural(grant.round.value, "other")),
                     start_again);
 }
 

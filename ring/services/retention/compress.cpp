@@ -8,6 +8,7 @@
 #include <chrono>
 #include <set>
 
+#include "common/plural.hpp"
 #include "ring/ledger/journal/text_sums.hpp"
 #include "ring/ledger/output/archive.hpp"
 #include "ring/ledger/output/output_writer.hpp"
@@ -91,7 +92,7 @@ private:
 
     Result<void> write_archive() {
         if (const auto size = ANEL_TRY(status_of(plain_.get(), plain_name_)).bytes; size != bytes_) {
-            return is_damaged(fmt::format("it has {} bytes, the ring wrote {}", size, bytes_));
+            return is_damaged(fmt::format("it has {}, the ring wrote {}", plural(size, "byte"), bytes_));
         }
         ArchiveEncoder encoder;
         Bytes part;

@@ -6,6 +6,7 @@
 
 #include "common/assert.hpp"
 #include "common/lines.hpp"
+#include "common/plural.hpp"
 #include "common/try.hpp"
 
 namespace anel::signing {
@@ -66,9 +67,8 @@ Result<ConsistencyProof> open_consistency(std::string_view text, const Head& old
     if (proof.text() != text) return failure(ErrorCode::malformed, "it is no proof that anel prove --from writes");
     proof.head = ANEL_TRY(open_head(rest, key));
     if (proof.old_size != old.size) {
-        return failure(
-            ErrorCode::malformed,
-            fmt::format("it begins with a head of {} messages, and the older head has {}", proof.old_size, old.size));
+        return failure(ErrorCode::malformed, fmt::format("it begins with a head of {}, and the older head has {}",
+                                                         plural(proof.old_size, "message"), old.size));
     }
     if (!proof.holds_for(old))
         return failure(ErrorCode::malformed, "it does not show that its head continues the older one");

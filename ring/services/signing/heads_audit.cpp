@@ -6,6 +6,7 @@
 #include <chrono>
 #include <functional>
 
+#include "common/plural.hpp"
 #include "common/utc_time.hpp"
 #include "ring/os/env.hpp"
 #include "ring/os/privilege.hpp"
@@ -29,8 +30,8 @@ void compare_heads(const std::vector<HeadFile>& found, HeadsReport& report) {
     std::optional<Tree> tree;  // of `later`
     for (auto one = found.rbegin(); one != found.rend(); ++one) {
         const auto report_roots = [&](const HeadFile& other) {
-            report.refused.push_back(fmt::format("{} and {} have two roots for the same {} messages",
-                                                 one->path.string(), other.path.string(), one->head.size));
+            report.refused.push_back(fmt::format("{} and {} have two roots for the same {}", one->path.string(),
+                                                 other.path.string(), plural(one->head.size, "message")));
         };
         auto own = read_tree(one->path, one->head);
         const auto front = tree ? tree->front(one->head.size) : std::nullopt;
@@ -336,10 +337,11 @@ std::vector<std::string> describe(const HeadsReport& report) {
     list("as signed", report.vouched, &SequenceRange::text);
     list("not vouched for", report.unvouched, &SequenceRange::text);
     if (report.bytes_before > 0) {
-        lines.push_back(fmt::format("not vouched for: {} bytes of text before the first message", report.bytes_before));
+        lines.push_back(
+            fmt::format("not vouched for: {} of text before the first message", plural(report.bytes_before, "byte")));
     }
     if (report.bytes_after > 0) {
-        lines.push_back(fmt::format("not vouched for: {} bytes of text after sequence {}", report.bytes_after,
+        lines.push_back(fmt::format("not vouched for: {} of text after sequence {}", plural(report.bytes_after, "byte"),
                                     report.newest->last().value));
     }
     if (report.has_unsigned_times) {

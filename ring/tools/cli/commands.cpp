@@ -39,8 +39,7 @@ std::string variable(const char* name) {
 }
 
 void add_nodes_option(Command& command, std::string& nodes) {
-    constexpr auto help =
-        "Comma-separated list of host:port; host:5000..5004 means five ports (default: the nodes of this machine)";
+    constexpr auto help = "Comma-separated host:port list; host:5000..5004 is a port range (default: the local nodes)";
     command.add("--nodes", &nodes, help, "LIST").variable = "ANEL_NODES";
 }
 
@@ -59,7 +58,7 @@ Result<std::vector<std::string>> nodes_of(const std::string& option, const std::
 }
 
 void add_key_option(Command& command, std::string& key_file) {
-    command.add("--key", &key_file, "This client's key file from anel key new", "FILE").variable = "ANEL_KEY";
+    command.add("--key", &key_file, "Client key file, created by anel key new", "FILE").variable = "ANEL_KEY";
 }
 
 void add_folder_argument(Command& command, std::string& folder) {

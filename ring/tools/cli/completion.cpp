@@ -149,14 +149,14 @@ int print_script(const std::string& shell) {
 
 Command completion_command() {
     auto shell = std::make_shared<std::string>();
-    Command command{"completion", "Print a script that completes commands and options in a shell",
-                    [shell] { return print_script(*shell); }};
-    auto& which = command.add("shell", shell.get(), "Which shell");
+    Command command{"completion", "Generate a shell completion script", [shell] { return print_script(*shell); }};
+    auto& which = command.add("shell", shell.get(), "The shell to generate it for");
     which.required = true;
     which.one_of = {"bash", "zsh"};
     command.footer =
-        "Exit code: 0 printed, 2 usage.\n\n"
-        "Examples:\n  source <(anel completion bash)                # in ~/.bashrc\n"
+        "Exit codes: 0 success, 2 usage error.\n\n"
+        "Examples:\n"
+        "  source <(anel completion bash)                # in ~/.bashrc\n"
         "  anel completion zsh > ~/.zfunc/_anel         # a folder of $fpath, before compinit";
     return command;
 }

@@ -41,12 +41,12 @@ Finding check_clock(const Moment& before, const Moment& after, const std::string
     const auto written_us = last_written_us(folder);
     if (written_us && *written_us - after.wall_us > behind_us) {
         return {Level::warn, "clock", this_machine,
-                fmt::format("is {} s behind the last change of output.txt: it was set back; no promise depends on it, "
-                            "but the timestamps of plain text and the ages of sessions do: set it (timedatectl)",
+                fmt::format("is {} s behind the last change of output.txt: it was set back; no guarantee depends on "
+                            "it, but the timestamps of plain text and the ages of sessions do: set it (timedatectl)",
                             (*written_us - after.wall_us) / 1'000'000)};
     }
     return {Level::ok, "clock", this_machine,
-            synchronised() ? "steady, synchronised" : "steady; not synchronised, but no promise depends on that"};
+            synchronised() ? "steady, synchronised" : "steady; not synchronised, but no guarantee depends on that"};
 }
 
 }  // namespace anel::command::doctor

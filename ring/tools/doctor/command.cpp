@@ -7,6 +7,7 @@
 #include <set>
 
 #include "anel/options.hpp"
+#include "common/plural.hpp"
 #include "common/try.hpp"
 #include "ring/node/settings/command_line.hpp"
 #include "ring/os/clock.hpp"
@@ -67,8 +68,8 @@ doctor::Findings check_package(const Settings& settings) {
     if (const auto [count, kept] = count_files_of_root(settings.data); count > 0) {
         findings.push_back(
             {fail, "owner", settings.data,
-             fmt::format("{} files are root's, and the nodes cannot use them: stop all nodes and run anel repair {}{}",
-                         count, settings.data,
+             fmt::format("root owns {} that the nodes cannot use: stop all nodes and run anel repair {}{}",
+                         plural(count, "file"), settings.data,
                          kept == 0 ? ""
                                    : ". It leaves private files to root: list them with find -user root, and chown "
                                      "only those that you have put there")});
@@ -147,35 +148,34 @@ int run(const DoctorOptions& options) {
 
 Command doctor_command() {
     auto options = std::make_shared<DoctorOptions>();
-    Command command{"doctor", "Check everything that a node on this machine needs",
-                    [options] { return run(*options); }};
+    Command command{"doctor", "Diagnose problems with the nodes on this machine", [options] { return run(*options); }};
     const auto pass_on = [&](const std::string& flag, const std::string& help, const std::string& value_name) {
         command.add(
             flag, [options, flag](const std::string& value) { options->passed_on[flag] = value; }, help, value_name);
     };
     add_folder_argument(command, options->folder);
     pass_on("--config", "The node's settings file (ANEL_CONFIG)", "FILE");
-    pass_on("--id", "The node's number in the ring (ID)", "N");
+    pass_on("--id", "The node's id (ID)", "N");
     pass_on("--port", "Its client port (PORT)", "PORT");
-    pass_on("--cluster-port", "Its port for other nodes (CLUSTER_PORT)", "PORT");
-    pass_on("--http-port", "Its port for the status page (ANEL_HTTP_PORT)", "PORT");
-    pass_on("--advertise", "Where others reach it (ANEL_ADVERTISE)", "HOST");
-    pass_on("--nodes-expected", "How many nodes the ring should have (ANEL_NODES_EXPECTED)", "N");
+    pass_on("--cluster-port", "Its cluster port (CLUSTER_PORT)", "PORT");
+    pass_on("--http-port", "Its status page port (ANEL_HTTP_PORT)", "PORT");
+    pass_on("--advertise", "Its advertised address (ANEL_ADVERTISE)", "HOST");
+    pass_on("--nodes-expected", "Expected number of nodes (ANEL_NODES_EXPECTED)", "N");
     command
-        .add("--nodes", &options->nodes,
-             "Client ports that must answer, as a comma-separated list of host:port (default: none)", "LIST")
+        .add("--nodes", &options->nodes, "Comma-separated host:port list of client ports to check (default: none)",
+             "LIST")
         .variable = "ANEL_NODES";
     add_key_option(command, options->key_file);
-    add_timeout_option(command, options->timeout_s, "How long to wait for a silent node");
+    add_timeout_option(command, options->timeout_s, "How long to wait for each node to respond");
     command.add("--file-system", &options->file_system, "Check only whether the folder can hold a ledger");
     command.add("--json", &options->json, "Print the findings as JSON");
     command.footer =
-        "Reads the settings that aneld would use here: from flags, environment and file, or on the package's folder\n"
-        "from /etc/anel, for each of its nodes. It changes nothing:\n"
-        "a test file in the data folder is removed at once, and each free port is bound only for a moment.\n"
+        "Uses the same settings as aneld: flags, environment and configuration file, or /etc/anel for the package's\n"
+        "nodes. It changes nothing, apart from briefly creating a test file and binding each free port.\n"
         "Each line shows ok, warn or fail, what was checked, where, and what to do.\n"
-        "Exit code: 0 all ok, 1 warnings, 2 usage, 3 a check failed.\n\n"
-        "Examples:\n  anel doctor --config /etc/anel/0.toml\n"
+        "Exit codes: 0 all checks passed, 1 warnings, 2 usage error, 3 a check failed.\n\n"
+        "Examples:\n"
+        "  anel doctor --config /etc/anel/0.toml\n"
         "  PORT=5000 anel doctor shared_data";
     return command;
 }

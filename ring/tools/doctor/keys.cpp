@@ -1,6 +1,7 @@
 #include <fmt/format.h>
 #include <sys/stat.h>
 
+#include "common/plural.hpp"
 #include "ring/os/privilege.hpp"
 #include "ring/services/keys/shared_key_files.hpp"
 #include "ring/tools/doctor/checks.hpp"
@@ -15,10 +16,11 @@ void check_who_reads(const std::filesystem::path& path, Findings& findings) {
     if (::stat(reachable(path).c_str(), &status) != 0 || (status.st_mode & (is_mounted ? 0007U : 0077U)) == 0) return;
     const auto hint = is_mounted ? "mount it with mode 0440 (defaultMode), and the node's group (fsGroup)"
                                  : fmt::format("chmod 600 {}", path.string());
-    findings.push_back({Level::warn, "secret key", path.string(),
-                        fmt::format("it has mode {:04o}, so others than the node can get at it: {}. If they may have "
-                                    "read it, replace it (SECURITY.md)",
-                                    status.st_mode & 07777U, hint)});
+    findings.push_back(
+        {Level::warn, "secret key", path.string(),
+         fmt::format(
+             "it has mode {:04o}, so other users can access it: {}. If they may have read it, replace it (SECURITY.md)",
+             status.st_mode & 07777U, hint)});
 }
 
 void check_shared_keys(const Folders& folders, const SharedKeys& keys, Findings& findings) {
@@ -31,9 +33,8 @@ void check_shared_keys(const Folders& folders, const SharedKeys& keys, Findings&
     }
     if (const auto changes = key_changes(folders); changes && !changes->empty()) {
         findings.push_back({Level::warn, "client keys", data,
-                            fmt::format("{} changes by anel key have not reached the ring: they will when the node of "
-                                        "this folder runs and reaches the servers",
-                                        changes->size())});
+                            fmt::format("{} pending until the node of this folder runs and reaches the servers",
+                                        plural(changes->size(), "key change"))});
     }
 }
 

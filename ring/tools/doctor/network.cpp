@@ -80,13 +80,13 @@ Finding judge_number(const Settings& settings, std::size_t running, std::size_t 
     }
     if (expected == 0) {
         return {Level::ok, "nodes", settings.data,
-                fmt::format("{} running; set ANEL_NODES_EXPECTED to be told when one is missing", running)};
+                fmt::format("{} running; set ANEL_NODES_EXPECTED to detect missing nodes", running)};
     }
     const auto text = fmt::format("{} of {} running", running, expected);
     if (running >= expected) return {Level::ok, "nodes", settings.data, text};
     return {Level::warn, "nodes", settings.data,
-            text + (settings.ledger.empty() ? ": start the others; if they end at once, their log says why; if they "
-                                              "run, they have another data folder"
+            text + (settings.ledger.empty() ? ": start the others; if they exit immediately, check their logs; if they "
+                                              "are running, they use another data folder"
                                             : ": start the others; if they run, run anel doctor on their machines")};
 }
 
@@ -140,8 +140,9 @@ std::optional<Finding> judge_keys(const std::string& data, const std::string& li
     if (keys_are_needed(*folders).value_or(true)) return Finding{Level::warn, "client keys", data, nobody_has_a_key};
     const bool reached_by_others = listens_on_network(listens_at);
     return Finding{reached_by_others ? Level::warn : Level::ok, "client keys", data,
-                   reached_by_others ? "none: anyone who can reach the client port may push; anel key new makes a key"
-                                     : "none are needed: only this machine reaches the client port"};
+                   reached_by_others
+                       ? "none: anyone who can reach the client port can write; create a key with anel key new"
+                       : "not needed: the client port is only reachable locally"};
 }
 
 /// Checks this node's own ports: each is free, or a node of the same ring has it.
@@ -163,7 +164,7 @@ Findings check_ports(const Settings& settings, const std::optional<std::string>&
         if (problem.empty()) {
             findings.push_back({Level::ok, what, where, "free"});
         } else if (running) {
-            findings.push_back({Level::ok, what, where, *running + " runs and uses it"});
+            findings.push_back({Level::ok, what, where, *running + " is using it"});
         } else {
             findings.push_back(
                 {Level::fail, what, where,
@@ -242,7 +243,7 @@ Finding check_ledger(const std::string& address, const std::string& data) {
                 mismatch->text + (found->warnings.empty() ? "" : ". ") + found->warnings};
     }
     if (!found->warnings.empty()) return {Level::warn, "ledger", where, found->warnings};
-    return {Level::ok, "ledger", where, "the servers take this node, are new enough, and sync what they ack"};
+    return {Level::ok, "ledger", where, "the servers accept this node, are new enough, and sync what they ack"};
 }
 
 }  // namespace anel::command::doctor

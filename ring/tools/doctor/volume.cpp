@@ -7,6 +7,7 @@
 #include <cerrno>
 #include <cstring>
 
+#include "common/plural.hpp"
 #include "ring/ledger/check_start.hpp"
 #include "ring/ledger/register_files.hpp"
 #include "ring/os/durable_file.hpp"
@@ -70,7 +71,7 @@ Finding free_space_of(const std::string& folder, FileSystem& files, const Folder
     // Some file systems (btrfs) make files as long as there is free space, and report 0.
     if (mount.f_files != 0 && mount.f_favail < free_files_min) {
         return {Level::fail, "space", folder,
-                fmt::format("only {} more files can be made: remove some", mount.f_favail)};
+                fmt::format("only {} can be made: remove some", plural(mount.f_favail, "more file"))};
     }
     if (bytes < free_segments_min * settings.node.segment_bytes) {
         return {Level::warn, "space", folder,
@@ -96,11 +97,11 @@ Finding without_ledger(const std::string& folder, FileSystem& files, const Folde
     if (!output || !size) return {Level::fail, "ledger", folder, (output ? size.error() : output.error()).message()};
     if (*size > 0) {
         return {Level::fail, "ledger", folder,
-                fmt::format("none, and {} has {} bytes: if .anel was removed, put it back; otherwise move the file "
-                            "away, or continue after it with anel repair --adopt {}",
-                            output_name, *size, folder)};
+                fmt::format("none, and {} has {}: if .anel was removed, put it back; otherwise move the file away, or "
+                            "continue after it with anel repair --adopt {}",
+                            output_name, plural(*size, "byte"), folder)};
     }
-    return {Level::ok, "ledger", folder, "none yet; the first node makes it"};
+    return {Level::ok, "ledger", folder, "none yet; the first node creates it"};
 }
 
 Finding ledger_in(const std::string& folder, FileSystem& files, const Settings& settings) {
@@ -128,7 +129,7 @@ Finding ledger_in(const std::string& folder, FileSystem& files, const Settings& 
         const bool is_recovered = report->awaits_recovery && finding.kind == FindingKind::differs;
         if (finding.is_fault && !is_recovered) return failed({ErrorCode::modified_externally, finding.line()});
     }
-    return {Level::ok, "ledger", folder, "untouched, as far as the journal goes back (anel verify reads all of it)"};
+    return {Level::ok, "ledger", folder, "intact as far back as the journal goes (anel verify checks everything)"};
 }
 
 }  // namespace

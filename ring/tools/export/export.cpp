@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "common/file_watch.hpp"
+#include "common/plural.hpp"
 #include "common/reading/named_reader.hpp"
 #include "ring/os/privilege.hpp"
 #include "ring/services/reading/folder_reader.hpp"
@@ -67,7 +68,7 @@ public:
             const auto name = target_.path_of(file).filename().string();
             const auto rows = manifest_.after(file).base_sequence.value - manifest_.file(file).base_sequence.value;
             if (flags_.json) print_json_line({{"file", name}, {"rows", rows}});
-            else fmt::print("{}: {} rows\n", name, rows);
+            else fmt::print("{}: {}\n", name, plural(rows, "row"));
             std::fflush(stdout);
         }
         return {};
@@ -84,8 +85,8 @@ public:
                        sequences_text(first, bounds_.end));
         }
         if (bounds_.unnumbered_bytes > 0) {
-            fmt::print(stderr, "anel export: left out: {} bytes that anel repair --adopt accepted, without sequences\n",
-                       bounds_.unnumbered_bytes);
+            fmt::print(stderr, "anel export: left out: {} that anel repair --adopt accepted, without sequences\n",
+                       plural(bounds_.unnumbered_bytes, "byte"));
         }
     }
 
@@ -224,26 +225,25 @@ int run(const ExportFlags& flags) {
 
 Command export_command() {
     auto flags = std::make_shared<ExportFlags>();
-    Command command{"export", "Turn rotated files of the output into JSON lines or CSV",
-                    [flags] { return run(*flags); }};
+    Command command{"export", "Convert rotated output files to JSON Lines or CSV", [flags] { return run(*flags); }};
     command.add("folder", &flags->folder, "The data folder", "FOLDER").required = true;
-    command.add("target", &flags->target, "Folder for the new files; it is made if it is missing", "TARGET").required =
-        true;
-    auto& format = command.add("--format", &flags->format, "Format of the new files");
+    command.add("target", &flags->target, "Destination folder, created if missing", "TARGET").required = true;
+    auto& format = command.add("--format", &flags->format, "Export format");
     format.show_default = true;
     format.one_of = {"jsonl", "csv"};
     command.add("--parse-json", &flags->parse_json,
-                "Write the rows of anel read --parse-json; use it for all runs on TARGET, or none");
+                "Write rows like anel read --parse-json; use it on every run for TARGET, or on none");
     command.add("--follow", &flags->follow, "Keep exporting files as they are rotated, until stopped");
-    command.add("--reader", &flags->reader, "Be a named reader, so that retention waits; it writes to FOLDER", "NAME");
-    command.add("--json", &flags->json, "Print one JSON object for each exported file");
+    command.add("--reader", &flags->reader, "Register a named reader in FOLDER, so that retention waits for the export",
+                "NAME");
+    command.add("--json", &flags->json, "Print one JSON object per exported file");
     command.footer =
-        "The rotated files are output.NNNNNN.txt, or their archives. Each becomes one file in TARGET, with the rows\n"
-        "of anel read --json, which gets its name only when it is complete and durable. Files that TARGET has are\n"
-        "left alone.\n"
-        "Exit code: 0 exported, 1 messages are removed or damaged, TARGET has rows of another history, or it was\n"
-        "stopped early without --follow, 2 usage, or there is no ledger.\n\n"
-        "Example:\n  anel export shared_data /srv/rows --format csv --follow";
+        "Each rotated file (output.NNNNNN.txt, or its archive) becomes one file in TARGET, with the same rows as\n"
+        "anel read --json. A file appears only once it is complete and durable. Existing files are never changed.\n"
+        "Exit codes: 0 success, 1 deleted or damaged messages, TARGET has rows from another history, or\n"
+        "interrupted without --follow, 2 usage error or no ledger.\n\n"
+        "Example:\n"
+        "  anel export shared_data /srv/rows --format csv --follow";
     return command;
 }
 

@@ -4,6 +4,7 @@
 
 #include "common/escape.hpp"
 #include "common/lines.hpp"
+#include "common/plural.hpp"
 #include "common/try.hpp"
 #include "ring/tools/cli/json_scanner.hpp"
 #include "ring/tools/send/decompressor.hpp"
@@ -32,7 +33,7 @@ Result<Views> lines_of_body(std::string_view text) {
 
 tl::unexpected<Error> invalid_json(const JsonScanner& json) {
     return failure(ErrorCode::malformed,
-                   fmt::format("the body is not valid JSON: error after {} bytes", json.offset()));
+                   fmt::format("the body is not valid JSON: error after {}", plural(json.offset(), "byte")));
 }
 
 Result<Views> take_array(JsonScanner& json, const std::string& what) {

@@ -90,29 +90,30 @@ int run_gateway(const GatewayArguments& given) {
 
 Command gateway_command() {
     auto given = std::make_shared<GatewayArguments>();
-    Command command{"gateway", "Accept messages over HTTP, and answer 200 once they are durable",
+    Command command{"gateway", "Accept messages over HTTP and respond with 200 once they are durable",
                     [given] { return run_gateway(*given); }};
-    command.add("--bind", &given->bind, "Address to listen on: localhost, a numeric one, or * for all", "ADDRESS")
+    command.add("--bind", &given->bind, "Address to listen on: localhost, an IP address, or * for all", "ADDRESS")
         .show_default = true;
     command.add("--port", &given->port, "Port to listen on", "PORT").show_default = true;
-    command.add("--tokens", &given->tokens, "Require a bearer token from this file, which has lines of NAME TOKEN",
+    command.add("--tokens", &given->tokens, "Require a bearer token from this file (one NAME TOKEN pair per line)",
                 "FILE");
-    command.add("--allow-anonymous", &given->allow_anonymous, "Listen on the network without tokens").excludes = {
-        "--tokens"};
+    command.add("--allow-anonymous", &given->allow_anonymous, "Accept requests from the network without a token")
+        .excludes = {"--tokens"};
     command.add("--tls-cert", &given->tls_cert, "Serve HTTPS with this certificate chain (PEM)", "FILE");
     command.add("--tls-key", &given->tls_key, "The certificate's private key (PEM)", "FILE");
-    command.add("--body-bytes", &given->body_bytes, "Largest request body, also after decompression", "SIZE")
+    command.add("--body-bytes", &given->body_bytes, "Maximum request body size, before and after decompression", "SIZE")
         .show_default = true;
     add_nodes_option(command, given->nodes);
     add_key_option(command, given->key_file);
     command.footer =
         "POST to /message for one message, to /lines for one per line, to /array for one per element of a\n"
         "JSON array, or to /array/KEY if that array is a member of an object. GET /healthz, /readyz and\n"
-        "/metrics show its state. Changed tokens and certificates take effect without a restart.\n\n"
-        "Delivery is at least once: what got a 200 is durable, and what is sent again may be stored twice.\n\n"
-        "Exit code: 0 after SIGTERM or Ctrl-C, once the requests that it holds are answered, 1 the port is\n"
-        "in use, 2 usage.\n\n"
-        "Examples:\n  anel gateway\n"
+        "/metrics report its state. Tokens and certificates are reloaded without a restart.\n\n"
+        "Delivery is at least once: a 200 means durable, and a retried request may be stored twice.\n\n"
+        "Exit codes: 0 stopped by SIGTERM or Ctrl-C after answering pending requests, 1 port in use,\n"
+        "2 usage error.\n\n"
+        "Examples:\n"
+        "  anel gateway\n"
         "  curl --data-binary @events.log http://localhost:8090/lines\n"
         "  anel gateway --bind '*' --tokens tokens.txt --tls-cert cert.pem --tls-key key.pem";
     return command;

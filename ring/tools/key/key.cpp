@@ -11,6 +11,7 @@
 #include <optional>
 #include <set>
 
+#include "common/plural.hpp"
 #include "common/try.hpp"
 #include "ring/ledger/check_start.hpp"
 #include "ring/os/durable_file.hpp"
@@ -91,7 +92,7 @@ void print_holders(std::FILE* to, const SharedKeys& keys) {
 }
 
 auto name_is_taken(const std::string& name) {
-    return refusal(fmt::format("{} has a key already", name),
+    return refusal(fmt::format("{} already has a key", name),
                    fmt::format("choose another name, or revoke that key with anel key remove {}", name));
 }
 
@@ -149,7 +150,7 @@ Result<int> make_key(FileSystem& files, const KeyOptions& options) {
     else fmt::print("{}: give this file to the client, which passes it with --key or ANEL_KEY\n", path);
     if (!added) return tl::unexpected{added.error()};
     std::FILE* to = prints ? stderr : stdout;
-    if (is_first) fmt::print(to, "This is the first key: from now on the ring serves only clients with a key.\n");
+    if (is_first) fmt::print(to, "This is the first key: the ring now accepts only clients with a key.\n");
     if (ring) print_holders(to, *added);
     if (!is_named(folders.anel.get(), "ledger").value_or(true)) {
         fmt::print(to,
@@ -164,6 +165,9 @@ Result<int> list_keys(const Folders& folders, const KeyOptions& options) {
     const auto files = ANEL_TRY(client_files(folders));
     int exit_code = exit_success;
     auto list = nlohmann::json::array();
+    constexpr std::string_view row = "{:<{}}  {:<9}  {:>10}  {}\n";
+    std::size_t width = 4;
+    for (const auto& file : files) width = std::max(width, file.name.size());
     for (const auto& file : files) {
         const auto& name = file.name;
         if (!file.rights) {
@@ -172,30 +176,34 @@ Result<int> list_keys(const Folders& folders, const KeyOptions& options) {
             continue;
         }
         const auto& [ids, push, read, rate] = *file.rights;
-        const auto* may = !push ? "read" : read ? "push, read" : "push";
-        const auto limit = rate == 0 ? "" : fmt::format("; {} bytes per second at each node", rate);
-        if (!options.json) fmt::print("{}: may {} as {}{}\n", name, may, fmt::join(ids, ", "), limit);
+        if (!options.json) {
+            if (list.empty()) fmt::print(row, "NAME", width, "RIGHTS", "BYTES/S", "IDS");
+            fmt::print(row, name, width,
+                       !push  ? "read"
+                       : read ? "push,read"
+                              : "push",
+                       rate == 0 ? "no limit" : std::to_string(rate), fmt::join(ids, ", "));
+        }
         list.push_back({{"name", name}, {"ids", ids}, {"push", push}, {"read", read}, {"rate", rate}});
     }
     if (const auto waiting = key_changes(folders); waiting && !waiting->empty()) {
-        exit_code =
-            fail("key", fmt::format("{} changes have not reached the ring yet", waiting->size()), exit_incomplete);
+        exit_code = fail("key", fmt::format("{} not yet applied to the ring", plural(waiting->size(), "change")),
+                         exit_incomplete);
     }
     if (options.json) print_json({{"keys", list}});
     else if (files.empty())
-        fmt::print("{}\n", keys_are_needed(folders).value_or(true) ? nobody_has_a_key
-                                                                   : "no client has a key: the ring serves everybody");
+        fmt::print("{}\n", keys_are_needed(folders).value_or(true)
+                               ? nobody_has_a_key
+                               : "no client has a key: the ring is open to everyone");
     return exit_code;
 }
 
 auto is_the_last(const std::string& name) {
-    return refusal(fmt::format("{} has the last key, and without any the ring serves everybody", name),
-                   "make another one first, or pass --open");
+    return refusal(fmt::format("{} has the last key, and removing it opens the ring to everyone", name),
+                   "create another one first, or pass --open");
 }
 
-auto has_no_key(const std::string& name) {
-    return refusal(fmt::format("{} has no key; anel key list lists the clients that have one", name));
-}
+auto has_no_key(const std::string& name) { return refusal(fmt::format("{} has no key; see anel key list", name)); }
 
 /// @param ring  as the folder's node has last seen it, so a removal that still waits can be asked for again
 Result<int> remove_from_ring(FileSystem& files, const Folders& folders, const KeySet& ring, const KeyOptions& options) {
@@ -273,36 +281,35 @@ std::vector<std::string> clients_in(const std::filesystem::path& data) {
 
 void print_restored_keys(const std::filesystem::path& data) {
     const auto folders = open_key_folders(data);
-    if (!folders) return;
-    fmt::print("The copy has the keys of the time when it was made. Repeat each anel key new and remove since then:\n");
+    if (!folders || !keys_are_needed(*folders).value_or(true)) return;
+    fmt::print("Keys are as of the backup. Repeat any later anel key new or anel key remove:\n");
     if (const auto listed = list_keys(*folders, {}); !listed) fail("key", listed.error());
 }
 
 Command key_command() {
     auto options = std::make_shared<KeyOptions>();
-    Command command{"key", "Create, list and revoke the keys of clients", [options] { return run(*options); }};
-    auto& action = command.add("action", &options->action, "What to do");
+    Command command{"key", "Create, list and revoke client keys", [options] { return run(*options); }};
+    auto& action = command.add("action", &options->action, "The action to perform");
     action.required = true;
     action.one_of = {"new", "list", "remove"};
-    command.add("name", &options->name, "new, remove: the client: letters, digits, '.', '_' and '-'", "NAME");
+    command.add("name", &options->name, "new, remove: the client's name (letters, digits, '.', '_' and '-')", "NAME");
     add_folder_argument(command, options->data);
     command.add("--ids", &options->ids,
-                "new: comma-separated client ids that it may use; a * may end one after a / (default: NAME, NAME/*)",
-                "LIST");
+                "new: comma-separated client ids to allow; an id may end in /* (default: NAME, NAME/*)", "LIST");
     command.add("--rights", &options->rights, "new: push (messages), read (the output), or both (the default)", "LIST");
-    command.add("--rate", &options->rate, "new: bytes per second that it may push at each node (default: no limit)",
-                "BYTES");
-    command.add("--out", &options->out, "new: the file for the client, or - to print it (default: NAME.key_secret)",
+    command.add("--rate", &options->rate, "new: rate limit in bytes per second per node (default: no limit)", "BYTES");
+    command.add("--out", &options->out, "new: key file to write, or - for standard output (default: NAME.key_secret)",
                 "FILE");
-    command.add("--open", &options->open, "remove: allow removing the last key, after which the ring serves everybody");
+    command.add("--open", &options->open, "remove: allow removing the last key, which opens the ring to everyone");
     command.add("--json", &options->json, "list: print JSON");
     command.footer =
-        "Once any client has a key, nodes serve only clients with a key. Nodes need no restart.\n"
-        "`new` writes NAME.key_secret into the current folder; that file is all the client needs.\n"
-        "On several machines, run it on any one whose node runs. It waits until no node serves by older keys.\n"
-        "Exit code: 0 done, 1 not done yet, a file cannot be used or a removed key has a copy,\n"
-        "2 usage (nothing was done).\n\n"
-        "Example:\n  anel key new alice shared_data\n"
+        "Once a key exists, the nodes accept only clients with a key. No restart is needed.\n"
+        "`new` writes NAME.key_secret to the current folder; that file is all the client needs.\n"
+        "On several machines, run it on any machine with a running node. It waits until all nodes have the change.\n"
+        "Exit codes: 0 success, 1 still pending, a file cannot be used, or a copy of the removed key remains,\n"
+        "2 usage error (nothing was changed).\n\n"
+        "Example:\n"
+        "  anel key new alice shared_data\n"
         "  anel send --key alice.key_secret \"hello, ring\"";
     return command;
 }

@@ -2,6 +2,7 @@
 // `anel migrate`: makes such copies of a ring that has stopped, one for each machine that it moves to.
 #include <fmt/format.h>
 
+#include "common/plural.hpp"
 #include "ring/ledger/last_backup.hpp"
 #include "ring/ledger/markers.hpp"
 #include "ring/services/inspect/backup.hpp"
@@ -49,18 +50,19 @@ void print_report(const BackupReport& report, const BackupFlags& flags) {
     }
     const auto advice = how_to_restore(report, flags);
     if (report.updated_from) {
-        fmt::print("updated: from sequence {} to {}, now {} bytes of output\n", report.updated_from->value,
-                   report.last_sequence.value, report.output_bytes);
+        fmt::print("updated: from sequence {} to {}, now {} of output\n", report.updated_from->value,
+                   report.last_sequence.value, plural(report.output_bytes, "byte"));
         fmt::print("checked: the journal, and the output from byte {} on; anel verify {} checks everything\n",
                    report.check.checked_from, flags.target);
         if (!advice.empty()) fmt::print("{}\n", advice);
         return;
     }
-    fmt::print("copied: {} rounds, {} messages, {} bytes of output, {} segments of the journal\n",
-               report.last_round.value, report.last_sequence.value, report.output_bytes, report.segments);
+    fmt::print("copied: {}, {}, {} of output, {} of the journal\n", plural(report.last_round.value, "round"),
+               plural(report.last_sequence.value, "message"), plural(report.output_bytes, "byte"),
+               plural(report.segments, "segment"));
     if (!report.sound()) return;
-    const auto* state = report.check.has(FindingKind::file_missing) ? "has all that is left" : "is whole";
-    fmt::print("read back: the copy {}{}{}\n", state, advice.empty() ? "" : ". ", advice);
+    const auto* state = report.check.has(FindingKind::file_missing) ? "has all the files that remain" : "is complete";
+    fmt::print("verified: the copy {}{}{}\n", state, advice.empty() ? "" : ". ", advice);
 }
 
 /// Tells the nodes of the folder, with the rights of its owner. A backup has no nodes, and stays as it is.
@@ -101,8 +103,8 @@ int run(const MigrateFlags& flags) {
     if (copied->was_copied_before) {
         fmt::print("finished: an earlier run had made these copies\n");
     } else {
-        fmt::print("copied and read back: {} rounds, {} messages, {} bytes of output\n", copied->copy.last_round.value,
-                   copied->copy.last_sequence.value, copied->copy.output_bytes);
+        fmt::print("copied and verified: {}, {}, {} of output\n", plural(copied->copy.last_round.value, "round"),
+                   plural(copied->copy.last_sequence.value, "message"), plural(copied->copy.output_bytes, "byte"));
     }
     if (copied->is_adopted) {
         fmt::print("{} is one of several copies of its ledger, so a new ledger continues it in these.\n", flags.folder);
@@ -119,21 +121,21 @@ int run(const MigrateFlags& flags) {
 
 Command backup_command() {
     auto flags = std::make_shared<BackupFlags>();
-    Command command{"backup", "Copy a whole ledger, even while the ring runs", [flags] { return run(*flags); }};
+    Command command{"backup", "Back up a ledger, even while the ring is running", [flags] { return run(*flags); }};
     command.add("folder", &flags->folder, "The data folder", "FOLDER").required = true;
-    command.add("target", &flags->target, "An empty or new folder; with --update, also an earlier backup", "TARGET")
+    command.add("target", &flags->target, "A new or empty folder, or an existing backup with --update", "TARGET")
         .required = true;
-    command.add("--update", &flags->update, "Copy and check only what the backup in TARGET lacks");
+    command.add("--update", &flags->update, "Incremental backup: copy and verify only what TARGET lacks");
     command.add("--json", &flags->json, "Print the report as JSON");
     command.footer =
-        "The copy has everything that was decided when the command began. It is read back and checked.\n"
-        "An interrupted update leaves a backup that can be restored. Files that retention removes stay in it.\n"
-        "Exit code: 0 copied, 1 the copy is incomplete or the update has failed, 2 usage: there is no ledger, or "
-        "TARGET\n"
-        "is not empty (with --update: is in use, or is no backup of this ledger and its history).\n\n"
-        "Examples:\n  anel backup --update shared_data /backups/anel    # every few minutes\n"
+        "The backup contains every round decided before the command started, and is verified after copying.\n"
+        "An interrupted update still leaves a restorable backup. Files that retention deletes stay in the backup.\n"
+        "Exit codes: 0 success, 1 the backup is incomplete or the update failed, 2 usage error, no ledger, or TARGET\n"
+        "is not empty (with --update: is in use, or is not a backup of this ledger and history).\n\n"
+        "Examples:\n"
+        "  anel backup --update shared_data /backups/anel    # every few minutes\n"
         "  anel backup shared_data /backups/monday\n"
-        "  anel repair --adopt /backups/monday    # makes the copy a ledger of its own; then start a ring on it";
+        "  anel repair --adopt /backups/monday    # restore: then start a ring on this folder";
     return command;
 }
 
@@ -142,15 +144,16 @@ Command migrate_command() {
     Command command{"migrate", "Move a stopped ring from one folder to several machines",
                     [flags] { return run(*flags); }};
     command.add("folder", &flags->folder, "The data folder", "FOLDER").required = true;
-    command.add("targets", &flags->targets, "An empty or new folder for each machine", "TARGET").required = true;
+    command.add("targets", &flags->targets, "A new or empty folder for each machine", "TARGET").required = true;
     command.footer =
-        "All nodes must be stopped, so that each copy has every acked message. Sequences, sessions and keys are kept.\n"
-        "FOLDER is closed at the end; anel repair --adopt opens it again. The node on the first TARGET begins the "
-        "log.\n"
-        "After a failure, run the same command again.\n"
-        "Exit code: 0 moved, 1 a copy is incomplete, 2 usage: a node is running, FOLDER is closed, or a TARGET is not\n"
-        "empty.\n\n"
-        "Example:\n  anel migrate shared_data for-a for-b for-c";
+        "Stop all nodes first, so that each copy has every acked message. Sequences, sessions and keys are preserved.\n"
+        "FOLDER is closed afterwards; anel repair --adopt reopens it. The node on the first TARGET creates the log.\n"
+        "If the command fails, run it again.\n"
+        "Exit codes: 0 success, 1 a copy is incomplete, 2 usage error, a node is running, FOLDER is closed, or a "
+        "TARGET\n"
+        "is not empty.\n\n"
+        "Example:\n"
+        "  anel migrate shared_data for-a for-b for-c";
     return command;
 }
 

@@ -5,6 +5,7 @@
 
 #include <chrono>
 
+#include "common/plural.hpp"
 #include "common/reading/source.hpp"
 #include "ring/node/settings/ledger_settings.hpp"
 #include "ring/os/clock.hpp"
@@ -104,7 +105,7 @@ int run_prune(const PruneFlags& flags) {
         removed.push_back(
             {{"file", name}, {"bytes", bytes}, {"first_sequence", first.value}, {"last_sequence", last.value}});
         if (flags.json) continue;
-        fmt::print("{} {}: {} bytes, {}\n", flags.dry_run ? "would remove" : "removed", name, bytes,
+        fmt::print("{} {}: {}, {}\n", flags.dry_run ? "would remove" : "removed", name, plural(bytes, "byte"),
                    first <= last ? sequences_text(first, last) : "no messages");
     }
     if (flags.json) {
@@ -116,12 +117,11 @@ int run_prune(const PruneFlags& flags) {
         fmt::print("{} bytes {} retained\n", report->retained_bytes, flags.dry_run ? "would be" : "are");
     }
     if (obstacle.empty() && limits->days != 0 && age > 2 * limits->days) {
-        fmt::print(
-            stderr,
-            "anel prune: the oldest message that stays is {} days old, not {}: only whole files go, and the time "
-            "from one file to the next counts as a day at most. For a new file each day, run anel settings "
-            "--output-seconds 1d\n",
-            age, limits->days);
+        fmt::print(stderr,
+                   "anel prune: the oldest remaining message is {} days old, not {}: only whole files are removed, and "
+                   "the time from one file to the next counts as a day at most. For a new file each day, run anel "
+                   "settings --output-seconds 1d\n",
+                   age, limits->days);
     }
     return obstacle.empty() ? exit_success : fail("prune", obstacle, exit_incomplete);
 }
@@ -130,18 +130,20 @@ int run_prune(const PruneFlags& flags) {
 
 Command prune_command() {
     auto flags = std::make_shared<PruneFlags>();
-    Command command{"prune", "Remove the oldest rotated files of the output", [flags] { return run_prune(*flags); }};
+    Command command{"prune", "Delete the oldest rotated output files", [flags] { return run_prune(*flags); }};
     add_folder_argument(command, flags->folder);
-    command.add("--retention-bytes", &flags->bytes, "Retain at most this much output and index, such as 20G", "BYTES");
-    command.add("--retention-days", &flags->days, "Retain the files of the last N days that have messages", "N");
-    command.add("--dry-run", &flags->dry_run, "Only say what would be removed");
+    command.add("--retention-bytes", &flags->bytes, "Maximum size of the output and its index, such as 20G", "BYTES");
+    command.add("--retention-days", &flags->days, "Keep the files from the last N days that have messages", "N");
+    command.add("--dry-run", &flags->dry_run, "Show what would be deleted");
     command.add("--json", &flags->json, "Print the report as JSON");
     command.footer =
-        "The ring may be running. Only whole rotated files are removed, and none that a named reader has not read.\n"
-        "If neither limit is given, those of the ledger count (anel settings).\n"
-        "Exit code: 0 the folder is within the limits, 1 it is not, because of a reader for example, or a file cannot\n"
-        "be removed, 2 usage, or there is no ledger.\n\n"
-        "Example:\n  anel prune shared_data --retention-days 30 --dry-run";
+        "Safe while the ring runs. Deletes only whole rotated files that all named readers have read.\n"
+        "Without a limit option, the ledger's own limits apply (see anel settings).\n"
+        "Exit codes: 0 the folder is within the limits, 1 it is not (for example, a reader is behind), or a file "
+        "cannot\n"
+        "be deleted, 2 usage error or no ledger.\n\n"
+        "Example:\n"
+        "  anel prune shared_data --retention-days 30 --dry-run";
     return command;
 }
 

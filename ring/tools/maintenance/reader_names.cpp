@@ -61,21 +61,23 @@ Result<void> do_reader_action(ReaderFlags flags) {
 
 Command reader_command() {
     auto flags = std::make_shared<ReaderFlags>();
-    Command command{"reader", "List and remove the named readers of a data folder", [flags] {
+    Command command{"reader", "List and remove named readers", [flags] {
                         const auto done = do_reader_action(*flags);
                         return done ? exit_success : fail("reader", done.error());
                     }};
-    auto& action = command.add("action", &flags->action, "What to do");
+    auto& action = command.add("action", &flags->action, "The action to perform");
     action.required = true;
     action.one_of = {"list", "remove"};
-    command.add("name", &flags->name, "remove: the reader", "NAME");
+    command.add("name", &flags->name, "remove: the reader's name", "NAME");
     add_folder_argument(command, flags->data);
     command.add("--json", &flags->json, "list: print JSON");
     command.footer =
-        "anel read and anel watch make a name with --reader. SEQUENCE is the last message that it has handled, and\n"
-        "retention removes no later one. After remove it may; a reader that still runs under that name is refused.\n"
-        "Exit code: 0 done, 1 a file cannot be read or removed, 2 usage, or there is no such reader or ledger.\n\n"
-        "Example:\n  anel reader list shared_data";
+        "Use --reader with anel read or anel watch to create a reader. SEQUENCE is the last message it has processed;\n"
+        "retention keeps all later ones until the reader is removed. A removed reader that is still running is "
+        "refused.\n"
+        "Exit codes: 0 success, 1 a file cannot be read or deleted, 2 usage error, or no such reader or ledger.\n\n"
+        "Example:\n"
+        "  anel reader list shared_data";
     return command;
 }
 

@@ -1,6 +1,7 @@
 // `anel repair`: repairs a data folder that something other than the ring has changed, or accepts it as it is.
 #include <fmt/format.h>
 
+#include "common/plural.hpp"
 #include "ring/node/settings/settings.hpp"
 #include "ring/os/privilege.hpp"
 #include "ring/services/inspect/backup_commit.hpp"
@@ -57,7 +58,7 @@ int run(const RepairFlags& flags) {
         leave_data_folder();
     }
     if (const auto given = flags.dry_run ? 0 : give_files_of_root(options.folder); given > 0)
-        fmt::print(stderr, "anel repair: {} files of root now belong to the user of {}\n", given,
+        fmt::print(stderr, "anel repair: gave {} owned by root to the owner of {}\n", plural(given, "file"),
                    options.folder.string());
     ProgressLine progress{"repair"};
     options.progress = progress.callback();
@@ -82,19 +83,20 @@ int run(const RepairFlags& flags) {
 
 Command repair_command() {
     auto flags = std::make_shared<RepairFlags>();
-    Command command{"repair", "Repair a data folder that was changed by something other than the ring",
+    Command command{"repair", "Repair a modified data folder, or adopt a restored backup",
                     [flags] { return run(*flags); }};
     add_folder_argument(command, flags->folder);
     command.add("--adopt", &flags->adopt,
-                "Accept what the journal cannot restore, a copied folder, or text without a ledger");
-    command.add("--dry-run", &flags->dry_run, "Only print what would be done; the nodes may be running");
+                "Accept a copied folder, text without a ledger, or damage that the journal cannot repair");
+    command.add("--dry-run", &flags->dry_run, "Show what would be done; safe while nodes are running");
     command.add("--json", &flags->json, "Print the report as JSON");
     command.footer =
-        "Rewrites the parts of output.txt that differ from the journal. All nodes must be stopped.\n"
-        "If there is no ledger, --adopt makes one in the format of ANEL_FORMAT, or else of the text.\n"
-        "Exit code: 0 repaired, adopted or nothing to do, 1 something cannot be restored,\n"
-        "2 the folder has nothing to repair, a node is running, or --adopt on one machine's folder of several.\n\n"
-        "Examples:\n  anel repair --dry-run shared_data\n"
+        "Rewrites the parts of output.txt that differ from the journal. Stop all nodes first.\n"
+        "If there is no ledger, --adopt creates one, in the format given by ANEL_FORMAT or found in the text.\n"
+        "Exit codes: 0 repaired, adopted or nothing to do, 1 something cannot be restored,\n"
+        "2 nothing to repair in this folder, a node is running, or --adopt was used on a replica.\n\n"
+        "Examples:\n"
+        "  anel repair --dry-run shared_data\n"
         "  anel repair --adopt shared_data    # after restoring a backup";
     return command;
 }

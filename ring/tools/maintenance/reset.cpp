@@ -46,12 +46,11 @@ Result<int> reset(ResetFlags flags) {
     }
     const auto names = ANEL_TRY(names_of_ring(folders));
     if (!names.empty() && !flags.yes) {
-        return fail(
-            "reset",
-            fmt::format("nothing was removed. This would remove all messages in {}, with the ring's settings and "
-                        "the keys of its clients: if that is what you want, add --yes",
-                        flags.folder),
-            exit_incomplete);
+        return fail("reset",
+                    fmt::format("nothing was removed. This would delete all messages in {}, the ring's settings and "
+                                "its client keys. To confirm, add --yes",
+                                flags.folder),
+                    exit_incomplete);
     }
     Result<void> kept;  // a folder that may not be the ring's does not stop us halfway
     for (const auto& name : names) {
@@ -68,18 +67,19 @@ Result<int> reset(ResetFlags flags) {
 
 Command reset_command() {
     auto flags = std::make_shared<ResetFlags>();
-    Command command{"reset", "Remove all messages and the ledger, to start afresh", [flags] {
+    Command command{"reset", "Delete all messages and the ledger", [flags] {
                         const auto code = reset(*flags);
                         return code ? *code : fail("reset", code.error());
                     }};
     add_folder_argument(command, flags->folder);
-    command.add("--yes", &flags->yes, "Remove them; without this it only says what it would do");
+    command.add("--yes", &flags->yes, "Confirm the deletion; without it, nothing is changed");
     command.footer =
-        "Removes output.txt, the rotated files and the hidden folder .anel. Other files stay. All nodes must be "
-        "stopped.\n"
-        "A folder without a ledger must be named, because its output.txt may be another program's.\n"
-        "Exit code: 0 removed, 1 it needs --yes, or a file cannot be removed, 2 usage, or a node is running.\n\n"
-        "Examples:\n  anel reset --yes\n"
+        "Deletes output.txt, the rotated files and the hidden .anel folder, and nothing else. Stop all nodes first.\n"
+        "A folder without a ledger must be named explicitly, since its output.txt may belong to another program.\n"
+        "Exit codes: 0 success, 1 --yes is missing, or a file cannot be deleted, 2 usage error, or a node is "
+        "running.\n\n"
+        "Examples:\n"
+        "  anel reset --yes\n"
         "  docker compose run --rm --no-deps cluster_sync_1 anel reset --yes";
     return command;
 }

@@ -47,15 +47,16 @@ int run(const RotateOptions& options) {
 
 Command rotate_command() {
     auto options = std::make_shared<RotateOptions>();
-    Command command{"rotate", "Rotate output.txt now, and continue in a new file", [options] { return run(*options); }};
+    Command command{"rotate", "Rotate output.txt now", [options] { return run(*options); }};
     add_nodes_option(command, options->nodes);
     add_key_option(command, options->key_file);
     add_timeout_option(command, options->timeout_s, "Give up after waiting this long for the ring");
     command.footer =
-        "Afterwards every message that was acked before is in a rotated file, such as output.000001.txt.\n"
-        "An empty output.txt stays as it is. If clients need keys, use the one from: anel key new rotate\n\n"
-        "Exit code: 0 done and durable, 1 refused, or no answer in time (it is safe to run it again), 2 usage.\n\n"
-        "Example:\n  anel rotate && anel export shared_data rows";
+        "Moves all messages acked so far into a rotated file, such as output.000001.txt. An empty output.txt is\n"
+        "not rotated. If the ring requires keys, use the one from: anel key new rotate\n\n"
+        "Exit codes: 0 success, 1 refused or timed out (safe to retry), 2 usage error.\n\n"
+        "Example:\n"
+        "  anel rotate && anel export shared_data rows";
     return command;
 }
 

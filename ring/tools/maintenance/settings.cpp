@@ -1,6 +1,7 @@
 // `anel settings`: shows and changes how a ledger rotates, retains and compresses its output.
 #include <fmt/format.h>
 
+#include "common/plural.hpp"
 #include "ring/ledger/check_start.hpp"
 #include "ring/ledger/markers.hpp"
 #include "ring/ledger/register_files.hpp"
@@ -47,15 +48,14 @@ bool retains_less(const OutputSettings& wanted, const OutputSettings& old) {
 }
 
 std::string text_of(const DueText& due) {
-    const auto adopted = fmt::format(" and {} bytes of adopted text", due.unnumbered_bytes);
-    return fmt::format("up to {} messages{}", due.messages, due.unnumbered_bytes > 0 ? adopted : "");
+    const auto adopted = fmt::format(" and {} of adopted text", plural(due.unnumbered_bytes, "byte"));
+    return fmt::format("up to {}{}", plural(due.messages, "message"), due.unnumbered_bytes > 0 ? adopted : "");
 }
 
 /// Why a change needs --yes; empty: it does not.
 std::string risk_of(const SettingsChange& change, const OutputSettings& wanted) {
     if (change.due.any()) {
-        return fmt::format("these limits would remove {} now: if that is what you want, add --yes",
-                           text_of(change.due));
+        return fmt::format("these limits would remove {} now; to confirm, add --yes", text_of(change.due));
     }
     if (!change.has_old_node || !is_lower(wanted.retention.bytes, change.before.retention.bytes)) return {};
     return "a node of release 1.0 is running, which may let output.txt outgrow this limit and then remove all of it: "
@@ -96,9 +96,9 @@ void print_change(const SettingsChange& change) {
     if (!is_changed) return;
     if (change.due.any()) fmt::print("retention removes {} now\n", text_of(change.due));
     if (const auto limit = change.after.retention.bytes; limit != 0 && change.after.rotation.bytes > limit / 2) {
-        fmt::print("only whole files go, so far less than the limit may stay: lower --output-bytes\n");
+        fmt::print("only whole files are removed, so much less than the limit may remain: lower --output-bytes\n");
     }
-    if (change.is_replica) fmt::print("retention and compression hold for this machine's folder only\n");
+    if (change.is_replica) fmt::print("retention and compression apply to this machine's folder only\n");
     if (!change.needs_restart()) return;
     fmt::print("restart the nodes one by one, {}so that they use the new rotation\n",
                change.is_replica ? "the one of this folder first, " : "");
@@ -125,8 +125,7 @@ int run(const SettingsFlags& flags) {
 
 Command settings_command() {
     auto flags = std::make_shared<SettingsFlags>();
-    Command command{"settings", "Show or change how the output is rotated, retained and compressed",
-                    [flags] { return run(*flags); }};
+    Command command{"settings", "Show or change rotation, retention and compression", [flags] { return run(*flags); }};
     add_folder_argument(command, flags->folder);
     for (const auto& setting : setting_table()) {
         if (setting.scope != Setting::Scope::ledger) continue;
@@ -135,15 +134,15 @@ Command settings_command() {
         };
         command.add(flag_of(setting.name), take, fmt::format("{}: {}", setting.help, setting.allowed), "VALUE");
     }
-    command.add("--yes", &flags->yes, "Change the limits even if messages are removed at once");
-    command.add("--json", &flags->json, "Print the settings in force as JSON");
+    command.add("--yes", &flags->yes, "Apply the limits even if that deletes messages now");
+    command.add("--json", &flags->json, "Print the current settings as JSON");
     command.footer =
-        "The ledger stores these settings, and all nodes go by them. Running nodes follow them within seconds.\n"
-        "On several machines a new rotation needs their restart. The format never changes.\n"
-        "Exit code: 0 shown or changed, 1 not changed: it needs --yes, or the file cannot be written, 2 usage, or "
-        "there\n"
-        "is no ledger.\n\n"
-        "Example:\n  anel settings shared_data --retention-bytes 20G --retention-days 30d --compress zstd";
+        "These settings are stored in the ledger and apply to all nodes. Running nodes pick them up within seconds.\n"
+        "On several machines, changing the rotation requires a restart. The format cannot be changed.\n"
+        "Exit codes: 0 success, 1 not changed: --yes is missing, or the file cannot be written, 2 usage error or\n"
+        "no ledger.\n\n"
+        "Example:\n"
+        "  anel settings shared_data --retention-bytes 20G --retention-days 30d --compress zstd";
     return command;
 }
 

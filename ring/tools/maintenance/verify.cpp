@@ -73,18 +73,20 @@ int verify_folder(const VerifyFlags& flags, const std::optional<signing::PublicK
                                  std::filesystem::is_directory(reachable(folder), ignored)) {
         AuditReport lost;
         lost.add({.text = report.error().cause});
+        lost.difference = report.error().cause;
         report = std::move(lost);
     }
     if (!report) return fail("verify", report.error().message(), exit_usage);
-    const bool is_evidence = key || report->is_backup;
-    if (is_evidence) drop_hints(*report);
     std::optional<signing::HeadsReport> of_heads;
     if (key) {
         auto audited = signing::audit_heads(folder, flags.heads, *key, ProgressLine{"verify"}.callback());
         if (!audited) return fail("verify", "--heads " + audited.error().message(), exit_usage);
         of_heads = std::move(*audited);
-        if (const auto difference = of_heads->difference()) report->difference = difference;
     }
+    const auto not_as_signed = of_heads ? of_heads->difference() : std::nullopt;
+    const bool is_evidence = (key || report->is_backup) && (report->difference || not_as_signed);
+    if (is_evidence) drop_hints(*report);
+    if (not_as_signed) report->difference = not_as_signed;
     if (flags.json) {
         auto json = report_as_json(*report);
         if (of_heads) json["heads"] = heads_as_json(*of_heads);
@@ -92,8 +94,7 @@ int verify_folder(const VerifyFlags& flags, const std::optional<signing::PublicK
     } else if (!flags.quiet) {
         auto lines = describe(*report);
         auto more = of_heads ? signing::describe(*of_heads) : std::vector<std::string>{};
-        if (is_evidence && report->difference)
-            more.emplace_back("keep this folder unchanged as evidence; work on a copy");
+        if (is_evidence) more.emplace_back("keep this folder unchanged as evidence; work on a copy");
         lines.insert(lines.end() - 1, more.begin(), more.end());  // the verdict stays the last line
         for (const auto& line : lines) fmt::print("{}\n", line);
     }
@@ -117,29 +118,31 @@ int run(const VerifyFlags& flags) {
 
 Command verify_command() {
     auto flags = std::make_shared<VerifyFlags>();
-    Command command{"verify", "Audit the whole ledger against the output", [flags] { return run(*flags); }};
+    Command command{"verify", "Check the output against the ledger", [flags] { return run(*flags); }};
     add_folder_argument(command, flags->folder);
-    command.add("--journal", &flags->journal, "Check only the part of the output that the journal still has");
+    command.add("--journal", &flags->journal, "Check only the output that the journal still covers");
     command.add("--quiet", &flags->quiet, "Print only differences");
     command.add("--json", &flags->json, "Print the report as JSON").excludes = {"--quiet"};
     const std::function<void(const std::string&)> take_key = [flags](const std::string& key) {
         flags->public_key = key;
     };
-    command.add("--public-key", take_key, "The signer's public key, or a file with it", "KEY|FILE");
+    command.add("--public-key", take_key, "The signer's public key, or a file that contains it", "KEY|FILE");
     auto& heads =
-        command.add("--heads", &flags->heads, "Also check the messages against these heads of anel sign", "DIR");
+        command.add("--heads", &flags->heads, "Also check the messages against the signed heads in DIR", "DIR");
     heads.needs = "--public-key";
     heads.excludes = {"--journal"};
     auto& proof =
-        command.add("--proof", &flags->proof, "Only check this proof of anel prove, and print its message", "FILE");
+        command.add("--proof", &flags->proof, "Check only this proof from anel prove, and print its message", "FILE");
     proof.needs = "--public-key";
     proof.excludes = {"folder", "--journal", "--heads"};
     const std::function<void(const std::string&)> take_head = [flags](const std::string& head) { flags->from = head; };
-    command.add("--from", take_head, "The older head, for a proof of anel prove --from", "HEAD").needs = "--proof";
+    command.add("--from", take_head, "The older head, for a proof from anel prove --from", "HEAD").needs = "--proof";
     command.footer =
-        "It only reads, so the ring may be running. Checksums find accidents; only signed heads find forgeries.\n"
-        "Exit code: 0 everything matches, 1 something differs, 2 there is nothing to audit.\n\n"
-        "Examples:\n  anel verify shared_data\n"
+        "Read-only, so it is safe while the ring runs. Checksums detect corruption; only signed heads detect "
+        "tampering.\n"
+        "Exit codes: 0 everything matches, 1 differences found, 2 nothing to verify.\n\n"
+        "Examples:\n"
+        "  anel verify shared_data\n"
         "  anel verify shared_data --heads heads --public-key signing.key.pub\n"
         "  anel verify --proof 42.tlog-proof --public-key signing.key.pub\n"
         "  anel verify --proof since-held.proof --from held.head --public-key signing.key.pub";

@@ -43,18 +43,17 @@ int run_mirror(const MirrorFlags& flags) {
 
 Command mirror_command() {
     auto flags = std::make_shared<MirrorFlags>();
-    Command command{"mirror", "Keep a copy of the output in a folder that cannot hold a ledger",
+    Command command{"mirror", "Mirror the output files to a folder that cannot hold a ledger",
                     [flags] { return run_mirror(*flags); }};
-    command.add("folder", &flags->folder, "The data folder; it is only read", "FOLDER").required = true;
-    command.add("target", &flags->target, "Folder for the copy; it is made if it is missing", "TARGET").required = true;
+    command.add("folder", &flags->folder, "The data folder (never modified)", "FOLDER").required = true;
+    command.add("target", &flags->target, "Destination folder, created if missing", "TARGET").required = true;
     command.footer =
-        "Runs until it is stopped, and may be killed at any moment. TARGET gets the files of the output, byte for "
-        "byte,\n"
-        "under the same names and never compressed, and loses those that retention removes. It has only text, so it "
-        "is\n"
-        "no backup. Text in TARGET that is not this ledger's is moved to TARGET/earlier.N.\n"
-        "Exit code: 0 stopped with everything copied, 1 stopped before that, 2 usage, or TARGET cannot be used.\n\n"
-        "Example:\n  anel mirror /var/lib/anel /mnt/share/anel";
+        "Runs until stopped, and is safe to kill. TARGET gets exact, uncompressed copies of the output files, under\n"
+        "the same names; files that retention deletes are deleted there too. A mirror holds only text, so it is not\n"
+        "a backup. Text in TARGET from another ledger is moved to TARGET/earlier.N.\n"
+        "Exit codes: 0 stopped with everything copied, 1 stopped before that, 2 usage error or unusable TARGET.\n\n"
+        "Example:\n"
+        "  anel mirror /var/lib/anel /mnt/share/anel";
     return command;
 }
 

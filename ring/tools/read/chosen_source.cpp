@@ -12,9 +12,10 @@
 namespace anel::command {
 
 void add_where_option(Command& command, std::vector<std::string>& where) {
-    command.add("where", &where,
-                fmt::format("The data folder ({}), or the feeds of nodes, written as for --nodes", default_folder_help),
-                "FOLDER|HOST:PORT");
+    command.add(
+        "where", &where,
+        fmt::format("The data folder ({}), or node feed addresses, in the same form as --nodes", default_folder_help),
+        "FOLDER|HOST:PORT");
 }
 
 Result<ChosenSource> open_source(const std::vector<std::string>& words, const std::string& key_file) {
@@ -27,9 +28,8 @@ Result<ChosenSource> open_source(const std::vector<std::string>& words, const st
     }
     const auto feeds = client::parse_nodes(where);
     if (!feeds) {
-        return failure(
-            ErrorCode::bad_configuration,
-            fmt::format("{}: there is no such folder; allowed: a data folder, or host:port of each feed", where));
+        return failure(ErrorCode::bad_configuration,
+                       fmt::format("{}: no such folder; allowed: a data folder, or the host:port of each feed", where));
     }
     const auto key = key_file.empty() ? std::nullopt : std::optional<std::filesystem::path>{key_file};
     auto source = ANEL_TRY(client::FeedSource::open(*feeds, key));

@@ -135,26 +135,24 @@ std::function<void(const std::string&)> into(std::optional<std::string>& value) 
 }
 
 void add_output_options(Command& command, ReadFlags& flags) {
-    command.add("--raw", &flags.raw, "Print the payloads, byte for byte, each followed by a line feed");
-    command.add("-z", &flags.nul, "Print the payloads, each followed by NUL; anel send -z reads that");
+    command.add("--raw", &flags.raw, "Print raw payloads, each followed by a newline");
+    command.add("-z", &flags.nul, "Print raw payloads, each followed by NUL, as anel send -z expects");
     command
         .add("--json", &flags.json,
-             "Print an object for each message: sequence, round, time, node, and message "
-             "or, where that is not UTF-8, message_base64")
+             "Print one JSON object per message: sequence, round, time, node, and message (message_base64 if it is not "
+             "UTF-8)")
         .excludes = {"--raw", "-z"};
     command
         .add("--parse-json", &flags.parse_json,
-             "As --json, but message is the payload's own JSON object, for jq .message.verb; any other text is in "
-             "message_text")
+             "Like --json, but embed JSON payloads as objects, for jq .message.verb; other payloads go in message_text")
         .excludes = {"--raw", "-z"};
     command.add("--show-cursor", &flags.options.show_cursor,
-                "Add to each object the cursor after its message; needs --json or --parse-json");
+                "Include each message's cursor; requires --json or --parse-json");
     command
-        .add(
-            "--exec", into(flags.exec),
-            "Run this shell command with each batch on its standard input, and move the cursor only after exit code 0. "
-            "It gets ANEL_BATCH_FIRST, ANEL_BATCH_LAST and ANEL_BATCH_COUNT",
-            "COMMAND")
+        .add("--exec", into(flags.exec),
+             "Pipe each batch to this shell command, and advance the cursor only if it exits with 0. Sets "
+             "ANEL_BATCH_FIRST, ANEL_BATCH_LAST and ANEL_BATCH_COUNT",
+             "COMMAND")
         .excludes = {"--position"};
     const auto add_limit = [&](const char* name, std::uint64_t& limit, const char* help) {
         auto& option = command.add(name, &limit, help, "N");
@@ -162,9 +160,9 @@ void add_output_options(Command& command, ReadFlags& flags) {
         option.needs = "--exec";
     };
     auto& forward = flags.options.forward;
-    add_limit("--batch-messages", forward.messages_max, "Most messages in a batch");
-    add_limit("--batch-bytes", forward.bytes_max, "Most bytes in a batch; a larger message makes a batch of its own");
-    add_limit("--batch-ms", forward.delay_ms, "Longest time that a message waits for its batch to fill");
+    add_limit("--batch-messages", forward.messages_max, "Maximum messages per batch");
+    add_limit("--batch-bytes", forward.bytes_max, "Maximum bytes per batch; a larger message gets its own batch");
+    add_limit("--batch-ms", forward.delay_ms, "Maximum time to wait for a batch to fill");
 }
 
 Command reading_command(const char* name, const char* summary, bool follow) {
@@ -175,57 +173,52 @@ Command reading_command(const char* name, const char* summary, bool follow) {
     options.retries_command = follow;
     Command command{name, summary, [flags] { return run(*flags); }};
     add_where_option(command, flags->where);
-    command.add("--sequence", into(flags->sequence), "The messages with these numbers, as acks name them",
-                "N|N..M|N..");
-    command.add("--since", into(flags->since), fmt::format("From this time of the ring on: {}", time_forms), "TIME");
-    command.add("--until", into(flags->until), "Up to and including this time of the ring", "TIME");
-    command.add("-n", &options.last_messages, "Begin with the last N of the chosen messages", "N");
+    command.add("--sequence", into(flags->sequence), "Only messages with these sequence numbers", "N|N..M|N..");
+    command.add("--since", into(flags->since), fmt::format("Start at this time, by the ring's clock: {}", time_forms),
+                "TIME");
+    command.add("--until", into(flags->until), "Stop after this time, by the ring's clock", "TIME");
+    command.add("-n", &options.last_messages, "Start with the last N matching messages", "N");
     command.add("--client", into(flags->client),
-                "Only messages of these client ids, such as 'orders/*'; format jsonl only", "PATTERN");
-    command.add("--grep", into(flags->grep), "Only messages whose payload contains this fixed text, as it was sent",
-                "TEXT");
-    command
-        .add("-w", &options.filter.whole_words,
-             "Match whole words only, as grep -w does; archives have an index for that")
+                "Only messages from these client ids, such as 'orders/*' (jsonl format only)", "PATTERN");
+    command.add("--grep", into(flags->grep), "Only messages whose payload contains this literal string", "TEXT");
+    command.add("-w", &options.filter.whole_words, "Match whole words, like grep -w; uses the index of archives")
         .needs = "--grep";
-    command.add("--offset", &flags->offset, "Begin with the first message at or after this byte of the output",
-                "BYTES");
+    command.add("--offset", &flags->offset, "Start at the first message at or after this byte offset", "BYTES");
     auto& from = command.add(
         "--from", &flags->from,
-        fmt::format("Begin with the oldest message, or after the last (default: {})", follow ? "end" : "start"));
+        fmt::format("Start at the oldest message, or after the newest (default: {})", follow ? "end" : "start"));
     from.one_of = {"start", "end"};
     from.excludes = {"--sequence", "--since", "-n", "--offset"};
-    command.add("--cursor", into(flags->cursor), "Begin after this cursor, whatever the other options say", "CURSOR");
+    command.add("--cursor", into(flags->cursor), "Start after this cursor, overriding other options", "CURSOR");
     command
-        .add("--cursor-file", into(flags->cursor_file),
-             "Store the cursor in this file. If it exists, continue where the last run ended", "FILE")
+        .add("--cursor-file", into(flags->cursor_file), "Save the cursor in this file, and resume from it if it exists",
+             "FILE")
         .excludes = {"--cursor"};
     command.add("--reader", into(flags->reader),
-                "Continue at the cursor committed under this name in the data folder, which retention does not pass. A "
-                "new name begins with the oldest message, or where the other options say",
+                "Resume from the cursor committed under this name; retention keeps its unread messages. A new name "
+                "starts at the oldest message, unless other options say otherwise",
                 "NAME");
     command.add("--count", &options.messages_max, "Stop after this many messages", "N");
-    command.add("--rounds", &options.rounds_max, "Stop after this many rounds with messages", "N");
-    if (follow) command.add("--until-end", &flags->until_end, "Stop where the output ends at the start, as read does");
+    command.add("--rounds", &options.rounds_max, "Stop after this many non-empty rounds", "N");
+    if (follow) command.add("--until-end", &flags->until_end, "Stop at the current end of the output, like anel read");
     add_output_options(command, *flags);
-    command
-        .add("--position", &options.position, "Only print the oldest and the last sequence, and the cursor after that")
+    command.add("--position", &options.position, "Print only the oldest and newest sequence, and the end cursor")
         .excludes = {"--reader"};
     add_key_option(command, flags->key_file);
     command.footer =
-        "Only durable messages are shown. Without --raw, -z or --json they look as in output.txt.\n"
-        "Exit code: 0 all were shown, or Ctrl-C ended the wait for new ones, 1 a message is removed, damaged or not\n"
-        "there, the cursor belongs to another history, the name is refused, the command of --exec failed, or it was\n"
-        "stopped early, 2 usage, or there is no ledger, 4 no feed answered. A watch retries feeds and the command.\n\n";
+        "Only durable messages are shown. Without --raw, -z or --json, they appear as in output.txt.\n"
+        "Exit codes: 0 all messages shown, or Ctrl-C while waiting for more, 1 a message is deleted, damaged or\n"
+        "missing, the cursor is from another history, the reader name was refused, --exec failed, or interrupted,\n"
+        "2 usage error or no ledger, 4 no feed responded. anel watch retries feeds and --exec.\n\n";
     return command;
 }
 
 }  // namespace
 
 Command read_command() {
-    auto command = reading_command("read", "Print messages by sequence, time, client or text, and exit", false);
+    auto command = reading_command("read", "Print messages, filtered by sequence, time, client or text", false);
     command.footer +=
-        "Examples: one message; the last ten minutes from two nodes; all that is new since the last run; one user\n"
+        "Examples: one message; the last ten minutes from two nodes; new messages since the last run; one user\n"
         "  anel read shared_data --sequence 42 --raw\n"
         "  anel read 127.0.0.1:7000..7001 --since -10m --json\n"
         "  anel read shared_data --cursor-file billing.cursor --raw\n"
@@ -236,7 +229,7 @@ Command read_command() {
 Command watch_command() {
     auto command = reading_command("watch", "Print messages as they become durable", true);
     command.footer +=
-        "Examples: the last ten messages and all that follow; the same from two nodes; forward all messages\n"
+        "Examples: tail from the last ten messages; the same from two nodes; forward all messages\n"
         "  anel watch shared_data -n 10 --raw\n"
         "  anel watch 127.0.0.1:7000..7001 -n 10 --json\n"
         "  anel watch shared_data --reader siem --json --exec 'curl -fsSL --max-redirs 0 -m 30 --data-binary @- "

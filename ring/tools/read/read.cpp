@@ -4,6 +4,7 @@
 #include <csignal>
 #include <deque>
 
+#include "common/plural.hpp"
 #include "common/reading/named_reader.hpp"
 #include "common/try.hpp"
 #include "ring/os/clock.hpp"
@@ -156,10 +157,8 @@ private:
         if (shown_->sequence > found.end) saved_ = shown_;  // do not save a cursor that is past the end
         ANEL_TRY(save_cursor());
         if (found.unnumbered_bytes > 0 && shown_->sequence < found.oldest) {
-            warn(
-                fmt::format("{} bytes of the output are not shown: anel repair --adopt accepted them as they were, so "
-                            "they have no sequences",
-                            found.unnumbered_bytes));
+            warn(fmt::format("skipped {} of output: text that anel repair --adopt accepted has no sequences",
+                             plural(found.unnumbered_bytes, "byte")));
         }
         if (selection_.follow && shown_->hash != 0 && shown_->sequence > found.end) warn(not_there(found));
         ANEL_TRY(print_all(tailer));

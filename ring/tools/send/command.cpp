@@ -34,33 +34,31 @@ void add_resume_options(Command& command, SendOptions& options) {
     const std::vector<std::string> not_with{"--repeat", "--sequences"};
     command
         .add("--resume", &options.resume,
-             "Send only those lines of --file or standard input that earlier runs with this --id have not sent. The "
-             "source must begin with the same lines each time")
+             "Skip the lines of --file or standard input that earlier runs with this --id have sent. The input must "
+             "start with the same lines each time")
         .excludes = not_with;
-    auto& follow =
-        command.add("--follow", &options.follow,
-                    "Like --resume for a log: send the lines of this file, or of all that match this pattern, "
-                    "as they come, until a signal. It may be repeated. It never gives up on the ring",
-                    "FILE|PATTERN");
+    auto& follow = command.add("--follow", &options.follow,
+                               "Tail this log file, or all that match this pattern, and send each line exactly once. "
+                               "Can be repeated. Retries until stopped",
+                               "FILE|PATTERN");
     follow.excludes = not_with;
     follow.excludes.insert(follow.excludes.end(), {"--resume", "--file"});
     command.add("--state", &options.state,
-                "The state file of --resume or --follow (default: anel/ID.state in XDG_STATE_HOME or ~/.local/state)",
+                "State file for --resume or --follow (default: anel/ID.state in XDG_STATE_HOME or ~/.local/state)",
                 "FILE");
-    command.add("--finished", &options.finished, "The source will not grow: send a last line without a line feed, too")
+    command.add("--finished", &options.finished, "The input is complete: also send a last line that has no newline")
         .needs = "--resume";
     command.add("--restart-at", &options.restart_at,
-                "After a refusal: send nothing, but let the next run go on at this line, or after the last acked one",
+                "After a refusal, send nothing and make the next run start at this line, or after the last acked one",
                 "N|acked");
-    command
-        .add("-H", &options.with_filename, "Begin each message with the path of its file and a colon, as grep -H does")
+    command.add("-H", &options.with_filename, "Prefix each message with its file's path and a colon, like grep -H")
         .needs = "--follow";
     command
         .add("--grace-period", &options.grace_period_s,
-             "After SIGTERM or Ctrl-C, take up to this long to send the rest of the log (default: 4)", "SECONDS")
+             "Time allowed to send the rest of the log after SIGTERM or Ctrl-C (default: 4)", "SECONDS")
         .needs = "--follow";
     auto& dry_run = command.add("--dry-run", &options.dry_run,
-                                "Only list the files that --follow would read, in their order, and from which line");
+                                "List the files that --follow would read, in order, with their starting lines");
     dry_run.needs = "--follow";
     dry_run.excludes = {"--restart-at", "--json"};
 }
@@ -81,39 +79,39 @@ Result<client::Options> client_options(const SendOptions& options) {
 
 Command send_command() {
     auto options = std::make_shared<SendOptions>();
-    Command command{"send", "Push messages and wait until they are durable", [options] { return run_send(*options); }};
-    command.add("messages", &options->messages, "Messages; - means the lines of standard input", "TEXT");
-    command.add("--file", &options->file, "Push each line of this file", "FILE");
-    command.add("-z", &options->split_at_nul,
-                "Standard input and --file are split at NUL, not at line feeds, so a message may have several lines");
-    command.add("--repeat", &options->repeat, "Push everything this many times; not with - or a pipe", "N");
-    command.add("--id", &options->id, "Client id, 1 to 64 bytes (default: a random one)", "ID");
+    Command command{"send", "Send messages and wait until they are durable", [options] { return run_send(*options); }};
+    command.add("messages", &options->messages, "Messages to send; - reads lines from standard input", "TEXT");
+    command.add("--file", &options->file, "Send each line of this file", "FILE");
+    command.add("-z", &options->split_at_nul, "Split the input at NUL instead of newline, to allow multiline messages");
+    command.add("--repeat", &options->repeat, "Send the input N times (not with - or a pipe)", "N");
+    command.add("--id", &options->id, "Client id, 1 to 64 bytes (default: random)", "ID");
     command.add("--timestamp", &options->timestamp, "Timestamp of each message (default: now, in microseconds)", "T");
     add_nodes_option(command, options->nodes);
     add_key_option(command, options->key_file);
-    command.add("--first-node", &options->first_node, "Which node to try first, counted from 0");
+    command.add("--first-node", &options->first_node, "Index of the node to try first, from 0");
     command.add("--stay", &options->stay,
-                "Stay at that node while it works; otherwise lasting load goes to the token's holder");
+                "Stay on that node instead of moving to the token holder under sustained load");
     add_timeout_option(command, options->timeout_s, "Give up after waiting this long for an ack");
     command.add("--json", &options->json, "Print the summary as one JSON object");
-    command.add("--quiet", &options->quiet, "Print failures only");
+    command.add("--quiet", &options->quiet, "Print only failures");
     command
         .add("--sequences", &options->sequences,
-             "Print one line for each message instead of the summary, in the order of the input: its sequence, "
-             "refused, or unknown. With exit code 0, unknown means: durable, but sent again, and the number is lost")
+             "Print one line per message, in input order, instead of the summary: its sequence, refused, or unknown. "
+             "With exit code 0, unknown means stored, but the sequence was lost in a retry")
         .excludes = {"--json", "--quiet"};
     add_resume_options(command, *options);
     command.footer =
-        "Exit code: 0 all durable, 1 some were refused, or the input was not read to its end (as after Ctrl-C),\n"
-        "2 usage, or --resume or --follow cannot know where to go on, 3 some have an unknown outcome\n"
-        "(they are listed), --follow has reported a possible loss, or the ring has lost messages\n"
-        "that it had acked, because a backup or a snapshot was restored.\n\n"
-        "Without --resume or --follow, a second run sends its input a second time. With them, a line that is longer\n"
-        "than the ring's limit for a message is sent as several.\n\n"
-        "A name such as app.log also stands for app.log.1, app.1.log, app.log-DATE and app-DATE.log, with or without\n"
-        ".gz or .zst, unless they were there before the first run. For other names use a pattern, in quotes;\n"
-        "** in it matches folders at any depth.\n\n"
-        "Examples:\n  anel send \"hello, ring\"\n"
+        "Exit codes: 0 all messages stored, 1 some were refused, or the input was cut short (as by Ctrl-C),\n"
+        "2 usage error, or --resume or --follow cannot tell where to resume, 3 some outcomes are unknown\n"
+        "(they are listed), --follow reported a possible loss, or acked messages were lost\n"
+        "because a backup or snapshot was restored.\n\n"
+        "Without --resume or --follow, running the command again sends duplicates. With them, a line that exceeds\n"
+        "the ring's message size limit is split into several messages.\n\n"
+        "A name such as app.log also covers app.log.1, app.1.log, app.log-DATE and app-DATE.log, with or without\n"
+        ".gz or .zst, unless they existed before the first run. For other names, use a quoted pattern;\n"
+        "** matches folders at any depth.\n\n"
+        "Examples:\n"
+        "  anel send \"hello, ring\"\n"
         "  n=$(anel send --sequences hello)\n"
         "  find . -print0 | anel send -z -\n"
         "  anel send --id orders --resume --file orders.csv\n"

@@ -6,6 +6,7 @@
 #include <chrono>
 #include <memory>
 
+#include "common/plural.hpp"
 #include "common/try.hpp"
 #include "ring/tools/send/line_reader.hpp"
 #include "ring/tools/send/options.hpp"
@@ -58,8 +59,8 @@ inline void count_up_to(const Prefix& position, FileEntry& file) {
 /// Leaves out the lines that `--restart-at N` has named.
 [[nodiscard]] inline Result<void> skip_named_lines(LineReader& reader, SendState& state, std::uint64_t key) {
     if (!ANEL_TRY(reader.pass_lines(state.skip_lines))) {
-        return refuse_to_guess(fmt::format("--restart-at {} was given, but {} has only {} lines", state.skip_lines + 1,
-                                           reader.name(), reader.position().lines),
+        return refuse_to_guess(fmt::format("--restart-at {} was given, but {} has only {}", state.skip_lines + 1,
+                                           reader.name(), plural(reader.position().lines, "line")),
                                "", "--restart-at N goes on at line N");
     }
     state.skip_lines = 0;

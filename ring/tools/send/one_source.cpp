@@ -6,6 +6,7 @@
 #include <cstring>
 #include <utility>
 
+#include "common/plural.hpp"
 #include "ring/tools/send/line_source.hpp"
 
 namespace anel::command {
@@ -46,9 +47,9 @@ public:
 private:
     [[nodiscard]] tl::unexpected<Error> differs(std::uint64_t lines) const {
         return refuse_to_guess(
-            fmt::format("{} does not begin with what was read before, of which {} lines are in the ledger. Either "
-                        "reading may be the wrong one",
-                        reader_.name(), lines),
+            fmt::format("{} does not begin with what was read before, of which the ledger has {}. Either reading may "
+                        "be the wrong one",
+                        reader_.name(), plural(lines, "line")),
             "give the same source again, from its first line",
             fmt::format("--restart-at 1 takes this for a new source, and sends all of it; --restart-at {} leaves out "
                         "as many lines as were sent; any other number goes on at that line",

@@ -124,7 +124,7 @@ private:
         if (!terminal_ || now - begun_ < 500ms || now - last_shown_ < 100ms) return;
         last_shown_ = now;
         const auto error = client_.last_error();
-        fmt::print(stderr, "\r\x1b[K{} durable, {} under way{}{}", tally_.durable(), client_.unsettled(),
+        fmt::print(stderr, "\r\x1b[K{} stored, {} in flight{}{}", tally_.durable(), client_.unsettled(),
                    error ? ": " : "", error ? to_text(*error) : "");
         std::fflush(stderr);
     }
@@ -214,7 +214,7 @@ Result<void> push_all(const SendOptions& options, const Descriptor& file, PlainS
 
 int send_plainly(const SendOptions& options) {
     if (options.messages.empty() && options.file.empty()) {
-        return fail("send", "nothing to send; give messages as arguments, - for lines of standard input, or --file",
+        return fail("send", "nothing to send; pass messages as arguments, - for lines of standard input, or --file",
                     exit_usage);
     }
     const Descriptor file{options.file.empty() ? -1 : ::open(options.file.c_str(), O_RDONLY | O_CLOEXEC)};

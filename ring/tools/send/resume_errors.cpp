@@ -4,6 +4,7 @@
 
 #include "anel/producer.hpp"
 #include "client/src/producer_state.hpp"
+#include "common/plural.hpp"
 #include "ring/tools/send/line_source.hpp"
 
 namespace anel::command {
@@ -51,14 +52,13 @@ std::string way_to_lose_nothing(const SendState& state, const SendOptions& optio
     if (lost == 0) return {};
     if (lost > lines && !options.resume) {
         return fmt::format(
-            "the ring lacks the last {} lines, which are in several files, so send those with anel send "
-            "--file first; then ",
-            lost);
+            "the ring lacks the last {} of several files, so send those with anel send --file first; then ",
+            plural(lost, "line"));
     }
     const auto where =
         options.resume ? "" : fmt::format(", unless {} was rotated since", state.files.at(sources.front()).name);
-    return fmt::format("--restart-at {} sends the {} lost lines again, and all after them{}; ",
-                       lines - std::min(lines, lost) + 1, lost, where);
+    return fmt::format("--restart-at {} sends the {} again, and all after them{}; ", lines - std::min(lines, lost) + 1,
+                       plural(lost, "lost line"), where);
 }
 
 }  // namespace

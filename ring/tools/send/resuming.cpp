@@ -12,6 +12,7 @@
 #include "client/src/producer_state.hpp"
 #include "common/limits.hpp"
 #include "common/lines.hpp"
+#include "common/plural.hpp"
 #include "ring/os/clock.hpp"
 #include "ring/tools/cli/commands.hpp"
 #include "ring/tools/send/follow/follower.hpp"
@@ -202,9 +203,9 @@ private:
         if (ended) return explain(*ended, state_, file_, options_);
         if (state_.batches.empty()) return {};
         return failure(ErrorCode::unreachable,
-                       fmt::format("{} messages have no ack{}\nwhat to do: run the same command again; it sends what "
-                                   "is missing, exactly once",
-                                   state_.saved_count() - state_.durable, why));
+                       fmt::format("no ack for {}{}\n"
+                                   "what to do: run the same command again; it sends what is missing, exactly once",
+                                   plural(state_.saved_count() - state_.durable, "message"), why));
     }
 
     Result<void> keep_up() {
@@ -263,7 +264,7 @@ private:
             if (durable != 0) result.last.sequence = last_sequence_;
             print_send_json(options_.id, result, seconds_since(begun_), {lines, source_.possible_losses()});
         } else if (!options_.quiet) {
-            fmt::print("{} durable, up to line {}, after {:.3f} s\n", durable, lines, seconds_since(begun_));
+            print_stored(durable, fmt::format("up to line {}", lines), seconds_since(begun_));
         }
     }
 

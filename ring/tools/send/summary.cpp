@@ -6,6 +6,7 @@
 
 #include "common/base64.hpp"
 #include "common/escape.hpp"
+#include "common/plural.hpp"
 #include "ring/tools/cli/commands.hpp"
 #include "ring/tools/cli/print_json.hpp"
 
@@ -81,10 +82,10 @@ void print_advice(const Client& client, const Tally::Result& result) {
     advise(any_has(Code::session_retired),
            fmt::format("the ring has forgotten client id '{}', which was idle for too long. Send again",
                        client.client_id()));
-    advise(any_has(Code::other_ledger), "check --nodes, and that your ring runs: anel status");
+    advise(any_has(Code::other_ledger), "check --nodes, and run anel status to see if your ring is up");
     advise(!result.lost.empty(),
-           "search output.txt for what the ring still has, and send the others again. anel read does not show text "
-           "that anel repair --adopt has accepted");
+           "check output.txt and resend the missing messages. anel read does not show text that anel repair --adopt "
+           "has accepted");
     advise(result.lost.empty() && any_has(Code::other_history),
            "one node lacks messages that were acked, and another one did not answer: start that one, or take it out "
            "of --nodes, or wait for it with --timeout 30");
@@ -93,7 +94,7 @@ void print_advice(const Client& client, const Tally::Result& result) {
            "anel status and anel doctor show why the nodes cannot form a ring");
     advise(any_has(Code::disk_full), "free some space on the disk of the data folder; the ring resumes by itself");
     advise(any_has(Code::ledger_away), "check the servers in ANEL_LEDGER; the ring resumes by itself");
-    advise(any_has(Code::wrong_name), "leave --id out, or use one that the key allows; anel key list shows them");
+    advise(any_has(Code::wrong_name), "omit --id, or use one that the key allows; anel key list shows them");
     advise(any_has(Code::busy),
            "the ring is overloaded, or your key has a rate limit; try again with a longer --timeout");
     advise(!result.unknown.empty(),
@@ -101,6 +102,11 @@ void print_advice(const Client& client, const Tally::Result& result) {
 }
 
 }  // namespace
+
+void print_stored(std::uint64_t messages, const std::string& position, double seconds) {
+    const auto took = seconds < 100 ? fmt::format("{:.0f} ms", 1000 * seconds) : fmt::format("{:.0f} s", seconds);
+    fmt::print("Stored {} ({}) in {}\n", plural(messages, "message"), position, took);
+}
 
 void print_send_json(const std::string& client_id, const Tally::Result& result, double seconds,
                      const SourceSummary& source) {
@@ -118,14 +124,13 @@ void print_send_json(const std::string& client_id, const Tally::Result& result, 
 }
 
 int print_send_summary(const SendOptions& options, const Client& client, const Tally::Result& result, double seconds) {
-    const auto& [sequence, round] = result.last;
+    const auto& sequence = result.last.sequence;
     if (options.json) {
         print_send_json(client.client_id(), result, seconds, {});
     } else {
         if (!options.quiet && !options.sequences && result.durable > 0) {
-            const auto last = sequence ? fmt::format("sequence {} in round {}", sequence->value, round.value)
-                                       : std::string{"an unknown sequence"};
-            fmt::print("{} durable, the last with {}, after {:.3f} s\n", result.durable, last, seconds);
+            const auto number = sequence ? std::to_string(sequence->value) : "unknown";
+            print_stored(result.durable, (result.durable == 1 ? "sequence " : "last sequence ") + number, seconds);
         }
         print_list("refused", result.refused);
         print_list("outcome unknown", result.unknown);

@@ -13,6 +13,9 @@ struct SourceSummary {
     std::uint64_t possible_losses = 0;
 };
 
+/// Prints, for example, "Stored 2 messages (up to line 2) in 80 ms". @param position  the text in parentheses
+void print_stored(std::uint64_t messages, const std::string& position, double seconds);
+
 /// The object of `--json`. It has the same fields in every mode.
 void print_send_json(const std::string& client_id, const Tally::Result& result, double seconds,
                      const SourceSummary& source);

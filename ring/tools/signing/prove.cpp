@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 
 #include "common/lines.hpp"
+#include "common/plural.hpp"
 #include "common/reading/tailer.hpp"
 #include "common/try.hpp"
 #include "ring/os/privilege.hpp"
@@ -81,7 +82,8 @@ int prove_consistency(ProveFlags flags) {
     signing::ConsistencyProof proof{.old_size = old ? old->size : *parse_number(flags.from), .path = {}, .head = *head};
     const auto refuse = [&](const std::string& why) {
         return fail("prove",
-                    fmt::format("the head of {} messages does not continue --from {}: {}", head->size, flags.from, why),
+                    fmt::format("the head of {} does not continue --from {}: {}", plural(head->size, "message"),
+                                flags.from, why),
                     exit_incomplete);
     };
     if (old && old->origin != head->origin) return refuse("they are heads of two trees");
@@ -106,23 +108,24 @@ int prove_consistency(ProveFlags flags) {
 
 Command prove_command() {
     auto flags = std::make_shared<ProveFlags>();
-    Command command{"prove", "Print a proof for one signed message, or that a head continues an older one",
+    Command command{"prove", "Print an inclusion proof for a message, or a consistency proof for two heads",
                     [flags] { return flags->from.empty() ? prove_message(*flags) : prove_consistency(*flags); }};
-    command.add("sequence", &flags->sequence, "The message's number; with --from it is left out", "N");
+    command.add("sequence", &flags->sequence, "The message's sequence; omit it with --from", "N");
     add_where_option(command, flags->where);
     command.add("--heads", &flags->heads, "The folder that anel sign writes, or a copy of it", "DIR").required = true;
-    command.add("--from", &flags->from,
-                "Prove that the newest head continues this older one, or that of so many messages", "HEAD|SIZE");
-    command.add("--to", &flags->to, "Prove that for this head, and not for the newest", "HEAD").needs = "--from";
+    command.add("--from", &flags->from, "Prove that the newest head extends this older head, given as a file or a size",
+                "HEAD|SIZE");
+    command.add("--to", &flags->to, "Use this head instead of the newest", "HEAD").needs = "--from";
     add_timeout_option(command, flags->timeout_s, "How long to wait for a head that covers the message");
-    command.add("--json", &flags->json, "Print the proof in a JSON object");
+    command.add("--json", &flags->json, "Print the proof as JSON");
     add_key_option(command, flags->key_file);
     command.footer =
-        "A proof has some hashes and a signed head, and no other message. To check it, the public key is enough.\n"
-        "Exit code: 0 printed, 1 the message is not signed, messages that the proof needs are removed or changed, or "
-        "the\n"
-        "heads contradict each other, 2 usage, or there is no ledger, 4 no feed answered.\n\n"
-        "Examples:\n  anel prove 42 shared_data --heads heads > 42.tlog-proof\n"
+        "A proof contains hashes and a signed head, but no other messages. Checking it requires only the public key.\n"
+        "Exit codes: 0 success, 1 the message is not signed, messages needed for the proof were deleted or changed, "
+        "or\n"
+        "the heads contradict each other, 2 usage error or no ledger, 4 no feed responded.\n\n"
+        "Examples:\n"
+        "  anel prove 42 shared_data --heads heads > 42.tlog-proof\n"
         "  anel verify --proof 42.tlog-proof --public-key signing.key.pub\n"
         "  anel prove --from held.head shared_data --heads heads > since-held.proof";
     return command;

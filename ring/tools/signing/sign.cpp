@@ -260,34 +260,33 @@ int run(const SignFlags& flags) {
 
 Command sign_command() {
     auto flags = std::make_shared<SignFlags>();
-    Command command{"sign", "Tail a ring's output and sign its messages, so that later changes can be found",
+    Command command{"sign", "Tail the output and sign it, to make tampering detectable",
                     [flags] { return run(*flags); }};
     add_where_option(command, flags->where);
     command.add("--signing-key", &flags->signing_key, "The secret key", "FILE").required = true;
-    command.add("--heads", &flags->heads, "Folder for the signed heads; it is made if it is missing", "DIR");
-    command.add("--first", &flags->first, "Begin a new tree with this sequence (default: the oldest message)", "N");
-    command.add("--interval-ms", &flags->interval_ms, "The longest time that a message waits for its head", "MS")
+    command.add("--heads", &flags->heads, "Folder for the signed heads, created if missing", "DIR");
+    command.add("--first", &flags->first, "Start a new tree at this sequence (default: the oldest message)", "N");
+    command.add("--interval-ms", &flags->interval_ms, "Maximum delay before a message is signed", "MS").show_default =
+        true;
+    command.add("--reader", &flags->reader, "Reader name, so that retention waits for the signer", "NAME")
         .show_default = true;
-    command.add("--reader", &flags->reader, "The name under which retention waits for this signer", "NAME")
-        .show_default = true;
-    command.add("--unnamed", &flags->unnamed, "Take no name, as for a folder that cannot be written").excludes = {
-        "--reader"};
-    command.add("--until-end", &flags->until_end, "Stop when all is signed that was there at the start");
+    command.add("--unnamed", &flags->unnamed, "Do not register a reader, for example on a read-only folder")
+        .excludes = {"--reader"};
+    command.add("--until-end", &flags->until_end, "Stop after signing up to the current end of the output");
     command
         .add("--new-key", &flags->new_key,
-             "Only make a key of this name: the file of --signing-key, and its public half, which also ends in .pub",
-             "NAME")
+             "Generate a key with this name and exit; writes the --signing-key file and its .pub file", "NAME")
         .excludes = {"where", "--heads", "--first", "--until-end"};
-    command.add("--json", &flags->json, "Print the new key, or at the end what is signed, as JSON");
+    command.add("--json", &flags->json, "Print the new key or the final summary as JSON");
     add_key_option(command, flags->key_file);
     command.footer =
-        "Run it on another machine than the ring, or as another user. It may be killed at any time, and goes on from\n"
-        "its newest head. anel verify checks a folder against the heads, and anel prove proves one message.\n"
-        "Exit code: 0 signed, or Ctrl-C ended the wait for new messages, 1 messages are removed or damaged, the "
-        "ledger\n"
-        "no longer has what was signed, a file cannot be written, or it was stopped early, 2 usage, or there is no\n"
-        "ledger, 4 no feed answered (without --until-end it keeps trying).\n\n"
-        "Examples:\n  anel sign --new-key example.com/orders --signing-key signing.key\n"
+        "Run it on a separate machine, or as a separate user. It is safe to kill, and resumes from its newest head.\n"
+        "Use anel verify to check a folder against the heads, and anel prove to prove a single message.\n"
+        "Exit codes: 0 success, or Ctrl-C while waiting for messages, 1 deleted or damaged messages, the ledger\n"
+        "lacks what was signed, a file cannot be written, or interrupted, 2 usage error or no ledger,\n"
+        "4 no feed responded (without --until-end it keeps retrying).\n\n"
+        "Examples:\n"
+        "  anel sign --new-key example.com/orders --signing-key signing.key\n"
         "  anel sign 127.0.0.1:7000..7002 --signing-key signing.key --heads heads";
     return command;
 }

@@ -238,24 +238,26 @@ Command status_command() {
     auto options = std::make_shared<StatusOptions>();
     Command command{"status", "Show the status of every node", [options] { return run(*options); }};
     add_nodes_option(command, options->nodes);
-    command.add("--json", &options->json, "Print the answers of the nodes as JSON; with --watch, one line per refresh");
+    command.add("--json", &options->json, "Print the nodes' responses as JSON; with --watch, one line per refresh");
     command.add("--healthy", &options->healthy,
-                "For health checks: exit with 0 if every node takes messages, whatever they warn of");
+                "For health checks: exit with 0 if every node accepts messages, ignoring warnings");
     command.add("--watch", &options->watch, "Refresh until Ctrl-C").excludes = {"--healthy"};
-    command.add("--page", &options->page, "Print links to the status pages, with the token they need").excludes = {
+    command.add("--page", &options->page, "Print the status page URLs, including the access token").excludes = {
         "--healthy", "--watch"};
     add_folder_argument(command, options->data);
     add_key_option(command, options->key_file);
-    auto& interval = command.add("--interval-ms", &options->interval_ms, "With --watch: time between refreshes", "MS");
+    auto& interval = command.add("--interval-ms", &options->interval_ms, "Refresh interval for --watch", "MS");
     interval.show_default = true;
     interval.needs = "--watch";
-    add_timeout_option(command, options->timeout_s, "How long to wait for a silent node");
+    add_timeout_option(command, options->timeout_s, "How long to wait for each node to respond");
     command.footer =
-        "Without --nodes it shows all nodes of the ring that runs on the data folder.\n"
-        "A ring with keys answers whoever can read its data folder, or has a key that may push.\n"
-        "Exit code: 0 healthy, 1 degraded or two rings, 2 usage, 3 no ring, 4 no node answered; with --watch 0.\n"
-        "Colours are for terminals; NO_COLOR=1 turns them off.\n\n"
-        "Examples:\n  anel status --nodes 127.0.0.1:5000,127.0.0.1:5001\n  anel status --watch";
+        "Without --nodes, shows every node of the ring that uses the data folder.\n"
+        "If the ring has keys, you need read access to its data folder, or a key with the push right.\n"
+        "Exit codes: 0 healthy, 1 degraded or two rings, 2 usage error, 3 no ring, 4 no node responded.\n"
+        "With --watch it is 0. Set NO_COLOR=1 to turn off colours.\n\n"
+        "Examples:\n"
+        "  anel status --nodes 127.0.0.1:5000,127.0.0.1:5001\n"
+        "  anel status --watch";
     return command;
 }
 

@@ -8,6 +8,7 @@
 #include <set>
 
 #include "common/lines.hpp"
+#include "common/plural.hpp"
 #include "ring/core/ledger.hpp"
 #include "ring/core/version.hpp"
 
@@ -71,10 +72,8 @@ std::string clock_warning(const NodeAnswer& answer) {
                      : minutes < 48 * 60 ? fmt::format("{} hours", (minutes + 30) / 60)
                                          : fmt::format("{} days", (minutes + 12 * 60) / (24 * 60));
     return fmt::format(
-        "its clock is {} {} that of this machine, and a node's clock gives the messages their times: set the one that "
-        "is "
-        "wrong (timedatectl)",
-        far, answer.clock_ahead_s > 0 ? "ahead of" : "behind");
+        "its clock is {} {} this machine's, which affects message times: correct the wrong one (timedatectl)", far,
+        answer.clock_ahead_s > 0 ? "ahead of" : "behind");
 }
 
 }  // namespace
@@ -153,7 +152,7 @@ static std::vector<std::string> warning_lines(const std::vector<NodeAnswer>& ans
     for (const auto& answer : answers) {
         if (answer.status && is_operational(*answer.status) && misses_nodes(*answer.status)) {
             const auto line =
-                fmt::format("warning: the ring has {} of {} nodes; anel doctor may say why",
+                fmt::format("warning: the ring has {} of {} nodes; run anel doctor to find out why",
                             size_of(*answer.status, "members"), field_of(*answer.status, "nodes_expected"));
             if (said.insert(line).second) lines.push_back(line);
         }
@@ -217,8 +216,9 @@ static std::vector<std::string> reader_lines(const std::vector<NodeAnswer>& answ
         for (const auto& reader : answer.status->at("readers")) {
             const auto who = field_of(reader, "name") + where;
             if (!said.insert(who).second) continue;
-            lines.push_back(fmt::format("reader {}: {} messages behind, after sequence {}", who,
-                                        field_of(reader, "behind"), field_of(reader, "sequence")));
+            lines.push_back(fmt::format("reader {}: {} behind, after sequence {}", who,
+                                        plural(parse_number(field_of(reader, "behind")).value_or(0), "message"),
+                                        field_of(reader, "sequence")));
         }
     }
     return lines;
@@ -229,7 +229,7 @@ std::string warning_of(const std::vector<NodeAnswer>& answers) {
     for (const auto& answer : answers) {
         if (!answer.status) continue;
         if (field_of(*answer.status, "open_to_network") == "yes")
-            warnings.insert("anyone on the network may push; anel key new makes a key");
+            warnings.insert("anyone on the network can write; create a key with anel key new");
         if (const auto risk = field_of(*answer.status, "power_cut_risk"); risk != "-") warnings.insert(risk);
     }
     std::string lines;

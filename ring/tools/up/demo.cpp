@@ -134,23 +134,23 @@ int run(const DemoOptions& options) {
 
 Command demo_command() {
     auto options = std::make_shared<DemoOptions>();
-    Command command{"demo", "Run one client of the demonstration, which sends one message per second",
-                    [options] { return run(*options); }};
-    command.add("--client", &options->client, "The client number that its messages show", "K");
+    Command command{"demo", "Run a demo client that sends one message per second", [options] { return run(*options); }};
+    command.add("--client", &options->client, "Client number to show in its messages", "K");
     add_nodes_option(command, options->nodes);
     add_key_option(command, options->key_file);
-    command.add("--first-node", &options->first_node, "Which node to try first, counted from 0");
-    command.add("--id", &options->id, "Client id (default: client-K, or one that the key may use)", "ID");
+    command.add("--first-node", &options->first_node, "Index of the node to try first, from 0");
+    command.add("--id", &options->id, "Client id (default: client-K, or one that the key allows)", "ID");
     command.add("--count", &options->count, "Stop after this many messages (default: never)", "N");
     command
         .add("--interval-ms", &options->interval_ms,
-             "Time between two messages; 0: send the next as soon as the last is durable", "MS")
+             "Time between messages; 0: send as soon as the previous one is durable", "MS")
         .show_default = true;
     command.add("--together", &options->together,
-                "Keep in step with others, N clients in all; the nodes need a linger of 0.8 intervals", "N");
+                "Run in lockstep with N clients in total; the nodes need a linger of 0.8 intervals", "N");
     command.footer =
-        "Exit code: 0 all durable, or told to stop, 1 a message was refused, 2 usage, 3 an outcome is unknown.\n\n"
-        "Example:\n  anel demo --client 2 --nodes 127.0.0.1:5000..5004 --count 10";
+        "Exit codes: 0 all messages stored, or stopped, 1 a message was refused, 2 usage error, 3 unknown outcome.\n\n"
+        "Example:\n"
+        "  anel demo --client 2 --nodes 127.0.0.1:5000..5004 --count 10";
     return command;
 }
 

@@ -9,6 +9,7 @@
 #include <filesystem>
 #include <optional>
 
+#include "common/plural.hpp"
 #include "common/reading/tailer.hpp"
 #include "ring/os/durable_file.hpp"
 #include "ring/os/privilege.hpp"
@@ -134,20 +135,20 @@ private:
                  ring.logs / fmt::format("client_{}.log", client)});
             if (!problem.empty()) return problem;
         }
-        fmt::print(stderr, "anel up: {} nodes on {}, {} clients, {}; logs in {}; Ctrl-C stops all\n", ring.nodes, nodes,
-                   options_.clients, (ring.data / "output.txt").string(), ring.logs.string());
+        fmt::print(stderr, "anel up: {} on {}, {}, {}; logs in {}; press Ctrl-C to stop\n", plural(ring.nodes, "node"),
+                   nodes, plural(options_.clients, "client"), (ring.data / "output.txt").string(), ring.logs.string());
         if (ring.feed_base_port != 0) {
             fmt::print(stderr, "anel up: feeds for readers on 127.0.0.1:{}..{}\n", ring.feed_base_port,
                        ring.feed_base_port + ring.nodes - 1);
         }
         if (in_step(options_)) {
-            fmt::print(stderr,
-                       "anel up: each round waits {} ms on purpose, to have a line of each client; with "
-                       "--linger-ms 0 none waits\n",
-                       ring.linger_ms);
+            fmt::print(
+                stderr,
+                "anel up: each round waits {} ms to collect a line from each client; --linger-ms 0 turns this off\n",
+                ring.linger_ms);
         }
         if (ring.http_base_port != 0) {
-            fmt::print(stderr, "anel up: the ring in a browser: http://127.0.0.1:{}/\n", ring.http_base_port);
+            fmt::print(stderr, "anel up: status page: http://127.0.0.1:{}/\n", ring.http_base_port);
         }
         return {};
     }
@@ -187,9 +188,14 @@ private:
                              {"logs", options_.ring.logs.string()}});
             return;
         }
-        fmt::print(stderr, "\nanel up: {} rounds, {} messages in {:.1f} s ({:.1f} messages/s)\n{}\nlogs in {}\n",
-                   rounds_, messages_, took, static_cast<double>(messages_) / std::max(took, 0.001),
-                   fmt::join(nodes, ", "), options_.ring.logs.string());
+        fmt::print(stderr,
+                   "\n"
+                   "anel up: {}, {} in {:.1f} s ({:.1f} messages/s)\n"
+                   "{}\n"
+                   "logs in {}\n",
+                   plural(rounds_, "round"), plural(messages_, "message"), took,
+                   static_cast<double>(messages_) / std::max(took, 0.001), fmt::join(nodes, ", "),
+                   options_.ring.logs.string());
     }
 
     const UpOptions& options_;
@@ -212,34 +218,29 @@ int run(UpOptions& options) {
 
 Command up_command() {
     auto options = std::make_shared<UpOptions>();
-    Command command{"up", "Run a whole ring with clients on this machine, until Ctrl-C",
-                    [options] { return run(*options); }};
-    command.add("--nodes", &options->ring.nodes, "How many nodes", "N").show_default = true;
-    command.add("--clients", &options->clients, "How many demo clients", "N").show_default = true;
-    command.add("folder", &options->data, "The data folder; it is made if it is missing", "FOLDER").show_default = true;
-    command.add("--base-port", &options->ring.base_port, "Client port of node 0; the others follow").show_default =
-        true;
-    command
-        .add("--http-base-port", &options->ring.http_base_port,
-             "Port of node 0's status page; the others follow; 0: none")
+    Command command{"up", "Run a local ring with demo clients until Ctrl-C", [options] { return run(*options); }};
+    command.add("--nodes", &options->ring.nodes, "Number of nodes", "N").show_default = true;
+    command.add("--clients", &options->clients, "Number of demo clients", "N").show_default = true;
+    command.add("folder", &options->data, "The data folder, created if missing", "FOLDER").show_default = true;
+    command.add("--base-port", &options->ring.base_port, "Client port of node 0; node N adds N").show_default = true;
+    command.add("--http-base-port", &options->ring.http_base_port, "Status page port of node 0; node N adds N; 0: off")
         .show_default = true;
     command
         .add("--feed-base-port", &options->feed_base_port,
-             "Port of node 0's feed; the others follow; 0: none (default: 7000 if it is free and --base-port is 5000)")
+             "Feed port of node 0; node N adds N; 0: off (default: 7000 if it is free and --base-port is 5000)")
         .variable = "ANEL_FEED_PORT";
     command
         .add("--format", &options->ring.format,
-             "Of a new output.txt, for good: classic (the default), or jsonl with sequence, time and sender")
+             "Permanent format of a new output.txt: classic (default), or jsonl with sequence, time and sender")
         .one_of = {"classic", "jsonl"};
     command.add("--seconds", &options->seconds, "Stop after this many seconds", "S");
     command.add("--linger-ms", &options->linger_ms,
                 "How long an idle ring waits for more messages (default: until each demo client has sent one)", "MS");
-    command.add("--interval-ms", &options->interval_ms, "Time between two messages of a demo client").show_default =
-        true;
-    command.add("--quiet", &options->quiet, "Do not show output.txt");
+    command.add("--interval-ms", &options->interval_ms, "Time between a demo client's messages").show_default = true;
+    command.add("--quiet", &options->quiet, "Do not print output.txt");
     command.add("--json", &options->json, "Print a summary as one JSON object instead of output.txt");
     command.footer =
-        "Exit code: 0 it ran until told to stop, 1 a process could not be started or no node is left, 2 usage.\n\n"
+        "Exit codes: 0 clean shutdown, 1 a process failed to start or all nodes exited, 2 usage error.\n\n"
         "Example: three nodes, three clients, for ten seconds\n"
         "  anel up /tmp/ring --nodes 3 --clients 3 --seconds 10";
     return command;

@@ -4,6 +4,7 @@
 
 #include <utility>
 
+#include "common/plural.hpp"
 #include "ring/transport/address.hpp"
 
 namespace anel {
@@ -24,7 +25,8 @@ void RefusalLog::add(Reason reason, std::string_view address, std::string_view w
         return;
     }
     auto line = fmt::format("refused {}: {}", address, why);
-    if (left_out_ > 0) line += fmt::format("; {} other refusals since the last such line", std::exchange(left_out_, 0));
+    if (left_out_ > 0)
+        line += fmt::format("; {} since the last such line", plural(std::exchange(left_out_, 0), "other refusal"));
     lines_.put(std::move(line));
 }
 

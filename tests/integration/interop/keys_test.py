@@ -6,6 +6,7 @@ The node here is a stand-in, which lets in whoever has a file in `.anel/clients`
 import asyncio
 import contextlib
 import json
+import logging
 import os
 import pathlib
 import shutil
@@ -13,6 +14,7 @@ import subprocess
 import tempfile
 import threading
 import unittest
+from unittest import mock
 
 import msgpack
 import zmq
@@ -21,6 +23,7 @@ import zmq.auth.thread
 
 import anel
 import anel.aio
+import anel.logging
 from tests.support.harness import BINARIES, TIMEOUT, try_until, wait_until
 from tests.support.library_readers import READERS
 from tests.support.ports import free_ports
@@ -116,7 +119,7 @@ class Keys(unittest.TestCase):
         key = self.path("alice.key_secret")
         with Node(self.data) as node:
             address = f"127.0.0.1:{node.port}"
-            self.assertIn("1 durable", self.send(node, key))
+            self.assertIn("Stored 1 message ", self.send(node, key))
             self.anel("demo", "--nodes", address, "--count", "1", "--interval-ms", "0", key=key)
             with anel.Client(address, key=key) as client:
                 client.send("hello")
@@ -130,6 +133,25 @@ class Keys(unittest.TestCase):
             for kind in READERS:
                 with contextlib.closing(kind(address, key=key)) as reader:
                     self.assertEqual(reader.read(TIMEOUT).payload, b"durable")
+
+    def test_without_nodes_the_python_clients_read_the_environment(self):
+        self.anel("key", "new", "alice")
+        with Node(self.data) as node:
+            address = f"127.0.0.1:{node.port}"
+            with mock.patch.dict(os.environ, ANEL_NODES=address, ANEL_KEY=self.path("alice.key_secret")):
+                with anel.Client() as client:
+                    client.send("hello", timeout=TIMEOUT)
+                asyncio.run(self.push(None, None))
+                with contextlib.closing(anel.logging.Handler(when_away="raise", timeout=TIMEOUT)) as handler:
+                    handler.emit(logging.makeLogRecord({"msg": "hello"}))
+                self.assertEqual({name.split("/")[0] for name in node.ids}, {"alice"})
+                self.assertEqual(len(set(node.ids)), 3)
+                with anel.Client(address) as client:  # named nodes may be of another ring than ANEL_KEY
+                    wait_until(lambda: "needs a key" in str(client.last_error), "it has tried without a key")
+                    self.assertIn(f"(at {address})", client.last_error.text)
+                    client.close(0)
+        with mock.patch.dict(os.environ, ANEL_NODES=""), self.assertRaisesRegex(ValueError, "ANEL_NODES is not set"):
+            anel.Client()
 
     async def push(self, address, key):
         async with anel.aio.Client(address, key=key) as client:
@@ -151,7 +173,7 @@ class Keys(unittest.TestCase):
         with Node(self.data) as node:
             self.anel("key", "remove", "alice")
             node.look()
-            why = "the node does not let this key in"
+            why = "this key is not authorized"
             self.assert_is_told(why, node, key)
             for kind in READERS:
                 with contextlib.closing(kind(f"127.0.0.1:{node.port}", key=key)) as reader:
@@ -188,13 +210,15 @@ class Keys(unittest.TestCase):
         self.assertIn("first key", self.anel("key", "new", "alice", "--ids", "tea, line/*", "--rights", "push"))
         self.assertNotIn("first key", self.anel("key", "new", "bob"))
         self.assertEqual(self.anel("key", "list"),
-                         "alice: may push as tea, line/*\nbob: may push, read as bob, bob/*\n")
+                         "NAME   RIGHTS        BYTES/S  IDS\n"
+                         "alice  push         no limit  tea, line/*\n"
+                         "bob    push,read    no limit  bob, bob/*\n")
         self.assertEqual(os.stat(self.path("alice.key_secret")).st_mode & 0o777, 0o600)
         self.anel("key", "remove", "alice")
         self.assertIn("alice has no key", self.anel("key", "remove", "alice", code=2))
-        self.assertIn("the ring serves everybody", self.anel("key", "remove", "bob", code=2))
+        self.assertIn("opens the ring to everyone", self.anel("key", "remove", "bob", code=2))
         self.anel("key", "remove", "bob", "--open")
-        self.assertIn("serves everybody", self.anel("key", "list"))
+        self.assertIn("open to everyone", self.anel("key", "list"))
 
     def test_a_new_key_can_be_printed_instead_of_written(self):
         done = subprocess.run([os.path.join(BINARIES, "anel"), "key", "new", "alice", "--out", "-", self.data],
@@ -237,7 +261,7 @@ class Keys(unittest.TestCase):
         # What zmakecert of CZMQ writes is no mistake.
         names = "name", "email", "organization", "created-by", "date-created"
         file.write_text(text.replace("metadata\n", "metadata\n" + "".join(f'    {name} = "x"\n' for name in names)))
-        self.assertIn("alice: may read as", self.anel("key", "list"))
+        self.assertIn("alice  read ", self.anel("key", "list"))
 
     def test_no_file_is_overwritten(self):
         self.anel("key", "new", "alice")
@@ -245,7 +269,7 @@ class Keys(unittest.TestCase):
         self.assertIn("File exists", self.anel("key", "new", "alice", code=2))
         self.assertEqual(pathlib.Path(self.path("alice.key_secret")).read_bytes(), before)
         os.remove(self.path("alice.key_secret"))
-        self.assertIn("alice has a key already", self.anel("key", "new", "alice", code=2))
+        self.assertIn("alice already has a key", self.anel("key", "new", "alice", code=2))
         self.assertFalse(os.path.exists(self.path("alice.key_secret")))
 
     def test_bad_input_gets_one_line(self):

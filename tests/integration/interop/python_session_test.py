@@ -42,7 +42,8 @@ class OnlyInPython(unittest.TestCase):
         world = World().meet()
         world.step(wire.Other("news"))
         world.reject(0, "too_many_sessions")
-        self.assertEqual(world.session.error_text, "too_many_sessions: why; wait, or raise ANEL_SESSIONS on all nodes")
+        self.assertEqual(world.session.error_text,
+                         "too_many_sessions: why; wait, or raise ANEL_SESSIONS on all nodes (at 0:1)")
 
     def test_a_named_node_is_taken_for_the_holder_if_its_port_leaves_no_doubt(self):
         for named, living, wanted in (("host:1..2", "a:1,b:2", "host:2"), ("host:1", "a:1,b:2", "b:2"),

@@ -31,14 +31,14 @@ BOOST_AUTO_TEST_CASE(a_name_that_is_still_looked_up_is_left_for_the_next_node_an
     world.step(LookingUp{"slow.example"});
     world.tick(500ms);
     BOOST_TEST(world.session.node() == "1:1");
-    BOOST_TEST(world.session.last_error()->text == "the name 'slow.example' was not resolved in time");
+    BOOST_TEST(world.session.last_error()->text == "the name 'slow.example' was not resolved in time (at 0:1)");
     world.step(LookingUp{"quick.example"});
     world.tick(400ms);
     world.step(LookedUp{});  // the connection has a time of its own
     world.tick(400ms);
     BOOST_TEST(world.session.node() == "1:1");
     world.tick(100ms);
-    BOOST_TEST(world.session.last_error()->text == "no connection in time");
+    BOOST_TEST(world.session.last_error()->text == "no connection in time (at 1:1)");
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -79,7 +79,7 @@ BOOST_AUTO_TEST_CASE(files_that_were_rotated_before_the_first_run_are_not_sent_e
     append("app.log.4.gz", read("app.log.3.gz"));
     remove("app.log.3.gz");
     end();
-    BOOST_TEST(times_said("2 files were rotated before this first run") == 1U);
+    BOOST_TEST(times_said("skipping 2 files rotated before this first run") == 1U);
 }
 
 BOOST_AUTO_TEST_CASE(another_log_beside_it_is_named_once_and_is_not_read) {

@@ -157,7 +157,8 @@ BOOST_AUTO_TEST_CASE(a_message_that_somebody_appended_is_a_difference_whether_th
     std::ofstream{folder.path() / "output.txt", std::ios::app} << text_of(2);
     BOOST_TEST(must_audit(folder).difference.has_value());
     ledger.reset();
-    BOOST_TEST(must_audit(folder).difference.value_or("").starts_with("82 bytes follow the last round, and no record"));
+    BOOST_TEST(must_audit(folder).difference.value_or("").starts_with(
+        "the output has 82 bytes after the last round, and no record"));
 }
 
 BOOST_AUTO_TEST_CASE(an_audit_of_the_journal_alone_minds_what_the_journal_has_and_nothing_before) {
@@ -188,7 +189,7 @@ BOOST_AUTO_TEST_CASE(a_message_written_twice_is_found) {
     must_append(*ledger, grant.segment, twice);
     const auto report = must_audit(folder);
     BOOST_REQUIRE(report.difference.has_value());
-    BOOST_TEST(report.difference->starts_with("round 2: it has 1 messages, its clients advanced by 0"));
+    BOOST_TEST(report.difference->starts_with("round 2: it has 1 message, its clients advanced by 0"));
 }
 
 BOOST_AUTO_TEST_CASE(a_damaged_record_is_a_difference) {

@@ -84,7 +84,7 @@ until [ "$recycled$archived$pruned" = yesyesyes ] || [ $steps = 40 ]; do
     step $steps
     steps=$((steps + 1))
 done
-anel backup data backup | grep 'the copy is whole'
+anel backup data backup | grep 'the copy is complete'
 mark backup "$(last_sequence)"
 step $steps
 

@@ -10,6 +10,7 @@
 
 #include "common/descriptor_limit.hpp"
 #include "common/escape.hpp"
+#include "common/plural.hpp"
 #include "ring/tools/send/follow/log_names.hpp"
 
 namespace anel::command {
@@ -178,7 +179,7 @@ void LogFiles::scan_first() {
     auto old = folders_.list(Role::rotated).files;
     std::erase_if(old, [](const LogFile& file) { return file.role != Role::rotated; });
     if (!old.empty())
-        context_.say(fmt::format("{} files were rotated before this first run, and are not sent", old.size()));
+        context_.say(fmt::format("skipping {} rotated before this first run", plural(old.size(), "file")));
     for (const auto& file : old) {
         auto& entry = state_.files.change(add_entry(file));
         entry.closed = file.stamp;
@@ -317,7 +318,8 @@ Result<void> LogFiles::measure(FollowedFile& file) {
         overwritten(file);
         return {};
     }
-    if (has_lost_text) report_loss(fmt::format("{} has {} bytes, and it had {}", file.name(), bytes, entry.seen_bytes));
+    if (has_lost_text)
+        report_loss(fmt::format("{} has {}, and it had {}", file.name(), plural(bytes, "byte"), entry.seen_bytes));
     if (bytes > file.text_bytes) file.changed_at = context_.now();
     if (std::exchange(file.text_bytes, bytes) == 0) file.text_since = file.changed_at;
     if (!entry.is_archive && file.file.stamp != entry.closed) record_size(file.key, bytes);

@@ -6,6 +6,7 @@
 #include <bitset>
 #include <ranges>
 
+#include "common/plural.hpp"
 #include "ring/tools/send/follow/log_names.hpp"
 
 namespace anel::command {
@@ -232,8 +233,8 @@ Result<Turn> Origins::conclude(FollowedFile& file, Length length) {
     own.started_ns = entry(key).started_ns;
     // That a file has become an archive is no news, unless it may have been gone long before.
     if (own.is_archive == entry(key).is_archive || (entry(key).finished && !files_.was_found(key))) {
-        context_.say(fmt::format("{} is taken for a copy of {}: its first {} lines are not sent again", file.name(),
-                                 entry(key).name, position.lines));
+        context_.say(fmt::format("{} is taken for a copy of {}: skipping its first {}", file.name(), entry(key).name,
+                                 plural(position.lines, "line")));
     }
     file.holds_back = true;
     if (length == Length::longer) {
