@@ -18,8 +18,8 @@ TIMEOUT = 120  # only ends a hang
 
 # What differs from run to run. In the assignment that is every number, and the row in which the token is parked.
 VARIES = {
-    "FIRST-LOG.md": r'after [\d.]+ s|round"?[ :]\d+|\d+ (rounds|segments|bytes)|"time":"[^"]+"|"timestamp":\d+',
-    "ASSIGNMENT.md": r"(?<=^1 durable).*|\d+|\b(parked|no)(?= +\d+$)",
+    "FIRST-LOG.md": r'in \d+ m?s$|round"?[ :]\d+|\d+ (round|segment|byte)s?|"time":"[^"]+"|"timestamp":\d+',
+    "ASSIGNMENT.md": r"(?<=^Stored 1 message).*|\d+|\b(parked|no)(?= +\d+$)",
 }
 # This depends on the disk of the machine, so the pages leave it out.
 UNSAFE_DISK = re.compile(r"^warning: .* a power cut can lose acked messages.*\n", re.MULTILINE)
