@@ -6,3 +6,5 @@ add_library(ring_transport STATIC
   wire/codec.cpp wire/wire.cpp)
 target_link_libraries(ring_transport PUBLIC anel_common ring_core ring_keys ring_version PkgConfig::zmq
                       PRIVATE fmt::fmt msgpack::cxx Threads::Threads)
+# The test of rolling upgrades replaces the codec's functions at link time, so their callers must not inline them.
+set_source_files_properties(wire/codec.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
