@@ -84,6 +84,14 @@ class Update(WithRing):
         self.anel("backup", self.data, self.copy)
         self.assertIn("its own backup", self.anel("backup", "--update", self.copy, self.copy, code=2))
 
+    def test_a_plain_backup_stays_out_of_a_folder_in_which_a_node_is_starting(self):
+        self.backup.mkdir()
+        node = os.open(self.backup, os.O_RDONLY)
+        self.addCleanup(os.close, node)
+        fcntl.flock(node, fcntl.LOCK_SH)
+        self.assertIn("in use by a node", self.anel("backup", self.data, self.backup, code=2))
+        self.assertEqual(list(self.backup.iterdir()), [])
+
     def test_keys_follow_and_a_closed_ring_stays_closed_without_empty_folders(self):
         self.anel("send", "one")
         self.anel("key", "new", "alice", self.data, "--out", self.copy)
