@@ -179,6 +179,7 @@ void Simulation::evict(Station& station, double share) {
     world_.strike(Fault::page_evicted);
     world_.tell([&] { return "unwritten pages of " + station.path + " are evicted"; });
     station.has_lost_pages = true;
+    station.folder->lost_pages();
     // Those that run may end now. Any process that starts later has no such excuse.
     for (auto* program : site_.kernel.programs_on(station)) program->met_error = true;
 }

@@ -15,6 +15,9 @@ public:
 
     /// The files have changed while no process ran.
     void read_again(Judge::Cause cause);
+    /// Pages that were never written have left the cache. A replica that finds its newest segment empty then writes those
+    /// rounds into it again, from the log.
+    void lost_pages() { may_be_written_again_ = is_copy_ ? segment_ : nullptr; }
     /// All is quiet: the files have the text of all rounds, except those that somebody has removed.
     void check_end() const;
 
@@ -58,6 +61,7 @@ private:
     bool is_recovered_ = false;
     std::uint64_t tip_hash_ = 0;
     SharedFile segment_;  ///< the newest
+    SharedFile may_be_written_again_;
     std::uint64_t slots_ = 0;
     Round last_round_;
     std::size_t records_end_ = 0;
