@@ -68,7 +68,7 @@ BOOST_FIXTURE_TEST_CASE(a_round_that_the_engine_no_longer_takes_ends_the_epoch_a
     one.lead();
     one.log->before_append = [this] { engine.entry_bytes_max = 2000; };
     const auto refused = one.write(3000);  // too small to be compressed
-    BOOST_TEST((!refused && refused.error().code == ErrorCode::fenced));
+    BOOST_TEST((!refused && refused.error().code == ErrorCode::cancelled));
     one.lead();
     one.must_write(3000);
     BOOST_TEST(decode_log_entry(engine.entries.back().bytes())->parts == 2U);
