@@ -12,7 +12,7 @@
 namespace anel::command {
 
 /// For --help.
-inline constexpr auto default_folder_help = "default: ANEL_DATA, shared_data, the current folder, or the package's";
+inline constexpr auto default_folder_help = "default: ANEL_DATA, shared_data, the current folder, or /var/lib/anel";
 
 /// The folder of output.txt if none is named: ANEL_DATA, else ./shared_data, else the current folder if it has an output,
 /// else that of the package.

@@ -128,7 +128,7 @@ Command backup_command() {
     command.add("--update", &flags->update, "Incremental backup: copy and verify only what TARGET lacks");
     command.add("--json", &flags->json, "Print the report as JSON");
     command.footer =
-        "The backup contains every round decided before the command started, and is verified after copying.\n"
+        "The backup contains every message acked before the command started, and is verified after copying.\n"
         "An interrupted update still leaves a restorable backup. Files that retention deletes stay in the backup.\n"
         "Exit codes: 0 success, 1 the backup is incomplete or the update failed, 2 usage error, no ledger, or TARGET\n"
         "is not empty (with --update: is in use, or is not a backup of this ledger and history).\n\n"

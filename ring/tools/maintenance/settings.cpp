@@ -132,12 +132,13 @@ Command settings_command() {
         const std::function<void(const std::string&)> take = [flags, &setting](const std::string& value) {
             flags->values[setting.name] = value;
         };
-        command.add(flag_of(setting.name), take, fmt::format("{}: {}", setting.help, setting.allowed), "VALUE");
+        command.add(flag_of(setting.name), take, fmt::format("{}; allowed: {}", setting.help, setting.allowed),
+                    "VALUE");
     }
     command.add("--yes", &flags->yes, "Apply the limits even if that deletes messages now");
     command.add("--json", &flags->json, "Print the current settings as JSON");
     command.footer =
-        "These settings are stored in the ledger and apply to all nodes. Running nodes pick them up within seconds.\n"
+        "These settings are stored in the ledger and apply to all nodes. Running nodes apply them without a restart.\n"
         "On several machines, changing the rotation requires a restart. The format cannot be changed.\n"
         "Exit codes: 0 success, 1 not changed: --yes is missing, or the file cannot be written, 2 usage error or\n"
         "no ledger.\n\n"
