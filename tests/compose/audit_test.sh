@@ -37,7 +37,7 @@ wait_until "$healthy_within" "not all nodes are healthy" healthy cluster_sync_{1
 must 2
 must 3
 # shellcheck disable=SC2154  # the page sets it
-printed "^proved: example.com/anel has signed this as sequence $n of the tree anel/"
+printed "^proved: example.com/anel signed this message as sequence $n of tree anel/"
 printed "^Mensagem: pay 100 to Ana$"
 must 4
 printed "^as signed: sequences? 1"

@@ -165,7 +165,7 @@ class Editor(SigningTest):
         audit = ["verify", ring.data, "--heads", self.heads, "--public-key", self.public]
         code, printed, _ = run(*audit)
         self.assertEqual(code, 1)
-        self.assertIn(b"not vouched for: %d bytes of text after sequence 14\n" % len(FORGED), printed)
+        self.assertIn(b"not verified: %d bytes of text after sequence 14\n" % len(FORGED), printed)
 
         shutil.rmtree(self.heads)
         shutil.rmtree(ring.data)
@@ -175,7 +175,7 @@ class Editor(SigningTest):
         ring.start()
         ring.write([b"true"])
         self.sign(ring.data, "--unnamed")
-        self.assertIn(b"not vouched for: %d bytes of text before the first message\n" % len(FORGED), self.must(*audit))
+        self.assertIn(b"not verified: %d bytes of text before the first message\n" % len(FORGED), self.must(*audit))
 
     def test_a_ledger_that_the_ring_itself_has_written_anew_with_other_messages_is_found(self):
         ring = self.filled(1)
@@ -186,7 +186,7 @@ class Editor(SigningTest):
         for forged, why in ((true[:2] + true[3:] + [b"later"], "changed, removed or inserted"),
                             (true[:2] + [b"inserted"] + true[2:], "changed, removed or inserted"),
                             (true[::-1], "changed, removed or inserted"),
-                            (true[:-1], "cut off: the ledger ends with 13, but 14 was signed")):
+                            (true[:-1], "truncated: the ledger ends at sequence 13, but is signed up to 14")):
             ring.restore(self.desk / "backup")
             ring.write(forged)
             ranges = self.assert_only_heads_find(ring, why)

@@ -122,7 +122,7 @@ class Outside(unittest.TestCase):
     def test_a_removed_output_stops_a_node_and_the_ring_goes_on_after_repair_with_adopt(self):
         for ring in self.hands_while_it_runs("output.txt", os.remove, "output.txt was removed or replaced",
                                              "anel repair --adopt /"):
-            self.assertIn("nothing that this ledger has is lost", self.repair(ring, code=1))
+            self.assertIn("no messages are lost", self.repair(ring, code=1))
             self.assertIn("adopted: a new ledger continues after round", self.repair(ring, "--adopt"))
             self.goes_on(ring, 20)
 

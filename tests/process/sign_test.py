@@ -76,7 +76,7 @@ class Heads(SigningTest):
         self.sign(ring.data, "--unnamed")
         ring.file(1).unlink()
         self.assertRegex(self.must("verify", ring.data, "--heads", self.heads, "--public-key", self.public),
-                         rb"as signed: sequence 5\n.*\n.*classic.*\nnot checked, because its messages are removed: .*/held 900\nclean")
+                         rb"as signed: sequence 5\n.*\n.*classic.*\nnot checked, because its messages were deleted: .*/held 900\nclean")
         shutil.copy(self.desk / "other" / "checkpoint", self.heads / "held 100")
         self.assert_caught(ring.data, "two roots for the same 3 messages")
 

@@ -95,7 +95,7 @@ std::vector<std::string> describe(const AuditReport& report) {
     say(fmt::format("sessions: {} in the journal, each in order; messages counted in {}", report.sessions,
                     plural(report.counted_rounds, "round")));
     if (report.last_round_pending) {
-        say(fmt::format("round {} is decided and not yet in output.txt: the next holder writes it",
+        say(fmt::format("round {} is decided but not yet in output.txt; the next token holder will write it",
                         report.last_round.value));
     }
     for (const auto& finding : report.findings) {
@@ -103,7 +103,7 @@ std::vector<std::string> describe(const AuditReport& report) {
         if (finding.kind == trailing || finding.kind == file_expired) say(finding.line());
     }
     if (report.is_of_replica) {
-        say("backup: a node with ANEL_LEDGER starts on this folder as it is; a ring of its own needs anel repair "
+        say("backup: a node with ANEL_LEDGER starts on this folder as it is; a standalone ring needs anel repair "
             "--adopt");
     } else if (report.is_backup) {
         say("backup: run anel repair --adopt before starting a ring on this folder");

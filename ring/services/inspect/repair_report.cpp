@@ -26,17 +26,17 @@ std::string line_of(const AuditFinding& finding, const RepairReport& report, con
         case output_missing: return "missing: output.txt";
         case differs: return of_bytes(from_journal);
         case changed: return of_bytes(adopts ? "changed, accepted as it is" : "changed, older than the journal");
-        case unchecked: return of_bytes(adopts ? "accepted unchecked" : "cannot be checked any more");
+        case unchecked: return of_bytes(adopts ? "accepted unchecked" : "can no longer be checked");
         case lost:
             if (!adopts) return of_bytes("lost, older than the journal");
-            return of_bytes(options.dry_run ? "lost, would become blanks" : "lost, blanks from now on");
-        case appended: return of_bytes("after the last round, and not the ring's");
+            return of_bytes(options.dry_run ? "lost, would be replaced with blanks" : "lost, replaced with blanks");
+        case appended: return of_bytes("after the last round, not written by the ring");
         case trailing:
             return of_bytes(report.is_restored()
                                 ? "after the last round, kept: clients may send the acked parts of it again"
-                                : "after the last round, never acked: it becomes blanks");
+                                : "after the last round, never acked, will be replaced with blanks");
         case index_differs: return fmt::format("{}: {}", from_journal, finding.text);
-        case word_index: return (wrote ? "removed, and a node makes it again: " : "can be removed: ") + finding.text;
+        case word_index: return (wrote ? "deleted, and a node will rebuild it: " : "can be deleted: ") + finding.text;
         case index_lost:
             return (adopts ? "accepted, so readers cannot get these rounds: " : "older than the journal: ") +
                    finding.text;
@@ -60,15 +60,15 @@ std::string ending(const RepairReport& report, const RepairOptions& options) {
         const std::string accept = fmt::format("anel repair --adopt {}", options.folder.string());
         if (const auto* appended = report.find(FindingKind::appended)) {
             return fmt::format(
-                "somebody else wrote after the last round, and the ring does not write over it: {}; or keep it there: "
+                "another program appended text, which the ring will not overwrite: {}; or keep it with: "
                 "{}",
                 appended->hint, accept);
         }
         using enum FindingKind;
         if (!report.has(lost, changed, unchecked, index_lost, damaged, sessions)) {
-            return fmt::format(
-                "nothing that this ledger has is lost, but {}. To use it: {}",
-                report.has(output_missing) ? "output.txt must be written anew" : "these are not its own files", accept);
+            return fmt::format("no messages are lost, but {}. To use it: {}",
+                               report.has(output_missing) ? "output.txt must be rebuilt" : "these files are copies",
+                               accept);
         }
         return fmt::format(
             "CANNOT be restored from the journal, which begins at byte {}: put the old bytes back, or accept the file "
@@ -83,7 +83,7 @@ std::string ending(const RepairReport& report, const RepairOptions& options) {
         const std::string after =
             fmt::format("after round {}, sequence {}", report.last_round.value, report.last_sequence.value);
         if (options.dry_run) return fmt::format("would be adopted: a new ledger would continue {}", after);
-        return fmt::format("adopted: a new ledger continues {}; the old one is in {}, which may be removed", after,
+        return fmt::format("adopted: a new ledger continues {}; the old one is in {}, which you can delete", after,
                            (options.folder / *report.old_ledger).string());
     }
     if (report.needs_operator()) return "CANNOT be repaired automatically: follow the advice on rotated files above";
@@ -97,7 +97,8 @@ std::vector<std::string> describe(const RepairReport& report, const RepairOption
     std::vector<std::string> lines;
     for (const auto& finding : report.findings) lines.push_back(line_of(finding, report, options));
     for (const auto& name : report.archives_put_aside) {
-        lines.push_back(fmt::format("unpacked: a damaged archive; it is kept as {}, which may be removed", name));
+        lines.push_back(
+            fmt::format("unpacked: a damaged archive; the original is kept as {}, which you can delete", name));
     }
     lines.push_back(ending(report, options));
     return lines;

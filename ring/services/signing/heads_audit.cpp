@@ -120,7 +120,7 @@ private:
     void report_cut() {
         report_.differing.push_back(
             {std::min(judged_, bounds_.end).next(), newest().last(),
-             fmt::format("cut off: the ledger ends with {}, but {} was signed{}{}", bounds_.end.value,
+             fmt::format("truncated: the ledger ends at sequence {}, but is signed up to {}{}{}", bounds_.end.value,
                          newest().last().value,
                          bounds_.is_copy ? "; this is one machine's copy, and others may have more" : "", stranger())});
     }
@@ -331,24 +331,23 @@ std::vector<std::string> describe(const HeadsReport& report) {
         if (all.size() > lines_max) lines.push_back(fmt::format("{}: {} more", label, all.size() - lines_max));
     };
     if (report.newest) {
-        lines.push_back(fmt::format("heads: {} of the tree {}, the newest ends with sequence {}", report.heads,
+        lines.push_back(fmt::format("heads: {} for tree {}, signed up to sequence {}", report.heads,
                                     report.newest->origin.text(), report.newest->last().value));
     }
     list("as signed", report.vouched, &SequenceRange::text);
-    list("not vouched for", report.unvouched, &SequenceRange::text);
+    list("not verified", report.unvouched, &SequenceRange::text);
     if (report.bytes_before > 0) {
         lines.push_back(
-            fmt::format("not vouched for: {} of text before the first message", plural(report.bytes_before, "byte")));
+            fmt::format("not verified: {} of text before the first message", plural(report.bytes_before, "byte")));
     }
     if (report.bytes_after > 0) {
-        lines.push_back(fmt::format("not vouched for: {} of text after sequence {}", plural(report.bytes_after, "byte"),
+        lines.push_back(fmt::format("not verified: {} of text after sequence {}", plural(report.bytes_after, "byte"),
                                     report.newest->last().value));
     }
     if (report.has_unsigned_times) {
-        lines.emplace_back(
-            "not vouched for: the times that --since and exports go by, because lines of classic have none");
+        lines.emplace_back("not verified: the times used by --since and exports, which classic lines do not contain");
     }
-    list("not checked, because its messages are removed", report.unchecked, std::identity{});
+    list("not checked, because its messages were deleted", report.unchecked, std::identity{});
     list("NOT AS SIGNED", report.differing, &SequenceRange::text);
     list("NOT AS SIGNED", report.strays, std::identity{});
     list("BAD HEAD", report.refused, std::identity{});

@@ -27,12 +27,12 @@ std::string how_to_restore(const BackupReport& report, const BackupFlags& flags)
     if (was_moved(flags.folder)) return {};
     if (flags.update) {  // an adoption in place would end the updates
         return report.is_of_replica
-                   ? "To restore: start a node with ANEL_LEDGER on a copy of it. Only a ring of its own "
+                   ? "To restore: start a node with ANEL_LEDGER on a copy of it. Only a standalone ring "
                      "needs anel repair --adopt"
                    : "To restore: copy it to the data folder, and run anel repair --adopt on the copy";
     }
     const auto* use =
-        report.is_of_replica ? "A node with ANEL_LEDGER starts on it as it is. For a ring of its own" : "To use it";
+        report.is_of_replica ? "A node with ANEL_LEDGER starts on it as it is. For a standalone ring" : "To use it";
     return fmt::format("{}: anel repair --adopt {}, then start the ring on it", use, flags.target);
 }
 
@@ -101,17 +101,17 @@ int run(const MigrateFlags& flags) {
         migrate(flags.folder, {flags.targets.begin(), flags.targets.end()}, ProgressLine{"migrate"}.callback());
     if (!copied) return fail("migrate", copied.error());
     if (copied->was_copied_before) {
-        fmt::print("finished: an earlier run had made these copies\n");
+        fmt::print("finished: an earlier run already made these copies\n");
     } else {
         fmt::print("copied and verified: {}, {}, {} of output\n", plural(copied->copy.last_round.value, "round"),
                    plural(copied->copy.last_sequence.value, "message"), plural(copied->copy.output_bytes, "byte"));
     }
     if (copied->is_adopted) {
-        fmt::print("{} is one of several copies of its ledger, so a new ledger continues it in these.\n", flags.folder);
+        fmt::print("{} is a replica, so the copies continue it as a new ledger.\n", flags.folder);
     }
     fmt::print(
-        "{} is closed: no node starts on it any more.\n"
-        "Move each copy to its machine, and start its node there with ANEL_LEDGER. The node on {} begins the log, and "
+        "{} is now closed: nodes will refuse to start on it.\n"
+        "Move each copy to its machine, and start its node there with ANEL_LEDGER. The node on {} creates the log, and "
         "the others wait for it.\n",
         flags.folder, flags.targets.front());
     return exit_success;

@@ -40,8 +40,9 @@ Result<int> reset(ResetFlags flags) {
     if (open_inner_folders(folders).value_or(false) && ANEL_TRY(is_bound_to_log(folders)) &&
         !has_no_message(flags.folder)) {
         return unusable(
-            fmt::format("{} belongs to a ring on several machines, whose servers have its ledger", flags.folder),
-            "to replace only this copy, give its node another folder or volume; to start afresh, give all nodes empty "
+            fmt::format("{} belongs to a ring on several machines, and its ledger is on the NATS servers",
+                        flags.folder),
+            "to replace only this copy, give its node another folder or volume; to start over, give all nodes empty "
             "folders, and a new name at the end of ANEL_LEDGER");
     }
     const auto names = ANEL_TRY(names_of_ring(folders));
@@ -59,7 +60,7 @@ Result<int> reset(ResetFlags flags) {
         else ANEL_TRY(removed);
     }
     ANEL_TRY(kept);
-    fmt::print("{} has no ledger now; the next node begins a new one\n", flags.folder);
+    fmt::print("Reset {}. The next node to start will create a new ledger.\n", flags.folder);
     return exit_success;
 }
 

@@ -45,7 +45,7 @@ def option(row):
     notes = [escaped(text.strip()), "REQUIRED" in row and "Required", default and f"Default: {default}",
              variable and f"Variable: `{variable}`"]
     for kind, names in zip(related[::2], related[1::2]):
-        notes.append({"Needs": "Needs ", "Excludes": "Not with "}[kind] + ", ".join(f"`{name}`" for name in sorted(names.split())))
+        notes.append({"Needs": "Requires ", "Excludes": "Conflicts with "}[kind] + ", ".join(f"`{name}`" for name in sorted(names.split())))
     return f"- `{left.replace('TEXT:', '')}`: {'. '.join(filter(None, notes))}.\n"
 
 
