@@ -1,6 +1,6 @@
 """`anel backup --update` beside a real ring. unit.ledger.backup_updates cuts the power at each of its steps.
 
-With a folder in ANEL_RESTORE_WITH, the `anel` in there restores the updates that were killed: that of an earlier release.
+With a folder in ANEL_PREVIOUS, the `anel` in there restores the updates that were killed: that of an earlier release.
 """
 
 import fcntl
@@ -190,7 +190,7 @@ class Killed(WithRing):
     def check_each_kill(self):
         self.ring.stop()
         old, new = self.messages(self.backup), self.messages(self.data)
-        restorer = os.path.join(os.environ.get("ANEL_RESTORE_WITH", BINARIES), "anel")
+        restorer = os.path.join(os.environ.get("ANEL_PREVIOUS", BINARIES), "anel")
         found = set()
         for call in "fsync", "fdatasync":
             for number in range(1, 1000):
