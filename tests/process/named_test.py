@@ -34,7 +34,7 @@ class Named(ReadingTest):
         ring = self.filled(1)
         billing = ["--reader", "billing", "--raw"]
         self.assertEqual(run("watch", ring.data, *billing, "--count", 3),
-                         (0, lines(numbered(1, 3)), "anel watch: the reader billing is new, and begins with sequence 1\n"))
+                         (0, lines(numbered(1, 3)), "anel watch: created reader billing, starting at sequence 1\n"))
         self.assertEqual(run("read", ring.feed(0), *billing, "-n", 1, "--count", 2), (0, lines(numbered(4, 5)), ""))
         self.assertEqual(self.must("read", ring.data, *billing, "--cursor", ":1:", "--count", 1), b"message 2\n")
         self.assertRegex(self.must("reader", "list", ring.data).decode(), r"\nbilling +5 +3 +-\n")

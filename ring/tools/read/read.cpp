@@ -365,8 +365,8 @@ private:
         }
         if (!ANEL_TRY(retry([&] { return named_->commit_cursor(start, read_slice); }))) return false;
         if (is_new) {
-            warn(fmt::format("the reader {} is new, and begins with sequence {}", named_->name(),
-                             start.sequence.next().value));
+            warn(
+                fmt::format("created reader {}, starting at sequence {}", named_->name(), start.sequence.next().value));
         }
         return true;
     }
