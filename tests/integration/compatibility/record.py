@@ -21,7 +21,7 @@ REPORTS = [
     "verify data --json", "verify data --heads heads --public-key signing.key.pub --json", "verify backup --json",
     "verify --proof proof --public-key signing.key.pub --json", "verify missing", "prove 2 data --heads heads --json",
     "repair data --dry-run --json", "settings data --json", "key list data --json",
-    "reader list data --json", "reset data", "status --nodes 127.0.0.1:1 --timeout 0.01", "send",
+    "read data -w --grep lines --parse-json", "reader list data --json", "reset data", "status --nodes 127.0.0.1:1 --timeout 0.01", "send",
 ]
 
 
@@ -42,17 +42,20 @@ def fill(workplace, output_format):
             run(f"rotate {nodes} --key rotate.key")
             workplace.produce(ring, f"row {life + 1}\nhas two lines")
             if life == 1:
-                workplace.follow(ring, "log 1")
+                # A follower recognizes a log of more than eight lines by other fields of its state than a short one.
+                workplace.follow(ring, *(f"early entry {number}" for number in range(11)), "log 1")
             archive = workplace.path / "data" / f"output.00000{life + 1}.txt"
             wait_until(lambda: archive.with_suffix(".txt.zst").exists() and not archive.exists(), "it is compressed")
+            wait_until(lambda: len(list(workplace.path.glob("data/.anel/words/[0-9]*"))) > life, "it has a word index")
             if life == 0:
                 ring.stop()
+                run("backup --update data backup")
     run("sign --new-key example.com/orders --signing-key signing.key")
     run("sign data --signing-key signing.key --heads heads --until-end")
     (workplace.path / "proof").write_text(run("prove 2 data --heads heads").stdout)
     run("read data --cursor-file cursor --count 2")
     run("read data --reader auditor --count 4")
-    run("backup data backup")
+    run("backup --update data backup")
 
 
 def pack(workplace, archive):
@@ -80,7 +83,7 @@ def report_of(workplace, command):
     page = (REPOSITORY / "docs" / "reference" / "JSON.md").read_text(encoding="utf-8")
     left_out = {"summary", *re.findall(r"`(\w+)`", " ".join(re.findall(r"(?m)^\| (.*) \| internal \|", page)))}
     done = workplace.run(command, exit_code=None)
-    if "--json" not in command:
+    if not command.endswith("json"):
         return {"exit_code": done.returncode}
     return {"exit_code": done.returncode,
             "json": [{name: one[name] for name in one if name not in left_out} for one in documents(done.stdout)]}

@@ -14,7 +14,6 @@ from tests.integration.compatibility.workplace import FORMATS, RELEASES, RING_ME
 from tests.support.process import BINARIES, Ring, free_ports
 
 THIS_BOOT = pathlib.Path("/proc/sys/kernel/random/boot_id").read_text(encoding="ascii").strip()
-WRITTEN = "line 1\nline 2: olá\nrow 1\nhas two lines\nline 3\nline 4: olá\nrow 2\nhas two lines\nlog 1\n"
 # The places in an answer whose values depend on the time, the port or the process.
 VARYING = {"nodes": [3], "ack": [5, 7], "welcome": [5]}
 
@@ -26,6 +25,11 @@ def as_far_as(old, new):
     if isinstance(old, list) and isinstance(new, list) and len(old) == len(new):
         return list(map(as_far_as, old, new))
     return new
+
+
+def messages_in(facts):
+    """The payloads that the release itself read from the recorded ledger, each with a line feed."""
+    return [row["message"] + "\n" for row in facts["reports"]["read data --json"]["json"]]
 
 
 def subject_of(request):
@@ -46,46 +50,52 @@ class Releases(unittest.TestCase):
             workplace.pass_for_original(facts["inodes"], boot)
             yield workplace, facts
 
-    def check_all_continue(self, workplace):
-        run = workplace.run
+    def check_all_continue(self, workplace, facts):
+        run, messages = workplace.run, messages_in(facts) + ["line 5\n", "row 3\n", "log 2\n"]
         with workplace.node() as ring:
             workplace.append("lines.txt", "line 5")
             run(f"send --nodes {ring.addresses()} --key alice.key --id alice/lines --resume --file lines.txt --state send.state")
             self.assertEqual(workplace.produce(ring, "row 3"), 2)
             workplace.follow(ring, "log 2")
-            written = WRITTEN + "line 5\nrow 3\nlog 2\n"
-            self.assertEqual(run(f"read {ring.feed(0)} --key bob.key --raw").stdout, written)
+            self.assertEqual(run(f"read {ring.feed(0)} --key bob.key --raw").stdout, "".join(messages))
             self.assertEqual(ring.stop(), [0])
-        self.assertEqual(run("read data --reader auditor --raw").stdout, written[written.index("line 4"):])
+        self.assertEqual(run("read data --reader auditor --raw").stdout, "".join(messages[4:]))
         shutil.copy(workplace.path / "heads" / "checkpoint", workplace.path / "held")
         run("sign data --signing-key signing.key --heads heads --until-end")
         run("verify data --heads heads --public-key signing.key.pub")
         (workplace.path / "since").write_text(run("prove data --heads heads --from held").stdout)
         run("verify --proof since --from held --public-key signing.key.pub")
-        (workplace.path / "proof").write_text(run("prove 9 data --heads heads").stdout)
+        (workplace.path / "proof").write_text(run(f"prove {len(messages) - 1} data --heads heads").stdout)
         self.assertIn("row 3", run("verify --proof proof --public-key signing.key.pub").stdout)
 
     def test_node_senders_readers_and_signer_continue_where_they_were(self):
-        for workplace, _ in self.each():
-            self.assertEqual(workplace.run("read data --cursor-file cursor --raw").stdout, WRITTEN[WRITTEN.index("row 1"):])
-            self.check_all_continue(workplace)
+        for workplace, facts in self.each():
+            self.assertEqual(workplace.run("read data --cursor-file cursor --raw").stdout, "".join(messages_in(facts)[2:]))
+            self.check_all_continue(workplace, facts)
 
     def test_they_do_so_after_the_machine_was_restarted(self):
-        for workplace, _ in self.each(boot="another boot"):
-            self.check_all_continue(workplace)
+        for workplace, facts in self.each(boot="another boot"):
+            self.check_all_continue(workplace, facts)
 
     def test_they_do_so_on_a_restored_backup(self):
-        for workplace, _ in self.each():
+        for workplace, facts in self.each():
             shutil.rmtree(workplace.path / "data")
             (workplace.path / "backup").rename(workplace.path / "data")
             workplace.run("repair --adopt data")
-            self.check_all_continue(workplace)
+            self.check_all_continue(workplace, facts)
+
+    def test_a_backup_of_each_release_can_be_updated(self):
+        for workplace, facts in self.each():
+            self.check_all_continue(workplace, facts)
+            workplace.run("backup --update data backup")
+            workplace.run("verify backup")
+            self.assertEqual(workplace.run("read backup --raw").stdout, workplace.run("read data --raw").stdout)
 
     def test_commands_have_the_same_exit_codes_and_print_the_same_json_or_more(self):
         for workplace, facts in self.each():
             for command, report in facts["reports"].items():
                 output = workplace.run(command, report["exit_code"]).stdout
-                if "--json" in command:
+                if "json" in report:
                     self.assertEqual(as_far_as(report["json"], documents(output)), report["json"], command)
 
     def test_the_node_gives_earlier_clients_the_same_answers_or_longer_ones(self):
@@ -112,10 +122,11 @@ class Releases(unittest.TestCase):
                 with serving(lambda request: answers.get(subject_of(request))) as address:
                     self.assertEqual(CLIENTS[client](workplace, address), exchange["learnt"], client)
 
-    def test_the_messages_between_nodes_are_those_of_the_last_release(self):
-        checked = subprocess.run([RING_MESSAGES, RELEASES[-1] / "ring_messages.txt"], capture_output=True, text=True, check=False)
-        self.assertEqual(checked.returncode, 0, checked.stdout)
-        self.assertIn("link token: same", checked.stdout)
+    def test_the_messages_between_nodes_are_those_of_the_last_two_releases(self):
+        for release in RELEASES[-2:]:
+            checked = subprocess.run([RING_MESSAGES, release / "ring_messages.txt"], capture_output=True, text=True, check=False)
+            self.assertEqual(checked.returncode, 0, checked.stdout)
+            self.assertIn("link token: same", checked.stdout)
 
     def test_no_command_option_variable_field_or_name_of_the_python_package_is_gone(self):
         present = set(interface())

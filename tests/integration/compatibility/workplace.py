@@ -61,13 +61,13 @@ class Workplace:
             file.write_text(producer.progress().state)
         return count
 
-    def follow(self, ring, line):
-        """Appends a line to a log, and lets `anel send --follow` run until that is in the output."""
-        self.append("app.txt", line)
+    def follow(self, ring, *lines):
+        """Appends lines to a log, and lets `anel send --follow` run until they are in the output."""
+        self.append("app.txt", *lines)
         with subprocess.Popen([ANEL, "send", "--nodes", ring.addresses(), "--key", "alice.key", "--id", "alice/app", "--quiet",
                                "--follow", "app.txt", "--state", "follow.state"], cwd=self.path) as follower:
             try:
-                wait_until(lambda: line in self.run("read data --raw").stdout, "the line of the log is durable")
+                wait_until(lambda: lines[-1] in self.run("read data --raw").stdout, "the lines of the log are durable")
             finally:
                 follower.terminate()
         assert follower.returncode == 0
