@@ -28,7 +28,7 @@ target_link_libraries(later_aneld PRIVATE todays_functions $<TARGET_PROPERTY:ane
 target_link_options(later_aneld PRIVATE -Wl,--allow-multiple-definition)
 
 # The program that was written for the C++ library of each release still compiles, links and runs.
-foreach(release 1.0)
+foreach(release 1.0 1.1)
   add_executable(program_of_${release} ${release}/program.cpp)
   target_link_libraries(program_of_${release} PRIVATE anel::client)
 endforeach()
