@@ -269,7 +269,7 @@ BOOST_AUTO_TEST_CASE(the_archive_of_the_next_run_does_not_continue_a_file_that_h
     end(0, 1);
     append("job.log-20260131.gz", gzip_of(text));
     end(0, 1);
-    BOOST_TEST(times_said("is taken for a copy of") == 1U);
+    BOOST_TEST(times_said("looks like a copy of") == 1U);
 }
 
 BOOST_AUTO_TEST_CASE(a_rewrite_in_place_is_found_far_behind_the_position) {
@@ -321,7 +321,7 @@ BOOST_AUTO_TEST_CASE(a_copy_is_not_sent_whenever_it_was_made) {
     compress("app.log.20260130");
     append("app.log", lines(3));
     end();
-    BOOST_TEST(times_said("is taken for a copy of") == 3U);
+    BOOST_TEST(times_said("looks like a copy of") == 3U);
 }
 
 BOOST_AUTO_TEST_CASE(files_with_the_same_header_arrive_whole_also_if_one_has_nothing_else) {

@@ -233,7 +233,7 @@ Result<Turn> Origins::conclude(FollowedFile& file, Length length) {
     own.started_ns = entry(key).started_ns;
     // That a file has become an archive is no news, unless it may have been gone long before.
     if (own.is_archive == entry(key).is_archive || (entry(key).finished && !files_.was_found(key))) {
-        context_.say(fmt::format("{} is taken for a copy of {}: skipping its first {}", file.name(), entry(key).name,
+        context_.say(fmt::format("{} looks like a copy of {}; skipping {} already sent", file.name(), entry(key).name,
                                  plural(position.lines, "line")));
     }
     file.holds_back = true;
