@@ -214,7 +214,7 @@ class Observe(unittest.TestCase):
                 run_tool(self, PROMTOOL, "test", "rules", file.name)
 
     def test_the_alarms_are_those_of_the_document(self):
-        documented = read("docs", "reference", "alarms.md").split("\n## Alarms")[1].split("\n## ")[0]
+        documented = read("docs", "reference", "alarms.md").split("\n## Alerts")[1].split("\n## ")[0]
         for metric in set(re.findall(r"anel_\w+", read("compose", "observe", "alarms.yml"))):
             self.assertIn(metric, documented)
 
