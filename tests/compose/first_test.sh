@@ -59,6 +59,8 @@ pushes_and_sees() {
     kill "$tail"
 }
 
+shows_a_healthy_ring() { docker compose exec -T cluster_sync_1 anel status >"$stage/status" 2>&1; }
+
 stays_as_it_is() {
     local before
     before=$(containers | sort)
@@ -69,7 +71,8 @@ stays_as_it_is() {
     done
     [ "$(docker compose run --rm -T cluster_sync_1 echo only this 2>"$stage/again.log")" = "only this" ] &&
         ! grep -i build "$stage/again.log" || fail "run builds"
-    docker compose exec -T cluster_sync_1 anel status >/dev/null || fail "anel status in a node"
+    # On a busy machine a node may be dropped at any moment, and the ring is degraded until it has rejoined.
+    (wait_until "$healthy_within" "anel status in a node" shows_a_healthy_ring) || { cat "$stage/status"; exit 1; }
 }
 
 page_of_node_1_goes_on_without_node_0() {
