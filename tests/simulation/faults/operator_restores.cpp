@@ -167,7 +167,7 @@ void Operator::follow_hint(Station& station, const Error& error) {
     if (!log_went_back_) throw Violation{"S6: a node ends without a cause: " + error.message()};
     world_.strike(Fault::node_told_restored);
     // Any other line asks to start the node again.
-    if (!says("keep this node's folder") && !says("move it aside")) return;
+    if (!says("keep this node's folder") && !says("move it aside") && !says("anel reset")) return;
     soon([=, this, &station] {
         put_machine_back(station);
         open();

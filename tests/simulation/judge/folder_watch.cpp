@@ -51,13 +51,14 @@ void FolderWatch::saw(const Program& program, const FileCall& call, const Shared
         if (file->name == SimFile::no_name)
             throw Violation{"S2: " + program.name + " writes a file that never had a name"};
         if (is_copy_ && file != segment_ && file == newest_segment()) named(program, file);  // by an adoption
-        if (file == segment_ && file == may_be_written_again_ &&
+        const bool is_open_segment = file == segment_ && number_at(file->bytes, 0) >> 63U == 0;
+        if (is_open_segment && file == may_be_written_again_ &&
             std::cmp_equal(call.offset, SegmentHead::first_record)) {
             may_be_written_again_ = nullptr;
             named(program, file);
         }
         // A complete record counts, decided or not. After a seal it is up to the grant.
-        if (file == segment_ && number_at(file->bytes, 0) >> 63U == 0) take_records(program.name, UINT64_MAX);
+        if (is_open_segment) take_records(program.name, UINT64_MAX);
         const auto base = bases_.find(file->identity);
         if (base == bases_.end() || !judge_.has(tip_hash_)) return;
         const auto offset = static_cast<std::size_t>(call.offset);
