@@ -12,8 +12,8 @@ from tests.engine.engine import Engine, EngineRing, find_server
 from tests.engine.judge import fail_at_random, finish
 from tests.support.http_ring import wait_picture
 from tests.support.load import Load, Pusher
-from tests.support.process import (BINARIES, TIMEOUT, Ring, free_ports, main, open_bytes, output_bytes, push_text,
-                                   report_figure, wait_until)
+from tests.support.process import (BINARIES, TIMEOUT, Ring, free_ports, is_stopped, main, open_bytes, output_bytes,
+                                   push_text, report_figure, wait_until)
 
 
 def ask_doctor(environment, *arguments):
@@ -42,6 +42,28 @@ class EngineTest(unittest.TestCase):
         finally:
             engine.stop()
         return refusal
+
+    # The trap: the node writes a checkpoint of the round before, with sessions that already have the lost round.
+    def test_a_node_whose_disk_forgets_the_round_that_it_is_writing_exits_and_recovers(self):
+        ring = EngineRing(BINARIES)
+        victim = ring.nodes[2]
+        victim.environment["ANEL_FAIL_POINTS"] = "output.written=stop"
+        with ring:
+            ring.wait_healthy()
+            push_text(ring, 0, "forgotten")
+            wait_until(lambda: is_stopped(victim), "node 2 has written the text")
+            [segment] = glob.glob(os.path.join(ring.data_of(2), ".anel/journal/[0-9]*"))
+            with open(segment, "r+b") as file:
+                file.write(bytes(16))  # the page of the words is read from the disk again
+            victim.resume()
+            self.assertEqual(victim.process.wait(TIMEOUT), 10)
+            self.assertIn("before it was synced", ring.log_tail(2))
+            del victim.environment["ANEL_FAIL_POINTS"]
+            victim.start()
+            ring.wait_healthy()
+            push_text(ring, 2, "after the restart")
+            ring.wait_same(2)
+            self.assertEqual(ring.anel("verify", ring.data_of(2)).returncode, 0)
 
     def test_no_message_is_lost_when_the_holder_or_all_nodes_are_killed(self):
         with EngineRing(BINARIES) as ring, Load(ring) as load:

@@ -95,11 +95,6 @@ Result<void> LocalCopy::start() {
     }
     if (is_new) ANEL_TRY(bind_to_log());
     auto history = ANEL_TRY(ledger_->read(Round{}));
-    if (history.snapshot) sessions_.reset(*history.snapshot);
-    for (const auto& round : history.rounds) {
-        for (const auto& change : round.changes) sessions_.change(change);
-    }
-    sessions_.forget_ended();
     segment_ = history.tip.segment;
     if (ANEL_TRY(ledger_->ends_with_empty_segment())) {
         FileSystem files;  // the process that made the segment may have ended before its name was durable
@@ -108,6 +103,13 @@ Result<void> LocalCopy::start() {
         segment_ = ANEL_TRY(ledger_->grant(history.tip.epoch)).segment;
     }
     end_ = ANEL_TRY(ledger_->end());
+    // The grant decides which records count, and the disk may have lost one since we read them.
+    if (history.tip.round != round()) history = ANEL_TRY(ledger_->read(Round{}));
+    if (history.snapshot) sessions_.reset(*history.snapshot);
+    for (const auto& round : history.rounds) {
+        for (const auto& change : round.changes) sessions_.change(change);
+    }
+    sessions_.forget_ended();
     if (history.has_many_segments) checkpoint();
     return {};
 }
@@ -140,6 +142,12 @@ Result<void> LocalCopy::write(LoggedRound next) {
     checkpoint_bytes_ += next.header.length;
     ++checkpoint_rounds_;
     end_ = ANEL_TRY(ledger_->end());
+    // The sessions include this round, so they must not go into the checkpoint of an earlier one.
+    if (round().value != next.header.round) {
+        return failure(ErrorCode::sync_failed,
+                       fmt::format("the disk lost round {} before it was synced", next.header.round),
+                       "check the disk, and restart the node; it gets the round from the replicated log again");
+    }
     if (begins_file || checkpoint_bytes_ >= options_.checkpoint_bytes ||
         checkpoint_rounds_ >= options_.checkpoint_rounds) {
         checkpoint();
