@@ -5,8 +5,9 @@ add_library(ring_core STATIC
   membership/calling.cpp membership/membership.cpp node.cpp output_format.cpp sessions.cpp
   token/gathering.cpp token/spilled_bids.cpp token/results.cpp token/round_builder.cpp token/token_handler.cpp
   token/waking.cpp)
-# Two batches instead of one, because this is the code that people change and test most often.
+# This is the code that people change and test most often, so it is compiled in smaller pieces.
 set_target_properties(ring_core PROPERTIES UNITY_BUILD_BATCH_SIZE 12)
+set_source_files_properties(token/token_handler.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 target_link_libraries(ring_core PRIVATE PkgConfig::xxhash)
 target_link_libraries(ring_core PUBLIC anel_common)
 
