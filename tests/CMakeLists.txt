@@ -5,7 +5,7 @@
 # Registers FOLDER.NAME, with its tier as a label. Without a COMMAND it runs NAME_test.py or NAME_test.sh of the folder.
 #   TIER       `quick` if none is named; `none`: only `./dev bench --limits` runs it
 #   SANITIZED  `release` also runs it with the address sanitizer and with the thread sanitizer
-#   ASAN TSAN  `full` already does so, with this sanitizer. A script may then need no program but aneld and anel
+#   ASAN TSAN  `full` already does so, with this sanitizer; only for unit tests
 #   FIGURES    it reports figures, whose limits `./dev bench --limits` demands
 #   COMPILES   it runs a compiler, so no other test runs beside it
 #   LOCK       no other test with this lock runs beside it
@@ -41,8 +41,6 @@ function(anel_test name)
     list(APPEND labels target=${program})
   elseif(test_COMMAND MATCHES "<TARGET_FILE:([a-z_]+)>")
     list(APPEND labels target=${CMAKE_MATCH_1})
-  elseif(ANEL_SANITIZE AND labels STREQUAL full)
-    list(APPEND labels target=aneld target=anel)
   endif()
 
   add_test(NAME ${folder}.${name} COMMAND ${test_COMMAND} WORKING_DIRECTORY ${CMAKE_BINARY_DIR})

@@ -32,7 +32,7 @@ else()
   set(large_rings 8)
 endif()
 
-anel_test(all_faults SANITIZED ASAN COMMAND simulate --seeds ${seeds} --nodes 1..7 --faults all)
+anel_test(all_faults SANITIZED COMMAND simulate --seeds ${seeds} --nodes 1..7 --faults all)
 anel_test(large_rings SANITIZED COMMAND simulate --seeds ${large_rings} --nodes 10..64 --faults all)
 anel_test(no_faults SANITIZED COMMAND simulate --seeds 15 --nodes 1..7 --faults none)
 anel_test(slow_machine COMMAND simulate --seeds 10 --nodes 2..24 --faults slow)
