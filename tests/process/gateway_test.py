@@ -202,7 +202,8 @@ class Holding(GatewayTest):
         self.assertEqual(hurried.process.wait(TIMEOUT), -signal.SIGTERM)
         self.node.resume()
         self.assertEqual((answer_on(waiting)[0], patient.process.wait(TIMEOUT)), (200, 0))
-        self.assertEqual(self.messages(), ["waiting", "abandoned"])
+        # The second gateway may have pushed its message before it died.
+        self.assertEqual([one for one in self.messages() if one != "given up"], ["waiting", "abandoned"])
 
     def test_a_client_whose_session_has_ended_is_replaced(self):
         gateway = self.start()
