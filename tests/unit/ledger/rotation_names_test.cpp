@@ -344,8 +344,9 @@ BOOST_AUTO_TEST_CASE(a_node_that_dies_at_any_call_of_its_rotation_leaves_it_to_t
             BOOST_REQUIRE((code == 0 || code == died));
             BOOST_REQUIRE(calls < 200);
             auto next = must_open(options_for(folder));
+            const auto grant = must_grant(*next, next->read({0})->tip.epoch.value);
+            // The grant also counts a record that was complete, but not decided, when another thread made the last call.
             const auto tip = next->read({0})->tip;
-            auto grant = must_grant(*next, tip.epoch.value);
             must_append(*next, grant.segment, make_round(tip.round.value + 1));
             auto further = next->rotate(grant.segment, {tip.round.value + 1}, 1);
             BOOST_REQUIRE_MESSAGE(further.has_value(), why(further));
