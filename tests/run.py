@@ -80,6 +80,11 @@ class Result:
         found = re.search(r'^(?:FAIL|ERROR): (\w+)|error: in "([^"]+)"', self.output, re.MULTILINE)
         return found[found.lastindex] if found else ""
 
+    def first_error(self):
+        """The line in which unittest or Boost.Test says what went wrong, or else the last line."""
+        found = re.search(r'^\w*Error: .*|^.*error: in ".*', self.output, re.MULTILINE)
+        return (found[0] if found else self.output.strip().rpartition("\n")[2])[:300]
+
 
 def dev(*words):
     if subprocess.run([ROOT / "dev", *words], check=False).returncode != 0:
@@ -263,6 +268,7 @@ def close(results, tier, seconds):
         for result in failed:
             case = result.failed_case()
             print(f"  {seed}./dev {verb} {result.name}" + (f"    # {case}" if case else ""))
+            print(f"      {result.first_error()}")
     print(f"== {tier}, after {int(seconds) // 60} min {int(seconds) % 60} s")
     print(", ".join(f"{sum(one.verdict == word for one in results)} {word}" for word in ("passed", "failed", "skipped")))
 
