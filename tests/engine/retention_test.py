@@ -11,6 +11,14 @@ from tests.support.reading import ReadingTest, run
 
 
 class Retention(ReadingTest):
+    def assert_reader_is_refused(self, feeds, why):
+        """No attempt may succeed. But while the servers or the ring are slow, a node gives another reason."""
+        def is_told_why():
+            result = run("read", *feeds, "--reader", "billing", "--raw")
+            self.assert_fails(result, 4, "")
+            return why in result[2]
+        wait_until(is_told_why, f"the reader is told: {why}", step=0.2)
+
     def test_a_name_holds_one_folder_and_folders_that_are_behind_or_replaced_catch_up(self):
         ring, feeds = ring_with_feeds(BINARIES, {"ANEL_RETENTION_BYTES": "100KiB"})
         sent = 0
@@ -54,7 +62,7 @@ class Retention(ReadingTest):
             wait_pruned(2)
 
             ring.nodes[0].stop()
-            self.assert_fails(run("read", *feeds, "--reader", "billing"), 4, "node 0 stores the cursor of the reader billing")
+            self.assert_reader_is_refused(feeds, "node 0 stores the cursor of the reader billing")
             readers = [kind(",".join(feeds), name=kind.__name__) for kind in READERS]
             for reader in readers:
                 self.addCleanup(reader.close)
@@ -68,26 +76,23 @@ class Retention(ReadingTest):
 
     def test_a_named_reader_continues_at_its_own_node_or_is_refused(self):
         ring, feeds = ring_with_feeds(BINARIES, {})
-
-        def read(node):
-            return run("read", feeds[node], "--reader", "billing", "--raw")
         with ring:
             ring.wait_healthy()
             self.must("send", "--nodes", ring.addresses(), "one", "two")
             self.assertEqual(self.must("watch", feeds[1], "--reader", "billing", "--from", "start", "--count", 1, "--raw"), b"one\n")
             for node in 0, 2:
-                self.assert_fails(read(node), 4, "node 1 stores the cursor of the reader billing")
+                self.assert_reader_is_refused([feeds[node]], "node 1 stores the cursor of the reader billing")
                 self.assertEqual(list(pathlib.Path(ring.data_of(node), ".anel", "readers").glob("*")), [])
             self.assertEqual(self.must("watch", feeds[1], "--reader", "billing", "--count", 1, "--raw"), b"two\n")
 
             self.must("reader", "remove", "billing", ring.data_of(1))
-            wait_until(lambda: read(2)[0] == 0, "the name is free again", step=0.2)
+            wait_until(lambda: run("read", feeds[2], "--reader", "billing")[0] == 0, "the name is free again", step=0.2)
             ring.nodes[2].stop()
             shutil.rmtree(ring.data_of(2))
             os.mkdir(ring.data_of(2))
             ring.nodes[2].start()
             ring.wait_healthy()
-            self.assert_fails(read(2), 4, "if its folder is lost, use a new name")
+            self.assert_reader_is_refused([feeds[2]], "if its folder is lost, use a new name")
 
     def test_a_replica_without_messages_can_be_reset_and_one_with_messages_cannot(self):
         ring, _ = ring_with_feeds(BINARIES, {})
