@@ -17,7 +17,7 @@ from tests.support.process import skip_file
 if not shutil.which("chromium") or not all(map(importlib.util.find_spec, ("mkdocs", "pymdownx", "websocket"))):
     skip_file("needs ./dev install docs page")
 
-from tests.integration.page.browser import Browser
+from tests.integration.page.browser import Browser, enter_private_network
 
 SITE = REPOSITORY / "build" / "site"
 
@@ -131,4 +131,5 @@ class InABrowser(unittest.TestCase):
 
 
 if __name__ == "__main__":
+    enter_private_network()
     unittest.main()

@@ -11,12 +11,20 @@ import time
 
 import websocket  # python3-websocket
 
-from tests.support.process import wait_until
+from tests.support.process import enter_namespaces, wait_until
 
 FLAGS = ["--headless", "--no-sandbox", "--disable-gpu", "--disable-quic", "--no-first-run",
          "--disable-background-networking", "--disable-component-update", "--disable-sync", "--disable-dev-shm-usage",
          "--hide-scrollbars", "--remote-debugging-port=0", "--remote-allow-origins=*"]
 START_SECONDS = 150  # on a busy machine
+
+
+def enter_private_network():
+    """Restarts this program in a network namespace, if it may. Chromium aborts requests, even to loopback, whenever an
+    address of the machine changes, and the tests with containers add and remove networks all the time."""
+    if subprocess.run(["unshare", "--net", "true"], capture_output=True, check=False).returncode == 0:
+        enter_namespaces("--net")
+        subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
 
 
 class Browser:

@@ -13,7 +13,7 @@ from tests.support.process import main, push_text, skip_file, wait_until
 if not shutil.which("chromium") or not importlib.util.find_spec("websocket"):
     skip_file("chromium or python3-websocket is not installed")
 
-from tests.integration.page.browser import Browser
+from tests.integration.page.browser import Browser, enter_private_network
 
 PICTURES = os.environ.get("ANEL_PICTURES")  # a folder: what the page looks like is kept there
 WARNINGS = "document.getElementById('warnings').textContent"
@@ -280,4 +280,5 @@ def contrast(one, other):
 
 
 if __name__ == "__main__":
+    enter_private_network()
     main()
