@@ -3,6 +3,7 @@
 import importlib.util
 import json
 import os
+import re
 import shutil
 import time
 import unittest
@@ -38,7 +39,9 @@ class Page(unittest.TestCase):
         self.open(1)
 
     def tearDown(self):
-        self.assertEqual(self.browser.complaints, [], "the page complains")
+        # A node answers 503 while its loop waits for a slow disk, and the browser logs that by itself.
+        complaints = [text for text in self.browser.complaints if not re.search(r"status of 503 .*/picture$", text)]
+        self.assertEqual(complaints, [], "the page complains")
 
     def open(self, node):
         self.browser.open(f"http://127.0.0.1:{self.ring.http[node]}/")
