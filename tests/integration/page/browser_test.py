@@ -74,14 +74,14 @@ class Page(unittest.TestCase):
         latency = "/ms/.test(document.querySelectorAll('.chart .value')[1].innerText)"  # of the last seconds only
         wait_until(lambda: push_text(self.ring, 3, "timed") and self.browser.ask(latency), "the ack latency is shown", step=0.5)
         self.until("document.getElementById('health').innerText === 'healthy'", "the ring is healthy")
-        self.assertIn("nodes 0, 1, 2, 3, and 4", self.browser.ask("document.getElementById('picture_text').textContent"))
+        self.until("/nodes 0, 1, 2, 3, and 4/.test(document.getElementById('picture_text').textContent)", "all nodes are named")
         self.look("light")
 
     def test_an_open_round_shows_which_nodes_voted_and_which_bid(self):
         """A lap is over long before a picture of it is made, so the page is given one that shows it half way."""
-        self.until("shown && shown.ring.parked", "a picture of the ring at rest")
+        self.until("shown?.ring.parked && shown.ring.alive.length === 5 && (window.rest = shown)",
+                   "a picture of the complete ring at rest")
         self.browser.ask("""document.getElementById('pause').click();
-            window.rest = shown;
             window.half_way = {opener: 2, votes: [3, 4, 0], bids: [{node: 3, frames: 7}, {node: 0, frames: 150}]};
             window.drawn = (open, silent, holder) => {
                 const nodes = rest.picture.nodes.map((node) => node.id === silent ? {id: node.id, answers: false} :
@@ -157,8 +157,8 @@ class Page(unittest.TestCase):
         self.until("document.title === 'Anel: healthy'", "it is back")
 
     def test_each_warning_is_shown_once_and_only_faults_make_the_ring_degraded(self):
-        self.until("document.title === 'Anel: healthy'", "the ring is complete")
-        self.browser.ask("""window.rest = latest;
+        self.until("document.title === 'Anel: healthy' && (window.rest = latest)", "a picture of the complete ring")
+        self.browser.ask("""
             window.report = (ids, fields) => fetchPicture = async () => ({...rest, nodes: rest.nodes.map((node) => ({...node,
                 status: {...node.status, power_cut_risk: null, ...(ids.includes(node.id) ? fields : {})}}))}); 0""")
         for ids, fields, text, health in (
