@@ -36,6 +36,7 @@ def sessions(name):
 
 def plain(line):
     """Without what differs from run to run: keys, names, rounds, sizes, times, and which node has the token."""
+    line = re.sub(r"null(?=[\d,nul]*,\d+\]}$)", "0", line)  # of resent messages, the gateway may know only the last sequence
     line = re.sub(r"\+\w{8}\+\S{44}|[0-9a-f]{16,}|\d[\d.]*", "_", " ".join(line.split()))
     line = re.sub(r"(_ [a-z]+)s\b", r"\1", line)  # the plural that goes with a number
     return re.sub(r"(no|yes|parked) _$", "_", line)
