@@ -90,7 +90,8 @@ def metrics():
         ring.wait_healthy()
         ring.anel("backup", "--update", ring.data, f"{ring.folder}/backup").check_returncode()  # one is there only after that
         ring.anel("read", ring.data, "--reader", "billing").check_returncode()  # some are there only for a named reader
-        text = wait_until(lambda: "anel_reader_" in (text := ring.get("/metrics")[2]) and text, "the node sees the reader")
+        text = wait_until(lambda: "anel_reader_" in (text := ring.get("/metrics")[2]) and "anel_backup_age" in text and text,
+                          "the node sees the reader and the backup")
     found = re.findall(r"^# HELP (\w+) (.*)\n# TYPE \w+ (\w+)\n\w+(?:\{(?!le=)(\w+)=)?", text, re.MULTILINE)
     assert len(found) == text.count("# TYPE")
     return table(["metric", "type", "meaning"], ([f"`{name}{{{label}}}`" if label else f"`{name}`", kind, escaped(meaning)]

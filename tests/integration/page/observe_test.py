@@ -102,6 +102,7 @@ class Observe(unittest.TestCase):
             ring.anel("backup", "--update", ring.data, f"{ring.folder}/backup")
             ring.anel("read", ring.data, "--reader", "billing")
             wait_until(lambda: ring.status(0)["readers"], "the node knows the reader")
+            wait_until(lambda: "anel_backup_age_seconds" in ring.metrics(), "the node knows the backup")
             # The names as they are asked for: a histogram is asked for by its parts.
             cls.names = {re.sub(r"\{.*", "", name) for name in ring.metrics()}
 
