@@ -33,6 +33,11 @@ def build(folder):
     return [folder / "rows"]
 
 
+def errors_of(sender):
+    """Waits for it to end. A client may warn that the ring is slow, which is no error."""
+    return [line for line in sender.communicate(timeout=TIMEOUT)[1].splitlines() if not line.endswith("; still trying")]
+
+
 class Rows(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
@@ -73,7 +78,7 @@ class Rows(unittest.TestCase):
     def send(self, new_rows=0):
         self.insert(new_rows)
         sender = self.start()
-        self.assertEqual((sender.communicate(timeout=TIMEOUT)[1], sender.returncode), ("", 0))
+        self.assertEqual((errors_of(sender), sender.returncode), ([], 0))
         self.assertTrue(self.ring.output().messages == self.rows)
 
     def fails_with(self, code):
@@ -91,7 +96,7 @@ class Rows(unittest.TestCase):
             sender = self.start(program)
             wait_until(lambda: output.stat().st_size > size or sender.poll(), "some rows are written", step=0.001)
             sender.kill()
-            self.assertEqual(sender.communicate()[1], "")
+            self.assertEqual(errors_of(sender), [])
             if turn in (1, 3):
                 self.ring.nodes[turn // 2].kill()
         self.send()
