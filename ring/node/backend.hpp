@@ -5,6 +5,7 @@
 #pragma once
 
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <string>
 #include <vector>
@@ -65,7 +66,8 @@ public:
     [[nodiscard]] virtual int keys_descriptor() const = 0;
 
     /// Checks that this node's folder may store the cursor of a named reader. Only the feed's thread may call.
-    [[nodiscard]] virtual ReadResult<void> admit_reader(const CommitCursor&) { return {}; }
+    /// @return a lock to hold until the cursor is stored
+    [[nodiscard]] virtual ReadResult<std::unique_lock<std::mutex>> admit_reader(const CommitCursor&) { return {}; }
 
     /// What a node whose disk is full waits for, outside the ring. None: the ring shares the disk, and waits as a whole.
     [[nodiscard]] virtual std::optional<SpaceCheck> space_check() const { return std::nullopt; }

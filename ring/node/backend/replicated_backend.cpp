@@ -96,7 +96,9 @@ public:
     }
     int keys_descriptor() const override { return key_sync_->descriptor(); }
 
-    ReadResult<void> admit_reader(const CommitCursor& request) override { return reader_homes_->admit(request); }
+    ReadResult<std::unique_lock<std::mutex>> admit_reader(const CommitCursor& request) override {
+        return reader_homes_->admit(request);
+    }
 
     std::optional<SpaceCheck> space_check() const override { return SpaceCheck{settings_}; }
     std::vector<std::string> warnings() const override { return warnings_->all(); }

@@ -181,7 +181,8 @@ private:
                                 "new, or read from the data folder");
         }
         if (const auto* commit = std::get_if<CommitCursor>(&request)) {
-            if (options_.admit_reader) ANEL_TRY(options_.admit_reader(*commit));
+            std::unique_lock<std::mutex> claim;
+            if (options_.admit_reader) claim = ANEL_TRY(options_.admit_reader(*commit));
             return ANEL_TRY(
                 reader_.commit_cursor(*commit, {.is_at_feed = true, .key = sender.is_key ? sender.name : ""}));
         }

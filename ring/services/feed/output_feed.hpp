@@ -7,6 +7,7 @@
 #include <filesystem>
 #include <functional>
 #include <memory>
+#include <mutex>
 #include <string>
 #include <string_view>
 #include <zmq.hpp>
@@ -36,8 +37,9 @@ struct FeedOptions {
     std::function<std::string_view()> why_stale;
     /// A reader could not be given this message, because the folder is damaged. Called on the feed's thread.
     std::function<void(Sequence)> found_damage = [](Sequence) {};
-    /// Checks that this folder may store the cursor of a named reader. Called on the feed's thread.
-    std::function<ReadResult<void>(const CommitCursor&)> admit_reader{};
+    /// Checks that this folder may store the cursor of a named reader. Called on the feed's thread, which holds the
+    /// returned lock until the cursor is stored.
+    std::function<ReadResult<std::unique_lock<std::mutex>>(const CommitCursor&)> admit_reader{};
 };
 
 class OutputFeed {

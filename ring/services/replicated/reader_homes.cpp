@@ -49,14 +49,14 @@ void ReaderHomes::run(const std::stop_token& stop) {
     }
 }
 
-ReadResult<void> ReaderHomes::admit(const CommitCursor& request) {
+ReadResult<std::unique_lock<std::mutex>> ReaderHomes::admit(const CommitCursor& request) {
     const auto& name = request.name;
     if (!check_reader_name(name)) return {};  // the folder refuses it
     FileSystem files;
     if (ANEL_TRY(find_reader(files, folders_, name))) return {};
-    const std::lock_guard lock{mutex_};
+    std::unique_lock lock{mutex_};
     const auto other = ANEL_TRY(update(name, request.done && request.may_make));
-    if (!other) return {};
+    if (!other) return lock;
     return read_failure(
         ReadFault::unreachable,
         fmt::format("node {} stores the cursor of the reader {}: name that node's feed first, or, if its "

@@ -24,8 +24,9 @@ public:
 
     /// Checks that this folder may answer the request, and becomes the home of a name that the request will make. It asks
     /// the servers only if the folder lacks the name, and may then wait for some seconds.
-    /// @return no error is final, so the reader tries other nodes
-    [[nodiscard]] ReadResult<void> admit(const CommitCursor& request);
+    /// @return a lock to hold until the name is made, or else the next turn would not find it and drop its home. No error
+    ///         is final, so the reader tries other nodes
+    [[nodiscard]] ReadResult<std::unique_lock<std::mutex>> admit(const CommitCursor& request);
 
 private:
     void run(const std::stop_token& stop);
