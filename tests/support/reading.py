@@ -122,7 +122,8 @@ class KnownRing(RingWithFeeds):
             self.write(numbered(last - 1, last))
             if last % 6 == 0:
                 self.rotate()
-        assert len(glob.glob(os.path.join(self.data, "output.0*.txt"))) == files
+        # With compression, each may already be an archive, or have one beside it.
+        assert len({name.removesuffix(".zst") for name in glob.glob(os.path.join(self.data, "output.0*.txt*"))}) == files
 
 
 class ReadingTest(unittest.TestCase):
