@@ -53,6 +53,7 @@ class Bodies(GatewayTest):
         deep = "[" * 10_000 + "]" * 10_000
         elements = ['{"a":"x \\" \\\\","b":[1.50,1e999,12345678901234567890123]}', '"\\u00e3 ã \\ud800"', "-0", "null", deep]
         indented = json.dumps({"kind": {"items": 1}, "items": [{"a": [1, 2]}, {}], "more": []}, indent=2)
+        written, complete_answers = 0, 0
         for path, body, wanted in [("/message", "one\ntwo\n", ["one\ntwo\n"]),
                                    ("/message", "x" * 1_200_000, ["x" * 1_200_000]),
                                    ("/lines", "a\r\n\nb", ["a\r", "", "b"]),
@@ -65,8 +66,14 @@ class Bodies(GatewayTest):
             sent = [gateway.post(path, data), gateway.post(path, two_members, GZIP), gateway.post(path, iter([data[:1], data[1:]]))]
             stored = {row["sequence"]: row["message"] for row in rows_of(self.ring)}
             for sequences in sent:
-                self.assertEqual([stored[sequence] for sequence in sequences], wanted, path)
-                self.assertEqual(sequences, sorted(sequences))
+                # If the node was so slow that the gateway reconnected, all sequences but the last may be null.
+                due = range(written + 1, written + len(wanted) + 1)
+                self.assertEqual([told or own for told, own in zip(sequences, due, strict=True)], list(due), path)
+                self.assertNotEqual(sequences[-1:], [None])
+                self.assertEqual([stored[sequence] for sequence in due], wanted, path)
+                written += len(wanted)
+                complete_answers += len(sequences) > 1 and None not in sequences
+        self.assertGreater(complete_answers, 0)
 
     def test_nothing_of_a_bad_request_is_written(self):
         gateway = self.start("--body-bytes", "3MiB")
