@@ -193,6 +193,7 @@ class Http(unittest.TestCase):
             push_text(ring, 0, "for the viewer")
             until(lambda one: "Mensagem: for the viewer" in one["output"]["lines"], "the line is shown")
             ring.nodes[1].kill()
+            ring.wait_healthy([0, 2])  # otherwise no view might lack it, and then none would say that it joined
             seen = until(lambda one: not one["nodes"][1]["answers"], "the killed node is silent")
             before = seen["views"][-1]["epoch"]
             ring.nodes[1].start()
