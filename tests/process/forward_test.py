@@ -4,6 +4,7 @@ import datetime
 import http.server
 import json
 import pathlib
+import queue
 import signal
 import subprocess
 import threading
@@ -124,18 +125,20 @@ class Exec(ReadingTest):
     def test_a_watch_retries_and_loses_nothing_when_it_is_killed_during_each_batch(self):
         ring = self.filled(1)
         for name, where in enumerate(ring.places()):
-            requests = []
+            requests, watches = [], queue.SimpleQueue()
 
             def answer():
                 requests.append(None)
                 if len(requests) % 3 == 0:
-                    watch.kill()
-                    watch.wait()
+                    victim = watches.get(timeout=TIMEOUT)
+                    victim.kill()
+                    victim.wait()
                 return 302 if len(requests) % 3 == 1 else 200
             receiver = self.receiver(answer)
             while len(receiver.rows) < 8:
                 watch = self.start("watch", where, "--json", "--reader", f"siem{name}", "--batch-messages", 2,
                                    "--batch-ms", 600_000, "--exec", receiver.curl)
+                watches.put(watch)
                 self.assertIn(b"retrying in 100 ms", watch.communicate(timeout=TIMEOUT)[1])
             self.assertEqual((list(receiver.rows.values()), receiver.repeats), (numbered(1, 8), 4))
 
