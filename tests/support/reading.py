@@ -111,7 +111,7 @@ class KnownRing(RingWithFeeds):
 
     def rotate(self):
         """Rotates output.txt, and waits until the journal no longer has its rounds."""
-        done = self.anel("rotate")
+        done = self.anel("rotate", "--timeout", str(TIMEOUT))
         assert done.returncode == 0, done
         wait_until(lambda: len(numbers_in(self, "journal")) == 1, "the journal is trimmed")
 
