@@ -1,6 +1,7 @@
 // The client port, the control port, and the connections to other nodes.
 #include <arpa/inet.h>
 #include <netinet/in.h>
+#include <poll.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -157,7 +158,7 @@ BOOST_AUTO_TEST_CASE(a_node_started_again_is_reached_again) {
     BOOST_REQUIRE(until({&zero, &*one}, [&] { return !one->inputs.empty(); }));
 }
 
-BOOST_AUTO_TEST_CASE(the_second_handshake_with_a_slow_node_gets_twice_the_time) {
+BOOST_AUTO_TEST_CASE(a_slow_node_gets_more_time_after_a_handshake_has_timed_out) {
     const Descriptor listener{socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK, 0)};
     sockaddr_in at{};
     at.sin_family = AF_INET;
@@ -169,14 +170,19 @@ BOOST_AUTO_TEST_CASE(the_second_handshake_with_a_slow_node_gets_twice_the_time) 
     auto slow = zero.transport->registration();
     slow.nodes = to_text(Endpoint{"127.0.0.1", ntohs(at.sin_port)});
     zero.transport->nodes_are({{NodeId{1}, slow}});
-    const auto began = steady_now();
+    // It need not be the second connection: libzmq may connect again before the node has replaced the socket.
     std::vector<Descriptor> accepted;
-    BOOST_REQUIRE(until({&zero}, [&] {
+    auto accepted_at = steady_now();
+    BOOST_TEST(until({&zero}, [&] {
         zero.transport->perform(SendControl{NodeId{1}, Join{Epoch{1}}});
-        if (Descriptor one{accept(listener.get(), nullptr, nullptr)}; one.valid()) accepted.push_back(std::move(one));
-        return accepted.size() == 3;
+        if (Descriptor one{accept(listener.get(), nullptr, nullptr)}; one.valid()) {
+            accepted.push_back(std::move(one));
+            accepted_at = steady_now();
+        }
+        if (accepted.size() < 2 || steady_now() - accepted_at < 1500ms) return false;
+        pollfd closed{accepted.back().get(), POLLRDHUP, 0};
+        return poll(&closed, 1, 0) == 0;
     }));
-    BOOST_TEST((steady_now() - began > 2900ms));
 }
 
 // The trap: a node of another folder has the address of a known node.
