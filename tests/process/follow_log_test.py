@@ -103,11 +103,8 @@ class Follow(Sending):
         self.write(2)
         self.sender.terminate()
         self.sender.send_signal(signal.SIGCONT)
-        if self.sender.wait() == 1:  # a busy machine has taken more than two seconds
-            self.assertIn("the same command sends the rest", self.said())
-        elif self.sender.returncode != 3 or "no ack for" not in self.said():
-            self.assertEqual(self.sender.returncode, 0)
-            self.assert_all()
+        self.assertEqual(self.sender.wait(), 0, self.said())
+        self.assert_all()
 
     def test_the_grace_period_outlasts_an_outage_of_the_ring(self):
         self.sender = self.start_welcomed("--grace-period", "600", "--timeout", "0.1")

@@ -38,6 +38,8 @@ class Sending(unittest.TestCase):
     def start(self, *arguments, mode=None, before=(), **options):
         command = [*before, os.path.join(BINARIES, "anel"), "send", "--id", "tea", "--nodes", self.ring.addresses(),
                    *(self.MODE if mode is None else mode), *arguments]
+        if "--follow" in command and "--grace-period" not in command:
+            command += ["--grace-period", str(TIMEOUT)]  # one slow sync outlasts the default
         environment = {name: value for name, value in os.environ.items() if not name.startswith(("ANEL_", "XDG_"))}
         with self.errors.open("ab") as errors:
             sender = subprocess.Popen(command, env=environment | {"HOME": str(self.home)}, cwd=self.logs, bufsize=0,
