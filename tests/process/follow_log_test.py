@@ -210,7 +210,6 @@ class Follow(Sending):
         closed = self.logs / "app.log.20260201"
         with open(os.open(closed, os.O_WRONLY | os.O_CREAT, 0), "wb") as file:
             file.write(b"never read\n")
-        self.errors.write_bytes(b"")
         wait_until(lambda: "app.log.20260201: Permission denied" in self.said(), "the file is named")
         closed.unlink()
         self.stop(losses=1)
