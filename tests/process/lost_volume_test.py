@@ -29,7 +29,8 @@ class ThinVolume(contextlib.ExitStack):
         if not shutil.which(make[0]) or not os.path.exists("/dev/loop-control"):
             raise unittest.SkipTest(f"{make[0]} and loop devices are needed")
         self.make = make
-        self.options = "nouuid" if make[0] == "mkfs.xfs" else "rw"
+        # Otherwise ext4 zeroes its inode table a few seconds after the mount, which frees space in the pool.
+        self.options = "nouuid" if make[0] == "mkfs.xfs" else "noinit_itable"
 
     def __enter__(self):
         self.top = self.enter_context(tempfile.TemporaryDirectory(prefix="anel-volume-"))
