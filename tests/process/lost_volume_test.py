@@ -12,7 +12,7 @@ import tempfile
 import unittest
 
 from tests.support.load import numbers_in, verify
-from tests.support.process import BINARIES, Ring, enter_namespaces, main, push_text, wait_until
+from tests.support.process import BINARIES, TIMEOUT, Ring, enter_namespaces, main, push_text, wait_until
 
 FS_IOC_SHUTDOWN, WITHOUT_FLUSH = 0x8004587D, 2
 
@@ -175,9 +175,12 @@ class LostVolume(unittest.TestCase):
             with self.subTest(make[0]), self.ring_on(make) as (volume, ring):
                 volume.sync()
                 with volume.full_pool():
-                    sent = ring.anel("send", "--timeout", "1", "-", input="x" * 100_000 + "\n")
-                    self.assertNotEqual(sent.returncode, 0)
-                    wait_until(lambda: not ring.nodes[0].running, "the node exits")
+                    with subprocess.Popen([os.path.join(BINARIES, "anel"), "send", "--nodes", ring.addresses(),
+                                           "--timeout", str(TIMEOUT), "x" * 100_000], stderr=subprocess.DEVNULL,
+                                          stdout=subprocess.DEVNULL) as sender:
+                        wait_until(lambda: not ring.nodes[0].running or sender.poll() is not None, "the node exits")
+                        sender.terminate()
+                    self.assertNotEqual(sender.returncode, 0)
                     self.assertEqual(ring.nodes[0].exit_code, 10, ring.log_tail(0))
                     volume.sync()
                 # The record that was never written may still be in the page cache. No reader may take it from there.
