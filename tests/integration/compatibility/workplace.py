@@ -65,7 +65,8 @@ class Workplace:
         """Appends lines to a log, and lets `anel send --follow` run until they are in the output."""
         self.append("app.txt", *lines)
         with subprocess.Popen([ANEL, "send", "--nodes", ring.addresses(), "--key", "alice.key", "--id", "alice/app", "--quiet",
-                               "--follow", "app.txt", "--state", "follow.state"], cwd=self.path) as follower:
+                               "--follow", "app.txt", "--state", "follow.state", "--grace-period", str(TIMEOUT)],
+                              cwd=self.path) as follower:
             try:
                 wait_until(lambda: lines[-1] in self.run("read data --raw").stdout, "the lines of the log are durable")
             finally:

@@ -7,6 +7,7 @@ import signal
 import subprocess
 import time
 
+from tests.support.harness import TIMEOUT
 from tests.verification.chaos.client import Client
 from tests.verification.chaos.payloads import payload
 
@@ -51,7 +52,8 @@ class Sender(Client):
         """@return whether it was not killed."""
         command = [os.path.join(self.ring.binaries, "anel"), "send", "--id", self.client_id, "--json",
                    "--follow", self.home / "lines", "--state", self.home / "state", "--timestamp", str(self.timestamp),
-                   "--nodes", self.ring.addresses(), "--first-node", str(self.chance.randrange(len(self.ring.nodes)))]
+                   "--nodes", self.ring.addresses(), "--first-node", str(self.chance.randrange(len(self.ring.nodes))),
+                   "--grace-period", str(TIMEOUT)]
         with open(os.path.join(self.ring.folder, f"{self.client_id}.log"), "ab") as log:
             self.process = subprocess.Popen(command, stdout=subprocess.PIPE, stderr=log)
         self.feed(1 if self.ending else self.chance.randint(1, 400))
