@@ -18,7 +18,7 @@ class Signing(SigningTest):
             self.must("send", "--nodes", ring.addresses(), "three")
             self.start(*self.signing(",".join(feeds)), "--interval-ms", 0)
             wait_until(lambda: self.signed() == 3, "all is signed")
-            self.assert_caught(ring.data_of(0), "cut off.*one machine's copy")
+            self.assert_caught(ring.data_of(0), "truncated.*one machine's copy")
             ring.nodes[0].start()
             ring.wait_same(3)
             wait_until(lambda: b"signer" in self.must("reader", "list", ring.data_of(0)), "the name is made")
