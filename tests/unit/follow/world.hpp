@@ -110,6 +110,7 @@ public:
     std::string journal;  ///< the state file
     std::size_t piece_bytes = 1024 * 1024;
     std::optional<std::size_t> open_files_max;
+    std::chrono::milliseconds clock_step{};  ///< passes whenever the source reads the clock
     int starts = 0;
 
     /// Starts a run. @param names  none: those of the last run
@@ -126,7 +127,7 @@ public:
                                              said += line + "\n";
                                              history += "<" + line + "> ";
                                          },
-                                     .now = [this] { return now_; },
+                                     .now = [this] { return now_ += clock_step; },
                                      .wall = [] { return std::chrono::system_clock::time_point{}; },
                                      .open_files_max = open_files_max});
         BOOST_REQUIRE_MESSAGE(opened, why(opened));

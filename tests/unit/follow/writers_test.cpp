@@ -832,6 +832,21 @@ BOOST_AUTO_TEST_CASE(files_that_came_and_went_are_reported) {
     BOOST_TEST(times_said("app.log.1 is not there") == 1U);
 }
 
+BOOST_AUTO_TEST_CASE(a_slow_scan_in_the_middle_of_a_rotation_reports_no_loss) {
+    begin();
+    stop();
+    rename("app.log", "app.log.2");
+    append("app.log", lines(1));
+    clock_step = 2s;
+    start();
+    clock_step = {};
+    run(250ms);
+    rename("app.log", "app.log.1");
+    append("app.log", lines(1));
+    run(60s);
+    end();
+}
+
 BOOST_AUTO_TEST_CASE(a_name_that_cannot_be_listed_hides_no_loss_of_another_file) {
     create_symlink(path("loop.log"), path("loop.log"));
     begin({"*.log"});

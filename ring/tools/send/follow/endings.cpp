@@ -215,7 +215,9 @@ void Endings::check_gone(bool is_last) {
 /// @return whether it has reported the loss
 bool Endings::report_if_lasting(std::uint64_t key, const std::string& why, bool is_last) {
     const auto since = missing_before_.try_emplace(key, context_.now()).first->second;
-    const bool has_lasted = context_.now() - since >= (is_last ? last_missing_time : missing_time);
+    // After a slow scan the next one is put off, and until then a file that has come back is still missing here.
+    const bool has_lasted =
+        is_last ? context_.now() - since >= last_missing_time : files_.scanned_at() - since >= missing_time;
     if (has_lasted) files_.report_loss(why);
     else missing_[key] = since;
     return has_lasted;

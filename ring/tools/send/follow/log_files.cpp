@@ -65,7 +65,7 @@ void LogFiles::wait(std::chrono::milliseconds most) {
 }
 
 void LogFiles::scan() {
-    const auto begun = context_.now();
+    scanned_at_ = context_.now();
     needs_scan_ = false;
     list();
     // After the listing, because overlayfs gives an open file another identity when it is first written to.
@@ -92,7 +92,7 @@ void LogFiles::scan() {
     // take about half a per cent.
     const auto now = context_.now();
     const std::chrono::milliseconds pause{5 * listing_.files.size() + 20 * listing_.folders};
-    rests_until_ = now + 4 * (now - begun);
+    rests_until_ = now + 4 * (now - scanned_at_);
     scan_at_ = std::max(rests_until_, now + std::max<FollowTime::duration>(quiet_time, pause));
 }
 

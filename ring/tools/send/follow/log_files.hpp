@@ -95,6 +95,8 @@ public:
     /// Waits for a change, and refreshes the files that were written to.
     void wait(std::chrono::milliseconds most);
     [[nodiscard]] bool is_scan_due() const { return context_.now() >= scan_time(); }
+    /// When the last scan began.
+    [[nodiscard]] FollowTime scanned_at() const { return scanned_at_; }
     [[nodiscard]] bool needs_scan() const { return needs_scan_; }
     /// Takes in the present size of a file, and wakes it if that has changed.
     void refresh(FollowedFile& file);
@@ -190,6 +192,7 @@ private:
     std::size_t open_max_ = 0;
     std::uint64_t losses_ = 0;
     FollowTime scan_at_{};
+    FollowTime scanned_at_{};
     FollowTime rests_until_{};  ///< changes of names start no scan before this
     bool needs_scan_ = true;
     bool has_warned_of_limit_ = false;
