@@ -30,7 +30,7 @@ run orders cat orders
 for file in logs/*; do run "$file" cat "$file"; done
 anel watch --reader billing --json >/tmp/reader.out 2>/tmp/reader.log &
 reader=$!
-anel send --id log --follow logs/app.log >/tmp/follower.log 2>&1 &
+anel send --id log --follow logs/app.log --grace-period "$TIMEOUT" >/tmp/follower.log 2>&1 &
 follower=$!
 run resume anel send --id orders --resume --file orders --timeout "$TIMEOUT" && wait_until $reader has_read orders
 wait_until $follower has_read_log

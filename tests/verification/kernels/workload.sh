@@ -69,7 +69,7 @@ anel sign --new-key example.com/cuts --signing-key signing.key >/dev/null
 mark signing_key 0
 anel read --reader billing --count 0 2>>/tmp/reader.log
 mark reader 0
-anel send --id log --follow logs/app.log 2>>/tmp/follower.log >&2 &
+anel send --id log --follow logs/app.log --grace-period "$TIMEOUT" 2>>/tmp/follower.log >&2 &
 follower=$!
 
 step 0
