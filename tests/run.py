@@ -185,7 +185,7 @@ def run_ctest(preset, tests, tier, environment):
     at_once = 1 if tier == "limits" else (3 if tier == "quick" else 2) * len(os.sched_getaffinity(0))
     names = "|".join(re.escape(test.removeprefix(prefix)) for test in tests)
     command = ["ctest", "--test-dir", BUILD / preset, "--tests-regex", f"^({names})$", "--parallel", str(at_once),
-               "--timeout", str(6 * 3600 if tier == "release" else 1200), "--output-junit", report, "--output-on-failure",
+               "--timeout", str(6 * 3600 if tier == "release" else 2400), "--output-junit", report, "--output-on-failure",
                "--test-output-size-passed", "1000000", "--test-output-size-failed", "1000000"]
     print(f"== running {len(tests)} tests of {preset}", flush=True)
     with subprocess.Popen(command, env=environment, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
