@@ -1,21 +1,21 @@
 # Every folder registers its own tests. tests/run.py runs them, and docs/internals/TESTING.md says what belongs in which tier.
 
-# anel_test(NAME [TIER full|release|none] [SANITIZED] [ASAN] [TSAN] [FIGURES] [COMPILES] [LOCK RESOURCE] [COMMAND WORD...])
+# anel_test(NAME [TIER full|release|none] [SANITIZED] [TSAN] [FIGURES] [COMPILES] [LOCK RESOURCE] [COMMAND WORD...])
 #
 # Registers FOLDER.NAME, with its tier as a label. Without a COMMAND it runs NAME_test.py or NAME_test.sh of the folder.
 #   TIER       `quick` if none is named; `none`: only `./dev bench --limits` runs it
 #   SANITIZED  `release` also runs it with the address sanitizer and with the thread sanitizer
-#   ASAN TSAN  `full` already does so, with this sanitizer; only for unit tests
+#   TSAN       `full` already runs it with the thread sanitizer; only for unit tests
 #   FIGURES    it reports figures, whose limits `./dev bench --limits` demands
 #   COMPILES   it runs a compiler, so no other test runs beside it
 #   LOCK       no other test with this lock runs beside it
 function(anel_test name)
-  cmake_parse_arguments(PARSE_ARGV 1 test "SANITIZED;ASAN;TSAN;FIGURES;COMPILES" "TIER;LOCK" COMMAND)
+  cmake_parse_arguments(PARSE_ARGV 1 test "SANITIZED;TSAN;FIGURES;COMPILES" "TIER;LOCK" COMMAND)
   file(RELATIVE_PATH folder ${PROJECT_SOURCE_DIR}/tests ${CMAKE_CURRENT_SOURCE_DIR})
   string(REGEX REPLACE "^(integration/|verification/)?([^/]+).*" "\\2" folder ${folder})
   if(ANEL_SANITIZE AND NOT test_SANITIZED)
     return()
-  elseif((ANEL_SANITIZE MATCHES address AND test_ASAN) OR (ANEL_SANITIZE MATCHES thread AND test_TSAN))
+  elseif(ANEL_SANITIZE MATCHES thread AND test_TSAN)
     set(labels full)
   elseif(ANEL_SANITIZE)
     set(labels release)

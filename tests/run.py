@@ -1,8 +1,8 @@
 """Builds and runs the tests of a tier, and says what came of them. docs/internals/TESTING.md has more.
 
   ./dev test            everything that proves the ring on one machine
-  ./dev test full       that, each real part once, and some tests with the address and thread sanitizers
-  ./dev test release    that, the other Debian, models, mutants, fuzzers and campaigns; --part runs it piece by piece
+  ./dev test full       that, each real part once, and the unit tests with the thread sanitizer
+  ./dev test release    that, the other Debian, sanitizers, models, mutants, fuzzers and campaigns; see --part
 
 Names after the tier choose tests: `unit` is all unit tests, `process.life` is one test, `asan:unit.core` is one with the
 address sanitizer, and `asan:` is all of those.
@@ -33,7 +33,7 @@ BUILD = ROOT / "build"
 ALLOWED_SKIPS = ROOT / "tests" / "allowed_skips.txt"
 LEFT_BEHIND = BUILD / "failed"  # the folders of tests that failed
 # Each tier adds the tests with its label, from these presets. `limits` is `./dev bench --limits`.
-TIERS = {"quick": ["release"], "full": ["release", "asan", "tsan"], "release": ["release", "asan", "tsan"]}
+TIERS = {"quick": ["release"], "full": ["release", "tsan"], "release": ["release", "asan", "tsan"]}
 # What `release` adds, in parts that are meant to take half an hour at most on two cores.
 PARTS = {
     "compose": ["compose.audit", "compose.sidecars", "compose.campaign", "compose.share", "compose.secure",
