@@ -30,6 +30,11 @@ Error with_hint_for_replica(Error error) {
     return error;
 }
 
+tl::unexpected<Error> round_was_lost(Round round) {
+    return failure(ErrorCode::sync_failed, fmt::format("the disk lost round {} before it was synced", round.value),
+                   "check the disk, and restart the node; it gets the round from the replicated log again");
+}
+
 Result<std::optional<LedgerId>> LocalCopy::id_of(const std::filesystem::path& folder) {
     FileSystem files;
     auto folders = ANEL_TRY(open_folder_to_read(folder));
@@ -143,11 +148,7 @@ Result<void> LocalCopy::write(LoggedRound next) {
     ++checkpoint_rounds_;
     end_ = ANEL_TRY(ledger_->end());
     // The sessions include this round, so they must not go into the checkpoint of an earlier one.
-    if (round().value != next.header.round) {
-        return failure(ErrorCode::sync_failed,
-                       fmt::format("the disk lost round {} before it was synced", next.header.round),
-                       "check the disk, and restart the node; it gets the round from the replicated log again");
-    }
+    if (round().value != next.header.round) return round_was_lost({next.header.round});
     if (begins_file || checkpoint_bytes_ >= options_.checkpoint_bytes ||
         checkpoint_rounds_ >= options_.checkpoint_rounds) {
         checkpoint();

@@ -86,4 +86,7 @@ private:
 /// The error with its hint for a replica. The code of the ledger's files cannot tell that it works on one.
 [[nodiscard]] Error with_hint_for_replica(Error error);
 
+/// The error of a copy that no longer has a round which was written to it.
+[[nodiscard]] tl::unexpected<Error> round_was_lost(Round round);
+
 }  // namespace anel

@@ -272,8 +272,9 @@ Result<void> LogLedger::commit(SegmentNumber segment, RoundRecord&& record) {
     while (true) {
         ANEL_TRY(check());
         if (is_fenced()) return failure(ErrorCode::fenced, "another node was granted an epoch");
-        // Only the holder of an epoch writes its rounds. So if the round is there, it is this one.
+        // Only the holder of an epoch writes its rounds. So if the round is there after our append, it is this one.
         if (copy_.end().round >= round) {
+            if (!parts) return failure(ErrorCode::fenced, "the replicated log has another round with this number");
             own_us_ = wall_us;
             return {};
         }
@@ -354,6 +355,11 @@ Result<History> LogLedger::read(Round applied) {
     Lock lock{mutex_};
     ANEL_TRY(catch_up(lock));
     auto history = ANEL_TRY(copy_.read(applied));
+    // The history comes from the disk, which may have lost rounds that the log has. The core must not decide them again.
+    if (history.tip.round != copy_.end().round) {
+        fail(round_was_lost(history.tip.round.next()).value());
+        return tl::unexpected{check().error()};
+    }
     // The core knows the segments of the log, not those of this copy.
     for (auto& round : history.rounds) round.segment = {granted_};
     history.tip.segment = {granted_};

@@ -310,6 +310,28 @@ BOOST_FIXTURE_TEST_CASE(a_copy_that_cannot_be_written_ends_an_idle_node_too, Two
     BOOST_TEST((two.ledger->read({}).error().code == ErrorCode::modified_externally));
 }
 
+// The trap: the node is told that the history ends a round early, and its own next round passes for the one in the log.
+BOOST_FIXTURE_TEST_CASE(a_node_whose_disk_has_lost_its_last_round_ends_instead_of_telling_a_shorter_history,
+                        TwoMachines) {
+    one.lead();
+    one.must_write();
+    BOOST_TEST(two.tip().round.value == 1U);
+    const auto segment = two.folder.path() / ".anel/journal" / std::to_string(two.folder.numbers("journal").back());
+    // Once the durable word is raised, nothing writes this file any more.
+    wait_until([&] { return test::content_of(segment).at(sizeof(std::uint64_t)) == 1; });
+    test::overwrite(segment, 0, std::string(2 * sizeof(std::uint64_t), '\0'));
+    test::overwrite(segment, Segment::records_begin, std::string(record_header_bytes, '\0'));
+    BOOST_TEST(why(two.ledger->read({})).find("the disk lost round 1") != std::string::npos);
+    BOOST_TEST(two.has_failed);
+}
+
+BOOST_FIXTURE_TEST_CASE(a_round_whose_number_the_log_has_already_is_refused, TwoMachines) {
+    one.lead();
+    one.must_write();
+    const auto again = one.ledger->commit(one.segment, make_round(1, "b"));
+    BOOST_TEST((!again && again.error().code == ErrorCode::fenced));
+}
+
 BOOST_FIXTURE_TEST_CASE(a_node_that_ends_completes_its_copy, TwoMachines) {
     one.lead();
     two.log->deaf = true;
