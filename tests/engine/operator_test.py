@@ -185,7 +185,9 @@ class Machines(Campaign):
 
     def give_up_folder(self, node, line):
         kept = super().give_up_folder(node, line)
-        self.kept += [kept] if kept else []
+        if kept:  # as a copy, because putting a snapshot back rewrites the very files that the folder had
+            self.kept.append(self.new_name("kept"))
+            self.copy(kept, self.kept[-1])
         return kept
 
     def start_old_folder(self):
