@@ -47,13 +47,19 @@ press_ctrl_c() {
         { tail -n 60 "$log"; fail "not all have ended well: $(state '{{.Name}} {{.State.Status}} {{.State.ExitCode}}' | xargs)"; }
 }
 
+# ring_answers TEXT: runs the assignment's client, and sets `answer`. A ring that is forming refuses, and writes nothing.
+ring_answers() {
+    answer=$(sed -n '/^```python/,/^```$/ { /^```/d; s/hello, ring/'"$1"'/; p }' "$root/docs/start/ASSIGNMENT.md" |
+        timeout 60 /usr/bin/python3 -)
+    [[ $answer != "ERR no_ring "* ]]
+}
+
 # pushes_and_sees FOLDER TEXT: the assignment's client, and tail -F of the folder's output.txt.
 pushes_and_sees() {
     local answer tail
     tail -n +1 -F "$1/output.txt" >"$stage/seen" 2>/dev/null &
     tail=$!
-    answer=$(sed -n '/^```python/,/^```$/ { /^```/d; s/hello, ring/'"$2"'/; p }' "$root/docs/start/ASSIGNMENT.md" |
-        timeout 60 /usr/bin/python3 -)
+    wait_until "$healthy_within" "the node is in no ring" ring_answers "$2"
     [[ $answer == "OK "* ]] || fail "the assignment's client was told: $answer"
     wait_until 60 "tail -F does not show '$2'" grep -qx "Mensagem: $2" "$stage/seen"
     kill "$tail"
