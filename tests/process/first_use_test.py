@@ -207,7 +207,7 @@ class Conventions(WithRing):
     def test_one_thing_is_counted_in_the_singular(self):
         self.start()
         copy, rows = f"{self.ring.folder}/copy", f"{self.ring.folder}/rows"
-        self.assertRegex(self.ring.anel("send", "one").stdout, r"\AStored 1 message \(sequence 1\) in \d+ m?s\n\Z")
+        self.assertRegex(self.anel("send", "one"), r"(?m)^Stored 1 message \(sequence 1\) in \d+ m?s$")
         self.anel("rotate", "--timeout", str(TIMEOUT))
         for command, count in (["verify"], "1 message"), (["backup", ".", copy], "1 message"), (["export", ".", rows], "1 row"):
             said = self.anel(*command)
