@@ -124,5 +124,4 @@ class Night(unittest.TestCase):
 if __name__ == "__main__":
     find_server()  # from the mirror, which cannot be reached from inside
     enter_namespaces("--mount", "--net")
-    subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
     main()

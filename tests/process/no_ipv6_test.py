@@ -7,7 +7,7 @@ from tests.process import addresses_test
 from tests.support.process import BINARIES, Ring, enter_namespaces, main
 
 FIRST, SECOND = "10.99.0.1", "10.99.0.2"
-NETWORK = ("ip link set lo up && echo 1 >/proc/sys/net/ipv6/conf/all/disable_ipv6 && "
+NETWORK = ("echo 1 >/proc/sys/net/ipv6/conf/all/disable_ipv6 && "
            "ip link add first type veth peer name other && ip link set first up && ip link set other up && "
            f"ip address add {FIRST}/24 dev first && ip address add {SECOND}/24 dev first")
 

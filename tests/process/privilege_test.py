@@ -446,6 +446,5 @@ if __name__ == "__main__":
     if os.geteuid() != 0:
         skip_file("only root has privileges to guard")
     enter_namespaces("--net")  # clients that find no node in the folder try the usual ports
-    subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
     os.umask(0o022)
     main()

@@ -75,8 +75,11 @@ def skip_file(why):
 
 
 def enter_namespaces(*flags):
-    """Starts this program once more under `unshare FLAGS`, so that what it mounts or connects ends with it. Or skips it."""
+    """Starts this program once more under `unshare FLAGS`, so that what it mounts or connects ends with it. Or skips it.
+    With --net, loopback is brought up."""
     if "ANEL_TEST_IN_NAMESPACES" in os.environ:
+        if "--net" in flags:
+            subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
         return
     trial = subprocess.run(["unshare", *flags, "true"], capture_output=True, check=False)
     if trial.returncode != 0:

@@ -94,7 +94,7 @@ def serve_names(server):
 
 
 def setUpModule():
-    for command in ("link set lo up", "tuntap add tap0 mode tap", "link set tap0 up", f"address add {OUTSIDE}/24 dev tap0"):
+    for command in ("tuntap add tap0 mode tap", "link set tap0 up", f"address add {OUTSIDE}/24 dev tap0"):
         subprocess.run(["ip", *command.split()], check=True)
     server = socket.socket(type=socket.SOCK_DGRAM)
     server.bind((OUTSIDE, 53))

@@ -136,5 +136,5 @@ if __name__ == "__main__":
                             "libjson-c5", "^libglib2.0-0", "^libpcre3$|^libpcre2-8-0$")
     os.environ["PATH"] = ":".join(map(str, [*control_plane_folders(), from_conda("vault", "vault=2.0.1"), os.environ["PATH"]]))
     enter_namespaces("--net")
-    subprocess.run("ip link set lo up && ip address add 10.0.0.1/24 dev lo", shell=True, check=True)
+    subprocess.run(["ip", "address", "add", "10.0.0.1/24", "dev", "lo"], check=True)
     unittest.main()

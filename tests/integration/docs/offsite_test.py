@@ -99,5 +99,4 @@ if __name__ == "__main__":
             ["micromamba", "create", "-qy", "-p", TOOLS, "-c", "conda-forge", *PACKAGES], check=False).returncode != 0):
         skip_file("restic, rclone and SeaweedFS cannot be had with micromamba")
     enter_namespaces("--net")  # the store listens on many fixed ports, and must reach nothing else
-    subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
     main()

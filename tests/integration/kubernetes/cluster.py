@@ -89,7 +89,7 @@ class Cluster:
     def __enter__(self):
         atexit.register(self.__exit__)  # unittest runs no cleanup after a signal, and cgroups outlive namespaces
         signal.signal(signal.SIGTERM, signal.default_int_handler)
-        sh(f"ip link set lo up; ip link add switch up type bridge; ip address add {CONTROL_PLANE}/24 dev switch\n"
+        sh(f"ip link add switch up type bridge; ip address add {CONTROL_PLANE}/24 dev switch\n"
            "ip route add default via 10.0.0.1; sysctl -qw net.ipv4.ip_forward=1; mount -t tmpfs none /run")
         self.start_control_plane()
         for number in self.machines:

@@ -24,7 +24,6 @@ def enter_private_network():
     address of the machine changes, and the tests with containers add and remove networks all the time."""
     if subprocess.run(["unshare", "--net", "true"], capture_output=True, check=False).returncode == 0:
         enter_namespaces("--net")
-        subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
 
 
 class Browser:

@@ -27,7 +27,6 @@ def enter(make=None):
     if trial.returncode != 0:
         skip_file(f"this machine lets nobody make networks: {trial.stderr.strip()}")
     run("mount", "-t", "tmpfs", "none", "/run")
-    run("ip", "link", "set", "lo", "up")
     HOSTS.touch()
     run("mount", "--bind", str(HOSTS), "/etc/hosts")
     (make or make_networks)()

@@ -27,7 +27,7 @@ FILE_SYSTEM = "ext4"
 
 
 def make_network():
-    for command in ("link set lo up", "tuntap add tap0 mode tap", "link set tap0 up",
+    for command in ("tuntap add tap0 mode tap", "link set tap0 up",
                     *(f"address add {host}/24 dev tap0" for host in HOSTS[1:])):
         if subprocess.run(["ip", *command.split()], check=False).returncode != 0:
             skip_file("this machine gives the guest no network")
