@@ -24,7 +24,7 @@ class WithRing(unittest.TestCase):
         self.backup, self.copy = (pathlib.Path(self.ring.folder, name) for name in ("backup", "copy"))
 
     def anel(self, *words, code=0):
-        timeout = ("--timeout", TIMEOUT) if words[0] in ("send", "rotate") else ()
+        timeout = ("--timeout", TIMEOUT) if words[0] == "send" else ()
         done = self.ring.anel(*map(str, words + timeout))
         self.assertEqual(done.returncode, code, done.stdout + done.stderr)
         return done.stdout + done.stderr

@@ -1,6 +1,6 @@
 """What goes into a ring comes out the same, byte for byte, by every way and in both formats."""
 
-from tests.support.process import TIMEOUT, main
+from tests.support.process import main
 from tests.support.readers import RingWithFeeds
 from tests.support.reading import FORMATS, KnownRing, json_rows
 from tests.support.round_trip import SHORT_FILES, RoundTrip, payloads, texts
@@ -17,7 +17,7 @@ class Exact(RoundTrip):
                 self.push_through_kills(ring, messages, [ring.nodes[:1], ring.nodes, ring.nodes[1:2]])
                 for check in watches:
                     check()
-                self.must("rotate", "--nodes", ring.addresses(), "--timeout", str(TIMEOUT))
+                self.must("rotate", "--nodes", ring.addresses())
                 self.check_every_way(ring.data, ring.feed(0), messages)
 
     def test_read_and_send_with_z_carry_messages_from_one_ring_to_another(self):

@@ -208,7 +208,7 @@ class Conventions(WithRing):
         self.start()
         copy, rows = f"{self.ring.folder}/copy", f"{self.ring.folder}/rows"
         self.assertRegex(self.anel("send", "one"), r"(?m)^Stored 1 message \(sequence 1\) in \d+ m?s$")
-        self.anel("rotate", "--timeout", str(TIMEOUT))
+        self.assertEqual(self.ring.anel("rotate").returncode, 0)
         for command, count in (["verify"], "1 message"), (["backup", ".", copy], "1 message"), (["export", ".", rows], "1 row"):
             said = self.anel(*command)
             self.assertRegex(said, rf"\b{count}\b")

@@ -5,7 +5,7 @@ import os
 import unittest
 
 from tests.support.keys import RingWithKeys
-from tests.support.process import BINARIES, TIMEOUT, Output, Ring, main, open_bytes, try_until, wait_until
+from tests.support.process import BINARIES, Output, Ring, main, open_bytes, try_until, wait_until
 
 
 def files(ring):
@@ -32,11 +32,11 @@ class Files(unittest.TestCase):
     def test_rotate_rotates_a_file_that_has_text_and_the_ring_starts_again_with_the_empty_one(self):
         with Ring(BINARIES, nodes=3) as ring:
             ring.wait_healthy()
-            self.must(ring, "rotate", "--timeout", str(TIMEOUT))
+            self.must(ring, "rotate")
             self.assertEqual(files(ring), [[]])
             self.must(ring, "send", "one")
             for _ in range(2):
-                self.must(ring, "rotate", "--timeout", str(TIMEOUT))
+                self.must(ring, "rotate")
                 self.assertEqual(files(ring), [[b"one"], []])
             wait_until(lambda: os.listdir(os.path.join(ring.data, ".anel", "checkpoint")), "there is a checkpoint")
             for node in ring.nodes:
@@ -45,7 +45,7 @@ class Files(unittest.TestCase):
             ring.start()
             ring.wait_healthy()
             self.must(ring, "send", "two")
-            self.must(ring, "rotate", "--timeout", str(TIMEOUT))
+            self.must(ring, "rotate")
             self.assertEqual(files(ring), [[b"one"], [b"two"], []])
             self.must(ring, "verify", ring.data)
 
@@ -66,7 +66,7 @@ class Files(unittest.TestCase):
                 try_until(lambda seconds: "anel key new rotate" in ring.anel("rotate", "--timeout", str(seconds), *key).stderr,
                           "it is refused")
             self.assertEqual(len(files(ring)), 1)
-            self.must(ring, "rotate", "--timeout", str(TIMEOUT), "--key", ring.key("rotate"))
+            self.must(ring, "rotate", "--key", ring.key("rotate"))
             self.assertEqual(len(files(ring)), 2)
 
 

@@ -7,7 +7,7 @@ import stat
 import struct
 import unittest
 
-from tests.support.process import BINARIES, TIMEOUT, Ring, main, push_text, wait_until
+from tests.support.process import BINARIES, Ring, main, push_text, wait_until
 
 
 class ReaderLocks(unittest.TestCase):
@@ -31,7 +31,7 @@ class ReaderLocks(unittest.TestCase):
     def write_locked_file(self):
         self.hold("output.txt")
         push_text(self.ring, 0, os.urandom(20_000).hex())
-        self.must("rotate", "--timeout", str(TIMEOUT))
+        self.must("rotate")
 
     def test_locked_files_are_compressed(self):
         self.start(2, ANEL_COMPRESS="zstd")

@@ -5,7 +5,7 @@ import pathlib
 import shutil
 import tempfile
 
-from tests.support.process import BINARIES, TIMEOUT, HttpRing, main, push_text, wait_until
+from tests.support.process import BINARIES, HttpRing, main, push_text, wait_until
 from tests.support.reading import ReadingTest, change, numbered, run
 from tests.support.signing import SigningTest
 
@@ -25,7 +25,7 @@ class Settings(ReadingTest):
         self.enterContext(ring).wait_healthy()
         for _ in range(3):
             self.must("send", "--nodes", ring.address(0), "-", input=LARGE)
-            self.must("rotate", "--nodes", ring.address(0), "--timeout", TIMEOUT)
+            self.must("rotate", "--nodes", ring.address(0))
         ring.nodes += others
         for node in others:
             node.start()

@@ -13,6 +13,7 @@ import signal
 import subprocess
 import unittest
 
+from tests.support.harness import anel_arguments
 from tests.support.load import numbers_in
 from tests.support.process import TIMEOUT, Dealer, wait_until
 from tests.support.readers import ANEL, RingWithFeeds
@@ -23,7 +24,7 @@ csv.field_size_limit(2**30)
 
 def run(*words, **options):
     """Runs `anel`. @return (exit code, standard output as bytes, standard error as text)"""
-    done = subprocess.run([ANEL, *map(str, words)], timeout=TIMEOUT, check=False, stderr=subprocess.PIPE,
+    done = subprocess.run([ANEL, *anel_arguments(words)], timeout=TIMEOUT, check=False, stderr=subprocess.PIPE,
                           **{"stdout": subprocess.PIPE} | options)
     return done.returncode, done.stdout, done.stderr.decode()
 
@@ -111,7 +112,7 @@ class KnownRing(RingWithFeeds):
 
     def rotate(self):
         """Rotates output.txt, and waits until the journal no longer has its rounds."""
-        done = self.anel("rotate", "--timeout", str(TIMEOUT))
+        done = self.anel("rotate")
         assert done.returncode == 0, done
         wait_until(lambda: len(numbers_in(self, "journal")) == 1, "the journal is trimmed")
 

@@ -23,7 +23,7 @@ import msgpack
 import zmq
 import zmq.auth
 
-from tests.support.harness import TIMEOUT, TimedOut, wait_until
+from tests.support.harness import TIMEOUT, TimedOut, anel_arguments, wait_until
 from tests.support.ports import free_ports
 
 SEPARATOR = b"#" * 56
@@ -297,8 +297,8 @@ class Ring:
     def anel(self, *arguments, **options):
         """Runs the `anel` program; gives back what subprocess.run does."""
         environment = dict(os.environ, ANEL_NODES=self.addresses())
-        return subprocess.run([os.path.join(self.binaries, "anel"), *arguments], env=environment, timeout=TIMEOUT,
-                              capture_output=True, text=True, check=False, **options)
+        return subprocess.run([os.path.join(self.binaries, "anel"), *anel_arguments(arguments)], env=environment,
+                              timeout=TIMEOUT, capture_output=True, text=True, check=False, **options)
 
     def restore(self, backup):
         """Stops the nodes, puts a copy of this backup in place of the data folder, adopts it, and starts them again."""
