@@ -74,13 +74,13 @@ RemoteLoad run_remote_load(Duration append, const std::vector<Duration>& pauses)
     for (; ring.ledger.rounds.size() < before + 100; ring.run(step)) {
         for (std::size_t client = 0; client < pauses.size(); ++client) {
             auto& next = send_at[client];
-            const auto& replies = ring.hosts[{0}].replies[std::to_string(client)];
+            auto& replies = ring.hosts[{0}].replies[std::to_string(client)];
             if (!next && !replies.empty() && std::holds_alternative<Ack>(replies.back())) {
                 next = ring.now + pauses[client];
                 ++acked;
             }
             if (next && ring.now >= *next) {
-                ring.hosts[{0}].replies[std::to_string(client)].clear();
+                replies.clear();
                 ring.send(client);
                 next.reset();
             }
