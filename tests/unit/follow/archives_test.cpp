@@ -1,0 +1,103 @@
+// Rotated files that are compressed before they have been read.
+#include "tests/unit/follow/log.hpp"
+
+using namespace anel;
+using namespace anel::testing;
+using namespace std::chrono_literals;
+
+BOOST_FIXTURE_TEST_SUITE(archives, Log)
+
+BOOST_AUTO_TEST_CASE(gzip_and_zstd_are_known_by_their_bytes_and_may_have_several_members) {
+    begin({"current", "@*.s"}, "current");
+    stop();
+    append("@1.s", gzip_of(read("current")) + gzip_of(lines(2)));
+    remove("current");
+    append("@2.s", zstd_of(lines(200'000)));
+    append("current", lines(1));
+    end();
+}
+
+BOOST_AUTO_TEST_CASE(an_archive_with_a_date_comes_after_an_older_plain_file) {
+    begin();
+    stop();
+    append("app.log-20260102", lines(2));
+    const auto compressed_late = lines(2);
+    append("app.log-20260104", lines(2));
+    append("app.log-20260103.gz", gzip_of(compressed_late));
+    end();
+}
+
+BOOST_AUTO_TEST_CASE(half_an_archive_is_waited_for) {
+    begin();
+    stop();
+    const auto archive = gzip_of(read("app.log") + lines(500));
+    remove("app.log");
+    append("app.log.1.gz", archive.substr(0, archive.size() / 2));
+    append("app.log", lines(1));
+    start();
+    run();
+    BOOST_TEST(ledger.size() == 10U);
+    append("app.log.1.gz", archive.substr(archive.size() / 2));
+    end();
+}
+
+BOOST_AUTO_TEST_CASE(an_archive_that_has_just_begun_is_not_passed_by_a_later_one) {
+    begin({"app*"});
+    const auto first = gzip_of(lines(2));
+    append("app-1.gz", first.substr(0, 10));
+    run({});
+    append("app-2.gz", gzip_of(lines(2)));
+    run({});
+    append("app-1.gz", first.substr(10));
+    std::filesystem::last_write_time(path("app-1.gz"), last_write_time(path("app.log")));
+    end();
+}
+
+// The trap: the sender finds the archives in the middle of a pass, and has not seen that the open file has grown.
+BOOST_AUTO_TEST_CASE(the_rest_of_an_open_file_that_was_compressed_comes_before_later_archives) {
+    append("app.log", lines(2));
+    start({"app.log", "app-*.log*"});
+    BOOST_REQUIRE(step());
+    for (const auto* name : {"app-1.log", "app-2.log", "app-3.log"}) {
+        append("app.log", lines(2));
+        rename("app.log", name);
+        compress(name);
+    }
+    pass_time(std::chrono::seconds{5});
+    run();
+    end();
+}
+
+// The trap: the archive of a file is made after the last write to the next file.
+BOOST_AUTO_TEST_CASE(a_removed_file_that_still_waits_does_not_pass_the_archive_of_an_earlier_one) {
+    append("app.log", "");
+    start({"app.log", "app-*.log*"});
+    remove("app.log");
+    const auto earlier = lines(2);
+    append("app.log", lines(2));
+    pass_time(std::chrono::seconds{5});
+    keep_up();
+    append("app-1.log.gz", gzip_of(earlier));
+    rename("app.log", "app-2.log");
+    compress("app-2.log");
+    pass_time(std::chrono::seconds{5});
+    keep_up();
+    run();
+    end();
+}
+
+BOOST_AUTO_TEST_CASE(a_file_that_cannot_be_read_is_named_once_and_stops_nothing_else) {
+    begin({"app.log*"});
+    const auto archive = gzip_of("some lines that nobody gets\n");
+    append("app.log.3.gz", archive.substr(0, archive.size() - 1));
+    append("app.log.2.gz", archive.substr(0, archive.size() - 8) + "12345678");
+    append("app.log.1.xz", std::string{"\xfd\x37zXZ\0\n", 7});
+    append("app.log.new", lines(2));
+    run(30s);
+    BOOST_TEST(ledger == expected, boost::test_tools::per_element());
+    for (const auto* words : {"3.gz is only a part of an archive", "2.gz is damaged", "1.xz is compressed with xz"})
+        BOOST_TEST(times_said(words) == 1U, said);
+    BOOST_TEST(stop() != "");
+}
+
+BOOST_AUTO_TEST_SUITE_END()

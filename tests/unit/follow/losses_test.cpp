@@ -1,0 +1,139 @@
+// Lines that may have been lost are reported, and nothing else is.
+#include "tests/unit/follow/log.hpp"
+
+using namespace anel;
+using namespace anel::testing;
+using namespace std::chrono_literals;
+
+BOOST_FIXTURE_TEST_SUITE(losses, Log)
+
+BOOST_AUTO_TEST_CASE(a_file_that_went_while_the_sender_was_away_is_reported_once) {
+    begin();
+    stop();
+    remove("app.log");
+    append("app.log", lines(1));
+    end(1);
+    end(1);
+}
+
+BOOST_AUTO_TEST_CASE(an_open_file_that_is_removed_is_read_to_its_end_and_is_no_loss) {
+    begin();
+    append("app.log", lines(2));
+    remove("app.log");
+    append("app.log", lines(2));
+    end();
+    end();
+}
+
+BOOST_AUTO_TEST_CASE(finished_files_may_be_removed_or_used_again) {
+    begin({"day*.log"}, "day0.log");
+    for (int day = 1; day < 20; ++day) {
+        const auto name = fmt::format("day{}.log", day % 7);
+        if (day % 2 == 0) stop();
+        if (has(name) && day % 3 == 0) remove(name);
+        if (has(name)) truncate(name);
+        append(name, lines(2));
+        if (day % 2 == 0) start();
+        run();
+        pass_time(24h);
+        run();
+    }
+    end();
+}
+
+BOOST_AUTO_TEST_CASE(files_that_came_and_went_are_reported) {
+    begin();
+    for (int turn = 0; turn < 2; ++turn) {
+        remove("app.log");
+        append("app.log", turn == 0 ? "unseen\n" : lines(1));
+    }
+    end(1);
+    shift();
+    append("app.log", "unseen\n");
+    shift();
+    remove("app.log.1");
+    append("app.log", lines(1));
+    end(2);
+    BOOST_TEST(times_said("app.log.1 is not there") == 1U);
+}
+
+BOOST_AUTO_TEST_CASE(a_slow_scan_in_the_middle_of_a_rotation_reports_no_loss) {
+    begin();
+    stop();
+    rename("app.log", "app.log.2");
+    append("app.log", lines(1));
+    clock_step = 2s;
+    start();
+    clock_step = {};
+    run(250ms);
+    rename("app.log", "app.log.1");
+    append("app.log", lines(1));
+    run(60s);
+    end();
+}
+
+BOOST_AUTO_TEST_CASE(a_name_that_cannot_be_listed_hides_no_loss_of_another_file) {
+    create_symlink(path("loop.log"), path("loop.log"));
+    begin({"*.log"});
+    stop();
+    remove("app.log");
+    start();
+    stop();
+    BOOST_TEST(times_said("possible loss") == 1U);
+}
+
+BOOST_AUTO_TEST_CASE(a_missing_number_is_reported_among_archives_too) {
+    begin();
+    stop();
+    append("app.log.3.gz", gzip_of(read("app.log")));
+    remove("app.log");
+    append("app.log.1.gz", gzip_of(lines(1)));
+    append("app.log", lines(1));
+    end(1);
+}
+
+BOOST_AUTO_TEST_CASE(a_writer_that_counts_upwards_may_remove_its_lowest_number) {
+    begin();
+    for (int number = 1; number < 6; ++number) {
+        rename("app.log", fmt::format("app.log.{}", number));
+        append("app.log", lines(1));
+        remove(fmt::format("app.log.{}", number - 2));
+        run();
+    }
+    end();
+}
+
+BOOST_AUTO_TEST_CASE(the_archive_of_the_newest_file_is_missed_if_retention_gets_ahead) {
+    begin();
+    shift();
+    append("app.log.1.gz", gzip_of(read("app.log.1")));
+    run();
+    remove("app.log.1");
+    run();
+    stop();
+    remove("app.log.1.gz");
+    append("app.log.1.gz", gzip_of(lines(1)));
+    end(1);
+    // The same if the original is closed before its archive is compared.
+    append("app.log", lines(1));
+    start();
+    run();
+    rename("app.log", "app.log-20260130");
+    compress("app.log-20260130");
+    run();
+    stop();
+    remove("app.log-20260130.gz");
+    end(2);
+}
+
+BOOST_AUTO_TEST_CASE(lines_that_were_read_and_not_acked_are_reported_if_their_file_is_emptied) {
+    append("app.log", "never acked\n");
+    start({"app.log"});
+    BOOST_REQUIRE(step());
+    kill();
+    truncate("app.log");
+    append("app.log", lines(5));
+    end(1);
+}
+
+BOOST_AUTO_TEST_SUITE_END()

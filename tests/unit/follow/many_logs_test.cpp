@@ -1,0 +1,152 @@
+// Patterns that match many logs, none of which may delay another or hide its loss.
+#include "tests/unit/follow/log.hpp"
+
+using namespace anel;
+using namespace anel::testing;
+using namespace std::chrono_literals;
+
+BOOST_FIXTURE_TEST_SUITE(many_logs, Log)
+
+BOOST_AUTO_TEST_CASE(two_stars_match_any_depth_and_no_link) {
+    for (const auto* name : {"top.log", "a/one.log", "a/b/c/three.log"}) append(name, lines(1));
+    create_directory_symlink(path(""), path("a/loop"));
+    begin({"**/*.log"});
+    append("x/y/late.log", lines(1));
+    end();
+}
+
+BOOST_AUTO_TEST_CASE(a_quiet_log_is_read_to_its_end_or_missed_whatever_the_others_do) {
+    for (int job = 0; job < 9; ++job) append(fmt::format("job-{}.log", job), lines(1));
+    begin({"*.log"}, "job-9.log");
+    append("job-0.log", lines(1));
+    remove("job-0.log");
+    end();
+    append("job-1.log", "unread\n");
+    remove("job-1.log");
+    end(1);
+}
+
+BOOST_AUTO_TEST_CASE(a_file_that_comes_and_goes_between_two_scans_is_reported) {
+    begin({"*.log"});
+    append("job.log", "unseen\n");
+    remove("job.log");
+    end(1);
+}
+
+BOOST_AUTO_TEST_CASE(runs_of_a_job_that_say_the_same_are_all_sent_whatever_their_names) {
+    const auto text = lines(20);
+    const auto one_run = std::exchange(expected, {});
+    start({"**/*.log"});
+    for (const auto* name :
+         {"a/20260130.log", "a/run-20260130.log", "a/run-20260131.log", "b/run.log", "c/run.log", "c/run.log"}) {
+        append(name, text);
+        expected.insert(expected.end(), one_run.begin(), one_run.end());
+        run();
+        remove(name);
+    }
+    end(0, 5);
+}
+
+BOOST_AUTO_TEST_CASE(half_a_line_waits_beside_a_new_log_and_in_a_rotated_file_that_has_a_writer) {
+    begin({"worker-*"}, "worker-1.log");
+    append("worker-1.log", "half");
+    append("worker-2.log", lines(1));
+    run();
+    const auto writer = hold("worker-1.log");
+    rename("worker-1.log", "worker-1.log.1");
+    append("worker-1.log", lines(1));
+    run();
+    append(*writer, " and rest\n");
+    expected.emplace_back("half and rest");
+    end();
+}
+
+BOOST_AUTO_TEST_CASE(half_a_line_waits_for_the_idle_time_beside_what_may_be_the_next_file) {
+    begin({"*.log"}, "worker.1.log");
+    append("worker.1.log", "hal");
+    append("worker.2.log", lines(1));
+    run();
+    append("worker.1.log", "f\nnever ended");
+    append("worker.2.log", "later\n");
+    expect("half\nlater\n");
+    run();
+    BOOST_TEST(times_said("is cut") == 0U);
+    pass_time(5min);
+    expect("never ended\n");
+    end();
+}
+
+BOOST_AUTO_TEST_CASE(a_rotated_file_in_a_folder_beside_that_of_its_log_comes_first) {
+    begin({"live/*.log", "old/*"}, "live/app.log");
+    stop();
+    remove("live/app.log");
+    append("old/app.log.1", lines(200'000));
+    append("live/app.log", lines(1));
+    end(1);
+}
+
+BOOST_AUTO_TEST_CASE(a_removed_file_is_read_until_its_writer_closes_it) {
+    begin();
+    auto writer = hold("app.log");
+    shift();
+    compress("app.log.1");
+    append("app.log", lines(1));
+    run();
+    pass_time(1h);
+    run();
+    append(*writer, lines(1));
+    writer.reset();
+    end();
+    start();
+    writer = hold("app.log");
+    remove("app.log");
+    end(1);
+}
+
+BOOST_AUTO_TEST_CASE(if_descriptors_run_out_the_idlest_files_are_closed_and_still_read) {
+    open_files_max = 2;
+    for (int job = 0; job < 5; ++job) append(fmt::format("job-{}.log", job), lines(1));
+    begin({"*.log"}, "job-5.log");
+    append("job-0.log", lines(1));
+    run();
+    append("job-1.log", "unread\n");
+    remove("job-1.log");
+    end(1);
+    BOOST_TEST(times_said("the idlest are closed") == 1U);
+}
+
+BOOST_AUTO_TEST_CASE(neither_a_sparse_file_nor_a_large_archive_stalls_another_log) {
+    start({"*.log*"});
+    for (const auto* name : {"empty.log", "late.log"}) {
+        append(name, "");
+        truncate(name, 1ULL << 40);
+    }
+    append("late.log", "after the hole\n");
+    append("large.log.1.zst", zstd_of(std::string(40'000'000, 'x')));
+    append("small.log", lines(1));
+    for (int turn = 0; turn < 4; ++turn) step();
+    ack();
+    BOOST_TEST(ledger == expected, boost::test_tools::per_element());
+}
+
+BOOST_AUTO_TEST_CASE(large_generations_of_one_log_arrive_oldest_first) {
+    append("old/app.log.3.gz", gzip_of(lines(200'000)));
+    append("old/app.log.2", lines(200'000));
+    append("app.log.1", lines(200'000));
+    append("app.log", lines(1));
+    start({"**/app.log*"});
+    end();
+}
+
+BOOST_AUTO_TEST_CASE(the_path_stands_before_each_piece_of_a_line_and_counts_for_the_limit) {
+    options.with_filename = true;
+    const auto prefix = path("app.log").string() + ":";
+    piece_bytes = 3'000'000 + prefix.size();
+    append("app.log", "short\n" + std::string(3'000'001, 'x') + "\n");
+    expected = {prefix + "short", prefix + std::string(3'000'000, 'x'), prefix + "x"};
+    start({"*.log"});
+    stop();
+    BOOST_TEST((ledger == expected));
+}
+
+BOOST_AUTO_TEST_SUITE_END()

@@ -1,0 +1,161 @@
+// Which files belong to a log, and in which order they are read.
+#include "tests/unit/follow/log.hpp"
+
+using namespace anel;
+using namespace anel::testing;
+using namespace std::chrono_literals;
+
+BOOST_FIXTURE_TEST_SUITE(names, Log)
+
+BOOST_AUTO_TEST_CASE(patterns_name_files_in_several_folders_and_the_oldest_comes_first) {
+    append("old/b/9.log", lines(2));
+    append("old/a/10.log.gz", gzip_of(""));
+    append("old/a/11.log", lines(2));
+    begin({"old/*/*.log*", "app.log"});
+    stop();
+    append("app.log", lines(2));
+    rename("app.log", "old/a/12.log");
+    append("old/c/13.log", lines(2));
+    end();
+}
+
+BOOST_AUTO_TEST_CASE(files_that_were_rotated_before_the_first_run_are_not_sent_even_when_they_are_compressed) {
+    append("app.log.2.gz", gzip_of("older\n"));
+    append("app.log.1", "old\n");
+    begin();
+    rename("app.log.2.gz", "app.log.3.gz");
+    rename("app.log.1", "app.log.2");
+    compress("app.log.2");
+    end();
+    append("app.log.4.gz", read("app.log.3.gz"));
+    remove("app.log.3.gz");
+    end();
+    BOOST_TEST(times_said("skipping 2 files rotated before this first run") == 1U);
+}
+
+BOOST_AUTO_TEST_CASE(another_log_beside_it_is_named_once_and_is_not_read) {
+    append("app_8080.log", "other\n");
+    begin();
+    shift();
+    append("app.log", lines(1));
+    run();
+    end();
+    BOOST_TEST(times_said("app_8080.log is not read") == 1U);
+    BOOST_TEST(times_said("add --follow") == 0U);
+}
+
+BOOST_AUTO_TEST_CASE(a_writer_that_goes_on_under_a_new_name_is_an_error_until_a_pattern_is_added) {
+    begin();
+    append("app1.log", lines(3));
+    BOOST_TEST(stop().find("seems to go on in") != std::string::npos);
+    start({"app*.log"});
+    end();
+}
+
+BOOST_AUTO_TEST_CASE(a_known_file_is_read_under_any_name_but_unread_ones_after_it_are_reported) {
+    begin();
+    stop();
+    append("app.log", lines(2));
+    rename("app.log", "old_1.log");
+    append("old_2.log", "unread\n");
+    end(1);
+    BOOST_TEST(times_said("old_2.log came after") == 1U);
+}
+
+BOOST_AUTO_TEST_CASE(a_pattern_over_several_logs_loses_no_rotated_file_in_silence) {
+    append("error.log", lines(2));
+    begin({"*.log"}, "access.log");
+    stop();
+    append("error.log", lines(2));
+    rename("error.log", "error.log.1");
+    append("access.log", lines(1));
+    append("error.log", lines(1));
+    end();
+    append("new.log", lines(1));
+    end();
+    append("error.log", "only in the copy\n");
+    append("error.log-20260131", read("error.log"));
+    truncate("error.log");
+    end(1);
+    BOOST_TEST(times_said("error.log-[0-9][0-9]") == 1U);
+}
+
+BOOST_AUTO_TEST_CASE(files_whose_names_come_again_are_read_in_the_order_of_their_writes) {
+    for (const auto* day : {"mon.log", "tue.log"}) append(day, lines(1));
+    begin({"*.log"}, "wed.log");
+    stop();
+    for (const auto* day : {"wed.log", "mon.log", "tue.log"}) append(day, lines(1));
+    end();
+}
+
+BOOST_AUTO_TEST_CASE(a_link_that_a_pattern_matches_is_rotated_where_it_points) {
+    append("pods/a/0.log", lines(2));
+    append("links/keep", "");
+    create_symlink(path("pods/a/0.log"), path("links/a.log"));
+    start({"links/*.log"});
+    stop();
+    for (const auto* rotated : {"pods/a/0.log.20260131-120000", "pods/a/0.log.20260131-130000"}) {
+        append("pods/a/0.log", lines(2));
+        rename("pods/a/0.log", rotated);
+    }
+    append("pods/a/0.log", lines(2));
+    end();
+}
+
+BOOST_AUTO_TEST_CASE(the_names_may_change_between_runs) {
+    append("app.log.1", "old\n");
+    append("audit.log", lines(9));
+    begin({"app.log", "audit.log"});
+    stop();
+    append("audit.log", "no longer named\n");
+    start({"app.log*"});
+    expected.emplace_back("old");
+    end();
+    start({"app.log*", "audit.log"});
+    expected.emplace_back("no longer named");
+    end();
+}
+
+BOOST_AUTO_TEST_CASE(two_named_logs_are_no_copies_of_each_other) {
+    append("a.log", "");
+    begin({"a.log", "b.log"}, "b.log");
+    expected.insert(expected.end(), ledger.begin(), ledger.end());
+    append("a.log", read("b.log") + lines(2));
+    end(0, 1);
+}
+
+BOOST_AUTO_TEST_CASE(a_worker_may_write_to_a_file_however_old_it_is) {
+    begin();
+    for (int day = 1; day <= 8; ++day) {
+        rename("app.log", fmt::format("app.log.2026-01-0{}", day));
+        append("app.log", lines(1));
+        run();
+        append("app.log.2026-01-01", lines(1));
+        run();
+    }
+    end();
+}
+
+BOOST_AUTO_TEST_CASE(a_busy_old_file_keeps_no_newer_one_waiting) {
+    begin({"*.log"});
+    append("new.log", "new\n");
+    for (int turn = 0; turn < 10; ++turn) {
+        append("app.log", "old\n");
+        step();
+        ack();
+    }
+    BOOST_TEST(std::ranges::count(ledger, "new") == 1);
+}
+
+BOOST_AUTO_TEST_CASE(the_state_for_a_line_does_not_grow_with_the_old_files) {
+    for (int hour = 0; hour < 300; ++hour) std::ofstream{path(fmt::format("app.log.2025{:06}", hour))} << "old\n";
+    begin();
+    const auto before = journal.size();
+    shift();
+    append("app.log", lines(1));
+    run({});
+    BOOST_TEST(journal.size() - before < 5000U);
+    end();
+}
+
+BOOST_AUTO_TEST_SUITE_END()

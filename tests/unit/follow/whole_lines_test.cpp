@@ -1,0 +1,74 @@
+// Half lines, holes and mapped files: only whole lines are sent.
+#include "tests/unit/follow/log.hpp"
+
+using namespace anel;
+using namespace anel::testing;
+using namespace std::chrono_literals;
+
+BOOST_FIXTURE_TEST_SUITE(whole_lines, Log)
+
+BOOST_AUTO_TEST_CASE(half_a_line_waits_for_its_end) {
+    begin();
+    append("app.log", "half");
+    run();
+    shift();
+    append("app.log.1", " and rest\n");
+    expected.emplace_back("half and rest");
+    end();
+}
+
+BOOST_AUTO_TEST_CASE(each_cut_is_reported_and_the_waits_for_them_do_not_add_up) {
+    begin();
+    stop();
+    for (int file = 0; file < 6; ++file) {
+        append("app.log", expected.emplace_back(fmt::format("half {}", file)));
+        shift();
+        append("app.log", expected.emplace_back(fmt::format("rest {}", file)) + "\n");
+    }
+    start();
+    run(1500ms);
+    BOOST_TEST(ledger.size() == expected.size());
+    BOOST_TEST(times_said("is cut") == 6U);
+    end();
+}
+
+BOOST_AUTO_TEST_CASE(the_zeros_of_a_hole_are_not_sent_also_after_a_kill_inside_the_batch) {
+    append("app.log", "");
+    truncate("app.log", 3'000'000);
+    append("app.log", lines(4));
+    append("app.log", expected.emplace_back(std::string{"a\0b", 3}) + "\n");
+    start({"app.log"});
+    BOOST_REQUIRE(step());
+    kill(2);
+    end();
+}
+
+BOOST_AUTO_TEST_CASE(a_hole_is_no_row_of_empty_messages_where_zeros_end_the_messages) {
+    options.split_at_nul = true;
+    append("app.log", std::string(70'000, '\0') + std::string{"a\0\0b\0", 5} + std::string(100, '\0'));
+    expected = {"a", "", "b"};
+    start({"app.log"});
+    end();
+}
+
+BOOST_AUTO_TEST_CASE(a_mapped_file_is_followed_through_a_kill_and_a_clean_end_of_its_writer) {
+    append("app.log", "");
+    truncate("app.log", 4'000'000);
+    start({"app.log"});
+    std::uint64_t at = 0;
+    const auto write = [&](const std::string& text) {
+        write_at("app.log", std::exchange(at, at + text.size()), text);
+        run(1500ms);
+    };
+    write(lines(2));
+    write(lines(2));
+    write(expected.emplace_back("killed in the midd"));
+    BOOST_TEST(ledger.size() == 4U);
+    truncate("app.log", 8'000'000);
+    at = 4'000'000;
+    write(lines(2));
+    truncate("app.log", at);
+    end();
+}
+
+BOOST_AUTO_TEST_SUITE_END()
