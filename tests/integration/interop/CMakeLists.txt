@@ -3,9 +3,9 @@ foreach(name protocol encodings envelopes keys)
   anel_test(${name})
 endforeach()
 
-# The Python package of client/python: its session without sockets, then under rings that are killed and paused, then in
+# The Python package of client/python: its session without sockets, its calls, rings that are killed and paused, and
 # programs that are interrupted, fork, or end without a word.
-foreach(name session parts client)
+foreach(name session parts client faults)
   anel_test(python_${name})
 endforeach()
 anel_test(python_program FIGURES)
