@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "common/result.hpp"
 #include "ring/node/settings/variables.hpp"
 
 namespace anel::command {
