@@ -38,6 +38,11 @@ def _write_if_different(path, content):
         file.write(content)
 
 
+def _replace_with_copy(path, of):
+    shutil.copy2(of, path + ".part")
+    os.replace(path + ".part", path)
+
+
 class Tree:
     def __init__(self, root, folder):
         self.source = os.path.join(folder, "tree")
@@ -58,9 +63,8 @@ class Tree:
 
     def prepare(self, targets):
         """Builds the unbroken copy, and keeps all its files. So nothing has to be built to take a mutant out again."""
-        # Without --no-fork mold returns while its child has the program open, and starting it fails with ETXTBSY.
         self._run("cmake", "--preset", PRESET, "-DANEL_WERROR=OFF", "-DANEL_PACKAGING=OFF",
-                  "-DCMAKE_CXX_FLAGS_DEBUG=-Og", "-DCMAKE_EXE_LINKER_FLAGS=-fuse-ld=mold -Wl,--no-fork")
+                  "-DCMAKE_CXX_FLAGS_DEBUG=-Og", "-DCMAKE_EXE_LINKER_FLAGS=-fuse-ld=mold")
         self.build(targets)
         shutil.rmtree(self._unbroken, ignore_errors=True)
         shutil.copytree(self.source, self._unbroken)
@@ -68,6 +72,10 @@ class Tree:
     def build(self, targets):
         if targets:
             self._run("cmake", "--build", "--preset", PRESET, "--parallel", str(os.cpu_count() or 2), "--target", *targets)
+        # The linker's output can stay open for a moment after the build, and starting it then fails with ETXTBSY.
+        # Nobody has a copy open.
+        for program in (os.path.join(self.binaries, target) for target in targets):
+            _replace_with_copy(program, of=program)
 
     def _run(self, *command):
         done = subprocess.run(command, cwd=self.source, text=True, capture_output=True, check=False)
@@ -94,5 +102,4 @@ class Tree:
         for name in sorted(_files(self._unbroken), key=lambda one: not one.startswith("build/")):
             kept, path = os.path.join(self._unbroken, name), os.path.join(self.source, name)
             if not os.path.exists(path) or os.stat(path).st_mtime_ns != os.stat(kept).st_mtime_ns:
-                shutil.copy2(kept, path + ".part")
-                os.replace(path + ".part", path)
+                _replace_with_copy(path, of=kept)
