@@ -110,6 +110,16 @@ BOOST_FIXTURE_TEST_CASE(the_text_of_a_lost_round_becomes_blanks, ThreeRounds) {
     BOOST_TEST(folder.output() == text + std::string(torn.size() - 1, ' ') + "\n" + text_of(4, "new"));
 }
 
+// A node that starts compares the whole output with the journal. One that is running already does not.
+BOOST_FIXTURE_TEST_CASE(a_running_node_writes_the_blanks_that_a_candidate_left_out, ThreeRounds) {
+    const std::string torn = "Container 0 \nMensagem: nev";
+    overwrite(output, text.size(), torn);
+    static_cast<void>(must_grant(*must_open(options_for(folder)), 1));
+    overwrite(output, text.size(), torn);  // as if the candidate had died right after it named its segment
+    static_cast<void>(must_grant(*holder, 2));
+    BOOST_TEST(folder.output() == text + std::string(torn.size() - 1, ' ') + "\n");
+}
+
 BOOST_FIXTURE_TEST_CASE(a_node_vouches_for_no_round_that_a_grant_has_left_out, ThreeRounds) {
     must_append(*holder, {1}, make_round(4));
     lose_last_record();
