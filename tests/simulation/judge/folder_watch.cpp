@@ -58,7 +58,10 @@ void FolderWatch::saw(const Program& program, const FileCall& call, const Shared
             named(program, file);
         }
         // A complete record counts, decided or not. After a seal it is up to the grant.
-        if (is_open_segment) take_records(program.name, UINT64_MAX);
+        if (is_open_segment) {
+            take_records(program.name, UINT64_MAX);
+            take_part(program.name, static_cast<std::size_t>(call.offset));
+        }
         const auto base = bases_.find(file->identity);
         if (base == bases_.end() || !judge_.has(tip_hash_)) return;
         const auto offset = static_cast<std::size_t>(call.offset);
@@ -120,32 +123,43 @@ void FolderWatch::decided(const Program& program, const SharedFile& segment, std
 }
 
 void FolderWatch::take_records(const std::string& process, std::uint64_t last) {
-    const auto head = *read_segment_head(segment_->bytes);
-    while (slots_ < last) {
-        auto round = read_stored_round(std::string_view{segment_->bytes}.substr(records_end_), head.life);
-        if (!round) return;
-        if (slots_ == 0 && head.life != 0) world_.strike(Fault::segment_used_again);
-        round->file = head.file;
-        round->may_leave_gap = slots_ == 0;
-        const auto output = find("output.txt");
-        if (bases_.try_emplace(output->identity, head.file_base).first->second != head.file_base) {
-            throw Violation{fmt::format("S5: a round of file {} is decided while output.txt is another", head.file)};
-        }
-        ++slots_;
-        records_end_ += round->length;
-        tip_hash_ = round->hash;
-        last_round_ = round->record.round;
-        if (is_copy_) {
-            judge_.copied(process, *round);
-            continue;
-        }
-        if (round->offset < std::exchange(seen_end_, 0)) {
-            throw Violation{fmt::format("S5: round {} is written over what a lost round has left", last_round_.value)};
-        }
-        unsynced_.push_back({last_round_, segment_, find(".anel/journal"), std::to_string(head.number),
-                             records_end_ - round->length, head.life});
-        judge_.decided(std::move(*round));
+    while (slots_ < last && take_record(process, std::string_view{segment_->bytes}.substr(records_end_))) {
     }
+}
+
+void FolderWatch::take_part(const std::string& process, std::size_t offset) {
+    if (offset < records_end_) return;
+    parts_.resize(offset - records_end_);
+    parts_.append(segment_->bytes, offset);
+    if (take_record(process, parts_)) parts_.clear();
+}
+
+bool FolderWatch::take_record(const std::string& process, std::string_view bytes) {
+    const auto head = *read_segment_head(segment_->bytes);
+    auto round = read_stored_round(bytes, head.life);
+    if (!round) return false;
+    if (slots_ == 0 && head.life != 0) world_.strike(Fault::segment_used_again);
+    round->file = head.file;
+    round->may_leave_gap = slots_ == 0;
+    const auto output = find("output.txt");
+    if (bases_.try_emplace(output->identity, head.file_base).first->second != head.file_base) {
+        throw Violation{fmt::format("S5: a round of file {} is decided while output.txt is another", head.file)};
+    }
+    ++slots_;
+    records_end_ += round->length;
+    tip_hash_ = round->hash;
+    last_round_ = round->record.round;
+    if (is_copy_) {
+        judge_.copied(process, *round);
+        return true;
+    }
+    if (round->offset < std::exchange(seen_end_, 0)) {
+        throw Violation{fmt::format("S5: round {} is written over what a lost round has left", last_round_.value)};
+    }
+    unsynced_.push_back({last_round_, segment_, find(".anel/journal"), std::to_string(head.number),
+                         records_end_ - round->length, head.life});
+    judge_.decided(std::move(*round));
+    return true;
 }
 
 void FolderWatch::named(const Program& program, const SharedFile& segment) {

@@ -42,6 +42,11 @@ private:
     void decided(const Program& program, const SharedFile& segment, std::uint64_t slot);
     /// Gives the judge the complete records of `segment_` that it does not have yet, up to slot `last`.
     void take_records(const std::string& process, std::uint64_t last);
+    /// A short write splits a record, and the cache may lose one part before the next is written. The holder cannot tell
+    /// that from the loss of a complete record, so the judge gets the record as it was written.
+    void take_part(const std::string& process, std::size_t offset);
+    /// @return whether `bytes` begin with a complete record, which is then the next one of `segment_`
+    bool take_record(const std::string& process, std::string_view bytes);
     /// A new segment has its name, which settles how many rounds the one before has.
     void named(const Program& program, const SharedFile& segment);
     void pruned(std::uint64_t number);
@@ -65,6 +70,7 @@ private:
     std::uint64_t slots_ = 0;
     Round last_round_;
     std::size_t records_end_ = 0;
+    std::string parts_;  ///< what was written after `records_end_`
     std::deque<Unsynced> unsynced_;
     std::map<std::uint64_t, std::uint64_t> bases_;  ///< where files begin in the output, by their identities
     std::uint64_t seen_end_ = 0;                    ///< lost rounds have left text up to this byte
