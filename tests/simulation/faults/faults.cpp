@@ -40,6 +40,7 @@ void Simulation::begin_faults() {
         const auto leap_us = static_cast<std::int64_t>(world_.random.below(static_cast<std::uint64_t>(day_us)));
         world_.leaps_us += leap_us;
         for (auto& host : hosts_) host->leap(leap_us);
+        for (auto& host : seconds_) host->leap(leap_us);
     });
     repeat_fault(plan.prune_mean, [this] { operator_.prune(); });
     repeat_fault(plan.compress_mean, [this] { operator_.compress(); });
