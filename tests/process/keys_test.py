@@ -272,7 +272,8 @@ class Keys(unittest.TestCase):
             for _, events in idle:
                 self.assertTrue(events.poll(TIMEOUT_MS))
             for client, events in silent:
-                client.send(b"")  # as ZMQ_PROBE_ROUTER does
+                with contextlib.suppress(zmq.Again):  # if the connection has ended already, a blocking send never returns
+                    client.send(b"", zmq.NOBLOCK)  # as ZMQ_PROBE_ROUTER does
                 self.assertTrue(events.poll(TIMEOUT_MS), "its first message ends a connection, whatever it says")
 
     def test_deleting_the_last_key_lets_nobody_in_and_only_open_does(self):
