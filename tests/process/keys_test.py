@@ -248,9 +248,11 @@ class Keys(unittest.TestCase):
 
     def test_the_connections_of_a_key_end_with_it_although_they_are_idle(self):
         with RingWithKeys(nodes=1) as ring, contextlib.ExitStack() as sockets:
-            ring.anel_key("new", "bob")
+            # A node remembers which key last spoke on each descriptor. If alice had connected before, a silent connection
+            # could get that descriptor, and be closed before it has sent anything.
             ring.anel_key("new", "alice")
-            ring.wait_served("alice")
+            ring.anel_key("new", "bob")
+            ring.wait_served("bob")
 
             def connected(port):
                 """@return a socket of alice, and the monitor that tells when its connection ends"""
@@ -272,8 +274,8 @@ class Keys(unittest.TestCase):
             for _, events in idle:
                 self.assertTrue(events.poll(TIMEOUT_MS))
             for client, events in silent:
-                with contextlib.suppress(zmq.Again):  # if the connection has ended already, a blocking send never returns
-                    client.send(b"", zmq.NOBLOCK)  # as ZMQ_PROBE_ROUTER does
+                self.assertFalse(events.poll(0), "the node does not know the key of a silent connection")
+                client.send(b"", zmq.NOBLOCK)  # as ZMQ_PROBE_ROUTER does
                 self.assertTrue(events.poll(TIMEOUT_MS), "its first message ends a connection, whatever it says")
 
     def test_deleting_the_last_key_lets_nobody_in_and_only_open_does(self):
