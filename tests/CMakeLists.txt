@@ -1,16 +1,18 @@
 # Every folder registers its own tests. tests/run.py runs them, and docs/internals/TESTING.md says what belongs in which tier.
 
-# anel_test(NAME [TIER full|release|none] [SANITIZED] [TSAN] [FIGURES] [COMPILES] [LOCK RESOURCE] [COMMAND WORD...])
+# anel_test(NAME [TIER full|release|none] [SANITIZED] [TSAN] [TIMED] [COMPILES] [LOCK RESOURCE] [NEEDS TARGET...]
+#           [COMMAND WORD...])
 #
 # Registers FOLDER.NAME, with its tier as a label. Without a COMMAND it runs NAME_test.py or NAME_test.sh of the folder.
-#   TIER       `quick` if none is named; `none`: only `./dev bench --limits` runs it
+#   TIER       `quick` if none is named; `none`: it runs only as a TIMED test
 #   SANITIZED  `release` also runs it with the address sanitizer and with the thread sanitizer
 #   TSAN       `full` already runs it with the thread sanitizer; only for unit tests
-#   FIGURES    it reports figures, whose limits `./dev bench --limits` demands
+#   TIMED      it calls check_timing(), so `release` also runs it alone, as limits:FOLDER.NAME
 #   COMPILES   it runs a compiler, so no other test runs beside it
 #   LOCK       no other test with this lock runs beside it
+#   NEEDS      what a script runs besides the product
 function(anel_test name)
-  cmake_parse_arguments(PARSE_ARGV 1 test "SANITIZED;TSAN;FIGURES;COMPILES" "TIER;LOCK" COMMAND)
+  cmake_parse_arguments(PARSE_ARGV 1 test "SANITIZED;TSAN;TIMED;COMPILES" "TIER;LOCK" "NEEDS;COMMAND")
   file(RELATIVE_PATH folder ${PROJECT_SOURCE_DIR}/tests ${CMAKE_CURRENT_SOURCE_DIR})
   string(REGEX REPLACE "^(integration/|verification/)?([^/]+).*" "\\2" folder ${folder})
   if(ANEL_SANITIZE AND NOT test_SANITIZED)
@@ -24,7 +26,7 @@ function(anel_test name)
   else()
     set(labels quick)
   endif()
-  if(test_FIGURES AND NOT ANEL_SANITIZE)
+  if(test_TIMED AND NOT ANEL_SANITIZE)
     list(APPEND labels limits)
   endif()
 
@@ -35,13 +37,17 @@ function(anel_test name)
     set(test_COMMAND ${script}.sh ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
   endif()
 
-  # A test that is one of our programs needs no other, so that running it alone builds little.
+  # The runner builds only what these labels name.
   list(GET test_COMMAND 0 program)
   if(TARGET ${program})
-    list(APPEND labels target=${program})
+    list(APPEND test_NEEDS ${program})
   elseif(test_COMMAND MATCHES "<TARGET_FILE:([a-z_]+)>")
-    list(APPEND labels target=${CMAKE_MATCH_1})
+    list(APPEND test_NEEDS ${CMAKE_MATCH_1})
+  else()
+    list(APPEND test_NEEDS product)
   endif()
+  list(TRANSFORM test_NEEDS PREPEND target=)
+  list(APPEND labels ${test_NEEDS})
 
   add_test(NAME ${folder}.${name} COMMAND ${test_COMMAND} WORKING_DIRECTORY ${CMAKE_BINARY_DIR})
   set_tests_properties(${folder}.${name} PROPERTIES
@@ -49,12 +55,12 @@ function(anel_test name)
     ENVIRONMENT "ANEL_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY};PYTHONDONTWRITEBYTECODE=1;PYTHONPATH=${python_path}")
 endfunction()
 
-# A program that only the tiers after the first need. The target `full` builds them.
-add_custom_target(full)
-function(anel_program_of_full name)
-  add_executable(${name} EXCLUDE_FROM_ALL ${ARGN})
-  add_dependencies(full ${name})
-endfunction()
+# What any script may use: all that is installed, and the node with fail points.
+add_custom_target(product)
+add_dependencies(product aneld anel failing_aneld)
+if(ANEL_PACKAGING)
+  add_dependencies(product anel_library manuals)
+endif()
 
 set(python /usr/bin/python3)  # Debian's own, which has the modules that apt-get installs
 set(python_path ${PROJECT_SOURCE_DIR}:${PROJECT_SOURCE_DIR}/client/python)  # the packages `tests` and `anel`

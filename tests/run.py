@@ -5,7 +5,7 @@
   ./dev test release    that, the other Debian, sanitizers, models, mutants, fuzzers and campaigns; see --part
 
 Names after the tier choose tests: `unit` is all unit tests, `process.life` is one test, `asan:unit.core` is one with the
-address sanitizer, and `asan:` is all of those.
+address sanitizer, and `asan:` is all of those. `limits:process.http` runs alone, and must meet its time limits.
 
 Exit codes: 0 no test failed, 1 a test or the build failed, or --strict met a skip, 2 usage, 130 interrupted.
 """
@@ -14,6 +14,7 @@ import argparse
 import contextlib
 import ctypes
 import fnmatch
+import itertools
 import json
 import os
 import pathlib
@@ -32,8 +33,9 @@ ROOT = pathlib.Path(__file__).resolve().parents[1]
 BUILD = ROOT / "build"
 ALLOWED_SKIPS = ROOT / "tests" / "allowed_skips.txt"
 LEFT_BEHIND = BUILD / "failed"  # the folders of tests that failed
-# Each tier adds the tests with its label, from these presets. `limits` is `./dev bench --limits`.
-TIERS = {"quick": ["release"], "full": ["release", "tsan"], "release": ["release", "asan", "tsan"]}
+TIERS = ["quick", "full", "release"]  # each adds the tests with its label
+# The ways to run a test, by the prefix of its name, and the preset that each builds.
+PRESETS = {"": "release", "asan:": "asan", "tsan:": "tsan", "limits:": "release"}
 # What `release` adds, in parts that are meant to take half an hour at most on two cores.
 PARTS = {
     "compose": ["compose.audit", "compose.sidecars", "compose.campaign", "compose.share", "compose.secure",
@@ -54,6 +56,7 @@ PARTS = {
     "dist": ["dist"],
     "asan": ["asan:"],
     "tsan": ["tsan:"],
+    "limits": ["limits:"],
 }
 FOR_TESTS = ("ANEL_SEED", "ANEL_TURNS", "ANEL_WERROR", "ANEL_ENGINE_DIR", "ANEL_REWRITE", "ANEL_BASE",
              "ANEL_POWER_CUT_SAMPLES")
@@ -91,58 +94,51 @@ def dev(*words):
         sys.exit(f"dev test: no test was run, because this failed: ./dev {' '.join(words)}")
 
 
-def prefix_of(preset):
-    return "" if preset == "release" else f"{preset}:"
+def prefix_of(name):
+    return name[:name.find(":") + 1]
 
 
 def is_chosen(test, names):
     return not names or any(test == name or test.startswith(name if name.endswith(":") else name + ".") for name in names)
 
 
-def tests_of(preset):
-    """{name: labels} of all tests of a preset."""
-    listed = json.loads(subprocess.check_output(["ctest", "--test-dir", BUILD / preset, "--show-only=json-v1"]))
-    return {prefix_of(preset) + test["name"]: one["value"]
-            for test in listed["tests"] for one in test["properties"] if one["name"] == "LABELS"}
+def tests_of(prefix):
+    """{name: labels} of all tests with this prefix."""
+    listed = json.loads(subprocess.check_output(["ctest", "--test-dir", BUILD / PRESETS[prefix], "--show-only=json-v1"]))
+    tests = {prefix + test["name"]: set(one["value"])
+             for test in listed["tests"] for one in test["properties"] if one["name"] == "LABELS"}
+    if prefix == "limits:":
+        return {test: labels - set(TIERS) | {"release"} for test, labels in tests.items() if "limits" in labels}
+    return tests
 
 
-def prepare(options):
-    """Installs and builds, all before the first test begins. @return {preset: names of its tests that are to run}"""
-    if options.tier == "limits":
-        labels, presets = {"limits"}, ["release"]
-    else:
-        tiers = list(TIERS)[:list(TIERS).index(options.tier) + 1]
-        labels, presets = set(tiers[-1:] if options.rest else tiers), TIERS[options.tier]
-    if options.names:
-        named = {name.split(":")[0] if ":" in name else "release" for name in options.names}
-        presets = [preset for preset in presets if preset in named]
-    known = {}
-    for preset in presets:
+def choose(options):
+    """@return {name: labels} of the tests that the tier and the names ask for"""
+    tiers = {options.tier} if options.rest else set(TIERS[:TIERS.index(options.tier) + 1])
+    named = set(map(prefix_of, options.names)) or ({""} if options.tier == "quick" else PRESETS)
+    prefixes = [prefix for prefix in PRESETS if prefix in named]
+    for preset in {PRESETS[prefix] for prefix in prefixes}:
         dev("configure", preset)
-        known[preset] = tests_of(preset)
-    chosen = {preset: [test for test, has in tests.items() if labels & set(has) and is_chosen(test, options.names)]
-              for preset, tests in known.items()}
+    known = {test: labels for prefix in prefixes for test, labels in tests_of(prefix).items()}
+    chosen = {test: labels for test, labels in known.items() if tiers & labels and is_chosen(test, options.names)}
     for name in options.names:
-        if not any(is_chosen(test, [name]) for tests in chosen.values() for test in tests):
-            tiers = [tier for tier in TIERS for tests in known.values() if tier in tests.get(name, [])]
-            way = f"run ./dev test {tiers[0]} {name}" if tiers else "--list names those that it has"
+        if not any(is_chosen(test, [name]) for test in chosen):
+            others = [tier for tier in TIERS if tier in known.get(name, [])]
+            way = f"run ./dev test {others[0]} {name}" if others else "--list names those that it has"
             print(f"dev test: this tier has no test '{name}'; {way}", file=sys.stderr)
             sys.exit(2)
-    if options.list:
-        return chosen
-    if options.tier != "quick":
-        dev("install-tier", options.tier)
-    for preset, tests in chosen.items():
-        everything = ["all", "full"] if preset == "release" and options.tier != "quick" else ["all"]
-        if tests:
-            dev("compile", preset, *(targets_of([known[preset][test] for test in tests]) or everything))
     return chosen
 
 
-def targets_of(labels_of_tests):
-    """The programs that these tests consist of. Empty if one of them does not say."""
-    named = [[label.removeprefix("target=") for label in labels if label.startswith("target=")] for labels in labels_of_tests]
-    return sorted({target for targets in named for target in targets}) if all(named) else []
+def build(chosen, tier):
+    """Installs the packages of the tier, and builds the programs that these tests run."""
+    if tier != "quick":
+        dev("install-tier", tier)
+    for preset in dict.fromkeys(PRESETS.values()):
+        targets = {label.removeprefix("target=") for test, labels in chosen.items() for label in labels
+                   if PRESETS[prefix_of(test)] == preset and label.startswith("target=")}
+        if targets:
+            dev("compile", preset, *sorted(targets))
 
 
 def unexpected_skips(results, allowed):
@@ -163,7 +159,7 @@ def sanitizer_reports(folder, preset):
     return [log for log in logs if not re.fullmatch(r"(==\d+==Unable to get registers from thread \d+\.\n)*", log)]
 
 
-def environment_for(tier, folder):
+def environment_for(prefix, folder):
     """That of the caller, without what would send a test to somebody's ring or to a proxy."""
     environment = {name: value for name, value in os.environ.items()
                    if name in FOR_TESTS or not name.startswith("ANEL_") and name not in ("ID", "PORT", "CLUSTER_PORT")}
@@ -172,17 +168,18 @@ def environment_for(tier, folder):
     environment.update(TMPDIR=folder, BOOST_TEST_COLOR_OUTPUT="no",
                        ASAN_OPTIONS=f"log_path={folder}/asan:handle_sigill=1:handle_sigtrap=1",
                        TSAN_OPTIONS=f"log_path={folder}/tsan:suppressions={ROOT}/tests/tsan.supp:atexit_sleep_ms=0")
-    if tier == "limits":
+    if prefix == "limits:":
         environment["ANEL_LIMITS"] = "1"
     return environment
 
 
-def run_ctest(preset, tests, tier, environment):
+def run_ctest(prefix, tests, options, folder):
     """Shows a line for each test that ends, and the output of one that fails. @return the Results"""
-    report, prefix = BUILD / preset / "report.xml", prefix_of(preset)
+    preset, tier, environment = PRESETS[prefix], options.tier, environment_for(prefix, folder)
+    report = BUILD / preset / "report.xml"
     report.unlink(missing_ok=True)
     # Tests of processes wait for most of their time, so more run at once than there are processors.
-    at_once = 1 if tier == "limits" else (3 if tier == "quick" else 2) * len(os.sched_getaffinity(0))
+    at_once = 1 if prefix == "limits:" else (3 if tier == "quick" else 2) * len(os.sched_getaffinity(0))
     names = "|".join(re.escape(test.removeprefix(prefix)) for test in tests)
     command = ["ctest", "--test-dir", BUILD / preset, "--tests-regex", f"^({names})$", "--parallel", str(at_once),
                "--timeout", str(6 * 3600 if tier == "release" else 2400), "--output-junit", report, "--output-on-failure",
@@ -252,9 +249,9 @@ def close(results, tier, seconds):
     print("== the slowest")
     for result in sorted(results, key=lambda one: -one.seconds)[:10]:
         print(f"{result.seconds:7.1f} s  {result.name}")
-    if tier == "limits":
+    if timed := [result for result in results if prefix_of(result.name) == "limits:"]:
         print("== figures")
-        for result in results:
+        for result in timed:
             for figure in re.findall(r"figure: (.*)", result.output):
                 print(f"  {result.name}: {figure}")
     if skips := [skip for result in results for skip in result.skips()]:
@@ -264,7 +261,7 @@ def close(results, tier, seconds):
     if failed := [result for result in results if result.verdict == "failed"]:
         print(f"== failed; their folders are in {LEFT_BEHIND.relative_to(ROOT)}, and each command runs one again")
         seed = f"ANEL_SEED={os.environ['ANEL_SEED']} " if "ANEL_SEED" in os.environ else ""
-        verb = {"quick": "test", "limits": "bench --limits"}.get(tier, f"test {tier}")
+        verb = "test" if tier == "quick" else f"test {tier}"
         for result in failed:
             case = result.failed_case()
             print(f"  {seed}./dev {verb} {result.name}" + (f"    # {case}" if case else ""))
@@ -282,7 +279,7 @@ def parse():
     parser.add_argument("--part", choices=PARTS, metavar="NAME", help="one part of `release`: " + ", ".join(PARTS))
     parser.add_argument("--strict", action="store_true", help="a skip fails, unless tests/allowed_skips.txt has it")
     options = parser.parse_intermixed_args()
-    options.tier = options.names.pop(0) if options.names and options.names[0] in (*TIERS, "limits") else "quick"
+    options.tier = options.names.pop(0) if options.names and options.names[0] in TIERS else "quick"
     if options.part:
         options.tier, options.rest, options.names = "release", True, PARTS[options.part]
     return options
@@ -290,22 +287,22 @@ def parse():
 
 def main():
     begun, options = time.monotonic(), parse()
-    chosen = prepare(options)
+    chosen = choose(options)
     if options.list:
-        print(*(test for tests in chosen.values() for test in tests), sep="\n")
+        print(*chosen, sep="\n")
         return 0
+    build(chosen, options.tier)
     if options.tier == "release":  # the other tiers have fixed seeds
         print(f"== ANEL_SEED={os.environ.setdefault('ANEL_SEED', str(random.randrange(2**31)))}")
     shutil.rmtree(LEFT_BEHIND, ignore_errors=True)
     with nothing_left_behind() as folder:
-        environment = environment_for(options.tier, folder)
-        results = [result for preset, tests in chosen.items() if tests
-                   for result in run_ctest(preset, tests, options.tier, environment)]
+        results = [result for prefix, tests in itertools.groupby(chosen, prefix_of)
+                   for result in run_ctest(prefix, list(tests), options, folder)]
         # Exit codes do not show all that a sanitizer finds: a test may kill a node, or expect a command to fail.
         for preset in "asan", "tsan":
             if reports := sanitizer_reports(folder, preset):
                 print(*reports, sep="\n")
-                results.append(Result(prefix_of(preset), "failed", 0, ""))
+                results.append(Result(f"{preset}:", "failed", 0, ""))
         if options.strict:
             results += unexpected_skips(results, ALLOWED_SKIPS.read_text(encoding="utf-8"))
         has_failed = any(result.verdict == "failed" for result in results)

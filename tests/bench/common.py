@@ -3,7 +3,7 @@
 
 
 from tests.support import ring
-from tests.support.harness import BINARIES, REPOSITORY, TimedOut, report_figure, wait_until  # noqa: F401
+from tests.support.harness import BINARIES, REPOSITORY, TimedOut, check_memory, check_timing, wait_until  # noqa: F401
 from tests.support.ports import free_ports  # noqa: F401
 from tests.support.ring import Dealer  # noqa: F401
 

@@ -1,4 +1,4 @@
-"""Figures of memory and processor time that have a limit, and no test of behaviour beside them: `./dev bench --limits`."""
+"""Limits on the memory and processor time of nodes and clients."""
 
 import asyncio
 import os
@@ -7,7 +7,7 @@ import unittest
 
 import anel.aio
 from tests.bench import measure
-from tests.bench.common import BINARIES, Dealer, Ring, peak_mib, report_figure
+from tests.bench.common import BINARIES, Dealer, Ring, check_memory, check_timing, peak_mib
 
 
 def processor_seconds(node):
@@ -32,8 +32,8 @@ class Costs(unittest.TestCase):
             before = sum(map(processor_seconds, ring.nodes))
             time.sleep(3)
             share = (sum(map(processor_seconds, ring.nodes)) - before) / 3 / len(ring.nodes)
-            report_figure("share of a processor for an idle node", share, 0.01)
-            report_figure("MiB of an idle node", max(map(resident_mib, ring.nodes)), 32)
+            check_timing("share of a processor for an idle node", share, 0.01)
+            check_memory("MiB of an idle node", max(map(resident_mib, ring.nodes)), 32)
 
     def test_a_node_under_load_stays_within_the_256_mib_that_it_is_given(self):
         with Ring(BINARIES, nodes=3, settings={"ANEL_MEMORY_BYTES": "256MiB"}) as ring:
@@ -42,8 +42,8 @@ class Costs(unittest.TestCase):
             for load in {"clients": 5}, {"clients": 100}, {"clients": 100, "size": 256 * 1024, "window": 32}:
                 rate = measure.on_ring(place, ring, 2, **load)["messages_per_second"]
                 self.assertGreater(rate, 0)
-                report_figure(f"MiB at most, at {rate:.0f} messages a second of {load}",
-                              max(map(peak_mib, ring.nodes)), 256)
+                check_memory(f"MiB at most, at {rate:.0f} messages a second of {load}",
+                             max(map(peak_mib, ring.nodes)), 256)
 
     def test_waiting_pushes_are_cancelled_as_cheaply_from_the_end_as_from_the_front(self):
         async def cost(order):
@@ -59,7 +59,7 @@ class Costs(unittest.TestCase):
             with self.assertRaises(anel.Closed):
                 await client.close(0)
             return time.thread_time() - begun
-        report_figure("times the cost from the front", asyncio.run(cost(reversed)) / asyncio.run(cost(iter)), 5)
+        check_timing("times the cost from the front", asyncio.run(cost(reversed)) / asyncio.run(cost(iter)), 5)
 
 
 if __name__ == "__main__":

@@ -14,7 +14,7 @@ import subprocess
 import tempfile
 import unittest
 
-from tests.bench.common import BINARIES, Dealer, Ring, report_figure, wait_until
+from tests.bench.common import BINARIES, Dealer, Ring, check_timing, wait_until
 
 PAYLOAD = b"x" * 100
 BATCH = 256
@@ -165,7 +165,7 @@ class Counts(unittest.TestCase):
     def check(self, costs, bounds):
         for what, cost in costs.items():
             if what == "switches":
-                report_figure("switches for each message", cost, bounds[what])
+                check_timing("switches for each message", cost, bounds[what])
             else:
                 self.assertLessEqual(cost, bounds[what], f"{what} for each message")
             self.assertGreater(cost, 0, what)

@@ -1,11 +1,11 @@
-"""The limits of reading that hold on any machine: `./dev bench --limits`. READ_GIGABYTES is the output's size."""
+"""The limits of reading that hold on any machine. READ_GIGABYTES is the output's size."""
 
 import os
 import tempfile
 import unittest
 
 from tests.bench import measure, musts, reading
-from tests.bench.common import BINARIES, report_figure
+from tests.bench.common import BINARIES, check_timing
 
 GIGABYTES = float(os.environ.get("READ_GIGABYTES", 1))
 
@@ -17,7 +17,7 @@ class Reading(unittest.TestCase):
             figures = reading.measured(measure.Place(BINARIES, work, settles=False), name, GIGABYTES)
             for what, value, limit in musts.reading_ratios(figures):
                 with self.subTest(what, format=name):
-                    report_figure(f"{name}, {what}", value, limit)
+                    check_timing(f"{name}, {what}", value, limit)
 
 
 if __name__ == "__main__":

@@ -1,7 +1,7 @@
 # The ring in containers, on a real engine; and what can be said of the files without one.
 anel_test(files)
 anel_test(check_output)
-anel_test(demo TIER full FIGURES LOCK docker)
+anel_test(demo TIER full TIMED LOCK docker)
 foreach(name share secure three_machines)
   anel_test(${name} TIER full LOCK docker)
 endforeach()

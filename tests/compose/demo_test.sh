@@ -45,7 +45,7 @@ stop() {
     wrong=$(state '{{.Name}} {{.State.ExitCode}} restarts={{.RestartCount}}' setup mirror "${nodes[@]}" "${clients[@]}" |
         grep -v ' 0 restarts=0$' || true)
     [ -z "$wrong" ] || fail "exit codes: $wrong"
-    # A time has its limit only for `./dev bench --limits`.
+    # As check_timing() in tests/support/harness.py.
     [ -z "${ANEL_LIMITS:-}" ] || [ "$spent" -le $((stop_within * 1000)) ] || fail "stopping took more than $stop_within s"
 }
 

@@ -23,7 +23,7 @@ TURNS = int(sys.argv[1]) if len(sys.argv) > 1 else 5
 TEXT_BYTES = 124  # what a message of 100 bytes takes in output.txt
 TEXT = "x" * 512 * 1024  # for the engine alone; bench_ring sends the same letter
 PINGS = (0.2, 2, 20)  # ms, there and back
-FIGURES = {
+TIMED = {
     "engine_leader": "engine, an append of 1 KiB at the leader, ms",
     "engine_other": "engine, the same elsewhere, ms",
     "ring_leader": "ring, a lone message at the leader, ms",
@@ -39,7 +39,7 @@ PLOTS = (
 
 
 def measure(ring, turn):
-    """One turn. @return its FIGURES"""
+    """One turn. @return its TIMED"""
     figures = {}
 
     def run(machine, program, *words):
@@ -69,7 +69,7 @@ def measure(ring, turn):
 
 
 def write(results):
-    rows = [(what, *(spread(results, f"delay-{ping}", key) for ping in PINGS)) for key, what in FIGURES.items()]
+    rows = [(what, *(spread(results, f"delay-{ping}", key) for ping in PINGS)) for key, what in TIMED.items()]
     table = markdown(("there and back", *(f"{ping} ms" for ping in PINGS)), rows)
     print(table)
     page.rewrite(os.path.join(ROOT, "docs", "reference", "machines.md"), {"delays": table})

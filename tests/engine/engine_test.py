@@ -12,8 +12,8 @@ from tests.engine.engine import Engine, EngineRing, find_server
 from tests.engine.judge import fail_at_random, finish
 from tests.support.http_ring import wait_picture
 from tests.support.load import Load, Pusher
-from tests.support.process import (BINARIES, TIMEOUT, Ring, free_ports, is_stopped, main, open_bytes, output_bytes,
-                                   push_text, report_figure, wait_until)
+from tests.support.process import (BINARIES, TIMEOUT, Ring, check_timing, free_ports, is_stopped, main, open_bytes,
+                                   output_bytes, push_text, wait_until)
 
 
 def ask_doctor(environment, *arguments):
@@ -96,7 +96,7 @@ class EngineTest(unittest.TestCase):
             load.wait_acks()
             leader.start()
             load.wait_acks()
-            report_figure("view changes while the servers elect a leader", self.epoch(ring) - before, 1)
+            check_timing("view changes while the servers elect a leader", self.epoch(ring) - before, 1)
             leader = ring.engine.wait_leader("ANEL_orders")
             leader.pause()
             load.wait_acks()

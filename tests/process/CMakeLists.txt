@@ -1,19 +1,21 @@
 # Real nodes and commands on loopback. Each file says in its first line what it shows.
-foreach(name addresses clients configuration doctor exact export gaps keys life outside periods cursors read restart send
+foreach(name addresses clients configuration doctor exact export gaps keys life outside periods cursors read restart
              sequences terminal)
   anel_test(${name} SANITIZED)
 endforeach()
-anel_test(redirect SANITIZED)
-anel_test(named SANITIZED)
+anel_test(redirect SANITIZED NEEDS senders)
+anel_test(send SANITIZED NEEDS senders)
+anel_test(named SANITIZED NEEDS driven_reader)
 anel_test(resume SANITIZED)
 anel_test(mirror SANITIZED)
 anel_test(first_use SANITIZED)
 anel_test(forward SANITIZED)
-anel_test(pages)  # a sanitizer has an mmap of its own
-anel_test(hostile SANITIZED FIGURES)
-anel_test(gateway SANITIZED FIGURES)
-foreach(name admission feed http)
-  anel_test(${name} SANITIZED FIGURES)
+anel_test(pages NEEDS large_pages)  # a sanitizer has an mmap of its own
+anel_test(hostile SANITIZED TIMED)
+anel_test(gateway SANITIZED)
+anel_test(feed SANITIZED)
+foreach(name admission http)
+  anel_test(${name} SANITIZED TIMED)
 endforeach()
 
 # These take long, or need root.
@@ -39,12 +41,11 @@ anel_test(follow_log TIER full SANITIZED)
 anel_test(resume_steps TIER full)
 anel_test(fencing TIER release SANITIZED)
 foreach(name journal names)
-  anel_test(${name} TIER full SANITIZED FIGURES)
+  anel_test(${name} TIER full SANITIZED TIMED)
 endforeach()
 # A sanitizer multiplies the memory that these are about.
-foreach(name bounds large)
-  anel_test(${name} TIER full FIGURES)
-endforeach()
+anel_test(bounds TIER full)
+anel_test(large TIER full TIMED)
 
 add_executable(senders senders.cpp)
 target_link_libraries(senders PRIVATE anel_client)

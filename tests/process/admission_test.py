@@ -9,7 +9,7 @@ import msgpack
 import zmq
 import zmq.auth
 
-from tests.support.process import TIMEOUT, TIMEOUT_MS, main, report_figure, wait_until
+from tests.support.process import TIMEOUT, TIMEOUT_MS, check_timing, main, wait_until
 from tests.support.readers import RingWithFeeds
 from tests.support.zmtp import speaks_curve
 
@@ -67,7 +67,7 @@ class Admission(unittest.TestCase):
     def assert_ends(self, monitor):
         begun = time.monotonic()
         self.assertTrue(monitor.poll(TIMEOUT_MS), "the connection ends")
-        report_figure("seconds until the connection of a key ends", time.monotonic() - begun, 1)
+        check_timing("seconds until the connection of a key ends", time.monotonic() - begun, 1)
 
     def test_the_first_certificate_shuts_out_clients_that_have_none(self):
         plain = self.connect(0)

@@ -14,7 +14,7 @@ import msgpack
 import anel
 from tests.support.attackers import (MIB, Attack, endless_message, endless_small_parts, ignores_busy, never_reads,
                                      resident)
-from tests.support.process import (ANELD, BINARIES, TIMEOUT, Dealer, Ring, free_ports, main, push_text, report_figure,
+from tests.support.process import (ANELD, BINARIES, TIMEOUT, Dealer, Ring, check_memory, free_ports, main, push_text,
                                    wait_until)
 from tests.support.zmtp import MORE, Raw, frame
 
@@ -48,7 +48,7 @@ class Bounds(unittest.TestCase):
                     client.send(msgpack.packb([1, "hello", f"one of many {id(client)}", 1, 0]))
                 push_text(ring, 0, "beside thousands")
                 wait_until(lambda: ring.status(0)["connections"] >= most - 5, "the node has counted them")
-                report_figure("MiB beside a crowd", resident(node) / MIB, ring.status(0)["memory_bytes_max"] / MIB)
+                check_memory("MiB beside a crowd", resident(node) / MIB, ring.status(0)["memory_bytes_max"] / MIB)
                 more = [Raw(node.port) for _ in range(100)]
                 crowd += more
                 wait_until(lambda: self.closed(crowd[1:100]) >= 90, "the oldest silent connections make room")
@@ -93,7 +93,7 @@ class Bounds(unittest.TestCase):
                     self.assertLess(time.monotonic(), until + TIMEOUT, "nobody was cut, or nothing was acked")
                     most = max(most, resident(ring.nodes[0]))
                     acked += self.push_once(honest, acked + 1)
-            report_figure("MiB under attack by clients", most / MIB, bound / MIB)
+            check_memory("MiB under attack by clients", most / MIB, bound / MIB)
             ring.wait_healthy()
             wait_until(lambda: resident(ring.nodes[0]) < bound, "memory is given back")
             wait_until(lambda: ring.status(0)["connections"] < 5, "the attackers are gone")
@@ -124,7 +124,7 @@ class Bounds(unittest.TestCase):
             with Attack(feed, endless_small_parts) as attack:
                 wait_until(lambda: sizes.append(resident(ring.nodes[0])) or attack.cut >= 3,
                            "the reader is cut again and again")
-            report_figure("MiB under attack by readers", max(sizes) / MIB, bound / MIB)
+            check_memory("MiB under attack by readers", max(sizes) / MIB, bound / MIB)
             wait_until(lambda: resident(ring.nodes[0]) < bound, "memory is given back")
 
     @contextlib.contextmanager

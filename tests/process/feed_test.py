@@ -17,8 +17,8 @@ import anel
 import anel.aio
 from tests.support.attackers import MIB, resident
 from tests.support.load import Load, read_output
-from tests.support.process import (ANELD, IMPATIENT, SEED, TIMEOUT, TIMEOUT_MS, is_stopped, main, push_text,
-                                   report_figure, wait_until)
+from tests.support.process import (ANELD, IMPATIENT, SEED, TIMEOUT, TIMEOUT_MS, check_memory, is_stopped, main, push_text,
+                                   wait_until)
 from tests.support.readers import ANEL, Program, RingWithFeeds
 from tests.support.zmtp import MORE, Raw, frame
 
@@ -180,7 +180,7 @@ class Feeds(unittest.TestCase):
                     reader.send(msgpack.packb([1, "read", START, 2**63]))
             with anel.Reader([ring.feed(0)]) as modest:
                 self.assertTrue([modest.read(TIMEOUT).payload for _ in range(20)] == ring.output().messages)
-            report_figure("MiB beside readers that ask and do not read", resident(ring.nodes[0]) / MIB, 300)
+            check_memory("MiB beside readers that ask and do not read", resident(ring.nodes[0]) / MIB, 300)
             for reader in greedy:
                 reader.close()
             push_text(ring, 0, "still here")

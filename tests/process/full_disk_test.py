@@ -2,17 +2,16 @@
 
 import glob
 import os
-import pathlib
 import shutil
 import subprocess
 import tempfile
 import unittest
 
+from tests.support.harness import sanitizer
 from tests.support.load import Load, check, numbers_in, verify
 from tests.support.process import BINARIES, TIMEOUT, HttpRing, Ring, enter_namespaces, main, wait_until
 
 SHORT_SEGMENTS = {"ANEL_SEGMENT_BYTES": "65536"}  # with a checkpoint after 9 rounds at most
-HAS_THREAD_SANITIZER = b"__tsan_init" in pathlib.Path(BINARIES, "aneld").read_bytes()
 
 
 class SmallDisk:
@@ -117,7 +116,7 @@ class FullDisk(unittest.TestCase):
     def test_the_ring_goes_on_after_a_full_disk_on_each_kind_of_file_system(self):
         # Where blocks are shared, a store to a mapped word gets SIGBUS, and the node jumps out of it. The thread sanitizer
         # (of GCC 12) holds a lock during that store, and would then wait for it forever.
-        for kind in ["ext4"] if HAS_THREAD_SANITIZER else SmallDisk.KINDS:
+        for kind in ["ext4"] if sanitizer() == "tsan" else SmallDisk.KINDS:
             with self.subTest(kind), SmallDisk(48, kind) as disk:
                 data = os.path.join(disk.folder, "data")
                 os.mkdir(data)

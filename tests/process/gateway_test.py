@@ -14,7 +14,7 @@ import unittest
 
 from tests.support.gateway import Gateway, answer_on, make_certificate, request_bytes, rows_of
 from tests.support.keys import RingWithKeys
-from tests.support.process import REPOSITORY, TIMEOUT, end_session, main, report_figure, wait_until
+from tests.support.process import REPOSITORY, TIMEOUT, check_memory, end_session, main, wait_until
 
 GZIP = {"Content-Encoding": "gzip"}
 ALICE, BOB = "a" * 16, "b" * 16
@@ -137,7 +137,7 @@ class Holding(GatewayTest):
         self.node.start()
         self.assertEqual((answer_on(small)[0], answer_on(large)[0], self.messages()), (200, 413, ["small"]))
         wait_until(lambda: gateway.request("GET", "/readyz").status == 200, "the gateway is ready")
-        report_figure("memory of an idle gateway, MiB", self.start().memory_mib(), 20)
+        check_memory("memory of an idle gateway, MiB", self.start().memory_mib(), 20)
 
     def test_only_a_retry_of_an_abandoned_request_joins_it(self):
         gateway = self.start("--tokens", self.tokens)
@@ -186,7 +186,7 @@ class Holding(GatewayTest):
         for _ in range(4):
             self.hold(gateway, "/lines", body)
         self.assert_refused(gateway.request("POST", "/lines", body), 503, "waiting for the ring")
-        report_figure("most memory of a gateway, MiB", gateway.memory_mib("VmHWM"), 400)
+        check_memory("most memory of a gateway, MiB", gateway.memory_mib("VmHWM"), 400)
 
     def test_sigterm_finishes_what_is_held_and_a_second_signal_does_not_exit_with_0(self):
         patient, hurried = self.start(), self.start()

@@ -10,7 +10,7 @@ import unittest
 import msgpack
 import zmq
 
-from tests.support.process import BINARIES, SEED, TIMEOUT_MS, Dealer, Ring, main, push_text, report_figure
+from tests.support.process import BINARIES, SEED, TIMEOUT_MS, Dealer, Ring, check_timing, main, push_text
 
 LIMITS = {"ANEL_MESSAGE_BYTES": "16384"}  # a push may have 65,536 bytes
 
@@ -177,7 +177,7 @@ class Hostile(unittest.TestCase):
                 start = time.monotonic()
                 push_text(self.ring, 0, f"beside the lazy one {number}")
                 slowest = max(slowest, time.monotonic() - start)
-            report_figure("seconds of the slowest push beside a client that never reads", slowest, 3)
+            check_timing("seconds of the slowest push beside a client that never reads", slowest, 3)
         self.assert_goes_on()
 
     def test_clients_that_leave_before_their_answer_do_not_disturb_the_ring(self):

@@ -16,8 +16,8 @@ import zmq
 from tests.support.attackers import Attack, endless_request
 from tests.support.http_ring import HttpRing, wait_picture
 from tests.support.load import read_output
-from tests.support.process import (REPOSITORY, TIMEOUT, TIMEOUT_MS, Dealer, free_ports, is_stopped, main, push_text,
-                                   report_figure, wait_until)
+from tests.support.process import (REPOSITORY, TIMEOUT, TIMEOUT_MS, Dealer, check_timing, free_ports, is_stopped, main,
+                                   push_text, wait_until)
 
 PAGES = [REPOSITORY / "docs" / f"{name}.md" for name in ("guides/MONITORING", "reference/alarms", "reference/metrics")]
 FEED_METRICS = ("connections", "waiting", "round", "answers_total", "bytes_total", "refused_total", "dropped_total")
@@ -243,7 +243,7 @@ class Http(unittest.TestCase):
                 browser.sendall(b"GET /picture HTTP/1.1\r\n\r\n")
             begun = time.monotonic()
             self.assertEqual(ring.get("/healthz")[0], 200)
-            report_figure("seconds of a health check beside 20 browsers", time.monotonic() - begun, 1.5)
+            check_timing("seconds of a health check beside 20 browsers", time.monotonic() - begun, 1.5)
             self.assertEqual({browser.recv(12, socket.MSG_WAITALL) for browser in browsers}, {b"HTTP/1.1 200"})
 
     def test_a_node_that_has_lost_others_shows_them_to_a_browser_that_comes_later(self):
@@ -297,7 +297,7 @@ class Http(unittest.TestCase):
             ring.nodes[0].resume()
             begun = time.monotonic()
             self.assertEqual(health.recv(12), b"HTTP/1.1 200")
-            report_figure("seconds of a health check after unfinished requests", time.monotonic() - begun, 3)
+            check_timing("seconds of a health check after unfinished requests", time.monotonic() - begun, 3)
 
 
 if __name__ == "__main__":

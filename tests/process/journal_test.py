@@ -6,7 +6,7 @@ import time
 import unittest
 
 from tests.support.load import Load, check, numbers_in
-from tests.support.process import BINARIES, Ring, main, report_figure, wait_until
+from tests.support.process import BINARIES, Ring, check_timing, main, wait_until
 
 SEGMENT_BYTES = 65536
 SETTINGS = {"ANEL_SEGMENT_BYTES": str(SEGMENT_BYTES)}
@@ -61,7 +61,7 @@ class Journal(unittest.TestCase):
             load.start("at-who-was-away", [1])
             begun = time.monotonic()
             load.wait_acks(1)
-            report_figure("seconds until a node is back", time.monotonic() - begun, BACK_WITHIN)
+            check_timing("seconds until a node is back", time.monotonic() - begun, BACK_WITHIN)
             load.finish()
             ring.wait_healthy()
             check(self, ring, load)

@@ -7,7 +7,7 @@ import subprocess
 import threading
 import unittest
 
-from tests.support.process import BINARIES, Dealer, Ring, main, report_figure, wait_until
+from tests.support.process import BINARIES, Dealer, Ring, check_timing, main, wait_until
 
 MIB = 1024 * 1024
 BATCHES = 4
@@ -69,7 +69,7 @@ class Large(unittest.TestCase):
                 thread.join()
             self.assertEqual(failed, [])
             spent = sum(map(seconds_with_the_token, ring.nodes)) - before
-            report_figure("seconds of the largest round", spent / (3 * BATCHES * len(batch)) * ROUND_MIB, TOKEN_TIMEOUT_S)
+            check_timing("seconds of the largest round", spent / (3 * BATCHES * len(batch)) * ROUND_MIB, TOKEN_TIMEOUT_S)
             for node in range(3):
                 written = [payload for one in ring.output().rounds for container, payload in one if container == node]
                 self.assertEqual(len(written), BATCHES * len(batch))

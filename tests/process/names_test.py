@@ -9,7 +9,7 @@ import tempfile
 import time
 import unittest
 
-from tests.support.process import BINARIES, Ring, enter_namespaces, main, report_figure, wait_until
+from tests.support.process import BINARIES, Ring, check_timing, enter_namespaces, main, wait_until
 
 
 class NamedRing(Ring):
@@ -72,7 +72,7 @@ class Names(unittest.TestCase):
             begun = time.monotonic()
             sent = ring.anel("send", "--nodes", f"nobody.test:5000,{ring.addresses()}", "x")
             self.assertEqual(sent.returncode, 0, sent.stderr)
-            report_figure("seconds of a send beside a name that does not exist", time.monotonic() - begun, 20)
+            check_timing("seconds of a send beside a name that does not exist", time.monotonic() - begun, 20)
 
 
 if __name__ == "__main__":

@@ -39,12 +39,28 @@ def try_until(attempt, what, seconds=1):
     return wait_until(lambda: attempt(next(times)), what)
 
 
-def report_figure(what, value, limit):
-    """Prints a figure that depends on how busy the machine is, such as a time. Only `./dev bench --limits` demands that
-    it keeps its limit."""
+@functools.cache
+def sanitizer():
+    """The sanitizer that the programs were built with: "asan", "tsan" or None."""
+    program = pathlib.Path(BINARIES, "aneld").read_bytes()
+    return next((name for name in ("asan", "tsan") if f"__{name}_init".encode() in program), None)
+
+
+def _check_figure(what, value, limit, enforced):
     print(f"figure: {what}: {value:.3g}, at most {limit:.3g}", file=sys.stderr)
-    if "ANEL_LIMITS" in os.environ and value > limit:
+    if enforced and value > limit:
         raise AssertionError(f"{what}: {value:.3g} is more than {limit:.3g}")
+
+
+def check_memory(what, mib, limit):
+    """Fails above the limit, except under a sanitizer, whose own memory would be counted."""
+    _check_figure(what, mib, limit, enforced=not sanitizer())
+
+
+def check_timing(what, value, limit):
+    """For a figure that depends on the machine's load. It fails above the limit only in the `limits` part of `release`,
+    which runs one test at a time. Register the test as TIMED."""
+    _check_figure(what, value, limit, enforced="ANEL_LIMITS" in os.environ)
 
 
 @functools.cache

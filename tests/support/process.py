@@ -5,8 +5,8 @@ import unittest
 
 import zmq
 
-from tests.support.harness import (BINARIES, REPOSITORY, SEED, TIMEOUT, TimedOut, enter_namespaces,  # noqa: F401
-                                   report_figure, skip_file, try_until, wait_until)
+from tests.support.harness import (BINARIES, REPOSITORY, SEED, TIMEOUT, TimedOut, check_memory, check_timing,  # noqa: F401
+                                   enter_namespaces, skip_file, try_until, wait_until)
 from tests.support.ports import free_ports, free_rows  # noqa: F401
 from tests.support.ring import (IMPATIENT, Dealer, HttpRing, Output, Ring, end_session, is_stopped,  # noqa: F401
                                 open_bytes, output_bytes)

@@ -2,11 +2,11 @@
 if(ANEL_SANITIZE)
   return()
 endif()
-anel_test(releases)
+anel_test(releases NEEDS program_of_1.0 program_of_1.1 ring_messages)
 anel_test(newer)
 set(rolling ${python} ${CMAKE_CURRENT_SOURCE_DIR}/rolling_test.py --verbose --failfast)
-anel_test(rolling COMMAND ${rolling} OneMachine)
-anel_test(rolling_machines TIER full COMMAND ${rolling} SeveralMachines)
+anel_test(rolling NEEDS later_aneld COMMAND ${rolling} OneMachine)
+anel_test(rolling_machines TIER full NEEDS later_aneld COMMAND ${rolling} SeveralMachines)
 
 # These need the real release 1.0.
 set(with_1_0 sh -ec "old=$(${CMAKE_CURRENT_SOURCE_DIR}/build_1.0.sh) && ANEL_PREVIOUS=$old/bin exec \"$@\"" sh ${python})

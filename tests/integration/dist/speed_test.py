@@ -12,7 +12,7 @@ import time
 import unittest
 
 from tests.integration.dist.artefacts import NATIVE, extract_programs
-from tests.support.harness import BINARIES, report_figure
+from tests.support.harness import BINARIES, check_timing
 
 PAIRS = 7
 LIMIT = 1.15
@@ -43,7 +43,7 @@ class Speed(unittest.TestCase):
             times = {programs: time_of(programs) for programs in [self.ordinary, self.static][::1 if pair % 2 else -1]}
             ratios.append(times[self.static] / times[self.ordinary])
         print(f"{what}:", *(f"{ratio:.2f}" for ratio in sorted(ratios)), file=sys.stderr)
-        report_figure(f"{what}, static by ordinary", statistics.median(ratios), LIMIT)
+        check_timing(f"{what}, static by ordinary", statistics.median(ratios), LIMIT)
 
     def test_a_ring_under_full_load(self):
         self.compare("time for a message", lambda programs: 1 / bench(programs, "throughput")["messages_per_second"])

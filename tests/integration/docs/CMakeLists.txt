@@ -1,8 +1,9 @@
 # The commands, tables, pictures and links of the pages. The commands use the default ports, as people do.
 anel_test(readme LOCK default_ports)
 anel_test(explained TIER full LOCK default_ports)
+anel_test(pictures NEEDS simulate)
 anel_test(site TIER full)
-foreach(name audit disk guides json links pictures reading reference)
+foreach(name audit disk guides json links reading reference)
   anel_test(${name})
 endforeach()
 # Each runs by itself, because one that lacks its program is skipped. Cron needs two minutes, and journald all of systemd.

@@ -20,7 +20,7 @@ PACKAGE = REPOSITORY / "client" / "python"
 import anel
 import anel.aio
 from anel.link import Link
-from tests.support.harness import BINARIES, report_figure
+from tests.support.harness import BINARIES, check_timing
 from tests.support.ports import free_ports
 from tests.support.ring import Ring, end_session, wait_until
 
@@ -337,7 +337,7 @@ finally:
     print(time.monotonic() - began)
 """, self.nodes)
         self.assertNotEqual(code, 0)
-        report_figure("seconds until the block ends", float(out), 10)  # as long as `close` waits elsewhere
+        check_timing("seconds until the block ends", float(out), 10)  # as long as `close` waits elsewhere
         self.assertIn("In addition, a message was not acked: closed: gave up: the connection was refused", err)
 
     def test_a_name_that_has_no_address_is_told_with_the_reason(self):

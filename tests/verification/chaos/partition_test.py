@@ -11,7 +11,7 @@ import time
 import unittest
 
 from tests.support.load import Load, check, verify
-from tests.support.process import BINARIES, TIMEOUT, Dealer, main, report_figure, wait_until
+from tests.support.process import BINARIES, TIMEOUT, Dealer, check_timing, main, wait_until
 from tests.verification.chaos.network import NetworkRing, enter
 
 ALL = [0, 1, 2, 3, 4]
@@ -112,7 +112,7 @@ class Partition(unittest.TestCase):
             self.wait_refused(ring, [node for node in ALL if node not in going_on])
             epoch = ring.status(going_on[0])["epoch"]
             load.wait_acks(2000)  # some seconds, in which the others could take the ring ten times
-            report_figure("view changes meanwhile", ring.status(going_on[0])["epoch"] - epoch, 2)
+            check_timing("view changes meanwhile", ring.status(going_on[0])["epoch"] - epoch, 2)
             self.finish(ring, load)
 
     def test_a_client_of_the_library_moves_to_a_node_that_works(self):
@@ -154,7 +154,7 @@ class Partition(unittest.TestCase):
         """All others hear both: one of the two has to stay out, or the ring would stop again and again."""
         with ring_under_load(ALL) as (ring, load):
             silence = self.longest_silence(load, lambda: ring.cut([1], [2]), lambda: ring.is_healthy([0, 1, 3, 4]))
-            report_figure("seconds without an ack", silence, SILENT_AT_MOST)
+            check_timing("seconds without an ack", silence, SILENT_AT_MOST)
             load.wait_acks(1000)
             self.finish(ring, load)
 
@@ -167,7 +167,7 @@ class Partition(unittest.TestCase):
             ring.part([holder], others)
             also()
         silence = self.longest_silence(load, change, lambda: ring.is_healthy(others))
-        report_figure("seconds without an ack", silence, SILENT_AT_MOST)
+        check_timing("seconds without an ack", silence, SILENT_AT_MOST)
         ring.heal()
         ring.wait_healthy()
 
@@ -221,7 +221,7 @@ class Partition(unittest.TestCase):
             others = [node for node in ALL if node != blocked]
             with self.subTest(blocked=blocked), ring_under_load(ALL) as (ring, load):
                 silence = self.longest_silence(load, lambda: ring.block_links(blocked), lambda: ring.is_healthy(others))
-                report_figure("seconds without an ack", silence, SILENT_AT_MOST)
+                check_timing("seconds without an ack", silence, SILENT_AT_MOST)
                 load.wait_acks(1000)
                 self.finish(ring, load)
 

@@ -5,9 +5,6 @@ target_link_libraries(fuzzed_parsers PUBLIC anel_client anel_streams ring_feed r
 
 if(NOT ANEL_SANITIZE MATCHES fuzzer)
   anel_test(parsers TIER release COMPILES COMMAND ${PROJECT_SOURCE_DIR}/dev fuzz 60)
-  # The second tier compiles them, so that they keep up with the code. Warnings are left to clang.
-  target_compile_options(fuzzed_parsers PRIVATE -O0 -w)
-  add_dependencies(full fuzzed_parsers)
   return()
 endif()
 

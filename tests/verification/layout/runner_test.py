@@ -2,11 +2,17 @@
 
 import json
 import pathlib
+import re
 import subprocess
 import unittest
 
 from tests import run
-from tests.support.harness import BINARIES
+from tests.support.harness import BINARIES, REPOSITORY
+
+
+def labelled(label):
+    command = ["ctest", "--test-dir", pathlib.Path(BINARIES).parent, "--show-only=json-v1", "--label-regex", f"^{label}$"]
+    return json.loads(subprocess.check_output(command))["tests"]
 
 
 class Runner(unittest.TestCase):
@@ -20,11 +26,16 @@ class Runner(unittest.TestCase):
         self.assertEqual(failed("# *\n"), ["a.whole", "a.case", "a.silent"])
         self.assertEqual(failed("a.case, *: no IPv6\na.whole: another reason\n"), ["a.whole", "a.silent"])
 
+    def test_each_test_that_checks_a_time_is_in_the_part_that_enforces_it(self):
+        commands = {word for test in labelled("limits") for word in test["command"]}
+        files = {str(file) for file in REPOSITORY.glob("tests/**/*_test.py") if re.search(r"check_timing\(", file.read_text())}
+        self.assertGreater(len(files), 10)
+        self.assertEqual(files - commands, set(), "register them as TIMED")
+
     def test_each_test_of_the_last_tier_is_in_one_part(self):
-        listed = json.loads(subprocess.check_output(
-            ["ctest", "--test-dir", pathlib.Path(BINARIES).parent, "--show-only=json-v1", "--label-regex", "^release$"]))
-        self.assertGreater(len(listed["tests"]), 30)
-        for test in listed["tests"]:
+        tests = labelled("release")
+        self.assertGreater(len(tests), 30)
+        for test in tests:
             parts = [part for part, names in run.PARTS.items() if run.is_chosen(test["name"], names)]
             self.assertEqual(len(parts), 1, f"{test['name']} is in these PARTS of tests/run.py: {parts}")
 
