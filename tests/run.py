@@ -184,6 +184,8 @@ def run_ctest(prefix, tests, options, folder):
     command = ["ctest", "--test-dir", BUILD / preset, "--tests-regex", f"^({names})$", "--parallel", str(at_once),
                "--timeout", str(6 * 3600 if tier == "release" else 2400), "--output-junit", report, "--output-on-failure",
                "--test-output-size-passed", "1000000", "--test-output-size-failed", "1000000"]
+    if options.repeat:
+        command += ["--repeat", f"until-fail:{options.repeat}"]
     print(f"== running {len(tests)} tests of {preset}", flush=True)
     with subprocess.Popen(command, env=environment, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
                           text=True, errors="replace") as ctest:
@@ -192,7 +194,7 @@ def run_ctest(prefix, tests, options, folder):
                 if re.match(r"\d+% tests passed", line):
                     break  # the closing lines are ours
                 if not re.match(r" +Start +\d+: |Internal ctest |Test project ", line):
-                    print(re.sub(r"^( *\d+/\d+) Test +#\d+: ", rf"\1 {prefix}", line), end="", flush=True)
+                    print(re.sub(r"^( *\d+/\d+| +) Test +#\d+: ", rf"\1 {prefix}", line), end="", flush=True)
             ctest.communicate()
         finally:
             ctest.terminate()
@@ -244,6 +246,12 @@ def nothing_left_behind():
         subprocess.run(["rm", "-rf", "--one-file-system", folder], check=False)
 
 
+def start_load():
+    """Keeps every processor busy, until this process ends."""
+    for _ in range(2 * len(os.sched_getaffinity(0))):
+        subprocess.Popen([sys.executable, "-c", f"import os\nwhile os.getppid() == {os.getpid()}: pass"], stderr=subprocess.DEVNULL)
+
+
 def close(results, tier, seconds):
     """Prints the closing lines."""
     print("== the slowest")
@@ -278,10 +286,13 @@ def parse():
     parser.add_argument("--list", action="store_true", help="prints the names of the tests")
     parser.add_argument("--part", choices=PARTS, metavar="NAME", help="one part of `release`: " + ", ".join(PARTS))
     parser.add_argument("--strict", action="store_true", help="a skip fails, unless tests/allowed_skips.txt has it")
+    parser.add_argument("--repeat", type=int, metavar="N", help="runs the named tests N times under CPU load, or until they fail")
     options = parser.parse_intermixed_args()
     options.tier = options.names.pop(0) if options.names and options.names[0] in TIERS else "quick"
     if options.part:
         options.tier, options.rest, options.names = "release", True, PARTS[options.part]
+    if options.repeat is not None and (options.repeat < 1 or not options.names):
+        parser.error("--repeat needs a count of 1 or more and the name of a test, as in: --repeat 20 process.life")
     return options
 
 
@@ -296,6 +307,8 @@ def main():
         print(f"== ANEL_SEED={os.environ.setdefault('ANEL_SEED', str(random.randrange(2**31)))}")
     shutil.rmtree(LEFT_BEHIND, ignore_errors=True)
     with nothing_left_behind() as folder:
+        if options.repeat:
+            start_load()
         results = [result for prefix, tests in itertools.groupby(chosen, prefix_of)
                    for result in run_ctest(prefix, list(tests), options, folder)]
         # Exit codes do not show all that a sanitizer finds: a test may kill a node, or expect a command to fail.
