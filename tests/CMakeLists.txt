@@ -1,23 +1,23 @@
 # Every folder registers its own tests. tests/run.py runs them, and docs/internals/TESTING.md says what belongs in which tier.
 
-# anel_test(NAME [TIER full|release|none] [SANITIZED] [TSAN] [TIMED] [COMPILES] [LOCK RESOURCE] [NEEDS TARGET...]
+# anel_test(NAME [TIER full|release|none] [SANITIZED] [ASAN] [TSAN] [TIMED] [COMPILES] [LOCK RESOURCE] [NEEDS TARGET...]
 #           [COMMAND WORD...])
 #
 # Registers FOLDER.NAME, with its tier as a label. Without a COMMAND it runs NAME_test.py or NAME_test.sh of the folder.
 #   TIER       `quick` if none is named; `none`: it runs only as a TIMED test
 #   SANITIZED  `release` also runs it with the address sanitizer and with the thread sanitizer
-#   TSAN       `full` already runs it with the thread sanitizer; only for unit tests
+#   ASAN, TSAN `full` already runs it with that sanitizer
 #   TIMED      it calls check_timing(), so `release` also runs it alone, as limits:FOLDER.NAME
 #   COMPILES   it runs a compiler, so no other test runs beside it
 #   LOCK       no other test with this lock runs beside it
 #   NEEDS      what a script runs besides the product
 function(anel_test name)
-  cmake_parse_arguments(PARSE_ARGV 1 test "SANITIZED;TSAN;TIMED;COMPILES" "TIER;LOCK" "NEEDS;COMMAND")
+  cmake_parse_arguments(PARSE_ARGV 1 test "SANITIZED;ASAN;TSAN;TIMED;COMPILES" "TIER;LOCK" "NEEDS;COMMAND")
   file(RELATIVE_PATH folder ${PROJECT_SOURCE_DIR}/tests ${CMAKE_CURRENT_SOURCE_DIR})
   string(REGEX REPLACE "^(integration/|verification/)?([^/]+).*" "\\2" folder ${folder})
   if(ANEL_SANITIZE AND NOT test_SANITIZED)
     return()
-  elseif(ANEL_SANITIZE MATCHES thread AND test_TSAN)
+  elseif((ANEL_SANITIZE MATCHES thread AND test_TSAN) OR (ANEL_SANITIZE MATCHES address AND test_ASAN))
     set(labels full)
   elseif(ANEL_SANITIZE)
     set(labels release)

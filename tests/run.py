@@ -1,7 +1,7 @@
 """Builds and runs the tests of a tier, and says what came of them. docs/internals/TESTING.md has more.
 
   ./dev test            everything that proves the ring on one machine
-  ./dev test full       that, each real part once, and the unit tests with the thread sanitizer
+  ./dev test full       that, each real part once, lint, and the unit tests and hostile input with sanitizers
   ./dev test release    that, the other Debian, sanitizers, models, mutants, fuzzers and campaigns; see --part
 
 Names after the tier choose tests: `unit` is all unit tests, `process.life` is one test, `asan:unit.core` is one with the
@@ -25,11 +25,14 @@ import signal
 import subprocess
 import sys
 import tempfile
+import textwrap
 import time
 import xml.etree.ElementTree as xml
 from dataclasses import dataclass
 
-ROOT = pathlib.Path(__file__).resolve().parents[1]
+from tests import changes
+from tests.changes import ROOT
+
 BUILD = ROOT / "build"
 ALLOWED_SKIPS = ROOT / "tests" / "allowed_skips.txt"
 LEFT_BEHIND = BUILD / "failed"  # the folders of tests that failed
@@ -128,6 +131,15 @@ def choose(options):
             print(f"dev test: this tier has no test '{name}'; {way}", file=sys.stderr)
             sys.exit(2)
     return chosen
+
+
+def narrow_to_change(chosen):
+    """@return the first tier and the slow tests that the change selects, and the closing lines that name the others"""
+    slow = [test for test, labels in chosen.items() if "quick" not in labels]
+    selected, why = changes.select(slow)
+    left_out = sorted(set(slow) - selected)
+    lines = [f"== {why}", *textwrap.wrap(" ".join(left_out), 120, initial_indent="  ", subsequent_indent="  ")]
+    return {test: labels for test, labels in chosen.items() if test not in left_out}, lines
 
 
 def build(chosen, tier):
@@ -252,7 +264,7 @@ def start_load():
         subprocess.Popen([sys.executable, "-c", f"import os\nwhile os.getppid() == {os.getpid()}: pass"], stderr=subprocess.DEVNULL)
 
 
-def close(results, tier, seconds):
+def close(results, tier, seconds, selection):
     """Prints the closing lines."""
     print("== the slowest")
     for result in sorted(results, key=lambda one: -one.seconds)[:10]:
@@ -266,6 +278,8 @@ def close(results, tier, seconds):
         print("== skipped")
         for what, why in dict.fromkeys(skips):
             print(f"  {what}: {why}")
+    for line in selection:
+        print(line)
     if failed := [result for result in results if result.verdict == "failed"]:
         print(f"== failed; their folders are in {LEFT_BEHIND.relative_to(ROOT)}, and each command runs one again")
         seed = f"ANEL_SEED={os.environ['ANEL_SEED']} " if "ANEL_SEED" in os.environ else ""
@@ -283,6 +297,7 @@ def parse():
                                      description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("names", nargs="*", help=argparse.SUPPRESS)
     parser.add_argument("--rest", action="store_true", help="only what this tier adds to the one before")
+    parser.add_argument("--changed", action="store_true", help="of `full`, only what the change may affect, as in CI")
     parser.add_argument("--list", action="store_true", help="prints the names of the tests")
     parser.add_argument("--part", choices=PARTS, metavar="NAME", help="one part of `release`: " + ", ".join(PARTS))
     parser.add_argument("--strict", action="store_true", help="a skip fails, unless tests/allowed_skips.txt has it")
@@ -293,12 +308,16 @@ def parse():
         options.tier, options.rest, options.names = "release", True, PARTS[options.part]
     if options.repeat is not None and (options.repeat < 1 or not options.names):
         parser.error("--repeat needs a count of 1 or more and the name of a test, as in: --repeat 20 process.life")
+    if options.changed and (options.tier != "full" or options.names):
+        parser.error("--changed selects from the whole second tier: ./dev test full --changed")
     return options
 
 
 def main():
     begun, options = time.monotonic(), parse()
-    chosen = choose(options)
+    chosen, selection = choose(options), []
+    if options.changed:
+        chosen, selection = narrow_to_change(chosen)
     if options.list:
         print(*chosen, sep="\n")
         return 0
@@ -321,7 +340,7 @@ def main():
         has_failed = any(result.verdict == "failed" for result in results)
         if has_failed:
             subprocess.run(["cp", "-a", "--one-file-system", folder, LEFT_BEHIND], check=False)
-    close(results, options.tier, time.monotonic() - begun)
+    close(results, options.tier, time.monotonic() - begun, selection)
     return 1 if has_failed else 0
 
 

@@ -4,4 +4,4 @@ add_executable(unit_client main.cpp redirect_test.cpp sequence_lines_test.cpp se
                export_test.cpp lookup_test.cpp resume_test.cpp shell_test.cpp disk.cpp)
 target_compile_definitions(unit_client PRIVATE SESSION_TRACES="${PROJECT_SOURCE_DIR}/tests/traces/sessions")
 target_link_libraries(unit_client PRIVATE anel_client anel_streams ring_core ring_inspect PkgConfig::zmq Boost::unit_test_framework ${CMAKE_DL_LIBS})
-anel_test(client SANITIZED TSAN COMMAND unit_client)
+anel_test(client SANITIZED ASAN TSAN COMMAND unit_client)

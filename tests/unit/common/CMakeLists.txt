@@ -2,4 +2,4 @@
 add_executable(unit_common main.cpp certificate_test.cpp differential_test.cpp encoders_test.cpp malformed_test.cpp round_trip_test.cpp)
 target_link_libraries(unit_common PRIVATE anel_common msgpack::cxx Boost::unit_test_framework)
 target_compile_definitions(unit_common PRIVATE ANEL_DOCS="${PROJECT_SOURCE_DIR}/docs")
-anel_test(common SANITIZED COMMAND unit_common)
+anel_test(common SANITIZED ASAN COMMAND unit_common)

@@ -7,4 +7,4 @@ add_executable(unit_core main.cpp anonymous_test.cpp attack_test.cpp session_epo
                shares_test.cpp token_bids_test.cpp token_lap_test.cpp token_rest_test.cpp token_results_test.cpp
                token_waking_test.cpp unusual_form_test.cpp)
 target_link_libraries(unit_core PRIVATE ring_core nlohmann_json::nlohmann_json Boost::unit_test_framework)
-anel_test(core SANITIZED COMMAND unit_core)
+anel_test(core SANITIZED ASAN COMMAND unit_core)

@@ -3,4 +3,4 @@ add_executable(unit_follow main.cpp archives_test.cpp copies_test.cpp log_names_
   many_logs_test.cpp model_test.cpp names_test.cpp whole_lines_test.cpp)
 find_package(ZLIB REQUIRED)
 target_link_libraries(unit_follow PRIVATE anel_streams ZLIB::ZLIB PkgConfig::zstd Boost::unit_test_framework)
-anel_test(follow SANITIZED COMMAND unit_follow)
+anel_test(follow SANITIZED ASAN COMMAND unit_follow)

@@ -34,7 +34,7 @@ add_executable(unit_ledger
   lost_cache_test.cpp)
 target_link_libraries(unit_ledger PRIVATE ring_inspect ring_retention ring_core fail_points simulated_disk Boost::unit_test_framework)
 target_compile_definitions(unit_ledger PRIVATE BOOST_TEST_DYN_LINK)
-anel_test(ledger SANITIZED TSAN COMMAND unit_ledger --run_test=!a_crash:!after_a_power_cut:!disk_faults:!@backups:!@updates)
+anel_test(ledger SANITIZED ASAN TSAN COMMAND unit_ledger --run_test=!a_crash:!after_a_power_cut:!disk_faults:!@backups:!@updates)
 # Each call of a whole life dies, fails or loses its power. A sanitizer would take hours, and sees the same code above.
 set(in_memory ${PROJECT_SOURCE_DIR}/tests/unit/in_memory.sh $<TARGET_FILE:unit_ledger>)
 anel_test(ledger.crashes COMMAND ${in_memory} --run_test=a_crash)
@@ -42,6 +42,6 @@ anel_test(ledger.power_cuts COMMAND ${in_memory} --run_test=after_a_power_cut:!@
 anel_test(ledger.disk_faults COMMAND ${in_memory} --run_test=disk_faults)
 anel_test(ledger.power_cuts_after_adoption TIER release COMMAND ${in_memory} --run_test=@adopted)
 # The ring goes on at each step of a backup.
-anel_test(ledger.backups SANITIZED TSAN COMMAND ${in_memory} --run_test=@backups)
+anel_test(ledger.backups SANITIZED ASAN TSAN COMMAND ${in_memory} --run_test=@backups)
 # The power fails, or the disk is full, at each step of an update of a backup.
 anel_test(ledger.backup_updates TIER full COMMAND ${in_memory} --run_test=@updates)

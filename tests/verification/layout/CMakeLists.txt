@@ -2,5 +2,6 @@
 anel_test(arrows COMPILES)
 anel_test(build TIER full COMPILES)
 anel_test(runner)
-anel_test(style)
-anel_test(tidy TIER full COMPILES)
+anel_test(changes TIER full)
+anel_test(style TIER full)
+anel_test(lint TIER full COMPILES COMMAND ${PROJECT_SOURCE_DIR}/dev lint --changed)

@@ -1,0 +1,112 @@
+"""Finds the files that have changed since CI last passed, and selects the slow tests that they may affect."""
+
+import fnmatch
+import os
+import pathlib
+import subprocess
+from dataclasses import dataclass
+
+ROOT = pathlib.Path(__file__).resolve().parents[1]
+ROTATION = 16  # one in this many of the unaffected tests runs anyway
+ALWAYS = "layout.changes layout.style layout.lint"
+HOSTILE = "asan:process.*"
+STORAGE = ("unit.ledger.* asan:unit.ledger* asan:unit.replicated simulation.* kernels.* process.disk process.full_disk "
+           "process.lost_volume process.journal process.rotation process.put_back")
+RING = "simulation.* chaos.* process.* bench.* engine.* compatibility.*"
+CLIENTS = "interop.* install.* chaos.processes process.slow_link process.names"
+# The tests of `full` that a path selects. The first matching pattern counts, and a path without one selects all tests.
+AFFECTED = {
+    "ring/package/*": "package.* compose.first",
+    "docs/manual/*": "install.manual package.*",
+    "docs/guides/*": "docs.* kubernetes.* interop.* install.client process.gateway_killed",
+    "docs/start/*": "docs.* package.* compose.first",
+    "docs/reference/*": "docs.site engine.servers page.observe page.proxy",
+    "README.md": "docs.site compose.first",
+    "docs/*": "docs.site docs.explained",
+    "*.md": "docs.site",
+    "mkdocs.yml": "docs.site",
+    "findings/*": "",
+    ".ci/last-green": "",
+    "ring/core/*": f"asan:* {RING}",
+    "ring/node/*": f"asan:* {RING} page.* tsan:*",
+    "ring/transport/*": f"asan:* {RING} tsan:unit.transport",
+    "ring/ledger/*thread*": f"{HOSTILE} {STORAGE} tsan:unit.ledger*",
+    "ring/ledger/*": f"{HOSTILE} {STORAGE}",
+    "ring/os/*": f"asan:* tsan:* {STORAGE} process.* package.*",
+    "ring/services/replicated/*": "asan:* engine.* simulation.* compatibility.* compose.three_machines tsan:unit.replicated",
+    "ring/services/status/*": "asan:* page.* engine.probes tsan:unit.status",
+    "ring/services/*": "asan:* tsan:* unit.* simulation.* process.* engine.* chaos.operator page.proxy",
+    "ring/tools/*": "asan:* process.* docs.recipe_* chaos.* install.manual compose.demo",
+    "client/python/*": f"{CLIENTS} docs.recipe_logging",
+    "client/example/*": "interop.* install.client",
+    "client/*": f"asan:* {CLIENTS} tsan:unit.client",
+    "compose/kubernetes/*": "kubernetes.*",
+    "compose/observe/*": "page.observe",
+    "compose/*": "compose.* package.*",
+    "tests/unit/*": "*unit.*",
+    "tests/traces/*": "simulation.*",
+    "tests/simulation/*": "simulation.* *unit.ledger*",
+    "tests/compose/*": "compose.* package.*",
+    "tests/engine/*": "engine.* compatibility.*",
+    "tests/process/*": "*process.*",
+    "tests/bench/*": "bench.*",
+    **{f"{folder.relative_to(ROOT)}/*": f"{folder.name}.*"
+       for group in ("integration", "verification") for folder in (ROOT / "tests" / group).iterdir() if folder.is_dir()},
+}
+
+
+def git(*words, root=ROOT):
+    """@return its output, or None if it failed"""
+    # Root may be testing another user's clone.
+    trust = {"GIT_CONFIG_COUNT": "1", "GIT_CONFIG_KEY_0": "safe.directory", "GIT_CONFIG_VALUE_0": str(root)}
+    if not (root / ".git").exists():
+        return None
+    done = subprocess.run(["git", *words], cwd=root, env=os.environ | trust, capture_output=True, text=True, errors="replace",
+                          check=False)
+    return done.stdout.strip() if done.returncode == 0 else None
+
+
+@dataclass
+class Change:
+    base: str  # a commit
+    paths: list  # that differ from it, whether committed or not
+
+
+def change_since(commit, root=ROOT):
+    """@return the Change since this branch and that commit diverged, or None if git does not know the commit"""
+    if not (base := git("merge-base", "HEAD", commit, root=root)):
+        return None
+    lists = (git("diff", "-z", "--name-only", "--no-renames", base, root=root),
+             git("ls-files", "-z", "--others", "--exclude-standard", root=root))
+    return None if None in lists else Change(base, sorted(filter(None, "\0".join(lists).split("\0"))))
+
+
+def untested_change(root=ROOT):
+    """The Change since $ANEL_BASE, or else since the upstream branch. A fresh clone equals its upstream, so it is compared
+    with the commit in .ci/last-green. @return None if that cannot be determined"""
+    if base := os.environ.get("ANEL_BASE"):
+        return change_since(base, root)
+    if (unpushed := change_since("@{upstream}", root)) and unpushed.paths:
+        return unpushed
+    recorded = root / ".ci/last-green"
+    return change_since(recorded.read_text(encoding="ascii").strip(), root) if recorded.exists() else None
+
+
+def affected(tests, paths):
+    rows = (next((row for pattern, row in AFFECTED.items() if fnmatch.fnmatchcase(path, pattern)), "*") for path in paths)
+    return {test for pattern in set(" ".join([ALWAYS, *rows]).split()) for test in fnmatch.filter(tests, pattern)}
+
+
+def rotating_share(tests, commit):
+    """The tests whose turn it is at this commit."""
+    return set(sorted(tests)[int(commit, 16) % ROTATION::ROTATION])
+
+
+def select(tests, root=ROOT):
+    """@return those of these tests that should run, and a sentence that says why"""
+    if not (change := untested_change(root)):
+        return set(tests), "cannot tell what changed (ANEL_BASE, upstream branch, .ci/last-green), so nothing is left out"
+    needed = affected(tests, change.paths)
+    extra = rotating_share(tests, git("rev-parse", "HEAD", root=root)) - needed
+    return needed | extra, (f"files changed since {change.base[:8]}: {len(change.paths)}; slow tests affected: {len(needed)}, "
+                            f"added by rotation: {len(extra)}, left out: {len(tests) - len(needed | extra)}")

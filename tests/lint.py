@@ -1,0 +1,103 @@
+"""Compiles C++ files one by one, and runs clang-tidy on those of the product.
+
+The usual build compiles neighbouring files together, with precompiled headers, so it hides missing includes.
+
+Exit codes: 0 no findings, 1 findings, 2 usage.
+"""
+
+import argparse
+import concurrent.futures
+import functools
+import json
+import os
+import pathlib
+import re
+import shlex
+import subprocess
+import sys
+
+from tests import changes
+from tests.changes import ROOT
+
+BUILD = ROOT / "build/dev"
+
+
+@functools.cache
+def included_by(file):
+    """The project's files that this one includes directly."""
+    names = re.findall(r'^#include ["<](.*pp)[">]', file.read_text(encoding="utf-8"), re.MULTILINE)
+    folders = ROOT, ROOT / "client/include", ROOT / "common/include"
+    return {(folder / name).resolve() for name in names for folder in folders if (folder / name).exists()}
+
+
+@functools.cache
+def reached_from(file):
+    return {file}.union(*map(reached_from, included_by(file)))
+
+
+def sources_of(unit):
+    """Tests are compiled in groups even here, through generated files."""
+    return included_by(unit) if BUILD in unit.parents else {unit}
+
+
+def is_product(file):
+    return file.relative_to(ROOT).parts[0] in ("common", "client", "ring")
+
+
+def units_to_compile(units, changed, lost_includes):
+    """Those that contain or directly include a changed file, and all that may have relied on an include that is gone."""
+    return {unit for unit in units if reached_from(unit) & lost_includes
+            or any(changed & {source, *included_by(source)} for source in sources_of(unit))}
+
+
+def cover(units, files):
+    """A few units that together reach all these files. A header is checked through one source file that includes it."""
+    chosen = files & set(units)
+    for file in sorted(files):
+        if not any(file in reached_from(unit) for unit in chosen):
+            users = [unit for unit in units if file in reached_from(unit)]
+            chosen.update(sorted(users, key=lambda unit: (len(reached_from(unit)), unit))[:1])
+    return chosen
+
+
+def commands_for(change):
+    """@param change  None: check every file"""
+    entries = json.loads((BUILD / "compile_commands.json").read_text(encoding="utf-8"))
+    compilers = {pathlib.Path(one["file"]): shlex.split(one["command"]) for one in reversed(entries) if os.path.exists(one["file"])}
+    compiled, tidied = set(compilers), set(filter(is_product, compilers))
+    if change:
+        changed = {ROOT / path for path in change.paths}
+        lost_includes = {file for file in changed
+                         if file.suffix == ".hpp" and "\n-#include" in changes.git("diff", change.base, "--", file)}
+        compiled = units_to_compile(compilers, changed, lost_includes) | cover(compilers, changed)
+        if ".clang-tidy" not in change.paths:
+            tidied = cover(tidied, changed)
+    print(f"== files to compile: {len(compiled)}, for clang-tidy: {len(tidied)}", flush=True)
+    return [*([*compilers[unit], "-fsyntax-only"] for unit in sorted(compiled)),
+            *(["clang-tidy-19", "--quiet", "-p", BUILD, unit] for unit in sorted(tidied))]
+
+
+def passes(command):
+    done = subprocess.run(command, cwd=BUILD, capture_output=True, text=True, check=False)
+    if done.returncode != 0:
+        print(done.stdout + done.stderr, flush=True)
+    return done.returncode == 0
+
+
+def main():
+    parser = argparse.ArgumentParser(prog="./dev lint", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    scope = parser.add_mutually_exclusive_group()
+    scope.add_argument("base", nargs="?", metavar="BASE", help="only what has changed since this commit")
+    scope.add_argument("--changed", action="store_true", help="only what has changed since CI last passed")
+    options = parser.parse_args()
+    change = None
+    if options.base and not (change := changes.change_since(options.base)):
+        parser.error(f"'{options.base}' is not a commit or branch of this repository")
+    if options.changed and not (change := changes.untested_change()):
+        print("== cannot tell what changed, so every file is checked")
+    with concurrent.futures.ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
+        return 0 if all(list(pool.map(passes, commands_for(change)))) else 1
+
+
+if __name__ == "__main__":
+    sys.exit(main())

@@ -1,0 +1,103 @@
+"""CI finds every changed file, and selects tests and lint by them."""
+
+import fnmatch
+import os
+import pathlib
+import subprocess
+import tempfile
+import unittest
+
+from tests import changes, lint
+from tests.changes import ROOT
+from tests.verification.layout.runner_test import labelled
+
+TESTS = ["layout.lint", "asan:unit.ledger", "kernels.power", "compose.demo", "docs.site"]
+
+
+class Finding(unittest.TestCase):
+    def setUp(self):
+        os.environ.pop("ANEL_BASE", None)
+        self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.root = self.folder / "origin"
+        (self.root / ".ci").mkdir(parents=True)
+        self.git("init")
+        self.green = self.commit("old")
+        self.commit(".ci/last-green", self.green)
+        self.commit("pushed")
+
+    def git(self, *words):
+        command = ["git", "-c", "user.name=test", "-c", "user.email=test@example.org", "-c", "commit.gpgsign=false", *words]
+        return subprocess.run(command, cwd=self.root, capture_output=True, text=True, check=True).stdout.strip()
+
+    def commit(self, name, text="text"):
+        (self.root / name).write_text(text)
+        self.git("add", "--all")
+        self.git("commit", "-m", name)
+        return self.git("rev-parse", "HEAD")
+
+    def clone(self, *options):
+        self.git("clone", *options, self.root.as_uri(), self.folder / "clone")
+        self.root = self.folder / "clone"
+
+    def paths(self):
+        return changes.untested_change(self.root).paths
+
+    def assert_all_run(self):
+        chosen, why = changes.select(TESTS, self.root)
+        self.assertEqual(chosen, set(TESTS))
+        self.assertIn("cannot tell what changed", why)
+
+    def test_a_fresh_clone_is_compared_with_the_last_green_commit(self):
+        self.clone()
+        self.assertEqual(self.paths(), [".ci/last-green", "pushed"])
+
+    def test_all_unpushed_work_counts_and_a_moved_file_counts_under_both_names(self):
+        self.clone()
+        self.commit("first")
+        self.git("mv", "old", "moved")
+        self.commit("second")
+        (self.root / "not added").touch()
+        self.assertEqual(self.paths(), ["first", "moved", "not added", "old", "second"])
+
+    def test_a_given_base_has_priority(self):
+        os.environ["ANEL_BASE"] = "HEAD~"
+        self.assertEqual(self.paths(), ["pushed"])
+
+    def test_everything_runs_if_the_base_is_unknown(self):
+        os.environ["ANEL_BASE"] = "0" * 40
+        self.assert_all_run()
+
+    def test_everything_runs_without_the_history(self):
+        self.clone("--depth", "1")
+        self.assert_all_run()
+        self.root = self.folder
+        self.assert_all_run()
+
+
+class Selecting(unittest.TestCase):
+    def test_a_path_selects_its_tests_and_an_unknown_path_selects_all(self):
+        self.assertEqual(changes.affected(TESTS, ["ring/ledger/grant.cpp"]), {"layout.lint", "asan:unit.ledger", "kernels.power"})
+        self.assertEqual(changes.affected(TESTS, ["ring/README.md"]), {"layout.lint", "docs.site"})
+        for path in "dev", "common/blob.hpp", "tests/support/ring.py", "new/file":
+            self.assertEqual(changes.affected(TESTS, [path]), set(TESTS), path)
+
+    def test_each_test_has_one_turn_in_a_rotation(self):
+        turns = [changes.rotating_share(TESTS, f"{commit:x}") for commit in range(changes.ROTATION)]
+        self.assertCountEqual([test for turn in turns for test in turn], TESTS)
+
+    def test_the_table_names_only_paths_and_tests_that_exist(self):
+        tests = [test["name"] for test in labelled(".*")]
+        for path, row in changes.AFFECTED.items():
+            self.assertTrue(any(ROOT.glob(path)), path)
+            for pattern in f"{row} {changes.ALWAYS}".split():
+                self.assertTrue(fnmatch.filter(tests, pattern.rpartition(":")[2]), pattern)
+
+    def test_lint_reaches_a_header_that_no_source_file_includes_directly(self):
+        header, user, other = ROOT / "common/include/anel/strong.hpp", ROOT / "ring/core/node.cpp", ROOT / "ring/os/systemd.cpp"
+        self.assertEqual(lint.cover([other, user], {header}), {user})
+        self.assertEqual(lint.units_to_compile([other, user], {header}, set()), set())
+        self.assertEqual(lint.units_to_compile([other, user], {header}, {header}), {user})
+
+
+if __name__ == "__main__":
+    unittest.main()
