@@ -1,13 +1,13 @@
 # How the programs' targets are compiled. Most of that time goes into headers and the optimiser, so the common headers
 # are precompiled, and only `hot` code gets -O2. `cold` code runs rarely, or spends its time in system calls and libraries.
 
-set(common_headers <algorithm> <array> <atomic> <chrono> <condition_variable> <deque> <filesystem> <functional> <future>
-    <map> <memory> <mutex> <optional> <random> <set> <span> <string> <thread> <variant> <vector>
-    <fmt/format.h> <fmt/ranges.h> <tl/expected.hpp>)
 file(CONFIGURE OUTPUT ${PROJECT_BINARY_DIR}/empty.cpp CONTENT "")
 
 # anel_profile(NAME FLAGS HEADER...): a set of compiler flags with its precompiled headers.
 function(anel_profile name flags)
+  set(common_headers <algorithm> <array> <atomic> <chrono> <condition_variable> <deque> <filesystem> <functional> <future>
+      <map> <memory> <mutex> <optional> <random> <set> <span> <string> <thread> <variant> <vector>
+      <fmt/format.h> <fmt/ranges.h> <tl/expected.hpp>)
   add_library(profile_${name} OBJECT EXCLUDE_FROM_ALL ${PROJECT_BINARY_DIR}/empty.cpp)
   set_target_properties(profile_${name} PROPERTIES UNITY_BUILD OFF)
   target_link_libraries(profile_${name} PRIVATE anel_flags fmt::fmt tl::expected nlohmann_json::nlohmann_json)
@@ -21,7 +21,7 @@ endfunction()
 anel_profile(hot "")
 anel_profile(cold -O1 <nlohmann/json.hpp>)
 
-# anel_compile(hot|cold TARGET...)
+# anel_compile(PROFILE TARGET...)
 function(anel_compile profile)
   foreach(target ${ARGN})
     target_precompile_headers(${target} REUSE_FROM profile_${profile})

@@ -67,6 +67,9 @@ set(python_path ${PROJECT_SOURCE_DIR}:${PROJECT_SOURCE_DIR}/client/python)  # th
 # Tests are always compiled with their neighbours, so a unit test keeps its helpers inside its suite, which is a namespace.
 set(CMAKE_UNITY_BUILD ON)
 set(CMAKE_UNITY_BUILD_BATCH_SIZE 20)  # more would need too much memory
+# Optimising a test takes longer than running it. The code under test is optimised as always.
+anel_profile(test -O0 <boost/test/unit_test.hpp> <boost/test/data/test_case.hpp> <fstream> <nlohmann/json.hpp>)
+target_link_libraries(profile_test PRIVATE Boost::unit_test_framework)
 
 # In a new build tests begin in this order, so folders with long tests come first.
 foreach(folder support/fail_points compose engine verification integration unit process traces simulation bench)

@@ -8,10 +8,10 @@ from dataclasses import dataclass
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
 ROTATION = 16  # one in this many of the unaffected tests runs anyway
-ALWAYS = "layout.changes layout.style layout.lint"
+ALWAYS = "compatibility.releases layout.arrows layout.changes layout.style layout.lint"
 HOSTILE = "asan:process.*"
 STORAGE = ("unit.ledger.* asan:unit.ledger* asan:unit.replicated simulation.* kernels.* process.disk process.full_disk "
-           "process.lost_volume process.journal process.rotation process.put_back")
+           "process.lost_volume process.journal process.rotation process.put_back process.stalls process.retention")
 RING = "simulation.* chaos.* process.* bench.* engine.* compatibility.*"
 CLIENTS = "interop.* install.* chaos.processes process.slow_link process.names"
 # The tests of `full` that a path selects. The first matching pattern counts, and a path without one selects all tests.
@@ -35,7 +35,7 @@ AFFECTED = {
     "ring/os/*": f"asan:* tsan:* {STORAGE} process.* package.*",
     "ring/services/replicated/*": "asan:* engine.* simulation.* compatibility.* compose.three_machines tsan:unit.replicated",
     "ring/services/status/*": "asan:* page.* engine.probes tsan:unit.status",
-    "ring/services/*": "asan:* tsan:* unit.* simulation.* process.* engine.* chaos.operator page.proxy",
+    "ring/services/*": "asan:* tsan:* unit.* simulation.* process.* engine.* chaos.operator page.proxy interop.reader",
     "ring/tools/*": "asan:* process.* docs.recipe_* chaos.* install.manual compose.demo",
     "client/python/*": f"{CLIENTS} docs.recipe_logging",
     "client/example/*": "interop.* install.client",
@@ -49,7 +49,7 @@ AFFECTED = {
     "tests/compose/*": "compose.* package.*",
     "tests/engine/*": "engine.* compatibility.*",
     "tests/process/*": "*process.*",
-    "tests/bench/*": "bench.*",
+    "tests/bench/*": "bench.* process.stalls",
     **{f"{folder.relative_to(ROOT)}/*": f"{folder.name}.*"
        for group in ("integration", "verification") for folder in (ROOT / "tests" / group).iterdir() if folder.is_dir()},
 }

@@ -67,6 +67,9 @@ def commands_for(change):
     compiled, tidied = set(compilers), set(filter(is_product, compilers))
     if change:
         changed = {ROOT / path for path in change.paths}
+        for unit in list(compilers):  # a changed test is also compiled without its group
+            for source in sources_of(unit) & changed:
+                compilers.setdefault(source, [source if word == str(unit) else word for word in compilers[unit]])
         lost_includes = {file for file in changed
                          if file.suffix == ".hpp" and "\n-#include" in changes.git("diff", change.base, "--", file)}
         compiled = units_to_compile(compilers, changed, lost_includes) | cover(compilers, changed)

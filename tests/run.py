@@ -191,7 +191,7 @@ def run_ctest(prefix, tests, options, folder):
     report = BUILD / preset / "report.xml"
     report.unlink(missing_ok=True)
     # Tests of processes wait for most of their time, so more run at once than there are processors.
-    at_once = 1 if prefix == "limits:" else (3 if tier == "quick" else 2) * len(os.sched_getaffinity(0))
+    at_once = 1 if prefix == "limits:" else 2 * len(os.sched_getaffinity(0))
     names = "|".join(re.escape(test.removeprefix(prefix)) for test in tests)
     command = ["ctest", "--test-dir", BUILD / preset, "--tests-regex", f"^({names})$", "--parallel", str(at_once),
                "--timeout", str(6 * 3600 if tier == "release" else 2400), "--output-junit", report, "--output-on-failure",

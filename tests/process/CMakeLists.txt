@@ -49,6 +49,7 @@ anel_test(large TIER full TIMED)
 
 add_executable(senders senders.cpp)
 target_link_libraries(senders PRIVATE anel_client)
+anel_compile(cold senders)
 
 add_library(large_pages MODULE large_pages.c)
 set_target_properties(large_pages PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})

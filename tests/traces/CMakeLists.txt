@@ -4,6 +4,7 @@ target_link_libraries(trace_text PUBLIC anel_common ring_core fmt::fmt)
 
 add_executable(trace_runner runner.cpp)
 target_link_libraries(trace_runner PRIVATE trace_text ring_core)
+anel_compile(cold trace_text trace_runner)
 
 file(GLOB traces CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.trace)
 foreach(trace ${traces})

@@ -2,10 +2,10 @@
 if(ANEL_SANITIZE)
   return()
 endif()
-anel_test(releases NEEDS program_of_1.0 program_of_1.1 ring_messages)
+anel_test(releases TIER full NEEDS program_of_1.0 program_of_1.1 ring_messages)
 anel_test(newer)
 set(rolling ${python} ${CMAKE_CURRENT_SOURCE_DIR}/rolling_test.py --verbose --failfast)
-anel_test(rolling NEEDS later_aneld COMMAND ${rolling} OneMachine)
+anel_test(rolling TIER full NEEDS later_aneld COMMAND ${rolling} OneMachine)
 anel_test(rolling_machines TIER full NEEDS later_aneld COMMAND ${rolling} SeveralMachines)
 
 # These need the real release 1.0.
@@ -35,3 +35,4 @@ endforeach()
 
 add_executable(ring_messages ring_messages.cpp ../../unit/transport/random_messages.cpp)
 target_link_libraries(ring_messages PRIVATE ring_transport msgpack::cxx)
+anel_compile(cold ring_messages)

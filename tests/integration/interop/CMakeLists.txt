@@ -6,21 +6,23 @@ anel_test(keys NEEDS driven_reader)
 
 # The Python package of client/python: its session without sockets, its calls, rings that are killed and paused, and
 # programs that are interrupted, fork, or end without a word.
-foreach(name session parts client faults)
+foreach(name session parts client)
   anel_test(python_${name})
 endforeach()
 anel_test(python_program TIMED)
+anel_test(python_faults TIER full)
 anel_test(python_logging TIER full)
 
 # The producers of both libraries.
 set(producer ${python} ${CMAKE_CURRENT_SOURCE_DIR}/producer_test.py)
-anel_test(producer_Python COMMAND ${producer} Python -v)
+anel_test(producer_Python TIER full COMMAND ${producer} Python -v)
 anel_test(producer_Cpp TIER full COMPILES COMMAND ${producer} C++ -v)
 
 # The readers of both libraries, and the programs of docs/guides/READING.md.
 add_executable(driven_reader driven_reader.cpp)
 target_link_libraries(driven_reader PRIVATE anel_client nlohmann_json::nlohmann_json)
-anel_test(reader NEEDS driven_reader)
+anel_compile(cold driven_reader)
+anel_test(reader TIER full NEEDS driven_reader)
 
 # The clients of docs/guides/CLIENTS.md. A language that is not installed is skipped, and the test says what is missing.
 set(example ${python} ${CMAKE_CURRENT_SOURCE_DIR}/examples_test.py)

@@ -1,5 +1,5 @@
 # What node and client share: the codec of the client protocol, against itself and against msgpack-c.
-add_executable(unit_common main.cpp certificate_test.cpp differential_test.cpp encoders_test.cpp malformed_test.cpp round_trip_test.cpp)
-target_link_libraries(unit_common PRIVATE anel_common msgpack::cxx Boost::unit_test_framework)
+add_executable(unit_common certificate_test.cpp differential_test.cpp encoders_test.cpp malformed_test.cpp round_trip_test.cpp)
+target_link_libraries(unit_common PRIVATE anel_common msgpack::cxx)
 target_compile_definitions(unit_common PRIVATE ANEL_DOCS="${PROJECT_SOURCE_DIR}/docs")
-anel_test(common SANITIZED ASAN COMMAND unit_common)
+anel_test(common TIER full SANITIZED ASAN COMMAND unit_common)

@@ -19,6 +19,12 @@ inline std::uint64_t seed() {
     return chosen;
 }
 
+/// A sweep tries one in this many of its cases: ANEL_SAMPLE, or else 1, which is all of them.
+inline unsigned sample_stride() {
+    const char* given = std::getenv("ANEL_SAMPLE");
+    return given != nullptr ? static_cast<unsigned>(std::stoul(given)) : 1;
+}
+
 /// Everything random in a test comes from one of these.
 class Dice {
 public:

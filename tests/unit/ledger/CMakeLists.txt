@@ -1,6 +1,5 @@
 # Unit tests of the ledger on real files, each in a folder of its own below the temporary one.
 add_executable(unit_ledger
-  main.cpp
   archive_test.cpp
   audit_test.cpp
   backup_update_test.cpp
@@ -32,14 +31,17 @@ add_executable(unit_ledger
   repair_test.cpp
   world/world.cpp
   lost_cache_test.cpp)
-target_link_libraries(unit_ledger PRIVATE ring_inspect ring_retention ring_core fail_points simulated_disk Boost::unit_test_framework)
-target_compile_definitions(unit_ledger PRIVATE BOOST_TEST_DYN_LINK)
-anel_test(ledger SANITIZED ASAN TSAN COMMAND unit_ledger --run_test=!a_crash:!after_a_power_cut:!disk_faults:!@backups:!@updates)
+target_link_libraries(unit_ledger PRIVATE ring_inspect ring_retention ring_core fail_points simulated_disk)
+list(APPEND in_memory $<TARGET_FILE:unit_ledger>)
+set(cases --run_test=!a_crash:!after_a_power_cut:!disk_faults:!@backups:!@updates)
+anel_test(ledger SANITIZED ASAN TSAN COMMAND ${in_memory} ${cases})
+anel_test(ledger.on_disk TIER full COMMAND unit_ledger ${cases})
 # Each call of a whole life dies, fails or loses its power. A sanitizer would take hours, and sees the same code above.
-set(in_memory ${PROJECT_SOURCE_DIR}/tests/unit/in_memory.sh $<TARGET_FILE:unit_ledger>)
-anel_test(ledger.crashes COMMAND ${in_memory} --run_test=a_crash)
-anel_test(ledger.power_cuts COMMAND ${in_memory} --run_test=after_a_power_cut:!@adopted)
-anel_test(ledger.disk_faults COMMAND ${in_memory} --run_test=disk_faults)
+set(sweeps --run_test=a_crash,after_a_power_cut,disk_faults:!@adopted)
+anel_test(ledger.sampled_faults COMMAND env ANEL_SAMPLE=10 ${in_memory} ${sweeps})
+anel_test(ledger.crashes TIER full COMMAND ${in_memory} --run_test=a_crash)
+anel_test(ledger.power_cuts TIER full COMMAND ${in_memory} --run_test=after_a_power_cut:!@adopted)
+anel_test(ledger.disk_faults TIER full COMMAND ${in_memory} --run_test=disk_faults)
 anel_test(ledger.power_cuts_after_adoption TIER release COMMAND ${in_memory} --run_test=@adopted)
 # The ring goes on at each step of a backup.
 anel_test(ledger.backups SANITIZED ASAN TSAN COMMAND ${in_memory} --run_test=@backups)

@@ -7,6 +7,7 @@
 #include <boost/test/unit_test.hpp>
 
 #include "ring/services/inspect/audit.hpp"
+#include "tests/unit/common/seed.hpp"
 #include "tests/unit/ledger/world/mortal.hpp"
 #include "tests/unit/ledger/world/world.hpp"
 #include "tests/unit/why.hpp"
@@ -121,7 +122,7 @@ void recover(const Folder& folder, std::uint64_t vouched) {
 BOOST_AUTO_TEST_CASE(a_crash_at_any_call_of_a_whole_life_loses_nothing_that_was_vouched_for) {
     for (const Cut cut : {Cut::before, Cut::within_write}) {
         int code = died;
-        for (int calls = 0; code != 0; ++calls) {
+        for (int calls = 0; code != 0; calls += static_cast<int>(anel::testing::sample_stride())) {
             BOOST_TEST_CONTEXT("call " << calls << (cut == Cut::before ? ", before" : ", within a write")) {
                 const Folder folder;
                 const Vouched vouched;

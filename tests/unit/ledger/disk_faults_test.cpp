@@ -256,9 +256,11 @@ BOOST_AUTO_TEST_CASE(each_call_fails_in_each_way_and_nothing_vouched_for_is_lost
     ANEL_TELL_SEED();
     anel::testing::Dice dice{anel::testing::seed()};
     const auto calls = calls_of_a_healthy_life();
+    const auto stride = anel::testing::sample_stride();
     Sum sum;
-    for (std::size_t call = 0; call < calls.size(); ++call) {
+    for (std::size_t call = 0, cases = 0; call < calls.size(); ++call) {
         for (const auto& [error, how] : ways_of(calls[call])) {
+            if (++cases % stride != 0) continue;
             BOOST_TEST_CONTEXT("call " << call << ", " << name_of(calls[call]) << ": " << std::strerror(error)
                                        << (how == Fault::How::once   ? " once"
                                            : how == Fault::How::half ? " half"
@@ -271,10 +273,10 @@ BOOST_AUTO_TEST_CASE(each_call_fails_in_each_way_and_nothing_vouched_for_is_lost
         "{} faults of the disk: {} nodes ended, {} went on; {} had refused rounds, {} put a checkpoint off "
         "(ANEL_SEED={})\n",
         sum.faults, sum.ended, sum.went_on, sum.refused, sum.backoff, anel::testing::seed());
-    BOOST_TEST(sum.faults > 300U);
-    BOOST_TEST(sum.ended > 100U);
-    BOOST_TEST(sum.refused > 30U);
-    BOOST_TEST(sum.backoff > 10U);
+    BOOST_TEST(sum.faults > 300 / stride);
+    BOOST_TEST(sum.ended > 100 / stride);
+    BOOST_TEST(sum.refused > 30 / stride);
+    BOOST_TEST(sum.backoff > 10 / stride);
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -159,6 +159,7 @@ public:
         for (std::size_t at = 0; at < moments.size(); ++at) {
             const auto& [cut, vouched] = moments[at];
             for (const auto& outcome : cut.telling_outcomes(roll_, samples_)) {
+                if (++outcomes_ % anel::testing::sample_stride() != 0) continue;
                 const auto image = cut.image(outcome);
                 if (!seen_.emplace(vouched, hash_of(*image)).second) continue;
                 BOOST_TEST_INFO_SCOPE(fmt::format("power cut at moment {} of {}, with these states on the disk: {}", at,
@@ -197,6 +198,7 @@ private:
     anel::testing::Dice dice_{anel::testing::seed()};
     PowerCut::Roll roll_ = [this](std::size_t limit) { return dice_.roll(limit); };
     std::size_t samples_ = 0;
+    std::size_t outcomes_ = 0;
     std::size_t second_ = 0;
     std::set<std::pair<std::uint64_t, std::size_t>> seen_;
 };
@@ -205,7 +207,7 @@ void campaign(const std::string& adopted, std::size_t least) {
     ANEL_TELL_SEED();
     const auto disks = Campaign{adopted}.run();
     fmt::print("{} different disks after power cuts were recovered (ANEL_SEED={})\n", disks, anel::testing::seed());
-    BOOST_TEST(disks >= least);
+    BOOST_TEST(disks >= least / anel::testing::sample_stride());
 }
 
 }  // namespace

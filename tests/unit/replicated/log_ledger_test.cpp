@@ -1,5 +1,4 @@
 // A ledger over a replicated log: who may write, what becomes of appends without an answer, and equal copies.
-#define BOOST_TEST_MODULE replicated
 #include <boost/test/unit_test.hpp>
 #include <future>
 

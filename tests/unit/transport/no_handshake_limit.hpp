@@ -6,7 +6,7 @@
 namespace anel::testing {
 
 /// A connection to a control port has one second to be made, and one for its first handshake. Sockets that are
-/// opened while this object lives have no such limits: see zmq_setsockopt() in main.cpp.
+/// opened while this object lives have no such limits: see zmq_setsockopt() in no_handshake_limit.cpp.
 ///
 /// A node whose key is refused learns that only by the limit, so its socket must be opened without this.
 struct NoHandshakeLimit {

@@ -1,8 +1,5 @@
-#define BOOST_TEST_MODULE transport
 #include <dlfcn.h>
 #include <zmq.h>
-
-#include <boost/test/unit_test.hpp>
 
 #include "tests/unit/transport/no_handshake_limit.hpp"
 
