@@ -136,4 +136,28 @@ BOOST_AUTO_TEST_CASE(lines_that_were_read_and_not_acked_are_reported_if_their_fi
     end(1);
 }
 
+BOOST_AUTO_TEST_CASE(a_replaced_file_is_no_loss_even_if_a_shorter_copy_continues_it) {
+    begin();
+    append("app.log", lines(1));
+    append("app.log-20260130", read("app.log"));
+    append("app.log", "not in the copy\n");
+    keep_up();
+    kill();
+    append(".new", expect(read("app.log") + "only in the new file\n"));
+    rename(".new", "app.log");
+    end(0, 1);
+}
+
+BOOST_AUTO_TEST_CASE(a_replaced_file_is_reported_if_both_its_copy_and_the_new_file_are_too_short) {
+    begin();
+    append("app.log", lines(1));
+    append("app.log-20260130", read("app.log"));
+    append("app.log", "in neither file\n");
+    keep_up();
+    kill();
+    append(".new", expect(read("app.log-20260130") + "new\n"));
+    rename(".new", "app.log");
+    end(1, 1);
+}
+
 BOOST_AUTO_TEST_SUITE_END()

@@ -79,6 +79,16 @@ bool Origins::may_come_from(const FollowedFile& file, std::uint64_t key) {
            std::ranges::none_of(options_.follow, is_another);
 }
 
+/// Whether the file has replaced that of this entry, and is long enough to have the text that its successor lacks.
+/// It cannot continue from the same position as the successor, but it can show that nothing was lost.
+bool Origins::may_have_rest_of(const FollowedFile& file, std::uint64_t key) {
+    const auto& gone = entry(key);
+    if (gone.name != entry(file.key).name || gone.finished || gone.is_overwritten || files_.find(key) != nullptr)
+        return false;
+    if (gone.successor == file.key || !state_.files.all().contains(gone.successor)) return false;
+    return entry(gone.successor).seen_bytes < gone.seen_bytes && gone.seen_bytes <= file.text_bytes;
+}
+
 /// Whether the position of this entry is about to move.
 bool Origins::is_being_sent(std::uint64_t key) {
     const auto* file = files_.find(key);
@@ -112,7 +122,8 @@ Result<std::uint64_t> Origins::next_twin(FollowedFile& file) {
             if (!is_being_sent(key)) continue;
             if (open != nullptr && files_.is_new(*open) && !ANEL_TRY(is_unread_original(*open, file))) continue;
         }
-        if ((best == 0 || rank(other) > rank(entry(best))) && may_come_from(file, key)) best = key;
+        if ((best == 0 || rank(other) > rank(entry(best))) && (may_come_from(file, key) || may_have_rest_of(file, key)))
+            best = key;
     }
     return best;
 }
@@ -216,7 +227,8 @@ Result<Turn> Origins::conclude(FollowedFile& file, Length length) {
     const auto key = file.search.twin;
     auto& reader = *file.search.reader;
     const auto position = reader.position();
-    const bool is_taken = is_proof(file, length);
+    const bool is_second = may_have_rest_of(file, key);
+    const bool is_taken = !is_second && is_proof(file, length);
     // A header in common does not show what has become of a file that went while we were down.
     const bool is_replaced =
         entry(key).name == entry(file.key).name && (files_.was_found(key) || position.lines > header_lines_max);
@@ -226,6 +238,7 @@ Result<Turn> Origins::conclude(FollowedFile& file, Length length) {
         length == Length::longer || (length == Length::equal && position.bytes >= entry(key).seen_bytes);
     if ((is_taken || is_replaced) && has_all && entry(key).successor == 0)
         state_.files.change(key).successor = file.key;
+    if (is_second && is_replaced && has_all) state_.files.change(key).finished = true;
     if (!is_taken) return turn;
     ANEL_TRY(succeed_unread_original(file));
 

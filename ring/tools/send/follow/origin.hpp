@@ -23,6 +23,7 @@ private:
 
     [[nodiscard]] const FileEntry& entry(std::uint64_t key) const { return state_.files.at(key); }
     [[nodiscard]] bool may_come_from(const FollowedFile& file, std::uint64_t key);
+    [[nodiscard]] bool may_have_rest_of(const FollowedFile& file, std::uint64_t key);
     [[nodiscard]] bool is_being_sent(std::uint64_t key);
     [[nodiscard]] Result<bool> is_unread_original(FollowedFile& live, const FollowedFile& file);
     [[nodiscard]] Result<std::uint64_t> next_twin(FollowedFile& file);
