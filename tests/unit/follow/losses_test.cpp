@@ -160,4 +160,29 @@ BOOST_AUTO_TEST_CASE(a_replaced_file_is_reported_if_both_its_copy_and_the_new_fi
     end(1, 1);
 }
 
+BOOST_AUTO_TEST_CASE(a_later_rotation_does_not_hide_the_loss_of_a_file_that_was_empty) {
+    append("app.log", "");
+    start({"app.log"});
+    stop();
+    append("app.log", "lost\n");
+    shift();
+    append("app.log", lines(2));
+    shift();
+    append("app.log", lines(1));
+    remove("app.log.2");
+    end(1);
+}
+
+BOOST_AUTO_TEST_CASE(a_file_that_was_empty_is_no_loss_after_renamecopy) {
+    append("app.log", "");
+    start({"app.log"});
+    stop();
+    append("app.log", lines(2));
+    rename("app.log", "app.log.tmp");
+    append("app.log", lines(1));
+    append("app.log.1", read("app.log.tmp"));
+    remove("app.log.tmp");
+    end();
+}
+
 BOOST_AUTO_TEST_SUITE_END()

@@ -344,6 +344,14 @@ Result<bool> Origins::may_contain_unread(const FollowedFile& file, std::uint64_t
     }
     if (!own.is_archive && file.text_bytes < other.seen_bytes) return false;
     if (!marks.empty()) return !own.fingerprint.marks.empty() && own.fingerprint.agrees_with(other.fingerprint);
+    // A plain file may be a later generation that was renamed. Only a copy is younger than the next file of that name.
+    const auto is_next_and_older = [&](const FollowedFile& next) {
+        return entry(next.key).name == other.name && next.key > key && next.file.created_ns <= file.file.created_ns;
+    };
+    const bool was_listed = other.identity != FileIdentity{};
+    if (was_listed && !own.is_archive && !has_its_name && !other.is_overwritten &&
+        std::ranges::none_of(files_.all() | std::views::values, is_next_and_older))
+        return false;
     // We have only its name. A file with a twin is made from that, unless it has gone through this one since.
     const bool was_archive = other.name.ends_with(".gz") || other.name.ends_with(".zst");
     return other.name != own.name && !was_archive && (file.search.twin == 0 || has_its_name);
