@@ -185,4 +185,13 @@ BOOST_AUTO_TEST_CASE(a_file_that_was_empty_is_no_loss_after_renamecopy) {
     end();
 }
 
+BOOST_AUTO_TEST_CASE(a_shorter_archive_does_not_hide_the_loss_of_an_unread_file) {
+    append("app.log", "seen, but never read\n");
+    start({"app.log"});
+    kill();
+    remove("app.log");
+    append("app.log.1.gz", gzip_of(lines(1)));
+    end(1);
+}
+
 BOOST_AUTO_TEST_SUITE_END()

@@ -42,6 +42,7 @@ enum class Recheck {
 struct Search {
     std::optional<LineReader> reader{};
     bool is_whole = false;                    ///< it is an archive, and we have seen its end
+    std::uint64_t archive_bytes = 0;          ///< how much text we have seen in that archive
     std::uint64_t twin = 0;                   ///< the key of the entry that `reader` is compared with
     std::optional<LineReader> twin_reader{};  ///< for a file that is shorter than its twin
     std::set<std::uint64_t> rejected{};       ///< the keys of the entries that it does not continue

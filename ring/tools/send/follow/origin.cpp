@@ -135,6 +135,7 @@ Result<Turn> Origins::check_archive(FollowedFile& file, bool is_last) {
     auto& reader = file.search.reader;
     if (!reader) reader = ANEL_TRY(files_.text_of(file));
     if (ANEL_TRY(reader->skip_to(reader->position().bytes + turn_bytes))) return Turn::more;
+    file.search.archive_bytes = reader->position().bytes;
     file.search.is_whole = !reader->is_partial_archive();
     if (file.search.is_whole) return Turn::more;
     if (is_last && !file.holds_back) return Turn::done;
@@ -341,6 +342,8 @@ Result<bool> Origins::may_contain_unread(const FollowedFile& file, std::uint64_t
         ANEL_TRY(files_.check_first_lines(*open));
         if (other.identity.created_ns > own.identity.created_ns || marks.empty()) return false;
         if (marks.size() > own.fingerprint.marks.size()) return false;
+    } else if (own.is_archive && file.search.archive_bytes < other.seen_bytes) {
+        return false;
     }
     if (!own.is_archive && file.text_bytes < other.seen_bytes) return false;
     if (!marks.empty()) return !own.fingerprint.marks.empty() && own.fingerprint.agrees_with(other.fingerprint);
