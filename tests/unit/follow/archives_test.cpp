@@ -100,4 +100,19 @@ BOOST_AUTO_TEST_CASE(a_file_that_cannot_be_read_is_named_once_and_stops_nothing_
     BOOST_TEST(stop() != "");
 }
 
+BOOST_AUTO_TEST_CASE(an_archive_that_lacks_late_lines_does_not_continue_the_header_of_the_next_file) {
+    append("app.log", header());
+    begin();
+    const auto archived = read("app.log");
+    rename("app.log", "app.log-20260130");
+    append("app.log-20260130", lines(1));
+    append("app.log", header());
+    run();
+    stop();
+    remove("app.log-20260130");
+    remove("app.log");
+    append("app.log-20260130.gz", gzip_of(expect(archived)));
+    end(1, 1);
+}
+
 BOOST_AUTO_TEST_SUITE_END()

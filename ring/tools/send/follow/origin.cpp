@@ -208,6 +208,14 @@ bool Origins::is_proof(const FollowedFile& file, Length length) {
                                 file.file.stamp.written_ns == written_ns - written_ns % 1'000'000'000;
         return keeps_time || twin.counted.bytes > banner_bytes_max;
     }
+    // A header in common proves nothing if more of its lines may have been sent from another file.
+    const auto has_more_in_common = [&](std::uint64_t key) {
+        if (!state_.files.all().contains(key)) return false;
+        const auto& other = entry(key).fingerprint;
+        return other.marks.size() > twin.fingerprint.marks.size() && other.agrees_with(entry(file.key).fingerprint);
+    };
+    if (!is_long && length == Length::longer && std::ranges::any_of(file.search.rejected, has_more_in_common))
+        return false;
     // The rest may have been sent from the original of a copy. And what has more than a finished file may be the next run.
     if ((twin.is_copy || twin.finished) && length == Length::longer) return false;
     if (!files_.is_present(file.search.twin) || twin.is_archive) return true;
