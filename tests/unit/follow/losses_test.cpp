@@ -194,4 +194,15 @@ BOOST_AUTO_TEST_CASE(a_shorter_archive_does_not_hide_the_loss_of_an_unread_file)
     end(1);
 }
 
+BOOST_AUTO_TEST_CASE(a_short_copy_under_a_pattern_does_not_hide_a_truncation) {
+    append("app.log", lines(2));
+    start({"app.log*"});
+    run();
+    append("app.log.1", expect(read("app.log")));
+    run();
+    append("app.log", "lost\n");
+    truncate("app.log");
+    end(1, 1);
+}
+
 BOOST_AUTO_TEST_SUITE_END()

@@ -90,9 +90,13 @@ const FollowedFile* Endings::newer_than(const FollowedFile& file) {
 bool Endings::is_rotated(const FollowedFile& file) {
     if (!file.file.is_named() || entry(file.key).is_archive) return true;
     const auto* newer = file.file.role == Role::matched ? newer_than(file) : nullptr;
-    return newer != nullptr && !entry(newer->key).is_archive &&
-           newer->file.stamp.written_ns >= file.file.stamp.written_ns &&
-           log_name_of(newer->file.path.filename().native()) == log_name_of(file.file.path.filename().native());
+    if (newer == nullptr || entry(newer->key).is_archive) return false;
+    const auto name = file.file.path.filename().native();
+    const auto log = log_name_of(newer->file.path.filename().native());
+    // If `app.log.1` begins like `app.log`, it may be a copy, and the writer may still be in `app.log`.
+    const auto& own = entry(file.key).fingerprint;
+    if (name == log && !own.marks.empty() && own.agrees_with(entry(newer->key).fingerprint)) return false;
+    return newer->file.stamp.written_ns >= file.file.stamp.written_ns && log == log_name_of(name);
 }
 
 bool Endings::has_half_line(const FollowedFile& file) const {
