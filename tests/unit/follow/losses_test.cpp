@@ -205,4 +205,12 @@ BOOST_AUTO_TEST_CASE(a_short_copy_under_a_pattern_does_not_hide_a_truncation) {
     end(1, 1);
 }
 
+BOOST_AUTO_TEST_CASE(a_file_that_is_moved_under_a_pattern_and_removed_between_two_scans_is_reported) {
+    begin({"*.log"});
+    append(".new", "unseen\n");
+    rename(".new", "job.log");
+    remove("job.log");
+    end(1);
+}
+
 BOOST_AUTO_TEST_SUITE_END()

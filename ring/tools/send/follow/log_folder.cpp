@@ -274,7 +274,9 @@ void LogFolders::note_name(const inotify_event& event, const std::string& name) 
             else missed_.push_back(path);
         }
     }
-    if (is_of_log && (has(IN_CREATE) || (has(IN_MOVED_TO) && (moving_.erase(event.cookie) > 0 || role == Role::live))))
+    if (is_of_log && has(IN_MOVED_FROM)) rotation_cookie_ = event.cookie;
+    const bool may_be_new = role == Role::live || (role == Role::matched && event.cookie != rotation_cookie_);
+    if (is_of_log && (has(IN_CREATE) || (has(IN_MOVED_TO) && (moving_.erase(event.cookie) > 0 || may_be_new))))
         unlisted_.insert(path);
 }
 

@@ -116,6 +116,7 @@ private:
     std::set<std::filesystem::path> unlisted_;
     std::map<std::uint32_t, std::filesystem::path> moving_;
     std::vector<std::filesystem::path> missed_;
+    std::uint32_t rotation_cookie_ = 0;  ///< of the last rename of a file that already belonged to the log
 };
 
 }  // namespace anel::command
