@@ -115,4 +115,15 @@ BOOST_AUTO_TEST_CASE(an_archive_that_lacks_late_lines_does_not_continue_the_head
     end(1, 1);
 }
 
+BOOST_AUTO_TEST_CASE(an_archive_in_a_subfolder_is_recognized_if_it_was_found_during_a_rotation) {
+    append("app.log", "");
+    begin({"*", "*/*"}, "c1/app.log");
+    stop();
+    rename("c1/app.log", "c1/app.log.1");
+    compress("c1/app.log.1");
+    start();
+    append("c1/app.log", lines(1));
+    end();
+}
+
 BOOST_AUTO_TEST_SUITE_END()

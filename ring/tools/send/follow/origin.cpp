@@ -63,7 +63,11 @@ bool Origins::may_come_from(const FollowedFile& file, std::uint64_t key) {
     const auto path = path_of(other);
     const auto name = path_of(own).filename().string();
     const auto earlier = path.filename().string();
-    const auto is_in_series = [&] { return series_of(path, options_.follow) == file.series; };
+    // The series depends on which files exist, so that of the file may date from the middle of a rotation.
+    const auto is_in_series = [&] {
+        const auto series = series_of(path, options_.follow);
+        return series == file.series || series == series_of(path_of(own), options_.follow);
+    };
     // An archive may be moved, but nothing is made from it. `job.log` beside `job.log.gz` is the next run.
     if (other.is_archive)
         return is_free && !is_present && (name == earlier || (other.is_skipped && own.is_archive)) && is_in_series();
