@@ -5,7 +5,7 @@
 #include <set>
 
 #include "tests/unit/common/seed.hpp"
-#include "tests/unit/follow/world.hpp"
+#include "tests/unit/follow/record.hpp"
 
 using namespace anel;
 using namespace anel::testing;
@@ -15,26 +15,6 @@ BOOST_AUTO_TEST_SUITE(model)
 namespace {
 
 enum class Rotation { shift, date, new_name, symbolic_link, hard_link, copy_and_truncate };
-
-/// What all writers have written, and what the sender cannot be expected to send.
-struct Record {
-    std::map<std::string, std::pair<int, int>> written;  ///< each line with its file, and its number in that
-    std::set<std::string> destroyed;
-    std::set<std::string> destroyed_without_trace;
-    /// Lines in a removed file that the sender had open, with the run of the sender. A kill may lose them without trace.
-    std::map<std::string, int> only_for_run;
-    int files = 0;
-    bool may_lose = false;
-    bool has_files_alike = false;
-
-    [[nodiscard]] bool has_sent_from(const FollowWorld& world, int file, std::size_t lines = 1) const {
-        std::set<std::string_view> sent;
-        for (const auto& line : world.ledger) {
-            if (written.contains(line) && written.at(line).first == file) sent.insert(line);
-        }
-        return sent.size() >= lines;
-    }
-};
 
 struct Traits {
     std::string stem = "app";
@@ -47,8 +27,6 @@ class Writer {
 public:
     Writer(FollowWorld& world, Dice& dice, Record& record, Traits traits)
         : world_{world}, dice_{dice}, record_{record}, traits_{std::move(traits)} {
-        record.may_lose |= retained_ != 0 || rotation_ == Rotation::copy_and_truncate;
-        record.has_files_alike |= copies_ || !header_.empty() || rotation_ == Rotation::copy_and_truncate;
         begin_file();
         append(live_, lines(live_));
     }
@@ -70,7 +48,7 @@ public:
 private:
     struct File {
         std::string name;
-        int number = 0;
+        int number = 0;  ///< of its generation
         std::string text{};
         std::string suffix{};  ///< of an archive
         std::vector<std::string> copies{};
@@ -78,6 +56,8 @@ private:
         int removed_in_run = 0;  ///< of the sender, if that had it open
         [[nodiscard]] std::string path() const { return name + suffix; }
     };
+
+    Generation& generation_of(const File& file) { return record_.generations.at(file.number); }
 
     void then(const std::string& what, std::function<void()> step) {
         steps_.emplace_back([this, what, deed = std::move(step)] {
@@ -101,12 +81,8 @@ private:
     /// Some files are longer than a banner can be.
     std::string lines(File& file) {
         std::string text;
-        for (auto count = 1 + dice_.roll(dice_.once_in(4) ? 40 : 4); count > 0; --count) {
-            const auto number = static_cast<int>(record_.written.size());
-            const auto line = fmt::format("line {} {}", number, filling());
-            record_.written[line] = {file.number, number};
-            text += line + "\n";
-        }
+        for (auto count = 1 + dice_.roll(dice_.once_in(4) ? 40 : 4); count > 0; --count)
+            text += record_.add_line(file.number, filling()) + "\n";
         return text;
     }
     std::string filling() {
@@ -135,21 +111,19 @@ private:
             auto& file = old_.back();
             const auto text = lines(file);
             // If its archive is sent before it, or has these lines first, one of them cannot be told from a new file.
-            record_.has_files_alike |= !suffix_.empty() && file.removed_in_run == 0;
+            generation_of(file).may_repeat |= !suffix_.empty() && file.removed_in_run == 0;
             append(file, text);
-            for (std::string_view rest = text; !rest.empty();) {
-                const std::string line{take_until('\n', rest)};
-                if (!file.suffix.empty()) record_.destroyed.insert(line);
-                if (file.removed_in_run != 0) record_.only_for_run[line] = file.removed_in_run;
-                else record_.destroyed_without_trace.insert(line);
-            }
+            if (!file.suffix.empty()) record_.destroy(file.number, text, true);
+            for (std::string_view rest = text; !rest.empty();)
+                generation_of(file).late_lines.emplace(take_until('\n', rest), file.removed_in_run);
         });
     }
 
-    void write_in_two_steps(const std::string& name, const std::string& bytes) {
+    void write_in_two_steps(const std::string& name, int generation, const std::string& bytes) {
         const auto cut = dice_.roll(bytes.size() + 1);
         then("begin " + name, [=, this] {
             world_.append(name, bytes.substr(0, cut));
+            record_.created(name, generation);
             copying_ = world_.hold(name);
         });
         then("end " + name, [=, this] {
@@ -157,17 +131,23 @@ private:
             copying_.reset();
         });
     }
-    void copy(const std::string& name) { write_in_two_steps(name, live_.text); }
+    void copy(const std::string& name) { write_in_two_steps(name, live_.number, live_.text); }
+    void remove(const std::string& name) {
+        world_.remove(name);
+        record_.removed(name);
+    }
     void replace() {
         then("replace by a longer copy", [this] {
             // If the sender has read at most a header of a file that is replaced, it cannot know what that had.
             const bool is_read = added_.empty() || std::ranges::count(world_.ledger, added_) > 0;
-            record_.may_lose |= !is_read || !record_.has_sent_from(world_, live_.number, 9);
+            generation_of(live_).may_lose |= !is_read || !record_.has_sent_from(live_.number, 9);
             const auto text = lines(live_);
             added_ = text.substr(0, text.find('\n'));
             live_.text += text;
             world_.append(".new", live_.text);
             world_.rename(".new", live_.name);
+            record_.removed(live_.name);
+            record_.created(live_.name, live_.number);
             if (live_.held) live_.held = world_.hold(live_.name);
         });
     }
@@ -176,12 +156,20 @@ private:
         const bool keeps_name =
             rotation_ == Rotation::shift || rotation_ == Rotation::date || rotation_ == Rotation::copy_and_truncate;
         const auto stem = rotation_ == Rotation::hard_link ? log_ + "." : traits_.stem + "_part-";
-        ++record_.files;
-        live_ = {keeps_name ? log_ : fmt::format("{}{}", stem, 20260000 + record_.files), record_.files};
+        const auto number = record_.add_generation(log_);
+        live_ = {keeps_name ? log_ : fmt::format("{}{}", stem, 20260000 + number), number};
         append(live_, header_);
+        record_.created(live_.name, number);
+        auto& generation = generation_of(live_);
+        if (!header_.empty()) generation.lines.emplace_back(header_line);
+        const bool is_copied = copies_ || rotation_ == Rotation::copy_and_truncate;
+        generation.may_repeat = is_copied || !header_.empty();
+        generation.may_be_mistaken =
+            (keeps_name || rotation_ == Rotation::hard_link) && (is_copied || !suffix_.empty());
         if (traits_.keeps_files_open) live_.held = world_.hold(live_.name);
         if (rotation_ != Rotation::symbolic_link && rotation_ != Rotation::hard_link) return;
         world_.remove(log_);
+        record_.linked(live_.name, log_);
         if (rotation_ == Rotation::hard_link) create_hard_link(world_.path(live_.name), world_.path(log_));
         else create_symlink(std::filesystem::path{live_.name}.filename(), world_.path(log_));
     }
@@ -194,9 +182,11 @@ private:
             if (dice_.once_in(2)) write();
             then("truncate", [=, this] {
                 // A truncation shows only in a file that the sender has read from, and that no copy has replaced.
-                destroy(live_.text.substr(copied.size()), !copies_ && record_.has_sent_from(world_, live_.number));
+                record_.destroy(live_.number, live_.text.substr(copied.size()),
+                                !copies_ && record_.has_sent_from(live_.number));
                 old_.push_back({dated, live_.number, copied, "", live_.copies});
                 world_.truncate(live_.name);
+                record_.truncated(live_.name);
             });
         } else {
             then("leave the file", [=, this] { leave_file(dated); });
@@ -210,6 +200,7 @@ private:
         old_.push_back(live_);
         const auto move = [&](File& file, const std::string& name) {
             world_.rename(file.path(), name + file.suffix);
+            record_.renamed(file.path(), name + file.suffix);
             file.name = name;
         };
         if (rotation_ == Rotation::date) move(old_.back(), dated);
@@ -220,32 +211,27 @@ private:
 
     void tidy() {
         if (retained_ != 0 && old_.size() > retained_) {
-            // Retention goes by age. So if one file is gone unread, the last one that the sender knew is gone, too.
             // A file of which the sender has only the header looks like the next one.
-            destroy(old_.front().text, header_.empty());
-            for (const auto& name : old_.front().copies) world_.remove(name);
-            world_.remove(old_.front().path());
+            record_.destroy(old_.front().number, old_.front().text, header_.empty());
+            // If the archive of a later file passes for this one, the sender misses that later file instead.
+            if (generation_of(old_.front()).may_be_mistaken && !record_.has_sent_from(old_.front().number)) {
+                for (const auto& later : old_) generation_of(later).may_lose = true;
+            }
+            for (const auto& name : old_.front().copies) remove(name);
+            remove(old_.front().path());
             old_.pop_front();
         }
         if (suffix_.empty() || old_.size() <= compress_delay_) return;
         auto& file = old_[old_.size() - 1 - compress_delay_];
-        write_in_two_steps(file.name + suffix_, suffix_ == ".gz" ? gzip_of(file.text) : zstd_of(file.text));
+        write_in_two_steps(file.name + suffix_, file.number,
+                           suffix_ == ".gz" ? gzip_of(file.text) : zstd_of(file.text));
         then("remove the plain file", [&] {
-            world_.remove(file.name);
+            remove(file.name);
             file.suffix = suffix_;
-            if (world_.runs() && !copies_ && record_.has_sent_from(world_, file.number))
-                file.removed_in_run = world_.starts;
+            if (world_.runs() && !copies_ && record_.has_sent_from(file.number)) file.removed_in_run = world_.starts;
             // It may be open when the sender ends.
-            record_.may_lose |= file.held != nullptr;
+            generation_of(file).may_lose |= file.held != nullptr;
         });
-    }
-
-    void destroy(std::string_view text, bool leaves_trace) {
-        while (!text.empty()) {
-            const std::string line{take_until('\n', text)};
-            record_.destroyed.insert(line);
-            if (!leaves_trace) record_.destroyed_without_trace.insert(line);
-        }
     }
 
     FollowWorld& world_;
@@ -255,7 +241,7 @@ private:
     const std::string log_ = traits_.stem + ".log";
     const Rotation rotation_ = static_cast<Rotation>(dice_.roll(6));
     const bool copies_ = dice_.once_in(3);
-    const std::string header_ = dice_.once_in(4) ? "time,text\n" : "";
+    const std::string header_ = dice_.once_in(4) ? std::string{header_line} + "\n" : "";
     const std::string suffix_ = std::array{"", "", ".gz", ".zst"}[dice_.roll(4)];
     const std::size_t compress_delay_ = dice_.roll(2);
     const std::size_t retained_ = dice_.once_in(3) ? 1 + dice_.roll(3) : 0;
@@ -288,41 +274,39 @@ public:
 private:
     static std::string name_of(int job) { return fmt::format("job-{}.log", job); }
     std::string write(int job) {
-        const auto number = static_cast<int>(record_.written.size());
-        const auto line = fmt::format("line {} of a job", number);
-        record_.written[line] = {job, number};
-        world_.append(name_of(job), line + "\n");
-        return line;
+        const auto text = record_.add_line(job, "of a job") + "\n";
+        world_.append(name_of(job), text);
+        return text;
     }
     void begin_job() {
-        const auto job = ++record_.files;
-        running_.emplace_back(job, std::vector{write(job)});
-        world_.history += fmt::format("begin {}; ", name_of(record_.files));
+        const auto job = record_.add_generation("job");
+        running_.emplace_back(job, write(job));
+        record_.created(name_of(job), job);
+        world_.history += fmt::format("begin {}; ", name_of(job));
     }
     /// As with `docker run --rm`.
     void end_job() {
-        auto [job, lines] = running_.front();
+        const auto [job, text] = running_.front();
         running_.pop_front();
         world_.history += fmt::format("end {}; ", name_of(job));
-        const bool leaves_trace = record_.has_sent_from(world_, job);
-        lines.push_back(write(job));
+        record_.destroy(job, text + write(job), record_.has_sent_from(job));
         world_.remove(name_of(job));
-        record_.may_lose = true;
-        record_.destroyed.insert(lines.begin(), lines.end());
-        if (!leaves_trace) record_.destroyed_without_trace.insert(lines.begin(), lines.end());
+        record_.removed(name_of(job));
     }
     void run_the_same() {
-        const auto name = fmt::format("cron-{}.log", 20260000 + ++record_.files);
+        const auto run = record_.add_generation("cron");
+        const auto name = fmt::format("cron-{}.log", 20260000 + run);
         world_.history += name + "; ";
         for (int line = 0; line < 12; ++line, ++same_lines) world_.append(name, std::string{same_line} + "\n");
-        record_.has_files_alike = true;
+        record_.created(name, run);
+        record_.generations.at(run).may_repeat = true;
     }
 
     FollowWorld& world_;
     Dice& dice_;
     Record& record_;
     const bool says_the_same_ = dice_.once_in(4);
-    std::deque<std::pair<int, std::vector<std::string>>> running_;
+    std::deque<std::pair<int, std::string>> running_;
 };
 
 void run_sender(FollowWorld& world, Dice& dice) {
@@ -345,31 +329,37 @@ void run_sender(FollowWorld& world, Dice& dice) {
     }
 }
 
+/// Only a copy that is sent whole, or whose original is gone, can end inside a line.
+bool is_reported_fragment(const Record& record, const std::string& message) {
+    const auto has_it = [&](const std::string& line) { return line.starts_with(message) || line.ends_with(message); };
+    return std::ranges::any_of(record.generations | std::views::values, [&](const Generation& generation) {
+        return generation.repeat_warnings > 0 && std::ranges::any_of(generation.cut_lines, has_it);
+    });
+}
+
 void judge(const FollowWorld& world, const Record& record) {
-    const bool may_repeat = record.has_files_alike && world.times_said("may be repeated") > 0;
-    BOOST_TEST((record.has_files_alike || world.times_said("begins like") == 0));
-    BOOST_TEST((record.may_lose || world.times_said("possible loss") == 0));
-    std::set<std::string> arrived;
-    std::map<int, int> last_of_file;
+    for (const auto& warning : record.false_alarms) BOOST_FAIL("false alarm: " << warning);
+    std::map<std::string, std::size_t> arrivals;
+    std::map<int, int> last_of_generation;
     for (const auto& message : world.ledger) {
-        if (message == Jobs::same_line) continue;
-        const auto line = record.written.find(message);
-        if (line == record.written.end()) {
-            // Only a copy that is sent whole, or whose original is gone, can end inside a line.
-            BOOST_REQUIRE_MESSAGE(message == "time,text" || (world.times_said("is cut") > 0 && may_repeat),
-                                  "never written: " << message.substr(0, 20));
-        } else if (!arrived.insert(message).second) {
-            BOOST_REQUIRE_MESSAGE(may_repeat, "doubled: " << message.substr(0, 20));
-        } else if (const auto [file, number] = line->second; std::exchange(last_of_file[file], number) > number) {
-            BOOST_FAIL("out of order: " << message.substr(0, 20));
+        if (message == Jobs::same_line || message == header_line) continue;
+        if (!record.written.contains(message)) {
+            BOOST_REQUIRE_MESSAGE(is_reported_fragment(record, message), "never written: " << message.substr(0, 20));
+            continue;
         }
+        const auto [generation, number] = record.written.at(message);
+        const auto repeats = arrivals[message]++;
+        BOOST_REQUIRE_MESSAGE(repeats <= record.generations.at(generation).repeat_warnings,
+                              "doubled: " << message.substr(0, 20));
+        if (repeats == 0 && std::exchange(last_of_generation[generation], number) > number)
+            BOOST_FAIL("out of order: " << message.substr(0, 20));
     }
     for (const auto& [line, position] : record.written) {
-        if (arrived.contains(line)) continue;
-        BOOST_REQUIRE_MESSAGE(record.destroyed.contains(line), "not sent: " << line.substr(0, 20));
-        if (record.only_for_run.contains(line) && record.only_for_run.at(line) != world.starts) continue;
-        BOOST_REQUIRE_MESSAGE(record.destroyed_without_trace.contains(line) || world.times_said("possible loss") > 0,
-                              "lost in silence: " << line.substr(0, 20));
+        if (arrivals.contains(line)) continue;
+        const auto& generation = record.generations.at(position.first);
+        BOOST_REQUIRE_MESSAGE(generation.destroyed.contains(line), "not sent: " << line.substr(0, 20));
+        if (generation.late_lines.contains(line) && generation.late_lines.at(line) != world.starts) continue;
+        BOOST_REQUIRE_MESSAGE(!generation.unreported.contains(line), "lost in silence: " << line.substr(0, 20));
     }
 }
 
@@ -386,7 +376,7 @@ void end_world(FollowWorld& world, const Record& record, std::uint64_t seed, std
 void run_one_log(std::uint64_t seed) {
     Dice dice{seed};
     FollowWorld world;
-    Record record;
+    Record record{world};
     Writer writer{world, dice, record, {}};
     world.start(writer.names());
     world.run({});
@@ -401,7 +391,7 @@ void run_one_log(std::uint64_t seed) {
 void run_many_logs(std::uint64_t seed) {
     Dice dice{seed};
     FollowWorld world;
-    Record record;
+    Record record{world};
     std::deque<Writer> writers;
     std::vector<std::string> names{"job-*.log", "cron-*.log"};
     for (const auto* stem : {"app", "web", "c1/app"}) {
@@ -443,6 +433,11 @@ BOOST_AUTO_TEST_CASE(that_holds_for_many_logs_with_any_bytes_and_writers_that_ke
 
 BOOST_AUTO_TEST_CASE(worlds_that_once_had_a_false_alarm) {
     for (const auto known : {20690U, 530479U, 1732887008U}) run_one_log(known);
+}
+
+BOOST_AUTO_TEST_CASE(worlds_that_once_had_a_missing_or_wrong_warning) {
+    for (const auto known : {745U, 1253U}) run_one_log(known);
+    for (const auto known : {27U, 2717U, 2957U, 3195U, 3392U}) run_many_logs(known);
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -11,6 +11,7 @@
 #include <boost/test/unit_test.hpp>
 #include <deque>
 #include <fstream>
+#include <functional>
 #include <thread>
 
 #include "common/lines.hpp"
@@ -112,6 +113,9 @@ public:
     std::optional<std::size_t> open_files_max;
     std::chrono::milliseconds clock_step{};  ///< passes whenever the source reads the clock
     int starts = 0;
+    std::function<void()> before_scan = [] {};  ///< is called whenever the sender gets a chance to scan its folders
+    /// Gets each notice, and the last message that was read in the same step, if there is one.
+    std::function<void(const std::string&, std::string_view)> on_notice = [](const auto&, auto) {};
 
     /// Starts a run. @param names  none: those of the last run
     void start(const std::vector<std::string>& names = {}) {
@@ -119,6 +123,7 @@ public:
         for (const auto& name : names) options.follow.push_back(path(name));
         state_ = {};
         ++starts;
+        before_scan();
         for (std::string_view rest = journal; !rest.empty();)
             BOOST_REQUIRE(command::apply_line(take_until('\n', rest), state_).value());
         auto opened = open_follower(options, state_,
@@ -126,6 +131,7 @@ public:
                                          [this](const std::string& line) {
                                              said += line + "\n";
                                              history += "<" + line + "> ";
+                                             notices_.push_back(line);
                                          },
                                      .now = [this] { return now_ += clock_step; },
                                      .wall = [] { return std::chrono::system_clock::time_point{}; },
@@ -141,13 +147,14 @@ public:
 
     /// Asks the source for one batch, and pushes it. @return whether it had one, or has more to do
     bool step() {
+        before_scan();
         const auto lines = source_->next(piece_bytes, {});
         BOOST_REQUIRE_MESSAGE(lines, why(lines));
         if (!lines->messages.empty()) {
             state_.batches.push_back(lines->batch);
             history += fmt::format("<{} to line {}> ", state_.files.at(lines->batch.file).name, lines->batch.end.lines);
         }
-        save();
+        save(lines->messages.empty() ? "" : lines->messages.back());
         in_flight_.insert(in_flight_.end(), lines->messages.begin(), lines->messages.end());
         return !lines->messages.empty() || lines->has_more;
     }
@@ -158,6 +165,7 @@ public:
     }
     /// As while the ring takes nothing.
     void keep_up() {
+        before_scan();
         source_->keep_up();
         save();
     }
@@ -196,12 +204,16 @@ public:
     }
 
 private:
-    void save() { journal += line_of_state(state_, state_.files.take_changed()); }
+    void save(std::string_view last_message = {}) {
+        for (const auto& notice : std::exchange(notices_, {})) on_notice(notice, last_message);
+        journal += line_of_state(state_, state_.files.take_changed());
+    }
 
     command::SendState state_;
     command::FollowTime now_{std::chrono::hours{1}};
     std::unique_ptr<command::LineSource> source_;
     std::deque<std::string> in_flight_;
+    std::vector<std::string> notices_;  ///< of this step
 };
 
 }  // namespace anel::testing
