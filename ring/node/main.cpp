@@ -297,7 +297,7 @@ ExitStatus run_with_restarts(const Settings& settings) {
         const bool lacks_space = space_check && (code == ErrorCode::disk_full ||
                                                  (code == ErrorCode::folder_unusable && !space_check->has_space()));
         if (!lacks_space) return exit_status_of(ran.error());
-        fmt::print(stderr, "aneld: {}\n", space_check->warning(ran.error()));
+        log_error("{}", space_check->warning(ran.error()));
         wait_for_space(settings, *space_check);
     }
 }

@@ -9,7 +9,6 @@
 
 #include <array>
 #include <csignal>
-#include <cstdio>
 #include <cstdlib>
 #include <cstring>
 #include <string>
@@ -18,6 +17,7 @@
 
 #include "common/assert.hpp"
 #include "common/descriptor.hpp"
+#include "ring/os/log.hpp"
 #include "ring/transport/mailbox.hpp"
 
 namespace anel {
@@ -65,8 +65,7 @@ public:
               while (poll(either.data(), either.size(), -1) < 0) {
               }
               if (either[0].revents == 0) return;
-              std::fprintf(stderr, "aneld: stopping on %s during startup\n", signals.take().c_str());
-              std::_Exit(0);
+              std::_Exit(report_exit({0, "stopping on " + signals.take() + " during startup"}));
           }} {}
     ExitOnSignal(const ExitOnSignal&) = delete;
     ExitOnSignal& operator=(const ExitOnSignal&) = delete;

@@ -2,11 +2,14 @@
 
 #include <fmt/format.h>
 #include <spdlog/pattern_formatter.h>
-#include <spdlog/sinks/stdout_sinks.h>
+#include <spdlog/sinks/base_sink.h>
 #include <spdlog/spdlog.h>
+#include <unistd.h>
 
 #include <array>
 
+#include "common/plural.hpp"
+#include "ring/os/log_writer.hpp"
 #include "ring/os/systemd.hpp"
 
 namespace anel {
@@ -28,6 +31,30 @@ public:
     }
 };
 
+class StderrSink final : public spdlog::sinks::base_sink<std::mutex> {
+public:
+    LogWriter& writer = *new LogWriter{STDERR_FILENO, [this](std::uint64_t lines) { report_dropped(lines); }};
+
+private:
+    void sink_it_(const spdlog::details::log_msg& message) override {
+        spdlog::memory_buf_t line;
+        formatter_->format(message, line);
+        writer.write({line.data(), line.size()});
+    }
+    void flush_() override {}
+    void report_dropped(std::uint64_t lines) {
+        const auto text =
+            fmt::format("dropped {}, because standard error was not being read", plural(lines, "log line"));
+        log({{}, spdlog::level::warn, text});
+    }
+};
+
+/// Never destroyed, because its thread may still run while the program exits.
+const std::shared_ptr<StderrSink>& stderr_sink() {
+    static const auto& sink = *new std::shared_ptr<StderrSink>{std::make_shared<StderrSink>()};
+    return sink;
+}
+
 /// @param name  stands before the text of each line
 void set_log_pattern(const std::string& name) {
     const std::string start = logs_to_journal() ? "%*" : "%Y-%m-%dT%H:%M:%S.%eZ %L ";
@@ -47,7 +74,7 @@ void write_log(LogLevel level, fmt::string_view format, fmt::format_args argumen
 }
 
 void start_log(const std::string& level) {
-    auto log = std::make_shared<spdlog::logger>("aneld", std::make_shared<spdlog::sinks::stderr_sink_mt>());
+    auto log = std::make_shared<spdlog::logger>("aneld", stderr_sink());
     log->set_level(spdlog::level::from_str(level));
     spdlog::set_default_logger(std::move(log));
     set_log_pattern("");
@@ -57,9 +84,11 @@ void name_in_log(std::optional<NodeId> id) {
     set_log_pattern(fmt::format("node {}: ", id ? std::to_string(id->value) : "?"));
 }
 
+void finish_log(const std::string& last_line) { stderr_sink()->writer.finish(last_line); }
+
 int report_exit(const ExitStatus& status) {
     const auto prefix = priority_prefix(status.exit_code == 0 ? spdlog::level::info : spdlog::level::err);
-    if (!status.text.empty()) fmt::print(stderr, "{}aneld: {}\n", logs_to_journal() ? prefix : "", status.text);
+    finish_log(status.text.empty() ? "" : fmt::format("{}aneld: {}\n", logs_to_journal() ? prefix : "", status.text));
     return status.exit_code;
 }
 

@@ -16,7 +16,8 @@ namespace anel {
 
 enum class LogLevel { debug, info, warning, error };
 
-/// Formats and writes one line, unless its level is switched off. Any thread may call.
+/// Formats and writes one line, unless its level is switched off. Any thread may call. If standard error is not being
+/// read, lines are queued and then dropped (log_writer.hpp).
 void write_log(LogLevel level, fmt::string_view format, fmt::format_args arguments);
 
 template <class... Args>
@@ -41,6 +42,9 @@ void start_log(const std::string& level);
 
 /// Puts the node's id into every log line. Other threads may be logging meanwhile.
 void name_in_log(std::optional<NodeId> id);
+
+/// Call this before the program exits. Writes the queued lines and then this text, but waits only for a few seconds.
+void finish_log(const std::string& last_line = {});
 
 /// Prints the last line, which says why the node exits. This needs no start_log(). @return the exit code
 int report_exit(const ExitStatus& status);

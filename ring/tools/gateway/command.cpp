@@ -83,6 +83,7 @@ int run_gateway(const GatewayArguments& given) {
         log_warning("tokens and messages cross the network unencrypted; add --tls-cert and --tls-key");
     notify_ready();
     gateway.run();
+    finish_log();
     return exit_success;
 }
 
