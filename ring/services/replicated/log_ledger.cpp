@@ -33,6 +33,16 @@ constexpr unsigned quiet_polls_max = 10;
 
 constexpr auto start_again = "start this node again, and it compares its folder with the log";
 
+/// Only the token's holder appends rounds, so another round in its place comes from a life that it has forgotten. The node
+/// must exit: in a new epoch, it would take the plain text messages of that life for those that wait now.
+Error decided_twice(Round round) {
+    return {ErrorCode::unreachable,
+            fmt::format("the replicated log already has a different round {}, so this process was probably restored "
+                        "from a snapshot of its memory",
+                        round.value),
+            start_again};
+}
+
 }  // namespace
 
 Result<std::unique_ptr<LogLedger>> LogLedger::open(std::unique_ptr<ReplicatedLog> log, std::unique_ptr<LocalCopy> copy,
@@ -158,6 +168,7 @@ Result<void> LogLedger::take_part(const LogEntry& part) {
                        fmt::format("round {} of the replicated log is missing, {} came", next.value, part.round.value),
                        start_again);
     }
+    if (own_ && part.writer != position_after(own_->header, {}).hash) return tl::unexpected{decided_twice(next)};
     if (part.part == 0) pieces_.clear();
     if (!own_) ANEL_TRY(add_piece(part, pieces_));
     next_part_ = part.part + 1;
@@ -267,14 +278,13 @@ Result<void> LogLedger::commit(SegmentNumber segment, RoundRecord&& record) {
     const auto is_fenced = [&] { return granted_ != segment.value; };
     // The token may have been faster than the log.
     moved_.wait(lock, [&] { return copy_.end().round.next() >= round || is_fenced() || !check(); });
+    if (!is_fenced() && (copy_.end().round >= round || next_part_ > 0)) fail(decided_twice(round));
     std::optional<RoundParts> parts;
     unsigned failed_attempts = 0;
     while (true) {
         ANEL_TRY(check());
         if (is_fenced()) return failure(ErrorCode::fenced, "another node was granted an epoch");
-        // Only the holder of an epoch writes its rounds. So if the round is there after our append, it is this one.
-        if (copy_.end().round >= round) {
-            if (!parts) return failure(ErrorCode::fenced, "the replicated log has another round with this number");
+        if (copy_.end().round >= round) {  // take_part() has compared it with ours
             own_us_ = wall_us;
             return {};
         }

@@ -328,7 +328,23 @@ BOOST_FIXTURE_TEST_CASE(a_round_whose_number_the_log_has_already_is_refused, Two
     one.lead();
     one.must_write();
     const auto again = one.ledger->commit(one.segment, make_round(1, "b"));
-    BOOST_TEST((!again && again.error().code == ErrorCode::fenced));
+    BOOST_TEST(why(again).find("already has a different round 1") != std::string::npos);
+    BOOST_TEST(one.has_failed);
+}
+
+// The trap: a holder that was restored with its memory reads the round of its earlier life, and acks its new one.
+BOOST_FIXTURE_TEST_CASE(a_holder_does_not_take_another_round_of_its_epoch_for_its_own, TwoMachines) {
+    one.lead();
+    static_cast<void>(two.tip());
+    two.segment = one.segment;  // it plays the earlier life
+    one.log->before_append = [&] {
+        if (two.round == 0) two.must_write();
+    };
+    const auto written = one.ledger->commit(one.segment, make_round(1, "b"));
+    BOOST_TEST(why(written).find("already has a different round 1") != std::string::npos);
+    one.stop();
+    one.must_start();
+    BOOST_TEST(one.output() == texts(1));
 }
 
 BOOST_FIXTURE_TEST_CASE(a_node_that_ends_completes_its_copy, TwoMachines) {
