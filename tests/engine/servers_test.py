@@ -246,6 +246,27 @@ class ServersTest(unittest.TestCase):
             self.assertIn(words, ring.log_tail(0, 1))
 
 
+class Stream(unittest.TestCase):
+    def test_each_limit_that_drops_old_rounds_is_reported_until_it_is_removed(self):
+        with OneNode() as ring:
+            ring.serve()
+            ring.use()
+            ring.node.start()
+            push_text(ring, 0, "one")
+            usual = wait_until(lambda: ring.engine.request("$JS.API.STREAM.INFO.ANEL_orders").get("config"), "the settings")
+
+            def change(**limits):
+                body = json.dumps(usual | limits).encode()
+                wait_until(lambda: "config" in ring.engine.request("$JS.API.STREAM.UPDATE.ANEL_orders", body), "the update")
+            change(max_age=3600 * 10**9, max_msgs=1000, max_msgs_per_subject=900, max_bytes=10**9)
+            words = "has max_age = 3600 s and max_msgs = 1000 and max_msgs_per_subject = 900 and max_bytes = 1000000000"
+            ring.wait_warning(words)
+            ring.wait_said(words)
+            self.assertRegex(ring.doctor(), f"^warn.*{words}")
+            change()
+            wait_until(lambda: "can lose rounds" not in str(ring.status(0)["warnings"]), "the warning ends", 0.1)
+
+
 if __name__ == "__main__":
     find_server()
     main()

@@ -122,6 +122,13 @@ ServersVerdict judge_servers(NatsPages& pages, const EngineAddress& address, con
     return verdict;
 }
 
+std::optional<Error> judge_stream(const EngineAddress& address, const StreamFacts& stream) {
+    if (stream.lossy_settings.empty()) return {};
+    return unsafe(fmt::format("the stream {} has {}, so it can lose rounds that a node needs to restart",
+                              stream_of(address), fmt::join(stream.lossy_settings, " and ")),
+                  "undo that with nats stream edit; the only limit should be a max_bytes of at least 4 GiB");
+}
+
 Result<void> check_hosts(const EngineAddress& address) {
     if (std::ranges::all_of(address.servers, [](const auto& server) { return endpoint_of(server).has_value(); }))
         return {};

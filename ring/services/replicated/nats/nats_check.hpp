@@ -27,6 +27,9 @@ struct ServersVerdict {
 [[nodiscard]] ServersVerdict judge_servers(NatsPages& pages, const EngineAddress& address,
                                            const std::optional<StreamFacts>& stream);
 
+/// A warning if the stream's own settings can lose rounds that a node still needs. It is no reason to refuse a start.
+[[nodiscard]] std::optional<Error> judge_stream(const EngineAddress& address, const StreamFacts& stream);
+
 /// `bad_configuration`: a server of the address is not host:port.
 [[nodiscard]] Result<void> check_hosts(const EngineAddress& address);
 

@@ -73,6 +73,7 @@ Result<ServersFound> check_nats_servers(const EngineAddress& address) {
     ANEL_TRY(stream ? try_append(connection, address, *stream) : try_new_stream(connection, address));
     if (verdict.unsafe) warnings.push_back(verdict.unsafe->message());
     if (!verdict.unknown.empty()) warnings.push_back(verdict.unknown);
+    if (const auto lossy = stream ? judge_stream(address, *stream) : std::nullopt) warnings.push_back(lossy->message());
     ServersFound found{fmt::format("{}", fmt::join(warnings, ". ")), std::nullopt};
     if (stream) found.ledger = ANEL_TRY(description_of(*stream, address)).start.id;
     return found;

@@ -35,6 +35,22 @@ std::string text_in(const nlohmann::json& object, const char* name) {
     return value.is_string() ? value.get<std::string>() : std::string{};
 }
 
+std::vector<std::string> lossy_settings_in(const nlohmann::json& config) {
+    std::vector<std::string> found;
+    if (const auto ns = number_in(config, "max_age"))
+        found.push_back(fmt::format("max_age = {} s", ns / 1'000'000'000));
+    for (const auto* name : {"max_msgs", "max_msgs_per_subject"}) {
+        if (const auto count = number_in(config, name)) found.push_back(fmt::format("{} = {}", name, count));
+    }
+    if (const auto bytes = number_in(config, "max_bytes"); bytes != 0 && bytes < nats_log_bytes)
+        found.push_back(fmt::format("max_bytes = {}", bytes));
+    for (const auto& [name, usual] : {std::pair{"retention", "limits"}, std::pair{"storage", "file"}}) {
+        if (const auto value = text_in(config, name); !value.empty() && value != usual)
+            found.push_back(fmt::format("{} = {}", name, value));
+    }
+    return found;
+}
+
 /// Empty if there is no such header.
 std::string_view header_in(std::string_view headers, std::string_view name) {
     const auto start = fmt::format("\r\n{}: ", name);
@@ -133,6 +149,7 @@ std::optional<StreamFacts> stream_facts_of(const JetStreamAnswer& info) {
     StreamFacts stream;
     stream.description = text_in(config, "description");
     stream.replicas = number_in(config, "num_replicas");
+    stream.lossy_settings = lossy_settings_in(config);
     stream.range = {std::max<std::uint64_t>(number_in(state, "first_seq"), 1), number_in(state, "last_seq")};
     const auto leader = text_in(cluster, "leader");
     stream.has_leader = !leader.empty() || stream.replicas == 1;

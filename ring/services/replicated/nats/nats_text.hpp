@@ -64,6 +64,8 @@ struct StreamFacts {
     ReplicatedLog::Range range;
     bool has_leader = false;   ///< if not, the range may be old, and copies may be missing
     std::vector<Copy> copies;  ///< the leader's is first. None on a server that is not in a cluster
+    /// Settings that make it drop entries sooner than the stream that Anel creates, such as "max_msgs = 1000".
+    std::vector<std::string> lossy_settings;
 };
 /// None: the answer is an error.
 [[nodiscard]] std::optional<StreamFacts> stream_facts_of(const JetStreamAnswer& info);

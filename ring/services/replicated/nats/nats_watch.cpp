@@ -36,6 +36,7 @@ void NatsWatch::refresh() {
                         fmt::format("the servers say that there is no stream {}", stream_of(address_)),
                         fmt::format("if that lasts, {}", keep_this_folder)};
     warnings.set("stream", *stream ? std::nullopt : std::optional{missing});
+    warnings.set("limits", *stream ? judge_stream(address_, **stream) : std::nullopt);
     if (!*stream || address_.unchecked) return;
     const auto verdict = judge_servers(pages_, address_, *stream);
     if (!verdict.none_says) warnings.set("settings", verdict.unsafe);
