@@ -26,6 +26,7 @@ struct Timing {
     Duration wake_resend;    ///< how long a wake may go unanswered before it is sent to all members
     Duration wake_delay;     ///< a member that knows that the token is on its way waits this long before it wakes
     Duration link_hello_resend;  ///< while a view is entered: how often link hello, view and ready are repeated
+    Duration waiting_resend;     ///< how often a node repeats that a view change waits for its ledger
     Duration call_stagger;       ///< the k-th node in line to call waits k times this long
     Duration late_answers;       ///< after most living nodes have answered a call: the wait for the others
     Duration call_again;         ///< how long until a call that too few have answered is repeated
@@ -52,6 +53,7 @@ struct Timing {
             .wake_resend = token_timeout / 15,
             .wake_delay = token_timeout / 3,
             .link_hello_resend = token_timeout / 15,
+            .waiting_resend = token_timeout / 6,
             .call_stagger = token_timeout / 15,
             .late_answers = token_timeout / 15,
             .call_again = token_timeout / 2,
@@ -84,8 +86,7 @@ struct NodeConfig {
     /// Limit of all bids on the token together. The opener's own bid is not on the token. One holder formats and writes
     /// all of a round, so a larger round would hold up the token.
     std::size_t token_bytes = 4 * 1024 * 1024;
-    /// The ledger is on other machines. It answers after milliseconds, or after seconds if one of them dies. So a
-    /// holder that waits for it tells the others that the token is here.
+    /// The ledger is on other machines. What it has decided is durable, and a poll gets in the way of an append.
     bool remote_ledger = false;
     /// Bids of this size and above are spilled to the volume and not sent with the token; 0: none.
     std::size_t spill_bids_from = 16 * 1024;

@@ -64,11 +64,19 @@ struct Context {
     [[nodiscard]] bool round_is_due() const { return file_is_due() || (has_many_segments && !check_free_space_at); }
 
     LedgerWait ledger_wait{};
-    /// This node has waited for a remote ledger for longer than an engine needs to elect a leader. So it may be cut off
-    /// from the ledger alone, or the disk of its folder hangs, and the others should continue without it.
-    [[nodiscard]] bool may_be_cut_off() const {
-        const auto since = ledger_wait.since();
-        return since && now.steady >= *since + config.timing.ledger_timeout;
+    /// This node's ledger has made no progress for longer than a slow sync or an election of the servers takes. The
+    /// others may fare better, so this node no longer asks them to wait.
+    [[nodiscard]] bool ledger_hangs() const {
+        const auto deadline = ledger_wait.deadline(config.timing.ledger_timeout);
+        return deadline && now.steady >= *deadline;
+    }
+    /// From when on clients are told that a remote ledger does not answer, unless it does so first.
+    [[nodiscard]] std::optional<Instant> ledger_is_away_at() const {
+        return config.remote_ledger ? ledger_wait.deadline(config.timing.no_ring_after) : std::nullopt;
+    }
+    [[nodiscard]] bool ledger_is_away() const {
+        const auto at = ledger_is_away_at();
+        return at && now.steady >= *at;
     }
 
     TimeoutFactor timeout_factor{};

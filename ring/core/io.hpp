@@ -85,6 +85,10 @@ struct LeaveForced {};
 struct BecameDurable {
     Round round;
 };
+/// The ledger has finished a slow sync, so it has not hung.
+struct SyncEnded {
+    Duration took;
+};
 /// The ledger has free space again. Comes some time after CheckFreeSpace, if it does.
 struct FreeSpaceFound {};
 /// The living nodes, according to the ledger's register. Comes soon after ReadRegister, and by itself when another node
@@ -94,9 +98,8 @@ struct LivingNodes {
     std::uint64_t beats = 0;  ///< changes whenever any node performs a SendHeartbeat
 };
 
-// Outcomes. Each is the answer to one action, and they come in the order of those actions. A ledger of files answers
-// before any other input comes. A ledger on other machines answers later, so its outcome may find this node in
-// another epoch than its action did.
+// Outcomes. Each is the answer to one action, and they come in the order of those actions. The ledger may answer late,
+// so its outcome may find this node in another epoch than its action did.
 struct Granted {
     Grant grant;
     History history;
@@ -129,8 +132,8 @@ struct SegmentStateRead {
 };
 
 using Input = std::variant<Ticked, ControlArrived, LinkBound, LinkArrived, LinkDropped, ClientArrived, LeaveAsked,
-                           LeaveForced, BecameDurable, FreeSpaceFound, LivingNodes, Granted, GrantRefused, CaughtUp,
-                           RoundWritten, RoundRefused, OutputFull, Rotated, SegmentStateRead>;
+                           LeaveForced, BecameDurable, SyncEnded, FreeSpaceFound, LivingNodes, Granted, GrantRefused,
+                           CaughtUp, RoundWritten, RoundRefused, OutputFull, Rotated, SegmentStateRead>;
 
 // --- actions -------------------------------------------------------------------------------------
 
@@ -166,14 +169,15 @@ struct ReadRegister {};
 struct SendHeartbeat {};
 /// Takes this node off the register, so that nobody waits for it any more.
 struct Deregister {};
-/// Ledger::grant, then Ledger::read. Outcome: Granted, or GrantRefused.
+/// Ledger::grant, then Ledger::read_until. Outcome: Granted, or GrantRefused.
 struct AskGrant {
     Epoch highest_named;
     Round applied;
 };
-/// Ledger::read. Outcome: CaughtUp.
+/// Ledger::read_until. Outcome: CaughtUp.
 struct CatchUp {
     Round applied;
+    Epoch epoch;
 };
 /// Ledger::commit. Outcome: RoundWritten, RoundRefused, or OutputFull.
 struct DecideRound {
@@ -202,11 +206,11 @@ struct CheckFreeSpace {
 /// Ledger::segment_state. Outcome: SegmentStateRead.
 struct ReadSegmentState {
     SegmentNumber segment;
+    bool may_be_stale = false;  ///< Ledger::last_known_state will do
 };
 /// This node has left the ring and can end.
 struct Stop {};
 
-/// At most one action of a step has an outcome. That one is the last, unless the ledger is remote.
 using Action = std::variant<SendControl, BindLink, ConnectLink, CloseLink, SendLink, ReplyClient, ReadRegister,
                             SendHeartbeat, Deregister, AskGrant, CatchUp, DecideRound, MakeDurable, RotateSegment,
                             WriteCheckpoint, CheckFreeSpace, ReadSegmentState, Stop>;
@@ -217,9 +221,9 @@ template <class... Kinds>
     return (std::holds_alternative<Kinds>(variant) || ...);
 }
 /// The ledger answers each such action with exactly one input.
-[[nodiscard]] inline bool asks_ledger(const Action& action) {
+inline constexpr auto asks_ledger = [](const auto& action) {
     return is_one_of<AskGrant, CatchUp, DecideRound, RotateSegment, ReadSegmentState>(action);
-}
+};
 [[nodiscard]] inline bool is_ledger_answer(const Input& input) {
     return is_one_of<Granted, GrantRefused, CaughtUp, RoundWritten, RoundRefused, OutputFull, Rotated,
                      SegmentStateRead>(input);

@@ -147,6 +147,8 @@ public:
 
     /// Everything that was decided after the round `applied`, which is 0 for a node that starts.
     [[nodiscard]] virtual Result<History> read(Round applied) = 0;
+    /// As read(), but the rounds since the beginning of this epoch may be missing. That spares a remote ledger a barrier.
+    [[nodiscard]] virtual Result<History> read_until(Round applied, Epoch /*epoch*/) { return read(applied); }
 
     /// Checks that the ledger still has the last round that this node has applied (S7). The node may know it
     /// from the token alone. An error ends the node.
@@ -185,11 +187,21 @@ public:
     [[nodiscard]] virtual bool has_free_space(std::size_t bytes) = 0;
 
     [[nodiscard]] virtual Result<SegmentState> segment_state(SegmentNumber segment) = 0;
+    /// The same without asking other machines, so it may be out of date.
+    [[nodiscard]] virtual Result<SegmentState> last_known_state(SegmentNumber segment) {
+        return segment_state(segment);
+    }
+
+    /// Moves on to the files that other nodes have begun. Without this, an idle node would keep removed files open, and
+    /// the syncs of that move would delay the next view change.
+    [[nodiscard]] virtual Result<void> refresh() { return {}; }
+    /// Whether even the calls of a normal round may now have to wait for a sync or for other machines.
+    [[nodiscard]] virtual bool may_block() const { return true; }
 
     /// The node has left the ring cleanly. If its folder is a replica, this completes it up to the round `applied`,
     /// provided that the servers answer. May be called while another call runs.
     [[nodiscard]] virtual Result<void> finish(Round /*applied*/) { return {}; }
-    /// The node is exiting. A call that waits for other machines returns `cancelled`. May be called while another call
+    /// The node is exiting. A slow call may give up, with `cancelled` or `fenced`. May be called while another call
     /// runs.
     virtual void stop() {}
 };

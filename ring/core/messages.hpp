@@ -132,8 +132,15 @@ struct DurableNotice {
     std::vector<RoundResult> results;
     friend bool operator==(const DurableNotice&, const DurableNotice&) = default;
 };
+/// I am alive, but the ring has to wait until my ledger answers. It is repeated for as long as that holds.
+struct Waiting {
+    Epoch epoch;               ///< of which the sender is a member; 0: it is a candidate, and waits for its grant
+    bool ledger_away = false;  ///< the servers of a remote ledger take much longer than usual
+    friend bool operator==(const Waiting&, const Waiting&) = default;
+};
 
-using Control = std::variant<Call, Answer, RingWorks, Join, NewView, Ready, Suspect, Wake, WakeAck, DurableNotice>;
+using Control =
+    std::variant<Call, Answer, RingWorks, Join, NewView, Ready, Suspect, Wake, WakeAck, DurableNotice, Waiting>;
 
 // --- link messages -------------------------------------------------------------------------------
 

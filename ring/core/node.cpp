@@ -55,18 +55,16 @@ public:
             membership_.was_asleep();
         }
         work_waits_ = false;
-        if (context_.config.remote_ledger) {
-            context_.ledger_wait.answered(input, context_.now.steady);
-            if (clients_.refusing_with() == RejectCode::ledger_away && !ledger_is_away()) clients_.accept_all();
-        }
+        context_.ledger_wait.answered(input, context_.now.steady);
+        if (clients_.refusing_with() == RejectCode::ledger_away && !ledger_is_away()) clients_.accept_all();
         std::visit([&](const auto& kind) { handle(kind); }, input);
         // What a remote ledger has decided is durable, so no member has to wait for a DurableNotice.
         if (context_.config.remote_ledger) {
             raise_durable(context_.tip.round);
-            if (std::holds_alternative<RoundWritten>(input)) token_handler_.acks_sent();
+            if (std::holds_alternative<RoundWritten>(input)) handle(BecameDurable{context_.tip.round});
         }
         finish_step();
-        if (context_.config.remote_ledger) context_.ledger_wait.asked(context_.actions, context_.now.steady);
+        context_.ledger_wait.asked(context_.actions, context_.now.steady);
         due_ = next_wakeup();
         // A deadline in the past counts as now. Otherwise the next step would notice the same sleep again.
         if (due_) due_ = std::max(*due_, context_.now.steady);
@@ -85,14 +83,15 @@ public:
         auto soonest = membership_.next_wakeup();
         if (operational()) {
             sooner(soonest, token_handler_.next_wakeup());
-            if (!is_polling_) sooner(soonest, clients_.next_wakeup());
+            if (!poll_) sooner(soonest, clients_.next_wakeup());
             sooner(soonest, context_.check_free_space_at);
         } else if (!is_outside_ && !leave_until_) {
-            sooner(soonest, refuses_at());
+            sooner(soonest, membership_.no_ring_at());
         }
         sooner(soonest, leave_until_);
         const bool may_refuse = !leave_until_ && clients_.refusing_with() != RejectCode::ledger_away;
-        if (may_refuse) sooner(soonest, ledger_is_away_at());
+        if (may_refuse) sooner(soonest, context_.ledger_is_away_at());
+        if (reported_away_until_ > context_.now.steady) sooner(soonest, reported_away_until_);
         if (work_waits_) sooner(soonest, context_.now.steady);
         return soonest;
     }
@@ -139,7 +138,7 @@ private:
             return Readiness::no_space;
         if (clients_.refusing_with() == RejectCode::ledger_away) return Readiness::no_ledger;
         if (!operational() || clients_.refusing()) return Readiness::no_ring;
-        return clients_.without_sync() ? Readiness::no_sync : Readiness::ready;
+        return clients_.without_sync() || context_.ledger_hangs() ? Readiness::no_sync : Readiness::ready;
     }
 
     void handle(const Ticked&) {
@@ -172,6 +171,10 @@ private:
                     if (!operational() || ack.epoch != membership_.view()->epoch) return;
                     token_handler_.wake_acked();
                     membership_.answer_callers();
+                },
+                [&](const Waiting& waiting) {
+                    if (membership_.waiting_arrived(arrived.from, arrived.incarnation, waiting) && waiting.ledger_away)
+                        reported_away_until_ = context_.after(&Timing::token_timeout);
                 },
                 // Only members are trusted, because they share the ledger with this node. A notice that is lost does no
                 // harm: the node wakes the holder again if it lacks a result, and polls the segment's state after a
@@ -229,8 +232,12 @@ private:
     }
     void handle(const BecameDurable& durable) {
         raise_durable(durable.round);
-        if (!context_.config.remote_ledger) token_handler_.acks_sent();
+        token_handler_.acks_sent();
         token_handler_.became_durable(durable.round);
+    }
+    /// The syncs of a replica say nothing about the servers.
+    void handle(const SyncEnded& sync) {
+        if (!context_.config.remote_ledger) context_.ledger_wait.progressed(sync.took, context_.now.steady);
     }
     void handle(const FreeSpaceFound&) { context_.check_free_space_at.reset(); }
     void handle(const LivingNodes& found) { membership_.living_nodes(found); }
@@ -254,8 +261,12 @@ private:
     /// This is also how a node learns at the start of an epoch what is durable. The grant has synced all earlier
     /// rounds, and the new segment says so. Then this node sends the acks that were waiting for a dead holder.
     void handle(const SegmentStateRead& read) {
-        is_polling_ = false;
+        const auto poll = std::exchange(poll_, std::nullopt);
         if (!operational()) return;
+        if (poll && poll->may_be_stale) {  // no hello may be judged by it
+            if (read.state.sealed) token_handler_.found_sealed();
+            return;
+        }
         work_waits_ = clients_.has_work();
         if (read.segment != token_handler_.segment()) {
             clients_.segment_state_read(std::nullopt);  // it says nothing about the present segment
@@ -284,6 +295,7 @@ private:
     void raise_durable(Round round) {
         if (round <= context_.durable) return;
         context_.durable = round;
+        reported_away_until_ = {};
         clients_.durable_raised();
     }
 
@@ -314,30 +326,17 @@ private:
             check_free_space();
             read_segment_state_if_needed();
         }
-        // The outcome of an action is the next input, so no action may follow one that has an outcome.
-        const auto outcome = std::find_if(context_.actions.begin(), context_.actions.end(), has_outcome);
-        ANEL_ASSERT(context_.config.remote_ledger || outcome == context_.actions.end() ||
-                    std::next(outcome) == context_.actions.end());
         clients_.check_invariants();
         token_handler_.check_invariants();
     }
 
     void read_segment_state_if_needed() {
         const bool may_be_over = membership_.take_seal_check();
-        if (!operational() || is_polling_) return;
-        if (!clients_.wants_segment_state() && !may_be_over && !holder_is_slow()) return;
-        is_polling_ = true;
-        clients_.segment_state_asked();
-        context_.act(ReadSegmentState{token_handler_.segment()});
-    }
-
-    /// The holder may be waiting for a remote ledger. Then this node asks the ledger as well, to know what to tell its
-    /// clients. It asks only once in each wait, because asking makes the holder repeat its append.
-    [[nodiscard]] bool holder_is_slow() const {
-        const auto since = token_handler_.waits_since();
-        if (!context_.config.remote_ledger || !since) return false;
-        const auto due = *since + context_.config.timing.token_timeout;
-        return context_.now.steady >= due && context_.ledger_wait.answered_at() < due;
+        if (!operational() || poll_) return;
+        if (!clients_.wants_segment_state() && !may_be_over) return;
+        poll_ = {token_handler_.segment(), context_.config.remote_ledger && !clients_.wants_segment_state()};
+        if (!poll_->may_be_stale) clients_.segment_state_asked();
+        context_.act(*poll_);
     }
 
     void check_free_space() {
@@ -348,23 +347,14 @@ private:
         context_.act(CheckFreeSpace{2 * context_.config.client_limits.batch_bytes});
     }
 
-    [[nodiscard]] std::optional<Instant> ledger_is_away_at() const {
-        const auto since = context_.ledger_wait.since();
-        return since ? std::optional{*since + context_.config.timing.no_ring_after} : std::nullopt;
-    }
-
     [[nodiscard]] bool ledger_is_away() const {
-        const auto at = ledger_is_away_at();
-        return at && context_.now.steady >= *at;
-    }
-    /// When a node without a ring refuses its clients.
-    [[nodiscard]] Instant refuses_at() const {
-        return membership_.without_ring_since() + context_.config.timing.no_ring_after;
+        return context_.ledger_is_away() || context_.now.steady < reported_away_until_;
     }
 
     void serve_or_refuse() {
         if (leave_until_) return;
-        const bool was_outside = std::exchange(is_outside_, !operational() && context_.now.steady >= refuses_at());
+        const bool was_outside =
+            std::exchange(is_outside_, !operational() && context_.now.steady >= membership_.no_ring_at());
         if (!is_outside_ && !ledger_is_away()) return clients_.accept_all();
         const auto code = ledger_is_away()          ? RejectCode::ledger_away
                           : membership_.disk_full() ? RejectCode::disk_full
@@ -399,8 +389,9 @@ private:
     /// such a step comes. For example, 50 pushes wait where the token rests: 50 steps queue them, and step 51 closes
     /// one round.
     bool work_waits_ = false;
-    bool is_polling_ = false;  ///< it has asked for the state of the segment, and has no answer yet
-    bool is_outside_ = false;  ///< it has been without a ring for so long that it has refused all that waited
+    std::optional<ReadSegmentState> poll_;  ///< that has no answer yet
+    Instant reported_away_until_;  ///< the node that the ring waits for has said that the remote ledger is away
+    bool is_outside_ = false;      ///< it has been without a ring for so long that it has refused all that waited
     std::optional<Instant> leave_until_;
     std::optional<Instant> due_;  ///< what next_wakeup() returned after the last step
 };

@@ -107,7 +107,7 @@ Result<void> FileLedger::write_record(SegmentNumber number, RoundRecord&& record
     ANEL_TRY(fenced_if_slept(segment, output_.check_end(before.output_end)));
     auto fill = fill_at(segment, before);
     fill.own_us = own_us_;
-    if (rotation_.begins_file(fill, record)) {
+    if (rotation().begins_file(fill, record)) {
         return failure(ErrorCode::output_full, fmt::format("round {} begins a new output.txt", record.round.value));
     }
     head_.clear();
@@ -145,7 +145,7 @@ Result<void> FileLedger::decide(SegmentNumber number, Round round) {
     fail_points::pass("decide.before");
     if (found == segments_.end()) return fenced("segment {} is not the newest", number.value);
     Segment& segment = *found->second;
-    const bool is_pinned = is_copy_ || segment.pin(written_.slots + 1);
+    is_pinned_ = is_copy_ || segment.pin(written_.slots + 1);
     auto decided = segment.try_decide(written_.slots);
     if (!decided && is_copy_) return forward_error(decided);
     if (!decided || !*decided) {
@@ -157,7 +157,7 @@ Result<void> FileLedger::decide(SegmentNumber number, Round round) {
     own_us_ = written_.header.wall_us;
     fail_points::pass("decide.after");
     // Without a pin, the text has to wait until the record cannot be lost any more.
-    return is_pinned ? Result<void>{} : sync_->wait_durable(number, round);
+    return is_pinned_ ? Result<void>{} : sync_->wait_durable(number, round);
 }
 
 Result<void> FileLedger::write_output(Round round) {

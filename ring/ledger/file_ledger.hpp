@@ -4,7 +4,9 @@
 // fails because another node was first, or does no harm when it comes late.
 #pragma once
 
+#include <atomic>
 #include <filesystem>
+#include <mutex>
 #include <optional>
 
 #include "ring/core/config.hpp"
@@ -30,9 +32,9 @@ struct LedgerOptions {
     std::optional<LedgerId> copy_of;
     DurableCallback durable;  ///< called on a thread of the ledger, or by sync() before it returns
     SyncTookCallback sync_took;
+    FileSystem* files = nullptr;  ///< none: the plain one
 
     // For tests.
-    FileSystem* files = nullptr;      ///< none: the real one
     std::optional<long> file_system;  ///< type as in statfs, instead of the real one
     std::optional<BootId> boot;       ///< instead of the machine's
 };
@@ -60,6 +62,9 @@ public:
     void checkpoint(Snapshot snapshot) override;
     [[nodiscard]] bool has_free_space(std::size_t bytes) override;
     [[nodiscard]] Result<SegmentState> segment_state(SegmentNumber segment) override;
+    [[nodiscard]] Result<void> refresh() override;
+    [[nodiscard]] bool may_block() const override;
+    void stop() override { is_stopping_ = true; }
 
     // --- the steps of commit() -------------------------------------------------------------------
     /// Reserves space and writes the record after the last one. That decides nothing yet. The text is moved from the
@@ -86,14 +91,17 @@ public:
     }
     [[nodiscard]] const Folders& folders() const { return folders_; }
     [[nodiscard]] OutputFormat format() const { return file_.identity().format; }
-    /// At first what was in force when the ledger was opened. A copy has none, because its log says where files begin.
-    [[nodiscard]] const OutputRotation& rotation() const { return rotation_; }
-    void set_rotation(const OutputRotation& rotation) { rotation_ = rotation; }
+    /// Initially the stored rotation policy. A replica has none. Any thread may call these two.
+    [[nodiscard]] OutputRotation rotation() const {
+        const std::lock_guard lock{rotation_mutex_};
+        return rotation_;
+    }
+    void set_rotation(const OutputRotation& rotation) {
+        const std::lock_guard lock{rotation_mutex_};
+        rotation_ = rotation;
+    }
     /// Checks that the folder's path still leads to this ledger. `modified_externally`. Any thread may call this.
     [[nodiscard]] Result<void> check_path() const;
-    /// Closes what was output.txt when this node last used the ledger, if that file has been removed or compressed
-    /// since. A node that never gets the token would otherwise never free its space.
-    void leave_removed_output();
     /// The error of a sync or a checkpoint, if there was one. Any thread may call this.
     [[nodiscard]] Result<void> check() const { return sync_->check(); }
 
@@ -182,9 +190,12 @@ private:
     LedgerFile file_;
     OutputWriter output_;
     BootId boot_;
+    mutable std::mutex rotation_mutex_;
     OutputRotation rotation_;
-    WallTime own_us_ = 0;   ///< as in OutputFill
-    bool is_copy_ = false;  ///< LedgerOptions::copy_of
+    std::atomic<bool> is_stopping_ = false;
+    bool is_pinned_ = true;  ///< the slot of the last round. If not, commit() had to wait for a sync
+    WallTime own_us_ = 0;    ///< as in OutputFill
+    bool is_copy_ = false;   ///< LedgerOptions::copy_of
     /// When this node started, the output lacked text, or the machine had been restarted. Its next grant repairs that.
     bool may_lack_text_ = false;
     /// A new file of the output, opened for the checkpoint thread. It is handed over once we know the last round whose

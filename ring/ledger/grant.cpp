@@ -170,6 +170,7 @@ Result<SegmentNumber> FileLedger::link_next(PreparedSegment prepared, SegmentHea
     // lose that name and keep this one.
     ANEL_TRY(fsync_folder(files_, folders_.journal.get(), ".anel/journal"));
     fail_points::pass("grant.before_link");
+    if (is_stopping_) return fenced("this node is exiting");  // its segment would only defeat the next candidate
     const auto linked = link_file(files_, fd, folders_.journal.get(), name);
     if (!linked && spare != nullptr) {
         // Somebody has removed the spare meanwhile, and a file that has lost its last name cannot get a new one.

@@ -30,12 +30,19 @@ Result<void> FileLedger::open_newest() {
     return {};
 }
 
-void FileLedger::leave_removed_output() {
-    const bool has_name =
-        output_.check(0) || status_at(folders_.data.get(), rotated_name(output_.newest().number).c_str());
-    if (has_name || newest() == nullptr || !view().is_trimmed(newest()->number()).value_or(false)) return;
+bool FileLedger::may_block() const {
+    // Moving on to a new file of the output takes syncs.
+    return newest() == nullptr || is_closed(*newest()) || newest()->header().output.number > output_.newest().number ||
+           !is_pinned_;
+}
+
+Result<void> FileLedger::refresh() {
+    if (newest() == nullptr) return {};
     // Not go_to_newest(): all idle nodes would write the same megabytes again, and the holder's syncs would wait.
-    static_cast<void>(open_newest());  // the next call that needs the journal reports an error
+    const auto opened = open_newest();
+    // The next call that needs the journal meets most errors again. But a failed sync must not be retried, and
+    // sync() needs a segment.
+    return !opened && (newest() == nullptr || opened.error().code == ErrorCode::sync_failed) ? opened : Result<void>{};
 }
 
 Result<void> FileLedger::walk_segments() {

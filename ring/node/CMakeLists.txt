@@ -12,7 +12,8 @@ add_library(ring_settings STATIC
   settings/setting_table.cpp settings/settings.cpp settings/variables.cpp)
 target_link_libraries(ring_settings PUBLIC anel_common ring_core ring_ledger ring_transport PRIVATE ring_engines fmt::fmt ${toml_library})
 
-add_library(ring_daemon STATIC ack_timer.cpp daemon.cpp ledger_calls.cpp observer.cpp cursor_checks.cpp space_check.cpp)
+add_library(ring_daemon STATIC ack_timer.cpp daemon.cpp ledger_calls.cpp ledger_queue.cpp observer.cpp
+                               cursor_checks.cpp space_check.cpp)
 target_link_libraries(ring_daemon PUBLIC anel_common ring_core ring_transport ring_settings PRIVATE ring_reading fmt::fmt)
 
 add_executable(aneld main.cpp backend/backends.cpp backend/folder_backend.cpp backend/replicated_backend.cpp)

@@ -13,7 +13,6 @@
 #include "common/reading/source.hpp"
 #include "ring/core/node_register.hpp"
 #include "ring/ledger/file_ledger.hpp"
-#include "ring/node/ledger_calls.hpp"
 #include "ring/node/signals.hpp"
 #include "ring/node/space_check.hpp"
 #include "ring/services/keys/client_keys.hpp"
@@ -34,8 +33,6 @@ public:
     /// The threads that a backend needs beside the main loop. Destroying this stops them.
     struct Threads {
         virtual ~Threads() = default;
-        /// Makes the ledger's calls if they may be slow. Null: the ledger answers at once, and the loop calls it.
-        [[nodiscard]] virtual LedgerThread* ledger() { return nullptr; }
     };
 
     virtual ~Backend() = default;
@@ -46,9 +43,8 @@ public:
     [[nodiscard]] virtual Result<void> record_address(const std::string& /*bind_host*/, const Registration&) {
         return {};
     }
-    /// Ends the start: from now on the main loop handles signals. @param answers  receives the ledger's late answers
-    [[nodiscard]] virtual std::unique_ptr<Threads> start_threads(Mailbox<Result<Input>>& answers,
-                                                                 const MonitorParts& monitor) = 0;
+    /// Ends the start: from now on the main loop handles signals.
+    [[nodiscard]] virtual std::unique_ptr<Threads> start_threads(const MonitorParts& monitor) = 0;
 
     [[nodiscard]] virtual Ledger& ledger() = 0;
     [[nodiscard]] virtual NodeRegister& nodes() = 0;

@@ -20,6 +20,15 @@ constexpr std::chrono::seconds folder_open_for{1};
 constexpr std::chrono::seconds catch_up_timeout{1};
 constexpr std::chrono::milliseconds catch_up_pause{1};
 
+/// @return whether the condition came true before the deadline
+bool refresh_until(FolderReader& reader, const auto& condition, std::chrono::steady_clock::time_point deadline) {
+    for (; reader.refresh(); std::this_thread::sleep_for(catch_up_pause)) {
+        if (condition()) return true;
+        if (std::chrono::steady_clock::now() >= deadline) break;
+    }
+    return false;
+}
+
 Reject unchecked(const HelloRequest& hello, const ReadError& error) {
     return {hello.client_id, {}, RejectCode::no_ring, "this node cannot read its folder: " + error.text};
 }
@@ -66,7 +75,7 @@ std::optional<Reject> refusal_of_cursor(const HelloRequest& hello, FolderReader&
 
 }  // namespace
 
-CursorChecks::CursorChecks(std::filesystem::path folder, LedgerId ledger, LedgerThread* remote)
+CursorChecks::CursorChecks(std::filesystem::path folder, LedgerId ledger, LedgerQueue* remote)
     : folder_{std::move(folder)},
       ledger_{ledger},
       remote_{remote},
@@ -109,7 +118,10 @@ void CursorChecks::run(const std::stop_token& stop) {
 
 void CursorChecks::judge(FolderReader& reader, std::vector<Shown> hellos) {
     const auto is_beyond = [&](const Shown& one) { return one.hello.cursor.sequence > reader.end(); };
-    const bool may_be_behind = remote_ != nullptr && reader.refresh() && std::ranges::any_of(hellos, is_beyond);
+    // A replica is usually just about to get the round. Asking the log takes a barrier, which delays the holder.
+    const auto has_all = [&] { return std::ranges::none_of(hellos, is_beyond); };
+    const bool may_be_behind =
+        remote_ != nullptr && !refresh_until(reader, has_all, std::chrono::steady_clock::now() + catch_up_timeout / 2);
     const bool is_behind = remote_ != nullptr && !(may_be_behind && catch_up(reader));
     for (auto& one : hellos) {
         std::optional<Reject> refusal;
@@ -137,14 +149,10 @@ bool CursorChecks::catch_up(FolderReader& reader) {
     if (last_round_.valid() && last_round_.wait_until(until) != std::future_status::ready) return false;
     asked_ = std::make_shared<std::promise<Round>>();
     last_round_ = asked_->get_future();
-    remote_->ask(FindLastRound{asked_});
+    remote_->submit(FindLastRound{asked_});
     if (last_round_.wait_until(until) != std::future_status::ready) return false;
     const Round last = last_round_.get();
-    while (reader.refresh() && std::chrono::steady_clock::now() < until) {
-        if (reader.last_round() >= last) return true;
-        std::this_thread::sleep_for(catch_up_pause);
-    }
-    return false;
+    return refresh_until(reader, [&] { return reader.last_round() >= last; }, until);
 }
 
 }  // namespace anel

@@ -16,7 +16,7 @@
 #include <vector>
 
 #include "ring/core/io.hpp"
-#include "ring/node/ledger_calls.hpp"
+#include "ring/node/ledger_queue.hpp"
 #include "ring/transport/mailbox.hpp"
 
 namespace anel {
@@ -30,7 +30,7 @@ public:
     using Verdict = std::variant<ClientArrived, ReplyClient>;
 
     /// @param remote  null if the folder is the ledger itself. Otherwise it is a replica, which may be behind
-    CursorChecks(std::filesystem::path folder, LedgerId ledger, LedgerThread* remote);
+    CursorChecks(std::filesystem::path folder, LedgerId ledger, LedgerQueue* remote);
 
     /// @return false: the request is no hello with a cursor that has to be checked. Otherwise a verdict follows.
     [[nodiscard]] bool takes(const ClientArrived& arrived);
@@ -48,7 +48,7 @@ private:
 
     std::filesystem::path folder_;
     LedgerId ledger_;
-    LedgerThread* remote_;
+    LedgerQueue* remote_;
     /// We hold the promise too, so that a request that the ledger drops times out instead of throwing.
     std::shared_ptr<std::promise<Round>> asked_;
     std::future<Round> last_round_;  ///< valid while the remote ledger owes an answer

@@ -21,7 +21,6 @@ constexpr std::chrono::seconds check_folder_every{1};
 Daemon::Daemon(Parts parts, NodeId self, limits::ClientLimits limits, Texts texts)
     : parts_{parts},
       nodes_{parts.backend.nodes()},
-      ledger_{parts.backend.ledger()},
       space_check_{parts.backend.space_check()},
       self_{self},
       limits_{limits},
@@ -79,7 +78,7 @@ void Daemon::run_cycle() {
     }
     if (parts_.transport.metrics_asked()) parts_.transport.send_metrics(texts_.metrics(report()));
     if (ready_.report_requests) {
-        if (parts_.ledger_thread != nullptr) read_register();  // nothing announces that a machine has fallen silent
+        read_register();  // nothing announces that a node has died
         const auto for_all = report();
         for (auto& request : parts_.report_requests.take()) request.set_value(for_all);
     }
@@ -89,6 +88,7 @@ void Daemon::check_folder() {
     check_folder_at_ = steady_now() + check_folder_every;
     if (const auto same = parts_.backend.check_path(); !same) return end(same.error());
     parts_.node.set_rotation(parts_.backend.reload_rotation());
+    ask_ledger(RefreshLedger{});
 }
 
 void Daemon::reload_keys() {
@@ -157,6 +157,7 @@ void Daemon::take_answers() {
     for (auto& answer : parts_.answers.take()) {
         if (pause_) break;
         if (!answer) return end(answer.error());
+        parts_.ledger.taken(*answer);
         step(std::move(*answer));
     }
 }
@@ -336,22 +337,16 @@ void Daemon::perform(const SendHeartbeat&) { nodes_.heartbeat(); }
 void Daemon::perform(const Deregister&) { nodes_.deregister(); }
 
 void Daemon::ask_ledger(LedgerAction action) {
+    if (is_one_of<AskGrant, CatchUp, RotateSegment>(action)) sync(false);  // so that no ack waits for this slow call
     // No node takes part in an epoch without one of these two.
     if (std::holds_alternative<AskGrant>(action) || std::holds_alternative<CatchUp>(action)) {
         check_folder();
         if (!exit_) ask_ledger(CheckContains{parts_.node.status().tip});
         if (exit_) return;
     }
-    if (parts_.ledger_thread != nullptr) return parts_.ledger_thread->ask(std::move(action));
-    auto answer = ledger_.perform(std::move(action));
+    auto answer = parts_.ledger.call(std::move(action));
     if (!answer) return end(answer.error());
     if (*answer) pending_.push_back(std::move(**answer));
-}
-
-void Daemon::perform(const MakeDurable& action) {
-    // What a remote ledger has decided is on the disks of most of its machines.
-    if (parts_.ledger_thread != nullptr) pending_.emplace_back(BecameDurable{action.round});
-    else unsynced_ = action;
 }
 
 void Daemon::perform(const WriteCheckpoint&) { ask_ledger(parts_.node.snapshot()); }

@@ -14,7 +14,7 @@
 #include "ring/core/token/spilled_bids.hpp"
 #include "ring/node/backend.hpp"
 #include "ring/node/cursor_checks.hpp"
-#include "ring/node/ledger_calls.hpp"
+#include "ring/node/ledger_queue.hpp"
 #include "ring/node/observer.hpp"
 #include "ring/node/signals.hpp"
 #include "ring/node/space_check.hpp"
@@ -49,7 +49,7 @@ public:
     struct Parts {
         Node& node;
         Backend& backend;
-        LedgerThread* ledger_thread;  ///< none: the ledger answers at once
+        LedgerQueue& ledger;
         CursorChecks& cursor_checks;
         Transport& transport;
         std::function<void(const ClientKeys&)> set_feed_keys;
@@ -106,7 +106,7 @@ private:
     [[nodiscard]] bool answer_question(const ClientArrived& arrived);
     [[nodiscard]] Report report() const;
 
-    /// Gives one input to the core, and then the outcomes of the actions that follow from it, before any other input.
+    /// Gives one input to the core, and then the outcomes that its actions have at once.
     void step(Input input);
     void perform(const ReadRegister& action);
     void perform(const SendHeartbeat& action);
@@ -114,7 +114,7 @@ private:
     void perform(const AskGrant& action) { ask_ledger(action); }
     void perform(const CatchUp& action) { ask_ledger(action); }
     void perform(DecideRound& action) { ask_ledger(std::move(action)); }
-    void perform(const MakeDurable& action);
+    void perform(const MakeDurable& action) { unsynced_ = action; }
     void perform(const RotateSegment& action) { ask_ledger(action); }
     void perform(const WriteCheckpoint& action);
     void perform(const CheckFreeSpace& action) { ask_ledger(action); }
@@ -139,7 +139,6 @@ private:
 
     Parts parts_;
     NodeRegister& nodes_;
-    LedgerCalls ledger_;
     std::optional<SpaceCheck> space_check_;  ///< ends a pause; none: this node never pauses
     NodeId self_;
     limits::ClientLimits limits_;

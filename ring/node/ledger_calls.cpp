@@ -17,7 +17,7 @@ LedgerCalls::Outcome LedgerCalls::perform(LedgerAction action) {
                           [&](AskGrant& ask) { return grant(ask); },
                           [&](DecideRound& round) { return decide(round); },
                           [&](CatchUp& catch_up) -> Outcome {
-                              auto history = ANEL_TRY(ledger_.read(catch_up.applied));
+                              auto history = ANEL_TRY(read(catch_up.applied, catch_up.epoch));
                               return CaughtUp{std::move(history)};
                           },
                           [&](RotateSegment& rotate) -> Outcome {
@@ -25,9 +25,10 @@ LedgerCalls::Outcome LedgerCalls::perform(LedgerAction action) {
                               if (!rotated) return refuse_round("no new segment can be made", rotated.error());
                               return Rotated{*rotated};
                           },
-                          [&](ReadSegmentState& read) -> Outcome {
-                              const auto state = ANEL_TRY(ledger_.segment_state(read.segment));
-                              return SegmentStateRead{read.segment, state};
+                          [&](ReadSegmentState& poll) -> Outcome {
+                              const auto state = ANEL_TRY(poll.may_be_stale ? ledger_.last_known_state(poll.segment)
+                                                                            : ledger_.segment_state(poll.segment));
+                              return SegmentStateRead{poll.segment, state};
                           },
                           [&](CheckFreeSpace& check) -> Outcome {
                               return ledger_.has_free_space(check.bytes) ? std::optional<Input>{FreeSpaceFound{}}
@@ -39,6 +40,11 @@ LedgerCalls::Outcome LedgerCalls::perform(LedgerAction action) {
                           },
                           [&](CheckContains& check) -> Outcome {
                               ANEL_TRY(ledger_.check_contains(check.known));
+                              if (reported_.round > check.known.round) ANEL_TRY(ledger_.check_contains(reported_));
+                              return std::nullopt;
+                          },
+                          [&](RefreshLedger&) -> Outcome {
+                              ANEL_TRY(ledger_.refresh());
                               return std::nullopt;
                           },
                           [&](FindLastRound& find) -> Outcome {
@@ -66,9 +72,15 @@ LedgerCalls::Outcome LedgerCalls::grant(const AskGrant& action) {
     if (!granted && !disk_full && !granted.error().hint.text.empty()) {
         log_refusal("no epoch can be granted", granted.error());
     }
-    auto history = ANEL_TRY(ledger_.read(action.applied));
-    if (!granted) return GrantRefused{history.tip.epoch, disk_full};
+    if (!granted) return GrantRefused{ANEL_TRY(ledger_.read_until(action.applied, {})).tip.epoch, disk_full};
+    auto history = ANEL_TRY(read(action.applied, granted->epoch));
     return Granted{*granted, std::move(history)};
+}
+
+Result<History> LedgerCalls::read(Round applied, Epoch epoch) {
+    auto history = ANEL_TRY(ledger_.read_until(std::max(applied, reported_.round), epoch));
+    reported_ = history.tip;
+    return history;
 }
 
 LedgerCalls::Outcome LedgerCalls::decide(DecideRound& action) {
@@ -88,35 +100,6 @@ LedgerCalls::Outcome LedgerCalls::refuse_round(std::string_view what, const Erro
 
 void LedgerCalls::log_refusal(std::string_view what, const Error& error) {
     if (refusal_log_.may_log(steady_now())) log_warning("{}: {}", what, error.message());
-}
-
-LedgerThread::LedgerThread(Ledger& ledger, Mailbox<Result<Input>>& answers)
-    : ledger_{ledger}, calls_{ledger}, answers_{answers}, thread_{[this](const std::stop_token& stop) { run(stop); }} {}
-
-LedgerThread::~LedgerThread() {
-    thread_.request_stop();
-    ledger_.stop();
-}
-
-void LedgerThread::ask(LedgerAction action) {
-    {
-        const std::lock_guard lock{mutex_};
-        questions_.push_back(std::move(action));
-    }
-    asked_.notify_one();
-}
-
-void LedgerThread::run(const std::stop_token& stop) {
-    std::unique_lock lock{mutex_};
-    while (asked_.wait(lock, stop, [this] { return !questions_.empty(); }) && !stop.stop_requested()) {
-        auto question = std::move(questions_.front());
-        questions_.pop_front();
-        lock.unlock();
-        auto answer = calls_.perform(std::move(question));
-        if (!answer) answers_.put(tl::unexpected{std::move(answer.error())});
-        else if (*answer) answers_.put(std::move(**answer));
-        lock.lock();
-    }
 }
 
 }  // namespace anel

@@ -1,19 +1,14 @@
 // Turns the core's actions into calls of the ledger, and their results into inputs for the core.
 #pragma once
 
-#include <condition_variable>
-#include <deque>
 #include <future>
 #include <memory>
-#include <mutex>
 #include <optional>
-#include <thread>
 #include <variant>
 
 #include "ring/core/io.hpp"
 #include "ring/core/ledger.hpp"
 #include "ring/node/observer.hpp"
-#include "ring/transport/mailbox.hpp"
 
 namespace anel {
 
@@ -27,13 +22,15 @@ struct SyncRounds {
 struct CheckContains {
     Tip known;
 };
+/// Ledger::refresh.
+struct RefreshLedger {};
 /// Asks a remote ledger for its last round, for a thread that is not the loop.
 struct FindLastRound {
     std::shared_ptr<std::promise<Round>> found;
 };
 /// What the ledger is asked for: an action of the core, one of the above, or a checkpoint.
 using LedgerAction = std::variant<AskGrant, CatchUp, DecideRound, RotateSegment, ReadSegmentState, CheckFreeSpace,
-                                  SyncRounds, CheckContains, FindLastRound, Snapshot>;
+                                  SyncRounds, CheckContains, RefreshLedger, FindLastRound, Snapshot>;
 
 class LedgerCalls {
 public:
@@ -46,33 +43,15 @@ public:
 private:
     [[nodiscard]] Outcome grant(const AskGrant& action);
     [[nodiscard]] Outcome decide(DecideRound& action);
+    [[nodiscard]] Result<History> read(Round applied, Epoch epoch);
     /// Tells the core why a round or a new segment was refused, if it can continue after this error.
     [[nodiscard]] Outcome refuse_round(std::string_view what, const Error& error);
     void log_refusal(std::string_view what, const Error& error);
 
     Ledger& ledger_;
+    /// The end of the last history that was read for the core. The core may have applied it after it made the next call.
+    Tip reported_;
     LogLimit refusal_log_;  ///< limits the log: on a full disk every round would add a line, perhaps to the same disk
-};
-
-/// Makes the calls on a thread of its own, for a ledger that may take seconds. The loop keeps running. The answers
-/// come in the order of the questions.
-class LedgerThread {
-public:
-    LedgerThread(Ledger& ledger, Mailbox<Result<Input>>& answers);
-    ~LedgerThread();  ///< stops the ledger; questions that it has not answered are dropped
-
-    void ask(LedgerAction action);
-
-private:
-    void run(const std::stop_token& stop);
-
-    Ledger& ledger_;
-    LedgerCalls calls_;
-    Mailbox<Result<Input>>& answers_;
-    std::mutex mutex_;
-    std::condition_variable_any asked_;
-    std::deque<LedgerAction> questions_;
-    std::jthread thread_;  ///< last, because it uses the other members
 };
 
 }  // namespace anel

@@ -23,6 +23,7 @@
 #include "ring/os/power_cut_risk.hpp"
 #include "ring/os/privilege.hpp"
 #include "ring/os/systemd.hpp"
+#include "ring/os/timed_files.hpp"
 #include "ring/services/feed/output_feed.hpp"
 #include "ring/services/keys/key_files.hpp"
 #include "ring/services/status/health_monitor.hpp"
@@ -102,9 +103,11 @@ void keep_freed_memory() {
     mallopt(M_TRIM_THRESHOLD, 64 * 1024 * 1024);
 }
 
-LedgerOptions ledger_options_of(const Settings& settings, SharedHistogram& sync_us, Mailbox<Result<Input>>& answers) {
+LedgerOptions ledger_options_of(const Settings& settings, FileSystem& files, SharedHistogram& sync_us,
+                                Mailbox<Result<Input>>& answers) {
     LedgerOptions options;
     options.folder = settings.data;
+    options.files = &files;
     options.format = settings.format;
     options.settings = settings.output;
     options.sync_took = [&](std::chrono::microseconds took) {
@@ -146,14 +149,16 @@ public:
         ANEL_TRY(open_backend());
         ANEL_TRY(open_ports());
         const auto history = ANEL_TRY(backend_->ledger().read(Round{}));
-        threads_ = backend_->start_threads(answers_, {settings_.node.self, report_requests_, context_, key_, health_});
+        threads_ = backend_->start_threads({settings_.node.self, report_requests_, context_, key_, health_});
+        ledger_queue_.emplace(backend_->ledger(), [this](Result<Input> answer) { answers_.put(std::move(answer)); });
         if (settings_.feed_port != 0) feed_ = ANEL_TRY(OutputFeed::start(context_, feed_options()));
         return run_loop(history);
     }
 
 private:
     Result<void> open_backend() {
-        const auto opened = ANEL_TRY(backend_->open(ledger_options_of(settings_, sync_us_, answers_), signals_));
+        const auto opened =
+            ANEL_TRY(backend_->open(ledger_options_of(settings_, files_, sync_us_, answers_), signals_));
         settings_.node.self = opened.self;
         settings_.node.format = opened.format;
         settings_.node.rotation = opened.rotation;
@@ -189,10 +194,13 @@ private:
         return settings_.http_port != 0 ? page_->start(transport_->refusals()) : Result<void>{};
     }
 
+    /// Null if the data folder is the ledger itself, and so is never behind.
+    LedgerQueue* remote_ledger() { return settings_.node.remote_ledger ? &*ledger_queue_ : nullptr; }
+
     FeedOptions feed_options() {
         CursorsAhead::AskLog ask_log;
-        if (auto* ledger = threads_->ledger())
-            ask_log = [ledger](auto found) { ledger->ask(FindLastRound{std::move(found)}); };
+        if (auto* ledger = remote_ledger())
+            ask_log = [ledger](auto found) { ledger->submit(FindLastRound{std::move(found)}); };
         return {.folder = settings_.data,
                 .at = {bind_host_, settings_.feed_port},
                 .now = steady_now,
@@ -219,13 +227,13 @@ private:
         const auto at = transport_->registration();
         log_info("anel {} incarnation {:016x}: clients at {}, nodes at {}, ledger {} up to round {}", version_text(),
                  process_->incarnation.value, at.clients, at.nodes, settings_.data, history.tip.round.value);
-        CursorChecks cursor_checks{settings_.data, backend_->ledger().id(), threads_->ledger()};
+        CursorChecks cursor_checks{settings_.data, backend_->ledger().id(), remote_ledger()};
         const auto set_feed_keys = [this](const ClientKeys& keys) {
             if (feed_) feed_->clients_are(keys);
         };
         Daemon daemon{{.node = node,
                        .backend = *backend_,
-                       .ledger_thread = threads_->ledger(),
+                       .ledger = *ledger_queue_,
                        .cursor_checks = cursor_checks,
                        .transport = *transport_,
                        .set_feed_keys = set_feed_keys,
@@ -253,6 +261,7 @@ private:
     Signals signals_;  ///< before any thread
     SharedHistogram sync_us_;
     Mailbox<Result<Input>> answers_;
+    TimedFiles files_{[this](Duration took) { answers_.put(Input{SyncEnded{took}}); }};
     std::unique_ptr<Backend> backend_;
     std::string power_cut_risk_;
     FeedMetrics feed_metrics_;
@@ -267,6 +276,7 @@ private:
     Mailbox<ReportRequest> report_requests_;
     std::optional<StatusPage> page_;
     std::unique_ptr<Backend::Threads> threads_;
+    std::optional<LedgerQueue> ledger_queue_;
     std::unique_ptr<OutputFeed> feed_;
 };
 

@@ -7,7 +7,7 @@ target_link_libraries(simulated_disk PUBLIC anel_common ring_ledger)
 add_library(simulation STATIC
   clients/client.cpp clients/reader.cpp clients/story_client.cpp
   faults/fault_kinds.cpp faults/faults.cpp faults/operator.cpp faults/operator_restores.cpp faults/plan.cpp faults/vandal.cpp
-  host.cpp host_ledger.cpp mail.cpp months.cpp network.cpp perform.cpp simulation.cpp
+  host.cpp host_ledger.cpp mail.cpp months.cpp network.cpp perform.cpp simulation.cpp slow_disk.cpp
   judge/classic_reader.cpp judge/disk_format.cpp judge/folder_watch.cpp judge/judge.cpp judge/judge_history.cpp
   judge/judge_retention.cpp judge/judge_rounds.cpp judge/log_watch.cpp
   system/fiber.cpp system/kernel.cpp system/kernel_calls.cpp system/servers.cpp
@@ -29,6 +29,8 @@ anel_test(all_faults SANITIZED COMMAND simulate --seeds 100 --nodes 1..7 --fault
 anel_test(large_rings SANITIZED COMMAND simulate --seeds 4 --nodes 10..64 --faults all)
 anel_test(no_faults SANITIZED COMMAND simulate --seeds 15 --nodes 1..7 --faults none)
 anel_test(slow_machine COMMAND simulate --seeds 10 --nodes 2..24 --faults slow)
+anel_test(slow_disk SANITIZED COMMAND simulate --seeds 10 --nodes 1..5 --faults slow_disk)
+anel_test(more_slow_disks TIER full COMMAND simulate --from 11 --seeds 60 --nodes 1..5 --faults slow_disk)
 anel_test(same_seed_same_history SANITIZED COMMAND simulate --seeds 15 --twice)
 anel_test(trace_can_be_read_back SANITIZED COMMAND simulate --seed 7 --nodes 3 --calls all)
 anel_test(months_of_one_epoch SANITIZED COMMAND simulate --months 10000)

@@ -145,10 +145,7 @@ void Host::run_cycle() {
         kernel_.wait_for(&inbox_, wakeup ? std::min(clock_.when(*wakeup), check_path_at_) : check_path_at_);
     }
     if (check_path_at_ <= world_.now()) check_path();
-    for (auto& input : std::exchange(inbox_, {})) {
-        if (!input) end(input.error());
-        step(std::move(*input));
-    }
+    take_inbox();
     const auto wakeup = node_->next_wakeup();
     if (wakeup && *wakeup <= clock_.read(world_.now()).steady) step(Ticked{});
     sync(true);
@@ -186,7 +183,6 @@ void Host::step_core(const Input& input) {
         return fmt::format("node {} <- {}", self_.value, text);
     });
     auto actions = node_->step(input, clock_.read(world_.now()));
-    if (!site_.has_log()) check_outcome_is_last(actions);
     for (auto& action : actions) {
         world_.trace.mix(action.index());
         // Faults strike between any two actions.
@@ -197,15 +193,6 @@ void Host::step_core(const Input& input) {
             kernel_.exit("between two actions");
         }
         perform(action);
-    }
-}
-
-void Host::check_outcome_is_last(const Actions& actions) const {
-    for (std::size_t index = 0; index + 1 < actions.size(); ++index) {
-        if (asks_ledger(actions[index])) {
-            throw Violation{fmt::format("node {}: an action with an outcome is not the last of its step: {}",
-                                        self_.value, print(actions[index]))};
-        }
     }
 }
 

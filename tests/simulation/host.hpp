@@ -9,6 +9,7 @@
 #include "ring/core/node.hpp"
 #include "ring/core/token/spilled_bids.hpp"
 #include "ring/ledger/output_settings.hpp"
+#include "ring/node/ledger_calls.hpp"
 #include "tests/simulation/mail.hpp"
 #include "tests/simulation/network.hpp"
 #include "tests/simulation/site.hpp"
@@ -68,7 +69,6 @@ private:
     void run_cycle();
     void step(Input input);
     void step_core(const Input& input);
-    void check_outcome_is_last(const Actions& actions) const;
     void take(Result<Input> input);
     void ended();
     /// The ledger has an error, and the process ends.
@@ -93,8 +93,8 @@ private:
     void ask_ledger(Action& action);
     /// @param is_idle  as in Ledger::sync
     void sync(bool is_idle);
-    /// Calls a log, on a thread of its own.
-    void answer_questions();
+    void ask(LedgerAction question);
+    void take_inbox();
     void note_answer(const Input& answer);
 
     Site& site_;

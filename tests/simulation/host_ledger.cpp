@@ -1,6 +1,7 @@
 // How a host opens its ledger and calls it, as the backends in ring/node/backend and Daemon do.
 #include "ring/ledger/bid_files.hpp"
-#include "ring/node/ledger_calls.hpp"
+#include "ring/node/ledger_queue.hpp"
+#include "ring/os/timed_files.hpp"
 #include "ring/services/replicated/log_ledger.hpp"
 #include "tests/simulation/host.hpp"
 
@@ -9,10 +10,10 @@ namespace anel::simulation {
 using namespace std::chrono_literals;
 
 struct Host::OpenLedger {
+    std::optional<TimedFiles> timed_files;
     std::unique_ptr<Ledger> ledger;
     std::function<Result<void>()> check_path;
-    std::optional<LedgerCalls> calls;
-    std::deque<LedgerAction> questions;  ///< for a log
+    std::optional<LedgerQueue> queue;
     FileSystem files;
     std::optional<BidFiles> bids;
 };
@@ -32,11 +33,13 @@ Host::~Host() = default;
 Result<History> Host::open_ledger() {
     ledger_ = std::make_unique<OpenLedger>();
     ANEL_TRY(site_.has_log() ? open_log() : open_folder());
-    ledger_->calls.emplace(*ledger_->ledger);
     auto history = ANEL_TRY(ledger_->ledger->read(Round{}));
     if (history.has_many_segments) judge_.segments_pile_up();
-    if (site_.has_log()) static_cast<void>(kernel_.start([this] { answer_questions(); }));
-    else ledger_->bids.emplace(ledger_->files, station_->data(), node_id_);
+    ledger_->queue.emplace(*ledger_->ledger, [this](Result<Input> answer) {
+        kernel_.check_alive();
+        take(std::move(answer));
+    });
+    if (!site_.has_log()) ledger_->bids.emplace(ledger_->files, station_->data(), node_id_);
     return history;
 }
 
@@ -56,13 +59,12 @@ Result<void> Host::open_folder() {
     LedgerOptions options;
     options.folder = station_->data();
     options.settings = given_settings();
+    options.files = &ledger_->timed_files.emplace([this](Duration took) { take(Input{SyncEnded{took}}); });
     options.durable = [this](const Result<Round>& durable) {
         take(durable.map([](Round round) -> Input { return BecameDurable{round}; }));
     };
     auto opened = ANEL_TRY(FileLedger::open(options));
-    ledger_->check_path = [files = opened.get()] {
-        return files->check_path().map([files] { files->leave_removed_output(); });
-    };
+    ledger_->check_path = [files = opened.get()] { return files->check_path(); };
     ledger_->ledger = std::move(opened);
     return {};
 }
@@ -94,20 +96,26 @@ Result<void> Host::open_log() {
 void Host::check_path() {
     check_path_at_ = world_.now() + 1s;
     if (const auto same = ledger_->check_path(); !same) end(same.error());
+    ask(RefreshLedger{});
+}
+
+void Host::ask(LedgerAction question) {
+    auto answer = ledger_->queue->call(std::move(question));
     kernel_.check_alive();
+    if (!answer) end(answer.error());
+    if (*answer) outcomes_.push_back(std::move(**answer));
+}
+
+void Host::take_inbox() {
+    for (auto& input : std::exchange(inbox_, {})) {
+        if (!input) end(input.error());
+        ledger_->queue->taken(*input);
+        step(std::move(*input));
+    }
 }
 
 void Host::ask_ledger(Action& action) {
-    const auto ask = [this](LedgerAction question) {
-        if (site_.has_log()) {
-            ledger_->questions.push_back(std::move(question));
-            return kernel_.wake(*program_, &ledger_->questions, 10us);
-        }
-        auto answer = ledger_->calls->perform(std::move(question));
-        kernel_.check_alive();
-        if (!answer) end(answer.error());
-        if (*answer) outcomes_.push_back(std::move(**answer));
-    };
+    if (is_one_of<AskGrant, CatchUp, RotateSegment>(action)) sync(false);
     const bool begins_epoch = is_one_of<AskGrant, CatchUp>(action);
     if (begins_epoch) check_path();
     if (is_one_of<AskGrant>(action)) {
@@ -130,21 +138,7 @@ void Host::ask_ledger(Action& action) {
 
 void Host::sync(bool is_idle) {
     const auto written = std::exchange(unsynced_, std::nullopt);
-    if (written) ledger_->ledger->sync(written->segment, written->round, is_idle);
-    kernel_.check_alive();
-}
-
-void Host::answer_questions() {
-    auto& questions = ledger_->questions;
-    while (true) {
-        while (questions.empty()) kernel_.wait_for(&questions);
-        auto question = std::move(questions.front());
-        questions.pop_front();
-        auto answer = ledger_->calls->perform(std::move(question));
-        kernel_.check_alive();
-        if (!answer) take(tl::unexpected{std::move(answer.error())});
-        else if (*answer) take(std::move(**answer));
-    }
+    if (written) ask(SyncRounds{written->segment, written->round, is_idle});
 }
 
 void Host::note_answer(const Input& answer) {

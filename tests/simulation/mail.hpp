@@ -25,6 +25,8 @@ public:
     [[nodiscard]] LineNumber open(NodeId node, OnReply on_reply);
     void send(LineNumber number, Blob frame);
     void close(LineNumber number) { lines_.erase(number); }
+    /// Which life of the node runs now; none: it is down.
+    [[nodiscard]] std::optional<std::uint64_t> life_of(NodeId node) const { return life_of_(node); }
     /// A frame lies in the socket of a frozen node, which reads it when its sender has long gone elsewhere.
     void sleep(NodeId node, Blob frame);
 

@@ -42,7 +42,7 @@ struct Options {
 PlanRange Options::range() const {
     PlanRange range;
     const auto level = fault_level_named(faults);
-    if (!level) throw CLI::ValidationError{"--faults", "none, slow, links, crash or all"};
+    if (!level) throw CLI::ValidationError{"--faults", "none, slow, slow_disk, links, crash or all"};
     range.level = *level;
     const auto dots = nodes.find("..");
     range.nodes_min = std::stoul(nodes.substr(0, dots));
@@ -223,7 +223,7 @@ int main(int argc, char** argv) {
     app.add_option("--from", options.from, "the first seed");
     app.add_option("--seed", options.seed, "this seed alone");
     app.add_option("--nodes", options.nodes, "A..B nodes");
-    app.add_option("--faults", options.faults, "none, slow, links, crash or all");
+    app.add_option("--faults", options.faults, "none, slow, slow_disk, links, crash or all");
     app.add_option("--with", options.with, "only the seeds whose line of --verbose has this word: named_reader");
     app.add_option("--jobs", options.jobs, "processes");
     app.add_option("--months", options.months, "one epoch of so many rounds: is all that is kept bounded?");

@@ -24,11 +24,7 @@ void Host::perform(Action& action) {
                    [&](ReadRegister&) { outcomes_.push_back(living_nodes()); },
                    [&](SendHeartbeat&) { ++site_.beats; },
                    [&](Deregister&) { site_.living.erase(self_); },
-                   [&](MakeDurable& make) {
-                       // What a log has decided is on the disks of most of its servers.
-                       if (site_.has_log()) outcomes_.push_back(BecameDurable{make.round});
-                       else unsynced_ = make;
-                   },
+                   [&](MakeDurable& make) { unsynced_ = make; },
                    [&](Stop&) {
                        world_.strike(Fault::left);
                        kernel_.exit("it has left");

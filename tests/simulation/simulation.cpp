@@ -85,7 +85,8 @@ Process Simulation::process_at(NodeId node) {
 }
 
 void Simulation::run() {
-    fault_phase();
+    if (world_.plan.slow_sync > Duration{0}) run_slow_disk();
+    else fault_phase();
     heal();
     liveness_phase();
     idle_phase();

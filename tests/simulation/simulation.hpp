@@ -55,6 +55,13 @@ private:
     [[nodiscard]] bool all_done() const;
     [[nodiscard]] std::string describe_stuck() const;
 
+    // slow_disk.cpp
+    void run_slow_disk();
+    /// Starts a client that sends one message.
+    void add_visitor(std::string_view prefix);
+    /// For a while, each client of the plan sends one message after the other, and must never wait longer than `bound`.
+    void expect_acks(std::string_view after, Duration bound);
+
     // Faults (faults.cpp): each comes again and again at random times around its mean, while the phase lasts.
     void begin_faults();
     void repeat_fault(Duration mean, std::function<void()> strike);

@@ -129,6 +129,7 @@ struct World {
     std::vector<NodeId> nodes;     ///< those that clients try
     std::set<Process> candidates;  ///< under way to a grant
     bool faults = false;           ///< the fault phase is on
+    Duration slow_sync{0};         ///< what each sync of the shared folder or of the servers takes now; 0: as usual
     bool is_healed = false;        ///< it is over
     std::uint64_t calls = 0;       ///< on files
     std::string calls_of;          ///< the process whose calls the trace shows, or "all"

@@ -132,6 +132,7 @@ Control control_of(const Term& term) {
         auto bid = bid_of(term);
         return Wake{epoch, std::move(bid.entries), bid.chunks.empty() ? Blob{} : bid.chunks.front(), term.has("all")};
     }
+    if (kind == "waiting") return Waiting{epoch, term.has("ledger_away")};
     if (kind == "wake_ack") return WakeAck{epoch};
     if (kind == "durable") {
         DurableNotice notice{{term.number("round")}, epoch, {}};
@@ -218,6 +219,7 @@ Input input_of(const Term& term) {
     if (kind == "leave") return LeaveAsked{};
     if (kind == "leave_now") return LeaveForced{};
     if (kind == "durable") return BecameDurable{{term.number("round")}};
+    if (kind == "sync_ended") return SyncEnded{Duration{term.number("us")}};
     if (kind == "free_space_found") return FreeSpaceFound{};
     if (kind == "living") {
         LivingNodes found{{}, term.number("beats")};

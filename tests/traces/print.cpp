@@ -25,6 +25,9 @@ Term term_of(const Input& input) {
             [](const LeaveAsked&) { return Term{"leave"}; },
             [](const LeaveForced&) { return Term{"leave_now"}; },
             [](const BecameDurable& durable) { return Term{"durable"}("round", durable.round); },
+            [](const SyncEnded& sync) {
+                return Term{"sync_ended"}("us", static_cast<std::uint64_t>(sync.took.count()));
+            },
             [](const FreeSpaceFound&) { return Term{"free_space_found"}; },
             [](const LivingNodes& found) {
                 std::vector<Term> nodes;

@@ -196,6 +196,12 @@ Term term_of(const Control& message) {
                 if (wake.all) term("all", Term{"yes"});
                 return term;
             },
+            [](const Waiting& waiting) {
+                Term term{"waiting"};
+                term("epoch", waiting.epoch);
+                if (waiting.ledger_away) term("ledger_away", Term{"yes"});
+                return term;
+            },
             [](const WakeAck& ack) { return Term{"wake_ack"}("epoch", ack.epoch); },
             [](const DurableNotice& notice) {
                 Term term{"durable"};

@@ -39,6 +39,25 @@ void Clients::handle_request(const ClientArrived& arrived) {
                *request);
 }
 
+std::optional<Bid> Clients::make_bid(std::size_t capacity, bool token_is_empty, bool is_opener) {
+    auto bid = queue_.make_bid(capacity, token_is_empty, is_opener);
+    if (!bid && hellos_need_round()) bid = Bid{context_.config.self, {}, {}};
+    if (bid && may_begin_proof()) {
+        proof_ = bid->entries.empty() ? Proof::empty_bid : Proof::bid;
+        hellos_.poll_begins();
+    }
+    return bid;
+}
+
+void Clients::judge_by_round(bool was_decided) {
+    if (proof_ != Proof::bid && proof_ != Proof::empty_bid) return;
+    proof_ = !was_decided && proof_ == Proof::empty_bid ? Proof::poll : Proof::none;
+    if (!was_decided || !hellos_.any_waits()) return;
+    context_.durable = std::max(context_.durable, context_.tip.round);
+    durable_raised();
+    segment_state_read(context_.tip.round);
+}
+
 void Clients::add_copies(Wake& wake) const {
     queue_.add_copies(wake);
     // A waiting hello needs the token, too: while another node holds it and decides more rounds, this table lags
@@ -102,6 +121,7 @@ void Clients::durable_raised() {
 }
 
 bool Clients::wants_segment_state() const {
+    if (context_.config.remote_ledger) return proof_ == Proof::poll;
     const auto recheck_at = answers_.recheck_at();
     return (recheck_at && *recheck_at <= context_.now.steady) || hellos_.want_poll();
 }
@@ -112,6 +132,7 @@ void Clients::segment_state_asked() {
 }
 
 void Clients::segment_state_read(std::optional<Round> decided) {
+    proof_ = Proof::none;
     hellos_.polled(decided);
     if (any_client_waits()) answers_.recheck_after(context_.config.timing.durable_recheck);
     else answers_.await_nothing();

@@ -49,27 +49,30 @@ public:
     void arrived(const ClientArrived& arrived);
 
     /// Something waits that is in no bid.
-    [[nodiscard]] bool has_work() const { return queue_.has_work(); }
+    [[nodiscard]] bool has_work() const { return queue_.has_work() || hellos_need_round(); }
     /// Something is in a bid whose round is not closed.
-    [[nodiscard]] bool has_bid() const { return queue_.has_bid(); }
+    [[nodiscard]] bool has_bid() const { return queue_.has_bid() || proof_ == Proof::empty_bid; }
 
     /// Makes a bid of waiting frames: at least one, and more up to `bid_bytes`. If not all fit, senders take turns.
     /// @param capacity  bytes that are left on the token. An empty token takes a first frame of any size.
     /// @param is_opener  the limit is opener_bid_bytes() instead
     /// @return none if there is no work or nothing fits: the vote is "none".
-    [[nodiscard]] std::optional<Bid> make_bid(std::size_t capacity, bool token_is_empty, bool is_opener = false) {
-        return queue_.make_bid(capacity, token_is_empty, is_opener);
-    }
+    [[nodiscard]] std::optional<Bid> make_bid(std::size_t capacity, bool token_is_empty, bool is_opener = false);
 
     /// Copies the first pushes that wait into a wake, as many as fit. They stay in the queue.
     void add_copies(Wake& wake) const;
 
     /// The round that has this node's bid is closed and applied. @param disk_full  nothing of it was written.
     void bid_round_closed(bool disk_full);
+    /// Follows bid_round_closed(). With a remote ledger, a round replaces the poll, whose barrier would make the servers
+    /// refuse the holder's append. The round was appended after the bid was made, so the session table is now up to date
+    /// for the hellos that came before. A node that has only hellos makes an empty bid.
+    void judge_by_round(bool was_decided);
     /// The epoch is over, so its bids are void. The ledger will show whether the last one was decided.
     void epoch_left() {
         queue_.give_up_bid();
         hellos_.forget_poll();
+        proof_ = Proof::none;
     }
     /// All that was decided before the new epoch is applied. What is written leaves the queue, the rest is bid again.
     void bid_again();
@@ -120,11 +123,22 @@ public:
     [[nodiscard]] std::size_t pending_messages() const { return queue_.messages(); }
     [[nodiscard]] std::size_t pending_bytes() const { return queue_.bytes(); }
     [[nodiscard]] std::size_t known() const { return known_.size(); }
-    [[nodiscard]] std::optional<Instant> next_wakeup() const { return answers_.recheck_at(); }
+    [[nodiscard]] std::optional<Instant> next_wakeup() const {
+        return context_.config.remote_ledger ? std::nullopt : answers_.recheck_at();
+    }
 
     void check_invariants() const;
 
 private:
+    /// What is going to show that the session table is up to date, with a remote ledger. There is one proof at a time.
+    enum class Proof {
+        none,
+        bid,        ///< the round that has this node's bid
+        empty_bid,  ///< the same, and the bid has no other purpose
+        poll,       ///< a holder of release 1.1 has ignored the empty bid
+    };
+    [[nodiscard]] bool may_begin_proof() const { return context_.config.remote_ledger && proof_ == Proof::none; }
+    [[nodiscard]] bool hellos_need_round() const { return may_begin_proof() && hellos_.any_waits(); }
     void handle_request(const ClientArrived& arrived);
     [[nodiscard]] bool answer_if_decided(const Pending& pending);
     [[nodiscard]] bool any_client_waits() const { return hellos_.any_waits() || answers_.owes_any(); }
@@ -138,6 +152,7 @@ private:
     Hellos hellos_{context_, known_, queue_, answers_};
     Pushes pushes_{context_, known_, queue_, answers_, rates_};
     OwnClient own_client_{context_, rates_};
+    Proof proof_ = Proof::none;
     std::optional<NodeRefusal> refusal_;  ///< why this node takes nothing at all now
     std::vector<Pending> closed_bid_;     ///< used by bid_round_closed() alone; keeps its capacity
 };

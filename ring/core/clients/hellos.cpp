@@ -44,10 +44,9 @@ void Hellos::arrived(const ClientArrived& arrived, const HelloRequest& hello,
     client->sent = hello.sent;
     client->dropping = false;
     client->has_moved = false;
+    client->poll = polls_ + 1;  // also for a repeat, because the client may have written elsewhere since its last hello
     if (client->greeting == NodeClient::Greeting::none || client->greeting == NodeClient::Greeting::welcomed) {
         judge_later(*client, NodeClient::Greeting::asking);
-    } else {
-        client->poll = polls_ + 1;  // the client may have written elsewhere since its last hello
     }
 }
 
@@ -60,7 +59,6 @@ void Hellos::arrived(const ClientArrived& arrived, const HelloRequest& hello,
 /// is decided, so the hello waits until node 1 has applied it.
 void Hellos::judge_later(NodeClient& client, NodeClient::Greeting greeting) {
     client.greeting = greeting;
-    client.poll = polls_ + 1;
     ++client.references;
     to_judge_.push_back(&client);
     poll_due_ = true;

@@ -11,7 +11,7 @@
 namespace anel {
 
 /// A hello is judged only by a session table that has every decided round. To know that, this node reads the segment's
-/// state: a "poll".
+/// state: a "poll". With a remote ledger, a round serves as the poll (Clients::judge_by_round).
 ///
 /// For example, "tea" is new and says hello:
 /// 1. arrived() lets it wait for the next poll.

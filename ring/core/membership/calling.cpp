@@ -25,7 +25,7 @@ void Calling::begin_first() {
 void Calling::again(Duration wait) {
     phase_ = Phase::seeking;
     first_ = false;
-    not_before_ = poll_at_ = context_.now.steady + wait;
+    not_before_ = poll_at_ = std::max(context_.now.steady + wait, awaited_until_);
 }
 
 void Calling::read_register() {
@@ -44,7 +44,7 @@ void Calling::living_nodes(const LivingNodes& found) {
 }
 
 void Calling::go_on() {
-    if (!std::exchange(reads_register_, false)) return;
+    if (!std::exchange(reads_register_, false) || phase_ == Phase::granting) return;
     const auto now = context_.now.steady;
     if (phase_ == Phase::calling) {
         answers_are_over();
@@ -126,12 +126,15 @@ std::optional<Calling::Inbound> Calling::end(const std::string& address) {
         else context_.act(CloseLink{offer.link});
     }
     disk_full_ = false;
+    awaited_until_ = {};
     phase_ = Phase::seeking;
     return inbound;
 }
 
-/// This node has just answered another candidate with a lower id, which gets some time to form its view.
+/// This node has just answered another candidate with a lower id, or knows of its grant. That one gets some time to form
+/// its view.
 bool Calling::trusts_another(NodeId candidate) const {
+    if (context_.now.steady < awaited_until_) return candidate != awaited_;
     return std::any_of(offers_.begin(), offers_.end(), [&](const Offer& offer) {
         return offer.candidate != context_.config.self && offer.candidate < candidate &&
                context_.now.steady < offer.until && living_.contains(offer.candidate);
@@ -150,6 +153,13 @@ void Calling::call_arrived(NodeId from, const Call& call) {
     } else if (!trusts_another(from)) {
         offer_link(from, call.call);
     }
+}
+
+void Calling::wait_for_grant(NodeId candidate) {
+    awaited_ = candidate;
+    awaited_until_ = context_.after(&Timing::token_timeout);
+    ring_lives();
+    if (phase_ != Phase::granting) again(Duration{0});
 }
 
 void Calling::link_bound(LinkId link, const std::string& address) {
@@ -179,10 +189,13 @@ void Calling::answer(const Offer& offer) {
 
 void Calling::answer_arrived(NodeId from, Incarnation incarnation, const Answer& answer) {
     if (excluded_.has(from, context_.now.steady)) return;
-    if (phase_ != Phase::calling || answer.call != call_) return answer_came_late(from);
-    context_.highest = std::max(context_.highest, answer.highest);
+    const bool is_repeat = answer.call == call_ && answers_.contains(from);
+    if (phase_ == Phase::seeking && is_repeat) return;
+    if (phase_ == Phase::seeking || answer.call != call_) return answer_came_late(from);
     const bool had_most = most_answered();
-    answers_[from] = Member{from, incarnation, answer.link_address};
+    answers_[from] = {Member{from, incarnation, answer.link_address}, context_.now.steady};
+    if (phase_ == Phase::granting) return;
+    context_.highest = std::max(context_.highest, answer.highest);
     if (most_answered()) late_.clear();
     if (all_answered()) ask_for_epoch();
     else if (!had_most && most_answered()) answers_until_ = context_.after(&Timing::late_answers);
@@ -217,16 +230,33 @@ void Calling::answers_are_over() {
 
 void Calling::ask_for_epoch() {
     phase_ = Phase::granting;
+    called_at_ = granting_since_ = context_.now.steady;
+    granting_after_ = context_.highest;
     ++asked_;
     context_.act(AskGrant{context_.highest, context_.tip.round});
+}
+
+void Calling::repeat_call(const Waiting& waiting) {
+    // A view with a node that has died or frozen since its answer would need a second grant.
+    std::erase_if(answers_, [&](const auto& one) {
+        return !living_.contains(one.first) || one.second.at + context_.overdue_after() < called_at_;
+    });
+    called_at_ = context_.now.steady;
+    for (const auto node : living_) {
+        if (node == context_.config.self) continue;
+        context_.send(node, waiting);
+        context_.send(node, Call{call_, granting_after_, disk_full_});
+    }
+    if (!all_answered()) context_.act(SendHeartbeat{});  // for nodes that cannot hear this one
+    context_.act(ReadRegister{});
 }
 
 View Calling::view_of(const Grant& grant) {
     const auto* offer = offer_by_call(call_);
     ANEL_ASSERT(offer);
-    answers_[context_.config.self] = Member{context_.config.self, context_.incarnation, offer->address};
+    answers_[context_.config.self].member = Member{context_.config.self, context_.incarnation, offer->address};
     View view{grant.epoch, context_.config.self, grant.segment, {}};
-    for (const auto& [id, answered] : answers_) view.members.push_back(answered);
+    for (const auto& [id, answered] : answers_) view.members.push_back(answered.member);
     return view;
 }
 

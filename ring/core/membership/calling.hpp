@@ -23,6 +23,8 @@ namespace anel {
 /// 3. When more than half have answered, the others get 20 ms more. Nodes that are still silent then are left out.
 /// 4. With half or fewer, the silent ones may have a ring themselves. Such a ring writes a beat to the register every
 ///    100 ms. The candidate asks for an epoch only after 600 ms without a beat.
+/// 5. While a grant takes long, the candidate repeats its call. Nobody else calls meanwhile, and the view gets all nodes
+///    that still answer at the end.
 ///
 /// For example, nodes 0 to 4 have a ring, and 0, 3 and 4 are killed at once. Nodes 1 and 2 see links drop, and find
 /// only themselves in the register. Node 1 calls, node 2 answers, and that is everyone. Had the same three nodes been
@@ -56,6 +58,11 @@ public:
     void answer_arrived(NodeId from, Incarnation incarnation, const Answer& answer);
     void link_bound(LinkId link, const std::string& address);
     void grant_refused(const GrantRefused& refused);
+    /// This node's grant takes long. Tells all living nodes, and asks them whether they are still there.
+    void repeat_call(const Waiting& waiting);
+    /// Another candidate's grant takes long. For one token timeout this node answers only that candidate, and does not call.
+    void wait_for_grant(NodeId candidate);
+    [[nodiscard]] Instant granting_since() const { return granting_since_; }
     /// The predecessor of the next view learned of that view before this node, and has sent its link hello.
     void keep_early_hello(LinkId link, const LinkHello& hello);
 
@@ -119,7 +126,17 @@ private:
     Instant others_first_until_;   ///< this node found no space for an epoch, so until then all others may call first
     int asked_ = 0;                ///< epochs that the ledger was asked for, and has not answered
     CallId call_;
-    std::map<NodeId, Member> answers_;
+    Instant called_at_;  ///< when `call_` was last sent
+    struct Answered {
+        Member member;
+        Instant at;
+    };
+    std::map<NodeId, Answered> answers_;
+    Instant granting_since_;
+    /// The highest epoch when the ledger was asked. A call with a newer one would end that epoch.
+    Epoch granting_after_;
+    NodeId awaited_;  ///< another candidate, whose grant is in progress
+    Instant awaited_until_;
     std::set<NodeId> late_;  ///< they have answered a call that was over, since most answered one in time
     Instant answers_until_;
     std::deque<Offer> offers_;  ///< the newest is last. Older ones are kept: their candidates may have got the grant

@@ -13,7 +13,8 @@ Membership::Membership(Context& context, Clients& clients, TokenHandler& token_h
 
 void Membership::start() {
     context_.highest = context_.tip.epoch;
-    since_ = without_ring_since_ = context_.now.steady;
+    since_ = context_.now.steady;
+    no_ring_at_ = since_ + context_.config.timing.no_ring_after;
     calling_.begin();
 }
 
@@ -36,7 +37,7 @@ Phase Membership::phase() const {
 
 /// Drops the epoch's token and this node's bid in it.
 void Membership::leave_epoch() {
-    if (stage_ == Stage::operational) without_ring_since_ = context_.now.steady;
+    if (stage_ == Stage::operational) no_ring_at_ = context_.now.steady + context_.config.timing.no_ring_after;
     ending_.had_token = stage_ == Stage::operational;
     ending_.was_brief = context_.now.steady < entered_at_ + 3 * context_.overdue_after();
     token_handler_.end();
@@ -84,7 +85,7 @@ void Membership::call_arrived(NodeId from, Incarnation incarnation, const Call& 
         return;  // links with this node do not work, and the others can do without it
     }
     // A node that cannot read the ledger would never be ready, so no view with it would get a token.
-    if (context_.may_be_cut_off()) return;
+    if (context_.ledger_hangs()) return;
     context_.highest = std::max(context_.highest, call.highest);
     calling_.call_arrived(from, call);
 }
@@ -113,7 +114,7 @@ void Membership::ring_works_arrived(NodeId from, Incarnation incarnation, const 
         // After a `join` the ring is stopped until this node has read what was decided without it. So it reads
         // most of that first, and then asks in ask_to_join().
         const bool reads = std::exchange(coordinator_to_join_, works.coordinator).has_value();
-        if (!reads) context_.act(CatchUp{context_.tip.round});
+        if (!reads) context_.act(CatchUp{context_.tip.round, works.epoch});
     }
 }
 
@@ -131,7 +132,7 @@ void Membership::view_arrived(NodeId from, const View& view) {
     if (!calling_.has_offered(view.find(context_.config.self)->link_address)) return;
     if (in_epoch()) leave_epoch();
     enter(view);
-    context_.act(CatchUp{context_.tip.round});
+    context_.act(CatchUp{context_.tip.round, view.epoch});
 }
 
 /// Whether the very next epoch has all members of the last one, in the same incarnations. Then nobody was dead, only
@@ -188,7 +189,7 @@ void Membership::enter(const View& view) {
 
 void Membership::caught_up() {
     // An answer that was under way when this node entered the view may lack rounds. The next one has them.
-    if (stage_ != Stage::entering || context_.tip.epoch < view_->epoch) return;
+    if (stage_ != Stage::entering || context_.ledger_wait.is_waiting() || context_.tip.epoch < view_->epoch) return;
     caught_up_ = true;
     context_.tip.epoch = view_->epoch;
     token_handler_.begin(*view_, outbound_);
@@ -306,6 +307,45 @@ void Membership::start_overdue() {
     if (!accuse_successor()) suspect({SuspectReason::start_overdue, context_.config.self});
 }
 
+// --- a view change that waits for a ledger (docs/decisions/0065) ---------------------------------
+
+/// When to tell the others again that the view change waits for this node's ledger; none: it does not, or that hangs.
+std::optional<Instant> Membership::waiting_due_at() const {
+    const bool is_granting = phase() == Phase::granting;
+    const bool is_reading = stage_ == Stage::entering && context_.ledger_wait.is_waiting();
+    if ((!is_granting && !is_reading) || context_.ledger_hangs()) return std::nullopt;
+    const auto began = is_granting ? calling_.granting_since() : entered_at_;
+    return std::max(began, waiting_sent_at_) + context_.config.timing.waiting_resend;
+}
+
+void Membership::send_waiting() {
+    waiting_sent_at_ = context_.now.steady;
+    const Waiting waiting{in_epoch() ? view_->epoch : Epoch{}, context_.ledger_is_away()};
+    extend_view_change(waiting);
+    if (in_epoch()) send_to_members(waiting);
+    else calling_.repeat_call(waiting);
+}
+
+bool Membership::waiting_arrived(NodeId from, Incarnation incarnation, const Waiting& waiting) {
+    if (in_epoch()) {
+        if (waiting.epoch != view_->epoch || !view_->has(from, incarnation)) return false;
+    } else {
+        if (waiting.epoch != Epoch{} || excluded(from)) return false;
+        calling_.wait_for_grant(from);
+    }
+    extend_view_change(waiting);
+    return true;
+}
+
+/// Restarts the timeout for the first token. Clients are not sent away either, because no other node could serve them
+/// sooner. But they are told if the ledger is away or full.
+void Membership::extend_view_change(const Waiting& waiting) {
+    const auto now = context_.now.steady;
+    if (stage_ == Stage::entering) since_ = now;
+    if (now >= no_ring_at_ || waiting.ledger_away || disk_full()) return;
+    no_ring_at_ = std::max(no_ring_at_, now + context_.config.timing.token_timeout);
+}
+
 // --- the end of an epoch -------------------------------------------------------------------------
 
 void Membership::suspect(const Suspicion& suspicion) {
@@ -370,9 +410,11 @@ void Membership::join_arrived(NodeId from, Incarnation incarnation) {
     }
     calling_.heard_of(from);
     // Other nodes may be about to ask as well, so the change waits a moment and admits all of them.
+    // On a slow disk it waits for a few syncs, so that clients get an ack between two grants.
     if (admit_at_) return;
     joiner_ = from;
-    admit_at_ = std::max(context_.now.steady, since_ + context_.adapted(&Timing::admit_after));
+    admit_at_ =
+        std::max(context_.now.steady, since_ + context_.ledger_wait.scaled(context_.adapted(&Timing::admit_after)));
     if (*admit_at_ <= context_.now.steady) admit(from);
 }
 
@@ -409,6 +451,7 @@ void Membership::leave() {
 
 void Membership::ticked() {
     const auto now = context_.now.steady;
+    if (const auto due = waiting_due_at(); due && now >= *due) send_waiting();
     switch (stage_) {
         case Stage::searching: calling_.ticked(); break;
         case Stage::entering:
@@ -436,7 +479,7 @@ void Membership::ticked() {
 }
 
 std::optional<Instant> Membership::next_wakeup() const {
-    std::optional<Instant> soonest;
+    auto soonest = waiting_due_at();
     switch (stage_) {
         case Stage::searching:
             if (calling_.phase() != Phase::granting) sooner(soonest, calling_.next_wakeup());

@@ -43,6 +43,8 @@ public:
     void view_arrived(NodeId from, const View& view);
     void ready_arrived(NodeId from, const Ready& ready);
     void suspect_arrived(NodeId from, Incarnation incarnation, const Suspect& suspect);
+    /// @return whether this node has to wait for the sender
+    bool waiting_arrived(NodeId from, Incarnation incarnation, const Waiting& waiting);
 
     void link_bound(LinkId link, const std::string& address) { calling_.link_bound(link, address); }
     void link_hello_arrived(LinkId link, const LinkHello& hello);
@@ -84,8 +86,8 @@ public:
     [[nodiscard]] bool may_take_token() const { return in_epoch() && caught_up_; }
     [[nodiscard]] bool is_inbound(LinkId link) const { return in_epoch() && inbound_ == link; }
     [[nodiscard]] bool is_outbound(LinkId link) const { return in_epoch() && outbound_ == link; }
-    /// When this node was last in a working ring, or when it started.
-    [[nodiscard]] Instant without_ring_since() const { return without_ring_since_; }
+    /// When this node begins to refuse its clients, unless it is in a working ring by then.
+    [[nodiscard]] Instant no_ring_at() const { return no_ring_at_; }
     /// The nodes are in no epoch because the ledger has no space for one.
     [[nodiscard]] bool disk_full() const { return calling_.disk_full(); }
     [[nodiscard]] std::optional<Instant> next_wakeup() const;
@@ -111,6 +113,9 @@ private:
     [[nodiscard]] bool accuse_successor();
     void leave_out(NodeId node);
     void start_overdue();
+    [[nodiscard]] std::optional<Instant> waiting_due_at() const;
+    void send_waiting();
+    void extend_view_change(const Waiting& waiting);
     void send_to_members(const Control& message);
     void send_ring_works(NodeId node) { context_.send(node, RingWorks{view_->epoch, view_->coordinator}); }
     void send_link_hello();
@@ -128,7 +133,8 @@ private:
     Calling calling_;
     Stage stage_ = Stage::searching;
     Instant since_;  ///< when this stage began
-    Instant without_ring_since_;
+    Instant no_ring_at_;
+    Instant waiting_sent_at_;
     std::optional<NodeId> coordinator_to_join_;  ///< to be asked for admission, once this node has read the ledger
 
     std::optional<View> view_;  ///< the present one, or the last one

@@ -66,7 +66,10 @@ public:
         for (auto& [client_id, share] : shares_) choose_messages(share);
         write_in_order();
         change_sessions();
-        if (record_.changes.empty() && !context_.round_is_due()) return std::nullopt;
+        // An empty bid asks for a round that shows its node's session table to be up to date (Clients::judge_by_round).
+        const bool is_wanted = context_.config.remote_ledger &&
+                               std::ranges::any_of(bids, [](const Bid& bid) { return bid.entries.empty(); });
+        if (record_.changes.empty() && !is_wanted && !context_.round_is_due()) return std::nullopt;
         retire_replaced_nodes();
         return std::move(record_);
     }

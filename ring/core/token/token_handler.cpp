@@ -92,6 +92,7 @@ void TokenHandler::apply_closed_rounds() {
         if (bid_in_ == round.opened) {
             bid_in_.reset();
             clients_.bid_round_closed(round.disk_full);
+            clients_.judge_by_round(round.result.has_value());
         }
     }
 }
@@ -295,7 +296,7 @@ void TokenHandler::round_written(std::uint64_t hash) {
     set_hash(result_->changes, hash);
     apply_round(*result_, context_.config.self);
     undurable_.emplace_back(result_->round, bidders_);
-    context_.act(MakeDurable{segment_, result_->round});
+    if (!context_.config.remote_ledger) context_.act(MakeDurable{segment_, result_->round});
     auto closed = closed_round();
     closed.result = std::exchange(result_, std::nullopt);
     closed.checkpoint = checkpoint_if_due();
@@ -343,6 +344,7 @@ void TokenHandler::finish_round(ClosedRound closed) {
     if (own_bid) {
         bid_in_.reset();
         clients_.bid_round_closed(disk_full);
+        clients_.judge_by_round(held_->closed.back().result.has_value());
     }
     // Who opens the next round?
     // - If other members had bids on the token, the ring is busy: the next member with work opens, so all take turns in
@@ -443,7 +445,9 @@ void TokenHandler::wake_arrived(NodeId from, const Wake& wake) {
     gathering_.request_came(context_.now.steady);
     if (!held_) return;
     // A member whose wake held all its work needs no WakeAck, because it soon gets a DurableNotice.
-    if (stays_here() && !wake.all && !context_.may_be_cut_off()) context_.send(from, WakeAck{view_.epoch});
+    if (wake.all || context_.ledger_hangs()) return;
+    context_.send(from, WakeAck{view_.epoch});
+    if (context_.ledger_is_away()) context_.send(from, Waiting{view_.epoch, true});
 }
 
 void TokenHandler::act_on_work() {

@@ -88,8 +88,6 @@ public:
     [[nodiscard]] std::optional<Suspicion> take_suspicion() { return std::exchange(suspicion_, std::nullopt); }
     /// The token is here, or passed here or gave a sign of life within the last token timeout.
     [[nodiscard]] bool token_is_alive() const { return held_ || wait_.token_is_alive(); }
-    /// Since when this node waits for the token; none: it does not.
-    [[nodiscard]] std::optional<Instant> waits_since() const { return wait_.since(); }
     [[nodiscard]] const std::optional<Token>& held() const { return held_; }
     [[nodiscard]] bool holds() const { return held_.has_value(); }
     /// The ring needs nothing more of this node: the token is elsewhere or rests here, and all that was written here is

@@ -44,6 +44,9 @@ void TokenWait::wake_acked() {
 }
 
 void TokenWait::served() {
+    // A member learns how slow the servers are from its waits, so that it knows before its own first append.
+    if (since_ && context_.config.remote_ledger)
+        context_.ledger_wait.step_took(context_.now.steady - *since_ - context_.config.linger, context_.now.steady);
     sign_of_life_at_ = context_.now.steady;
     wake_at_.reset();
     since_.reset();

@@ -48,8 +48,6 @@ public:
     /// Wakes again when that is due. @return false: the token is overdue.
     [[nodiscard]] bool ticked();
 
-    /// When the present wait began; none: this node does not wait.
-    [[nodiscard]] std::optional<Instant> since() const { return since_; }
     /// The token was here, or its holder gave a sign of life, within the last token timeout.
     [[nodiscard]] bool token_is_alive() const;
     /// This process did not run for a while, so the silence may be its own fault: the wait restarts.

@@ -52,10 +52,18 @@ std::vector<std::shared_ptr<void>> SyncThread::forget_before(const Segment& next
     return forgotten;
 }
 
+/// Only if the latest sync of this segment was quick, and was made by this node. Otherwise a disk that has turned slow
+/// would stall the main loop of one holder after the other.
+bool SyncThread::expects_quick_sync(SegmentNumber segment) const {
+    const auto found = watched_.find(segment);
+    return found != watched_.end() && found->second->quick_slots == found->second->segment->durable() &&
+           env().now() >= may_stall_until_;
+}
+
 void SyncThread::request(SegmentNumber segment, Round round, bool may_wait) {
     std::unique_lock lock{mutex_};
     if (error_) return;
-    const bool here = may_wait && !busy_ && requests_.empty() && last_took_ <= quick && env().now() >= may_stall_until_;
+    const bool here = may_wait && !busy_ && requests_.empty() && expects_quick_sync(segment);
     requests_.push_back({segment, round, nullptr});
     if (here) {
         answer(lock);
@@ -172,9 +180,10 @@ Result<Round> SyncThread::sync(Watched& watched, Round decided) {
                         decided.value),
             "run anel verify, and start this node again");
     }
-    last_took_ = env().now() - begun;
-    if (last_took_ >= stall) may_stall_until_ = begun + last_took_ + stall_counts_for;
-    if (took_) took_(std::chrono::duration_cast<std::chrono::microseconds>(last_took_));
+    const auto took = env().now() - begun;
+    watched.quick_slots = took <= quick ? std::optional{slots} : std::nullopt;
+    if (took >= stall) may_stall_until_ = begun + took + stall_counts_for;
+    if (took_) took_(std::chrono::duration_cast<std::chrono::microseconds>(took));
     fail_points::pass("segment.synced");
     segment.raise_durable(slots);
     return last;

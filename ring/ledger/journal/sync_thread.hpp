@@ -45,8 +45,8 @@ public:
     [[nodiscard]] std::vector<std::shared_ptr<void>> forget_before(const Segment& next);
 
     /// Reports through the callback when `round` is durable.
-    /// @param may_wait  this call may do the sync itself, if the last one was quick and none has stalled lately. For a
-    ///                  small round that takes half as long as waking this thread and being woken by it.
+    /// @param may_wait  this call may do the sync itself, if expects_quick_sync(). For a small round
+    ///                  that takes half as long as waking this thread and being woken by it.
     void request(SegmentNumber segment, Round round, bool may_wait);
     /// Waits until `round` is durable. `sync_failed`, `ledger_damaged`, `io_failed`. `fenced`: this node cannot vouch
     /// for it, and the next grant will say whether it counts.
@@ -61,13 +61,15 @@ private:
     struct Watched {
         std::unique_ptr<Segment> segment;
         std::uint64_t slots_to_write_again = 0;
-        std::optional<MappedTail> records;  ///< the segment's records, and as many bytes again to grow into
+        std::optional<MappedTail> records;           ///< the segment's records, and as many bytes again to grow into
+        std::optional<std::uint64_t> quick_slots{};  ///< that the last sync here covered, if it was quick
     };
     struct Request {
         SegmentNumber segment;
         Round round;
         std::shared_ptr<std::optional<Round>> outcome;  ///< for wait_durable(); null: the callback gets it
     };
+    [[nodiscard]] bool expects_quick_sync(SegmentNumber segment) const;
     void run();
     /// Answers all requests of one segment by one sync, on the thread that calls.
     void answer(std::unique_lock<Mutex>& lock);
@@ -84,7 +86,6 @@ private:
     Condition changed_;  ///< for callers of wait_durable()
     bool stop_ = false;
     bool busy_ = false;  ///< a thread is in answer()
-    std::chrono::steady_clock::duration last_took_{};
     std::chrono::steady_clock::time_point may_stall_until_{};
     std::deque<Request> requests_;
     std::map<SegmentNumber, std::shared_ptr<Watched>> watched_;

@@ -18,18 +18,12 @@ public:
         clients_.emplace(options.folder);
         return Opened{self, ledger_->format(), ledger_->rotation()};
     }
-    std::unique_ptr<Threads> start_threads(Mailbox<Result<Input>>&, const MonitorParts&) override {
-        return std::make_unique<Threads>();
-    }
+    std::unique_ptr<Threads> start_threads(const MonitorParts&) override { return std::make_unique<Threads>(); }
 
     Ledger& ledger() override { return *ledger_; }
     NodeRegister& nodes() override { return *nodes_; }
 
-    Result<void> check_path() override {
-        ANEL_TRY(ledger_->check_path());
-        ledger_->leave_removed_output();
-        return {};
-    }
+    Result<void> check_path() override { return ledger_->check_path(); }
     OutputRotation reload_rotation() override {
         FileSystem files;
         // The retention thread reports settings that cannot be read.

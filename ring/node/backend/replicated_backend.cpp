@@ -31,12 +31,9 @@ Result<OutputRotation> rotation_of_ring(SharedValue& value, const Folders& folde
 
 class ReplicatedThreads final : public Backend::Threads {
 public:
-    ReplicatedThreads(Ledger& ledger, Mailbox<Result<Input>>& answers, const MonitorParts& parts, AskCopies ask_copies)
-        : ledger_{ledger, answers}, monitor_{parts, std::move(ask_copies)} {}
-    LedgerThread* ledger() override { return &ledger_; }
+    ReplicatedThreads(const MonitorParts& parts, AskCopies ask_copies) : monitor_{parts, std::move(ask_copies)} {}
 
 private:
-    LedgerThread ledger_;
     HealthMonitor monitor_;
 };
 
@@ -68,10 +65,10 @@ public:
         return in_folder_->register_node(nearby);
     }
 
-    std::unique_ptr<Threads> start_threads(Mailbox<Result<Input>>& answers, const MonitorParts& monitor) override {
+    std::unique_ptr<Threads> start_threads(const MonitorParts& monitor) override {
         exit_on_signal_.reset();
         slow_.reset();
-        return std::make_unique<ReplicatedThreads>(*ledger_, answers, monitor, ask_copies_);
+        return std::make_unique<ReplicatedThreads>(monitor, ask_copies_);
     }
 
     Ledger& ledger() override { return *ledger_; }
@@ -114,7 +111,8 @@ private:
                                         .checkpoint_bytes = settings_.node.checkpoint_bytes,
                                         .checkpoint_rounds = settings_.node.checkpoint_rounds,
                                         .sync_took = options.sync_took,
-                                        .boot = {}};
+                                        .boot = {},
+                                        .files = options.files};
         std::unique_ptr<LocalCopy> copy;
         if (own) copy = ANEL_TRY(LocalCopy::open(copy_options).map_error(with_hint_for_replica));
         slow_->waits_for("the servers of ANEL_LEDGER");

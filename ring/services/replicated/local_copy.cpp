@@ -82,6 +82,7 @@ Result<void> LocalCopy::start() {
     options.format = options_.format;
     options.settings = options_.settings;
     options.copy_of = options_.id;
+    options.files = options_.files;
     options.sync_took = options_.sync_took;
     options.boot = options_.boot;
     const bool is_new = !id_of(options_.folder).value_or(options_.id).has_value();

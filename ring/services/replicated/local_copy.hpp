@@ -28,7 +28,8 @@ public:
         std::uint64_t checkpoint_bytes = 32 * 1024 * 1024;
         std::uint64_t checkpoint_rounds = 10'000;
         SyncTookCallback sync_took;
-        std::optional<BootId> boot;  ///< for tests: instead of the machine's
+        std::optional<BootId> boot;   ///< for tests: instead of the machine's
+        FileSystem* files = nullptr;  ///< as in LedgerOptions
     };
     /// Which ledger the folder has; none: it has none yet.
     [[nodiscard]] static Result<std::optional<LedgerId>> id_of(const std::filesystem::path& folder);

@@ -26,8 +26,8 @@ constexpr unsigned tries_before_barrier = 20;
 constexpr std::chrono::milliseconds barriers_apart{10};
 /// A barrier may be lost with the end of the log. If nothing is read for so long before it, another one is appended.
 constexpr std::chrono::seconds barrier_timeout{1};
-/// An exiting node waits this long for rounds that it knows of and has not read. Otherwise its next run reads them.
-constexpr std::chrono::seconds finish_timeout{2};
+/// How long a node waits for the delivery of an entry that it has heard of.
+constexpr std::chrono::seconds delivery_timeout{2};
 /// After this many polls without an entry, the node asks whether the log has lost its end.
 constexpr unsigned quiet_polls_max = 10;
 
@@ -72,7 +72,7 @@ LogLedger::~LogLedger() {
 
 Result<void> LogLedger::finish(Round applied) {
     Lock lock{mutex_};
-    moved_.wait_for(lock, finish_timeout, [&] { return copy_.end().round >= applied || !check(); });
+    moved_.wait_for(lock, delivery_timeout, [&] { return copy_.end().round >= applied || !check(); });
     ANEL_TRY(check());
     stopped_ = true;
     moved_.notify_all();
@@ -334,8 +334,7 @@ Result<Grant> LogLedger::grant(Epoch highest_named) {
 // --- what the core asks --------------------------------------------------------------------------
 
 Result<void> LogLedger::catch_up(Lock& lock) {
-    // Each barrier makes the holder append its round again, so a node with many new clients must not add one after the
-    // other.
+    // Each barrier makes the holder append its round again, so a node must not add one after the other.
     while (env().now() < next_barrier_) {
         ANEL_TRY(check());
         moved_.wait_until(lock, next_barrier_);
@@ -361,9 +360,25 @@ bool LogLedger::read_up_to(Lock& lock, std::uint64_t end) {
     return true;
 }
 
+Result<void> LogLedger::await_entry(Lock& lock, const std::function<bool()>& has_come) {
+    return moved_.wait_for(lock, delivery_timeout, [&] { return has_come() || !check(); }) ? check() : catch_up(lock);
+}
+
 Result<History> LogLedger::read(Round applied) {
     Lock lock{mutex_};
     ANEL_TRY(catch_up(lock));
+    return history_after(applied);
+}
+
+Result<History> LogLedger::read_until(Round applied, Epoch epoch) {
+    Lock lock{mutex_};
+    ANEL_TRY(await_entry(lock, [&] { return epoch_ >= epoch; }));
+    sure_at_.reset();  // a log that was restored grants the same epochs again
+    ANEL_TRY(make_sure(lock));
+    return history_after(applied);
+}
+
+Result<History> LogLedger::history_after(Round applied) {
     auto history = ANEL_TRY(copy_.read(applied));
     // The history comes from the disk, which may have lost rounds that the log has. The core must not decide them again.
     if (history.tip.round != copy_.end().round) {
@@ -381,6 +396,12 @@ Result<History> LogLedger::read(Round applied) {
 Result<SegmentState> LogLedger::segment_state(SegmentNumber segment) {
     Lock lock{mutex_};
     ANEL_TRY(catch_up(lock));
+    lock.unlock();
+    return last_known_state(segment);
+}
+
+Result<SegmentState> LogLedger::last_known_state(SegmentNumber segment) {
+    const std::lock_guard lock{mutex_};
     return SegmentState{
         .sealed = granted_ != segment.value, .decided = copy_.end().round, .durable = copy_.end().round};
 }

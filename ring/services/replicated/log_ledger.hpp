@@ -38,6 +38,7 @@ public:
 
     [[nodiscard]] LedgerId id() const override { return start_.id; }
     [[nodiscard]] Result<History> read(Round applied) override;
+    [[nodiscard]] Result<History> read_until(Round applied, Epoch epoch) override;
     [[nodiscard]] Result<void> check_contains(const Tip& known) override;
     [[nodiscard]] Result<Grant> grant(Epoch highest_named) override;
     /// There are no segments in the log. Each machine's copy has its own.
@@ -52,6 +53,7 @@ public:
     void checkpoint(Snapshot) override {}
     [[nodiscard]] bool has_free_space(std::size_t bytes) override;
     [[nodiscard]] Result<SegmentState> segment_state(SegmentNumber segment) override;
+    [[nodiscard]] Result<SegmentState> last_known_state(SegmentNumber segment) override;
 
 private:
     using Lock = std::unique_lock<Mutex>;
@@ -83,6 +85,9 @@ private:
     std::optional<std::uint64_t> append_barrier(Lock& lock);
     /// Reads everything that was in the log when this was called.
     [[nodiscard]] Result<void> catch_up(Lock& lock);
+    /// Waits for an entry that another node has told of. Only if it does not come, a barrier shows where the log ends.
+    [[nodiscard]] Result<void> await_entry(Lock& lock, const std::function<bool()>& has_come);
+    [[nodiscard]] Result<History> history_after(Round applied);
     /// Waits until this position was read, or the ledger has failed. @return false: nothing more comes
     [[nodiscard]] bool read_up_to(Lock& lock, std::uint64_t end);
     /// Why the ledger cannot be used any more: an error of the copy, or `cancelled` after stop().

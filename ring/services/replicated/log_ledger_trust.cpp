@@ -63,8 +63,7 @@ void LogLedger::check_end(Lock& lock) {
 // the core knows of sessions does not.
 Result<void> LogLedger::check_contains(const Tip& known) {
     Lock lock{mutex_};
-    if (copy_.end().round < known.round) ANEL_TRY(catch_up(lock));
-    ANEL_TRY(check());
+    ANEL_TRY(await_entry(lock, [&] { return copy_.end().round >= known.round; }));
     ANEL_TRY(copy_.check());
     const auto same = copy_.check_contains(known);
     if (same || same.error().code != ErrorCode::modified_externally) return same;

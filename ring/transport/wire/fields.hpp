@@ -28,6 +28,7 @@ template <> inline constexpr Shape shape_of<Suspect>{3, "suspect"};
 template <> inline constexpr Shape shape_of<Wake>{4, "wake"};
 template <> inline constexpr Shape shape_of<WakeAck>{1, "wake_ack"};
 template <> inline constexpr Shape shape_of<DurableNotice>{3, "durable"};
+template <> inline constexpr Shape shape_of<Waiting>{2, "waiting"};
 template <> inline constexpr Shape shape_of<AskMetrics>{1, "ask_metrics"};
 template <> inline constexpr Shape shape_of<Metrics>{3, "metrics"};
 template <> inline constexpr Shape shape_of<LinkHello>{3, "hello"};

@@ -24,6 +24,11 @@ void Client::restart(std::string id) {
     start();
 }
 
+void Client::send_one_more() {
+    ++left_;
+    tick();
+}
+
 void Client::new_instance() {
     instance_ = {world_.random.number() | 1U};
     sent_ = {};
@@ -121,11 +126,15 @@ void Client::vanish() {
     cursor_ = 0;
 }
 
-void Client::hurry() { left_ += 2; }
+void Client::hurry() {
+    left_ += 2;
+    if (!ticking_) tick();
+}
 
 void Client::connect() {
     if (line_) mail_.close(*line_);
     node_ = world_.any_node();
+    node_life_ = mail_.life_of(node_);
     const auto line = std::make_shared<LineNumber>();
     *line = mail_.open(node_, [this, line](const ClientReply& reply) { heard(*line, reply); });
     line_ = *line;
@@ -155,7 +164,7 @@ void Client::tick() {
     make_messages();
     const bool owed = !welcomed_ || leaving_ || cursor_ > 0;
     if (world_.now() >= quiet_until_) {
-        if (owed && world_.now() >= timeout_until_) time_out();
+        if (owed && is_overdue()) time_out();
         else if (welcomed_ && !leaving_) push_some();
     }
     ticking_ = !done() || world_.faults || leaving_;
@@ -228,7 +237,12 @@ void Client::push_acked_again() {
     push(history_, from, std::min<std::size_t>(1 + world_.random.below(4), history_.size() - from));
 }
 
+bool Client::is_overdue() const {
+    return has_timeouts() ? world_.now() >= timeout_until_ : !node_life_ || node_life_ != mail_.life_of(node_);
+}
+
 void Client::time_out() {
+    if (!has_timeouts()) return connect();
     world_.count("client timeouts");
     // Without a session epoch to name it could be read when the session is over, and bring pushes behind it into
     // another one.
@@ -322,7 +336,7 @@ void Client::on(const Reject& reject) {
         case RejectCode::shutting_down:
         case RejectCode::disk_full:
         case RejectCode::ledger_away:
-            if (world_.random.chance(0.5)) return connect();
+            if (!has_timeouts() || world_.random.chance(0.5)) return connect();
             cursor_ = 0;
             timeout_until_ = std::max(timeout_until_, quiet_until_);
     }

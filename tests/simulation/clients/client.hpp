@@ -34,6 +34,8 @@ public:
     [[nodiscard]] bool done() const { return left_ == 0 && unacked_.empty() && in_doubt_.empty(); }
     /// Done, and it will do nothing more by itself.
     [[nodiscard]] bool at_rest() const { return done() && !ticking_; }
+    /// Only while it is at rest.
+    void send_one_more();
     /// Another client takes its place.
     void restart(std::string id);
     [[nodiscard]] std::string describe() const;
@@ -59,7 +61,9 @@ private:
     void push_some();
     void push(const std::deque<Item>& items, std::size_t from, std::size_t count);
     void push_acked_again();
+    [[nodiscard]] bool is_overdue() const;
     void time_out();
+    [[nodiscard]] bool has_timeouts() const { return world_.plan.slow_sync == Duration{0}; }
 
     void heard(LineNumber line, const ClientReply& reply);
     void on(const Welcome& welcome);
@@ -96,6 +100,7 @@ private:
     std::uint64_t made_ = 0;
     std::optional<LineNumber> line_;
     NodeId node_;
+    std::optional<std::uint64_t> node_life_;  ///< when the line was opened
     bool ticking_ = false;
     bool welcomed_ = false;
     bool leaving_ = false;    ///< bye was sent on this line

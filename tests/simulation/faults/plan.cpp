@@ -204,11 +204,23 @@ Plan slowed(Plan plan, Random& random) {
     return plan;
 }
 
+Plan with_slow_disk(Plan plan, Random& random) {
+    if (random.chance(0.4)) plan.use_log();
+    constexpr std::array times{50ms, 500ms, 1000ms, 2000ms, 5000ms};
+    plan.slow_sync = times.at(random.below(plan.config.remote_ledger ? 3 : times.size()));
+    plan.liveness_bound += 8 * plan.slow_sync;
+    plan.entry_bytes_max = 1 << 20;
+    plan.remain = plan.nodes;
+    plan.text_clients = 0;
+    plan.messages_each = 1;
+    return plan;
+}
+
 }  // namespace
 
 std::optional<FaultLevel> fault_level_named(std::string_view name) {
-    for (const auto level :
-         {FaultLevel::none, FaultLevel::slow, FaultLevel::links, FaultLevel::crash, FaultLevel::all}) {
+    for (const auto level : {FaultLevel::none, FaultLevel::slow, FaultLevel::slow_disk, FaultLevel::links,
+                             FaultLevel::crash, FaultLevel::all}) {
         if (name_of(level) == name) return level;
     }
     return std::nullopt;
@@ -218,6 +230,7 @@ std::string_view name_of(FaultLevel level) {
     switch (level) {
         case FaultLevel::none: return "none";
         case FaultLevel::slow: return "slow";
+        case FaultLevel::slow_disk: return "slow_disk";
         case FaultLevel::links: return "links";
         case FaultLevel::crash: return "crash";
         case FaultLevel::all: return "all";
@@ -236,6 +249,7 @@ Plan plan_of(std::uint64_t seed, const PlanRange& range) {
     plan.fault_phase = random.between(500ms, 4000ms);
     if (random.chance(0.3)) plan.sync_max = 30ms;
     if (range.level == FaultLevel::slow) return slowed(plan, random);
+    if (range.level == FaultLevel::slow_disk) return with_slow_disk(plan, random);
     draw_config(plan.config, random);
     const bool is_about_ledger = range.nodes_min <= 3 && random.chance(0.4);
     if (is_about_ledger) work_the_ledger(plan, random);
@@ -294,6 +308,7 @@ std::string describe(const Plan& plan) {
     const auto part = [&](std::string_view name, double value) {
         if (value > 0) text += fmt::format(" {}={}", name, value);
     };
+    mean("slow_sync", plan.slow_sync);
     mean("crash", plan.crash_mean);
     mean("pause", plan.pause_mean);
     mean("leave", plan.leave_mean);

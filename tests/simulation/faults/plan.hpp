@@ -13,7 +13,8 @@
 namespace anel::simulation {
 
 /// `slow` has no faults, but a machine so busy that each message takes tenths of a second, to the end.
-enum class FaultLevel { none, slow, links, crash, all };
+/// `slow_disk` has one fault at a time, while every sync takes up to 5 s.
+enum class FaultLevel { none, slow, slow_disk, links, crash, all };
 [[nodiscard]] std::optional<FaultLevel> fault_level_named(std::string_view name);
 [[nodiscard]] std::string_view name_of(FaultLevel level);
 
@@ -76,6 +77,7 @@ struct Plan {
     bool client_rotates = false;  ///< the last client has an id of `anel rotate`, so each of its sessions ends a file
     Duration sync_max = std::chrono::milliseconds{4};
     Duration calm_sync_max = std::chrono::milliseconds{2};  ///< outside of the fault phase
+    Duration slow_sync{0};  ///< for `slow_disk`. Clients then wait for as long as their node lives
     /// Each sync takes just that long, and other calls no time. Then one call more in the ledger changes no story.
     bool is_disk_even = false;
     Duration power_cut_mean{0};

@@ -43,7 +43,8 @@ void Judge::check_numbers(const DecidedRound& round) const {
     if (round.offset < end) broken("its bytes overlap the round before");
     if (round.offset > end && !round.may_leave_gap) broken("a gap before its bytes");
     const bool ends_period = period_of(made.wall_us) != period_of(wall_us);
-    if (made.count == 0 && made.changes.empty() && !ends_period && !may_be_empty_)
+    const bool may_serve_a_hello = world_.plan.config.remote_ledger;
+    if (made.count == 0 && made.changes.empty() && !ends_period && !may_serve_a_hello && !may_be_empty_)
         broken("a round of nothing took a slot");
 }
 

@@ -60,6 +60,7 @@ std::int64_t fail_with(int error) {
 Duration Kernel::moment(Duration most) { return world_.plan.is_disk_even ? 0us : world_.random.between(1us, most); }
 
 Duration Kernel::sync_time() {
+    if (world_.slow_sync > 0us && !world_.plan.config.remote_ledger) return world_.slow_sync;
     if (world_.plan.is_disk_even) return world_.plan.calm_sync_max;
     return world_.random.between(Duration{100}, world_.faults ? world_.plan.sync_max : world_.plan.calm_sync_max);
 }

@@ -79,6 +79,7 @@ private:
             while (servers_.silence_ == Silence::now) kernel_.wait_for(&servers_.silence_);
         }
         if (!reaches()) return false;
+        if (world_.slow_sync > 0us || servers_.syncing_ > 0) return send_slowly(entry, after);
         if (world_.fault(world_.plan.log_loss, Fault::append_late)) {
             world_.events.after(time_out(), [&all = servers_, entry, after, restarts = servers_.restarts_] {
                 if (restarts == all.restarts_) all.take(entry, after);
@@ -86,6 +87,20 @@ private:
             if (world_.random.chance(0.5)) return false;
         }
         return !world_.fault(world_.plan.log_loss, Fault::append_lost) && servers_.take(entry, after);
+    }
+
+    /// As in JetStream, an entry takes its position at once. It is synced for Raft, and then for the stream, one at a time.
+    [[nodiscard]] bool send_slowly(const Blob& entry, std::optional<std::uint64_t> after) {
+        if (after && *after != servers_.entries.size() + servers_.syncing_) return false;
+        ++servers_.syncing_;
+        servers_.synced_at_ = std::max(servers_.synced_at_, world_.now() + world_.slow_sync) + world_.slow_sync + 10us;
+        const auto takes = servers_.synced_at_ - world_.now();
+        world_.events.after(takes, [&all = servers_, entry] {
+            --all.syncing_;
+            all.take(entry, std::nullopt);
+        });
+        kernel_.sleep(takes + 1us);
+        return true;
     }
 
     Servers& servers_;

@@ -30,6 +30,8 @@ private:
 
     World& world_;
     Kernel& kernel_;
+    std::uint64_t syncing_ = 0;  ///< entries that slow servers have accepted, and not stored yet
+    SimTime synced_at_{0};       ///< of the last of them
     std::uint64_t restarts_ = 0;
     enum class Silence { not_yet, now, over } silence_ = Silence::not_yet;  ///< once, so that some node can go on
 };

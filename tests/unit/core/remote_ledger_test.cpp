@@ -81,18 +81,17 @@ BOOST_AUTO_TEST_CASE(a_hello_that_is_said_again_waits_for_the_next_poll_too) {
 
 /// For example, a server of the ledger died, and the others take seconds to elect a leader.
 BOOST_FIXTURE_TEST_CASE(clients_are_told_while_the_ledger_is_away, LoneCandidate) {
-    BOOST_REQUIRE(node.next_wakeup().has_value());
-    now.steady = *node.next_wakeup();
-    static_cast<void>(step(Ticked{}));
+    for (const auto until = now.steady + RemoteRing::config().timing.no_ring_after; now.steady < until;) {
+        now.steady = node.next_wakeup().value();
+        static_cast<void>(step(Ticked{}));
+    }
     BOOST_TEST((node.status().readiness == Readiness::no_ledger));
     const auto refused = say_hello();
     BOOST_TEST((std::get<Reject>(std::get<ReplyClient>(refused.front()).reply).code == RejectCode::ledger_away));
-    // It is back. The hello is taken, and judged by a poll of the ledger.
+    // It is back. The hello is taken, and judged by a round.
     grant();
-    static_cast<void>(step(SegmentStateRead{{1}, {}}));
-    const auto taken = say_hello();
-    BOOST_REQUIRE_EQUAL(taken.size(), 1U);
-    BOOST_TEST(std::holds_alternative<ReadSegmentState>(taken.front()));
+    BOOST_TEST(say_hello().empty());
+    BOOST_TEST(std::holds_alternative<DecideRound>(step(Ticked{}).at(0)));
     BOOST_TEST((node.status().readiness == Readiness::ready));
 }
 
@@ -125,12 +124,46 @@ BOOST_FIXTURE_TEST_CASE(so_does_a_node_that_reaches_neither_a_ring_nor_the_ledge
     BOOST_TEST((ring.told<TextError>(2, "text").at(0).code == RejectCode::ledger_away));
 }
 
-BOOST_FIXTURE_TEST_CASE(a_hello_gets_its_poll_while_the_rounds_of_an_earlier_one_have_not_come, LoneCandidate) {
-    grant();
-    static_cast<void>(step(SegmentStateRead{{1}, {.sealed = false, .decided = {5}, .durable = {5}}}));
-    const auto taken = say_hello();
-    BOOST_REQUIRE_EQUAL(taken.size(), 1U);
-    BOOST_TEST(std::holds_alternative<ReadSegmentState>(taken.front()));
+BOOST_AUTO_TEST_CASE(a_hello_gets_its_poll_while_the_rounds_of_an_earlier_one_have_not_come) {
+    Desk desk;
+    desk.clients.segment_state_asked();
+    desk.clients.segment_state_read(Round{5});
+    desk.arrive("c", hello("tea", 7));
+    BOOST_TEST(desk.clients.wants_segment_state());
+}
+
+/// "tea" has a session, and has said hello again. The node has made an empty bid for that.
+struct EmptyBid : Desk {
+    EmptyBid() {
+        greet("a", "tea", 7);
+        context.config.remote_ledger = true;
+        arrive("b", hello("tea", 7));
+        bid_nothing();
+    }
+    void bid_nothing() {
+        BOOST_REQUIRE(clients.has_work() && !clients.wants_segment_state());
+        BOOST_REQUIRE(clients.make_bid(1000, true).value().entries.empty());
+        BOOST_REQUIRE(clients.has_bid());
+    }
+};
+
+BOOST_FIXTURE_TEST_CASE(a_round_vouches_only_for_the_hellos_that_came_before_its_bid, EmptyBid) {
+    arrive("c", hello("tea", 7));
+    clients.judge_by_round(true);
+    BOOST_TEST(silent());
+    bid_nothing();
+    clients.judge_by_round(true);
+    BOOST_TEST(only<Welcome>().client_id == "tea");
+}
+
+/// As with a holder of release 1.1.
+BOOST_FIXTURE_TEST_CASE(a_round_that_was_not_decided_vouches_for_nothing_and_a_poll_follows, EmptyBid) {
+    clients.judge_by_round(false);
+    BOOST_TEST(silent());
+    BOOST_REQUIRE(clients.wants_segment_state() && !clients.has_work());
+    clients.segment_state_asked();
+    clients.segment_state_read(context.tip.round);
+    BOOST_TEST(only<Welcome>().client_id == "tea");
 }
 
 BOOST_FIXTURE_TEST_CASE(a_member_that_waits_for_the_holder_tells_its_clients_too, RemoteRing) {
@@ -148,13 +181,15 @@ BOOST_FIXTURE_TEST_CASE(a_member_that_waits_for_the_holder_tells_its_clients_too
     }
 }
 
-BOOST_FIXTURE_TEST_CASE(a_member_that_waits_for_a_slow_append_gets_in_its_way_only_once, RemoteRing) {
+BOOST_FIXTURE_TEST_CASE(neither_a_waiting_member_nor_a_hello_gets_in_the_way_of_a_slow_append, RemoteRing) {
     ring.ledger_delay = std::chrono::seconds{5};
     ring.poll_delay = std::chrono::milliseconds{10};
     ring.looks = 0;
     for (std::uint64_t id = 0; id < 3; ++id) push_at(id);
-    ring.run(std::chrono::seconds{4});
-    BOOST_TEST(ring.looks == 2U);
+    ring.say(1, "new", hello("tea", 7));
+    ring.run(std::chrono::seconds{30});
+    BOOST_TEST(ring.told<Welcome>(1, "new").size() == 1U);
+    BOOST_TEST(ring.looks == 0U);
 }
 
 /// The holder decides more rounds during each poll by node 1, so that node never finds its own table up to date.

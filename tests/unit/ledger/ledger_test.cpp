@@ -260,6 +260,7 @@ BOOST_AUTO_TEST_CASE(a_caller_without_other_work_syncs_a_small_round_itself_if_t
         }
         return false;
     };
+    BOOST_TEST(!syncs_here(true));  // this node does not know the disk yet
     BOOST_TEST(does_so_soon());
     BOOST_TEST(!syncs_here(false));
     BOOST_TEST(!syncs_here(true, 300'000));

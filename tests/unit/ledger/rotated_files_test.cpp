@@ -146,7 +146,7 @@ BOOST_AUTO_TEST_CASE(an_idle_node_leaves_a_removed_file_and_writes_no_text_again
     BOOST_REQUIRE(fs::remove(folder.path() / "output.000001.txt"));
 
     files.writes = 0;
-    idle->leave_removed_output();
+    BOOST_REQUIRE(idle->refresh());
     idle->wait_for_checkpoint();
     testing::wait_until([&] { return open_files(folder) == 0; });
     BOOST_TEST(files.writes == 0);
