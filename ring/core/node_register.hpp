@@ -35,6 +35,8 @@ public:
     [[nodiscard]] virtual Result<void> register_node(const Registration& own) = 0;
     /// The others need not wait for this node any more. This is for good: a later register_node() does nothing.
     virtual void deregister() = 0;
+    /// Whether this incarnation has called deregister(). The next node with its id may erase that.
+    [[nodiscard]] virtual bool has_left(NodeId node, Incarnation incarnation) const = 0;
 
     /// Reads the living nodes again, this one included.
     virtual const Registrations& refresh() = 0;

@@ -31,6 +31,8 @@ constexpr std::size_t file_bytes = 512;
 constexpr auto beats_name = "beat";
 constexpr off_t beat_bytes_max = 4096;
 
+std::string left_line(Incarnation incarnation) { return fmt::format("left {:016x}\n", incarnation.value); }
+
 /// Whether a node holds the lock. A reader cannot pretend that.
 bool is_locked(int fd) { return is_write_locked(fd, whole_file); }
 
@@ -190,7 +192,15 @@ Result<void> RegisterFiles::register_node(const Registration& own) {
     return {};
 }
 
+bool RegisterFiles::has_left(NodeId node, Incarnation incarnation) const {
+    const auto wanted = left_line(incarnation);
+    std::string there(wanted.size(), ' ');
+    return ::pread(open_entry(folder_.get(), node).get(), there.data(), there.size(), 0) >= 0 && there == wanted;
+}
+
 void RegisterFiles::deregister() {
+    // If this fails, the others may only log the wrong reason.
+    if (self_ && own_) static_cast<void>(write(files_[self_->value].get(), *self_, left_line(own_->incarnation)));
     own_.reset();
     if (self_) files_[self_->value] = Descriptor{};  // and with it the lock
     self_.reset();

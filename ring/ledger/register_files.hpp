@@ -16,7 +16,7 @@
 //     end
 //
 // Blanks follow up to 512 bytes: the file never grows, so a node whose id was used before can start on a full
-// disk.
+// disk. A node that leaves gracefully replaces the lines by `left 5d1c07a9e5b7f3a2`.
 #pragma once
 
 #include <array>
@@ -47,6 +47,7 @@ public:
     [[nodiscard]] Result<NodeId> take_id(std::optional<NodeId> wanted) override;
     [[nodiscard]] Result<void> register_node(const Registration& own) override;
     void deregister() override;
+    [[nodiscard]] bool has_left(NodeId node, Incarnation incarnation) const override;
     const Registrations& refresh() override;
     [[nodiscard]] const Registrations& known() const override { return known_; }
     [[nodiscard]] int descriptor() const override { return watch_.get(); }

@@ -25,7 +25,7 @@ Daemon::Daemon(Parts parts, NodeId self, limits::ClientLimits limits, Texts text
       self_{self},
       limits_{limits},
       texts_{std::move(texts)},
-      observer_{self} {}
+      observer_{self, [this](const Member& member) { return nodes_.has_left(member.id, member.incarnation); }} {}
 
 ExitStatus Daemon::run() {
     reload_keys();
@@ -40,6 +40,7 @@ ExitStatus Daemon::run() {
 
 void Daemon::run_cycle() {
     auto until = std::min(parts_.node.next_wakeup().value_or(check_folder_at_), check_folder_at_);
+    until = std::min<Instant>(until, steady_now() + Observer::stall / 2);
     if (reload_keys_at_) until = std::min(until, *reload_keys_at_);
     if (pause_) until = std::min(until, pause_->poll_at);
     parts_.transport.wait(until - steady_now(), {{parts_.signals.descriptor(), &ready_.signals},
@@ -49,6 +50,7 @@ void Daemon::run_cycle() {
                                                  {nodes_.descriptor(), &ready_.nodes},
                                                  {parts_.backend.keys_descriptor(), &ready_.keys},
                                                  {parts_.transport.refusals().descriptor(), &ready_.refusals}});
+    observer_.awake(steady_now());
     if (check_folder_at_ <= steady_now()) check_folder();  // first, because the node may have slept
     if (exit_) return;
     if (ready_.keys || (reload_keys_at_ && *reload_keys_at_ <= steady_now())) reload_keys();
@@ -144,6 +146,9 @@ LivingNodes Daemon::register_and_read() {
 bool Daemon::is_from_stranger(const Input& input) {
     const auto* arrived = std::get_if<ControlArrived>(&input);
     if (arrived == nullptr) return false;
+    // A node that leaves is no longer in the register. The core checks that it was a member.
+    const auto* suspect = std::get_if<Suspect>(&arrived->message);
+    if (suspect != nullptr && suspect->reason == SuspectReason::leave) return false;
     const auto is_known = [&] {
         const auto node = nodes_.known().find(arrived->from);
         return node != nodes_.known().end() && node->second.incarnation == arrived->incarnation;
@@ -240,6 +245,7 @@ void Daemon::step(Input input) {
             if (auto* token = std::get_if<Token>(&arrived->message)) fetch_bids(*token, self_, parts_.bids);
         }
         const auto now = moment_now();
+        observer_.awake(now.steady);
         observer_.saw(next, now);
         const bool may_change_view = observer_.may_change_view(next);
         auto actions = parts_.node.step(next, now);

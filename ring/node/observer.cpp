@@ -11,6 +11,8 @@ namespace {
 constexpr std::size_t views_kept = 12;
 constexpr std::chrono::seconds log_interval{5};
 
+double seconds_in(Duration time) { return std::chrono::duration<double>{time}.count(); }
+
 /// "0 2 3"
 std::string names_of(const std::vector<Member>& members) {
     std::string names;
@@ -52,6 +54,33 @@ void Observer::suspected(NodeId reporter, const Suspect& suspect) {
     reported_.emplace(suspect.about, suspect.reason);
 }
 
+void Observer::find_leavers() {
+    for (const auto& member : members_) {
+        if (member.id != self_ && has_left_ && has_left_(member)) reported_[member.id] = SuspectReason::leave;
+    }
+}
+
+/// Both a leave and a pause of this node also close links, so they take priority over what was reported.
+std::string Observer::why_ended(Instant now) const {
+    for (const auto& [node, reason] : reported_) {
+        if (reason == SuspectReason::leave) return text_of(node, {{}, reason, node});
+    }
+    const bool was_paused = resumed_at_ && now < *resumed_at_ + 2 * stall;
+    return was_paused ? fmt::format("node {} was paused", self_.value) : reason_;
+}
+
+void Observer::awake(Instant now) {
+    const auto gap = now - std::exchange(awake_at_, now).value_or(now);
+    if (gap < stall) return;
+    resumed_at_ = now;
+    log_warning("this node was paused for {:.1f} s: its process was stopped, short of CPU, or blocked by the disk",
+                seconds_in(gap));
+}
+
+void Observer::log_if_slow(std::string_view what, Duration took, Instant now) {
+    if (took >= stall && slow_log_.may_log(now)) log_warning("slow storage: {} took {:.1f} s", what, seconds_in(took));
+}
+
 std::string Observer::why_changed_to(const std::vector<NodeId>& members) const {
     if (views_.empty()) return fmt::format("node {} started", self_.value);
     const auto& before = views_.back().members;
@@ -85,6 +114,8 @@ void Observer::saw(const Input& input, Moment now) {
                        ++counters_.client_frames;
                        ack_timer_.arrived(arrived, now.steady, histograms_.batch_messages);
                    },
+                   [&](const LivingNodes&) { find_leavers(); },
+                   [&](const SyncEnded& sync) { log_if_slow("a sync", sync.took, now.steady); },
                    [&](const LeaveAsked&) { reason_ = "this node is leaving"; },
                    [&](const LeaveForced&) { reason_ = "this node is leaving"; },
                    [&](const Granted& granted) {
@@ -101,6 +132,8 @@ void Observer::saw(const Input& input, Moment now) {
                        if (fenced) reason_ = fmt::format("node {} was fenced while writing a round", self_.value);
                    },
                    [&](const RoundWritten&) {
+                       if (resumed_at_ <= deciding_.since)
+                           log_if_slow("appending a round", now.steady - deciding_.since, now.steady);
                        ++counters_.rounds_decided;
                        counters_.messages_decided += deciding_.messages;
                        histograms_.round_messages.observe(deciding_.messages);
@@ -133,7 +166,9 @@ void Observer::saw(const Action& action, Moment now) {
                        }
                        if (std::holds_alternative<Busy>(reply.reply)) ++counters_.busys;
                    },
-                   [&](const DecideRound& decide) { deciding_ = {decide.record.count, decide.record.text.size()}; },
+                   [&](const DecideRound& decide) {
+                       deciding_ = {decide.record.count, decide.record.text.size(), now.steady};
+                   },
                    [&](const WriteCheckpoint&) { ++counters_.checkpoints; },
                    [](const auto&) {},
                },
@@ -215,7 +250,11 @@ bool Observer::may_change_view(const Input& input) const {
 
 void Observer::after(const NodeStatus& status, Moment now) {
     const auto epoch = status.view ? std::optional{status.view->epoch} : std::nullopt;
-    if (epoch_ && epoch != epoch_) log_info("epoch {} ends: {}", epoch_->value, reason_);
+    if (epoch != epoch_) find_leavers();
+    if (epoch_ && epoch != epoch_) {
+        reason_ = why_ended(now.steady);
+        log_info("epoch {} ends: {}", epoch_->value, reason_);
+    }
     if (status.view && epoch != epoch_) {
         ++counters_.views;
         std::vector<NodeId> members;
@@ -225,7 +264,9 @@ void Observer::after(const NodeStatus& status, Moment now) {
         if (views_.size() > views_kept) views_.pop_front();
         log_info("epoch {}: nodes {}, coordinator {}; why: {}", status.view->epoch.value,
                  names_of(status.view->members), status.view->coordinator.value, why);
+        members_ = status.view->members;
         reported_.clear();
+        resumed_at_.reset();
         reason_ = "a node asked for a new epoch";  // if this one ends and no other reason was seen
     }
     if (status.phase != phase_) log_debug("{}", name_of(status.phase));

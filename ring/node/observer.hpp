@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -64,7 +65,14 @@ private:
 
 class Observer {
 public:
-    explicit Observer(NodeId self) : self_{self} {}
+    /// A sync or a pause is logged if it lasts this long, which is the default token timeout.
+    static constexpr std::chrono::milliseconds stall{300};
+
+    /// @param has_left  tells whether a member has left gracefully. Its own message may be late or lost
+    explicit Observer(NodeId self, std::function<bool(const Member&)> has_left = {})
+        : self_{self}, has_left_{std::move(has_left)} {}
+    /// The main loop is running. It must call this at least twice within `stall`, so that a longer gap is a pause.
+    void awake(Instant now);
     void saw(const Input& input, Moment now);
     void saw(const Action& action, Moment now);
     /// Logs the connections that were cut and the messages that were dropped since the last such line.
@@ -82,6 +90,9 @@ public:
 
 private:
     void suspected(NodeId reporter, const Suspect& suspect);
+    void find_leavers();
+    [[nodiscard]] std::string why_ended(Instant now) const;
+    void log_if_slow(std::string_view what, Duration took, Instant now);
     /// Says which nodes have left or joined since the last view, and why. If none has, says what ended that view.
     [[nodiscard]] std::string why_changed_to(const std::vector<NodeId>& members) const;
     void token_came(const Token& token, Instant now);
@@ -92,9 +103,14 @@ private:
     struct Deciding {
         std::uint64_t messages = 0;
         std::uint64_t bytes = 0;
+        Instant since;
     };
 
     NodeId self_;
+    std::function<bool(const Member&)> has_left_;
+    std::vector<Member> members_;  ///< of the last view
+    std::optional<Instant> awake_at_;
+    std::optional<Instant> resumed_at_;  ///< after the last pause in this view
     RingCounters counters_;
     Deciding deciding_;
     RingHistograms histograms_;
@@ -106,6 +122,7 @@ private:
     LogLimit guard_log_;
     LogLimit dropped_log_;
     LogLimit refused_log_;
+    LogLimit slow_log_;
     std::string reason_;                        ///< the event that ended the last view, or may end it
     std::map<NodeId, SuspectReason> reported_;  ///< what was reported about the members of the last view
     std::optional<Epoch> epoch_;

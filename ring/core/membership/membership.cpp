@@ -413,8 +413,8 @@ void Membership::join_arrived(NodeId from, Incarnation incarnation) {
     // On a slow disk it waits for a few syncs, so that clients get an ack between two grants.
     if (admit_at_) return;
     joiner_ = from;
-    admit_at_ =
-        std::max(context_.now.steady, since_ + context_.ledger_wait.scaled(context_.adapted(&Timing::admit_after)));
+    const auto delay = context_.ledger_wait.scaled(context_.adapted(&Timing::admit_after));
+    admit_at_ = std::max(context_.now.steady, since_ + std::min(delay, context_.config.timing.ledger_timeout));
     if (*admit_at_ <= context_.now.steady) admit(from);
 }
 
@@ -443,7 +443,7 @@ void Membership::was_asleep() {
 
 void Membership::leave() {
     context_.act(Deregister{});
-    if (in_epoch()) send_to_members(Suspect{view_->epoch, SuspectReason::leave, context_.config.self});
+    if (view_) send_to_members(Suspect{view_->epoch, SuspectReason::leave, context_.config.self});
     stage_ = Stage::stopped;
 }
 

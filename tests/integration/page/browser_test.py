@@ -149,17 +149,13 @@ class Page(unittest.TestCase):
 
     def test_a_node_that_is_stopped_is_not_called_dropped(self):
         self.until("document.title === 'Anel: healthy'", "the ring is complete")
-
-        def has_left_gracefully():
-            """On a busy machine, the new view can reach the page's node before the news that node 4 leaves."""
-            self.ring.nodes[4].stop()
-            try:
-                self.until("document.getElementById('health').innerText === '4 of 5 nodes'", "the ring lacks a node")
-            finally:
-                self.ring.nodes[4].start()
-            self.until("document.title === 'Anel: healthy'", "it is back")
-            return self.browser.ask(f"/node 4 left gracefully/i.test({VIEWS})")
-        wait_until(has_left_gracefully, "the stopped node is named")
+        self.ring.nodes[4].stop()
+        try:
+            self.until("document.getElementById('health').innerText === '4 of 5 nodes'", "the ring lacks a node")
+            self.until(f"/node 4 left gracefully/i.test({VIEWS})", "the stopped node is named")
+        finally:
+            self.ring.nodes[4].start()
+        self.until("document.title === 'Anel: healthy'", "it is back")
 
     def test_each_warning_is_shown_once_and_only_faults_make_the_ring_degraded(self):
         self.until("document.title === 'Anel: healthy' && (window.rest = latest)", "a picture of the complete ring")

@@ -98,4 +98,19 @@ BOOST_AUTO_TEST_CASE(a_view_change_names_each_node_that_is_gone_and_why) {
     BOOST_TEST(enter({0}) == "node 3 was dropped because it stopped responding");
 }
 
+BOOST_AUTO_TEST_CASE(a_node_that_was_paused_does_not_blame_the_neighbour_whose_link_it_lost) {
+    Observer observer{NodeId{0}};
+    auto why_after_a_gap_of = [&, now = Moment{}, epoch = Epoch{}](Duration gap) mutable {
+        observer.awake(now.steady += gap);
+        observer.saw(Action{report(epoch, SuspectReason::link_dropped, 1)}, now);
+        NodeStatus status;
+        status.view = View{epoch = epoch.next(), NodeId{0}, {}, {Member{}}};
+        observer.after(status, now);
+        return observer.views().back().why;
+    };
+    why_after_a_gap_of(0s);
+    BOOST_TEST(why_after_a_gap_of(4s) == "node 0 was paused");
+    BOOST_TEST(why_after_a_gap_of(150ms) == "node 0 lost its connection to node 1");
+}
+
 BOOST_AUTO_TEST_SUITE_END()

@@ -51,6 +51,7 @@ void NatsRegister::run(const std::stop_token& stop) {
         lock.lock();
         if (came) take(text_of(came.get()));
     }
+    own_.incarnation = {};  // without deregister(), this is no graceful leave
     lock.unlock();
     announce("leaves");
 }
@@ -81,6 +82,7 @@ void NatsRegister::take(std::string_view text) {
         changes_.put({});  // if not, the next register_node() fails
     } else if (what == "leaves") {
         heard_.erase(node);
+        left_[node] = registration.incarnation;
         changes_.put({});
     } else {
         // The return of a node that counted as dead is news, too: it may have formed a ring of its own meanwhile.
@@ -157,6 +159,11 @@ void NatsRegister::deregister() {
     announce("leaves");
     const std::lock_guard lock{mutex_};
     self_.reset();
+}
+
+bool NatsRegister::has_left(NodeId node, Incarnation incarnation) const {
+    const std::lock_guard lock{mutex_};
+    return left_.contains(node) && left_.at(node) == incarnation;
 }
 
 const Registrations& NatsRegister::refresh() {

@@ -30,6 +30,7 @@ public:
     /// `id_taken`: a node with a lower number has this id, too. One of the two was paused for long.
     [[nodiscard]] Result<void> register_node(const Registration& own) override;
     void deregister() override;
+    [[nodiscard]] bool has_left(NodeId node, Incarnation incarnation) const override;
     const Registrations& refresh() override;
     [[nodiscard]] const Registrations& known() const override { return known_; }
     [[nodiscard]] int descriptor() const override { return changes_.descriptor(); }
@@ -58,8 +59,9 @@ private:
     Mailbox<std::monostate> changes_;  ///< another node has registered, come back, or left
     mutable std::mutex mutex_;         ///< guards all but known_
     std::condition_variable heard_something_;
-    std::map<NodeId, Heard> heard_;  ///< other nodes
-    std::uint64_t number_;           ///< random, names this register to others
+    std::map<NodeId, Heard> heard_;       ///< other nodes
+    std::map<NodeId, Incarnation> left_;  ///< the last one of each id that has deregistered
+    std::uint64_t number_;                ///< random, names this register to others
     std::optional<LedgerId> ledger_;
     std::optional<std::uint64_t> heard_all_on_;  ///< a connection, by NatsConnection::openings()
     std::optional<NodeId> self_;
