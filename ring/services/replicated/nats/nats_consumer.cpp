@@ -1,6 +1,7 @@
 #include "ring/services/replicated/nats/nats_consumer.hpp"
 
 #include <algorithm>
+#include <thread>
 #include <utility>
 
 #include "common/lines.hpp"
@@ -10,6 +11,8 @@ namespace {
 
 constexpr std::chrono::milliseconds heartbeat_every{400};
 constexpr auto consumer_silent_max = 3 * heartbeat_every;
+constexpr std::chrono::seconds renew_after{4};
+constexpr std::uint64_t single_reads_max = 8;
 /// A consumer on a server that is behind sends heartbeats, too. So in a quiet stream the leader is asked this often.
 constexpr std::chrono::seconds compare_every{2};
 constexpr std::chrono::seconds removed_after{5};
@@ -29,13 +32,30 @@ NatsConsumer::NatsConsumer(NatsConnection& connection, std::string stream)
 /// anything, and only single reads make progress.
 void NatsConsumer::subscribe_from(std::uint64_t position) {
     next_ = position;
-    renew();
+    const bool is_usable = discard_buffered();
+    next_ = position;
+    if (!is_usable) renew();
+}
+
+bool NatsConsumer::discard_buffered() {
+    const auto is_near = [this, wanted = next_] {
+        return delivered_ < wanted + single_reads_max && wanted < delivered_ + single_reads_max;
+    };
+    // After a round trip, nothing older is on its way any more.
+    if (!consumer_ || !is_near() || !connection_.try_subjects({}, {})) return false;
+    while (is_near() && opening_ == connection_.openings()) {
+        auto message = consumer_->next({});
+        if (!message) return true;
+        static_cast<void>(take(std::move(message)));
+    }
+    return false;
 }
 
 void NatsConsumer::renew() {
     opening_ = connection_.openings();
     consumer_.emplace(connection_, new_inbox());
     deliveries_ = 0;
+    delivered_ = next_ - 1;
     works_ = false;
     heard_ = compared_ = Clock::now();
     const nlohmann::json config{{"deliver_subject", consumer_->subject()},
@@ -57,19 +77,21 @@ std::optional<ReplicatedLog::Entry> NatsConsumer::next(std::chrono::milliseconds
     if (!consumer_ || opening_ != connection_.openings()) renew();
     // A new consumer needs the leader of the whole cluster, which is elected apart from that of the stream, and may be
     // put on a server that has just died. Acks need not wait for that: the stream's leader gives out single entries.
-    const bool reads_itself = !works_ && next_ <= there_;
+    const bool was_discarded = next_ <= delivered_;
+    const bool reads_itself = was_discarded || (!works_ && next_ <= there_);
     const auto until = Clock::now() + (reads_itself ? Clock::duration{} : timeout);
-    while (true) {
+    while (!was_discarded) {
         const auto left = std::chrono::ceil<std::chrono::milliseconds>(until - Clock::now());
         auto message = consumer_->next(std::max(left, std::chrono::milliseconds{0}));
         if (!message) break;
         if (auto entry = take(std::move(message))) return entry;
     }
+    if (is_silent_for(renew_after)) renew();
     if (reads_itself) {
-        if (is_silent()) renew();
         auto entry = log.read(next_);
         if (entry) ++next_;
         else there_ = 0;
+        if (!entry && was_discarded) std::this_thread::sleep_for(timeout);
         return entry;
     }
     check_consumer(log);
@@ -84,8 +106,10 @@ std::optional<ReplicatedLog::Entry> NatsConsumer::take(NatsMessage message) {
         connection_.report_refusal(parse_answer(text_of(message.get())));  // to the request that made the consumer
         return std::nullopt;
     }
-    works_ = true;
-    heard_ = Clock::now();
+    if (delivery || delivered_ >= there_) {
+        works_ = true;
+        heard_ = Clock::now();
+    }
     if (!delivery) {
         // The consumer sends more only when it hears that all before this message was read.
         const auto asks = reply_to.empty() ? header_of(message.get(), "Nats-Consumer-Stalled") : std::string{reply_to};
@@ -97,6 +121,7 @@ std::optional<ReplicatedLog::Entry> NatsConsumer::take(NatsMessage message) {
         renew();  // one was lost on its way
         return std::nullopt;
     }
+    delivered_ = delivery->position;
     if (delivery->position < next_) return std::nullopt;
     compared_ = heard_;
     next_ = delivery->position + 1;
@@ -106,18 +131,18 @@ std::optional<ReplicatedLog::Entry> NatsConsumer::take(NatsMessage message) {
         delivery->position, {std::shared_ptr<natsMsg>{message.release(), natsMsg_Destroy}, bytes}, misplaced};
 }
 
-bool NatsConsumer::is_silent() const {
-    return Clock::now() - heard_ > consumer_silent_max + 2 * connection_.extra_time();
+bool NatsConsumer::is_silent_for(Clock::duration time) const {
+    return Clock::now() - heard_ > time + 2 * connection_.extra_time();
 }
 
 void NatsConsumer::check_consumer(ReplicatedLog& log) {
-    if (is_silent()) renew();
+    if (is_silent_for(consumer_silent_max)) works_ = false;
     if (works_ && Clock::now() - compared_ < compare_every) return;
     const auto range = log.range();
     compared_ = Clock::now();
     if (!range || range->last < next_) return;
     there_ = range->last;
-    if (works_) renew();
+    works_ = false;
 }
 
 }  // namespace anel

@@ -11,8 +11,9 @@
 
 namespace anel {
 
-/// A consumer lives on one server, and sends each entry once. When anything is wrong with it, it is left behind, and
-/// the servers remove it. For one thread at a time.
+/// A consumer lives on one server, and sends each entry once. While it is silent or behind, single reads replace it. If that
+/// lasts, it is left behind, and the servers remove it. Creating one costs the servers several syncs, so slow servers would
+/// not survive a new one for each delay. For one thread at a time.
 class NatsConsumer {
 public:
     NatsConsumer(NatsConnection& connection, std::string stream);
@@ -28,7 +29,9 @@ private:
     void renew();
     /// Takes an entry, or a control message of the consumer.
     [[nodiscard]] std::optional<ReplicatedLog::Entry> take(NatsMessage message);
-    [[nodiscard]] bool is_silent() const;
+    /// Drops what the consumer has sent so far. @return whether it can continue after a few single reads
+    [[nodiscard]] bool discard_buffered();
+    [[nodiscard]] bool is_silent_for(Clock::duration time) const;
     /// Called when nothing has come for a moment.
     void check_consumer(ReplicatedLog& log);
 
@@ -37,7 +40,8 @@ private:
     std::optional<NatsSubscriber> consumer_;  ///< each one has a subject of its own
     std::uint64_t opening_ = 0;               ///< of the connection on which it was asked for
     std::uint64_t deliveries_ = 0;            ///< how many entries it has sent
-    bool works_ = false;                      ///< it has sent something
+    std::uint64_t delivered_ = 0;             ///< the position of the last one
+    bool works_ = false;                      ///< it has lately sent an entry, or a heartbeat while it was not behind
     Clock::time_point heard_;                 ///< when it last did, or was asked for
     Clock::time_point compared_;              ///< when `next_` was last known not to be behind
     std::uint64_t next_ = 1;
