@@ -158,7 +158,10 @@ Result<bool> KeySync::cycle() {
         if (!ANEL_TRY(value_.replace(seen.position, to_text(after)))) return false;
         if (went_back) log_warning("the servers had older keys than this folder, and have the newer ones again now");
         known_ = after.set;
-        renew_at_ = begun + options_.hold / key_writes_per_hold;
+        // Only one write succeeds at a time, so on slow servers the node leaves time for one by each of the others.
+        const auto all_writes = (Clock::now() - begun) * (std::ssize(after.nodes) + 1);
+        renew_at_ =
+            begun + std::clamp<Clock::duration>(all_writes, options_.hold / key_writes_per_hold, options_.hold / 2);
         hold_until(begun + options_.hold);
     }
     if (writes || after != stored_) store(after, changes);

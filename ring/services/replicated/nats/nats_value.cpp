@@ -13,6 +13,7 @@ namespace {
 constexpr std::size_t value_bytes_max = 1024 * 1024;
 constexpr std::size_t value_stream_bytes = 4 * value_bytes_max;
 constexpr std::chrono::seconds value_timeout{1};
+constexpr std::chrono::seconds value_write_timeout{5};  ///< a write waits for two syncs on the servers
 // The servers' numbers for errors.
 constexpr std::uint64_t no_value_yet = 10037;
 constexpr std::uint64_t value_has_moved = 10071;
@@ -57,7 +58,7 @@ Result<bool> NatsValue::replace(std::uint64_t position, const std::string& text)
         connection_->request({.subject = subject_,
                               .text = text,
                               .headers = {{"Nats-Expected-Last-Subject-Sequence", std::to_string(position)}}},
-                             2 * value_timeout);
+                             value_write_timeout);
     if (answer && position_of(*answer)) return true;
     if (answer && (answer->error_code == value_has_moved || answer->error_code == value_is_moving)) return false;
     return failed(answer);
