@@ -184,10 +184,12 @@ class Session(SessionLink):
             self._clear_error()
         if backlog.messages == 0:
             self._route.failures_in_row = 0
-            self._ack_times.answered()
+            if backlog.sent == 0 and not self._leave_requested:  # otherwise an ack or a bye may have timed out
+                self._ack_times.answered()
         self.state = State.PUSHING
         self._expect_answer(now)
         self._expect_progress(now)
+        self._resent = backlog.assigned
         self._send_pending(now)
 
     def _on_ack(self, ack: wire.Ack, now: float) -> None:
@@ -215,6 +217,7 @@ class Session(SessionLink):
         if returned.ack is not None:
             for _ in range(min(returned.ack.last - self.backlog.acked, QUICK_ACKS_MAX)):
                 self._ack_times.add(0)  # a caller reads only acks that come at once
+            self._ack_times.answered()
             self.backlog.skip_numbers(returned.ack.last)
         if returned.sent is not None:
             self.backlog.add_sent(*returned.sent)

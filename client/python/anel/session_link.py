@@ -44,6 +44,7 @@ class SessionLink:
         self._connecting_since = 0.0
         self._timed = 0  # the client sequence whose ack is the next that `_ack_times` gets; 0: none
         self._timed_since = 0.0
+        self._resent = 0  # acks up to here may answer an earlier push, so they are not timed (Karn's algorithm)
         self._probe_deadline = 0.0  # for sending a probe, or for the answer to it
         self._is_probing = False
         self._route = Route(nodes, options)
@@ -289,7 +290,7 @@ class SessionLink:
                     self._end(Unknown(error.code, error.text), error)
                     return
                 self._actions += backlog.refuse(backlog.next, error)
-        if not self._timed and backlog.next > 0:
+        if not self._timed and backlog.next > 0 and backlog.assigned > self._resent:
             self._timed, self._timed_since = backlog.assigned, now
         if self._leave_requested and backlog.messages == 0:
             self.state = State.LEAVING

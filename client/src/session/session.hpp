@@ -232,6 +232,7 @@ private:
     Instant connecting_since_{};
     ClientSequence timed_{0};  ///< its ack is the next that `ack_times_` gets; 0: none
     Instant timed_since_{};
+    ClientSequence resent_{0};  ///< acks up to here may answer an earlier push and are not timed (Karn's algorithm)
     Instant probe_deadline_{};  ///< for sending a probe, or for the answer to it
     bool is_probing_ = false;
     bool leave_requested_ = false;

@@ -207,7 +207,7 @@ void Session::send_pending(Instant now, Actions& actions) {
             return;
         }
     }
-    if (timed_.value == 0 && next_ > 0) {
+    if (timed_.value == 0 && next_ > 0 && assigned_ > resent_) {
         timed_ = assigned_;
         timed_since_ = now;
     }

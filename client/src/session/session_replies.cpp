@@ -177,11 +177,13 @@ void Session::on_reply(const Welcome& welcome, Instant now, Actions& actions) {
     if (unsettled_messages_ == 0 || (last_error_ && last_error_->code == Code::unreachable)) last_error_.reset();
     if (unsettled_messages_ == 0) {
         failures_in_row_ = 0;
-        ack_times_.answered();
+        // Otherwise an ack or a bye may have timed out, and the next one would again.
+        if (sent_.value == 0 && !leave_requested_) ack_times_.answered();
     }
     state_ = LinkState::pushing;
     expect_answer(now);
     expect_progress(now);
+    resent_ = assigned_;
     send_pending(now, actions);
 }
 
