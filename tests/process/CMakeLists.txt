@@ -1,8 +1,9 @@
 # Real nodes and commands on loopback. Each file says in its first line what it shows.
-foreach(name addresses clients configuration doctor exact export gaps keys life outside periods cursors read restart
+foreach(name addresses clients configuration doctor exact export gaps keys outside periods cursors read restart
              sequences terminal)
   anel_test(${name} SANITIZED)
 endforeach()
+anel_test(life SANITIZED TSAN)
 anel_test(redirect SANITIZED NEEDS senders)
 anel_test(send SANITIZED NEEDS senders)
 anel_test(named SANITIZED NEEDS driven_reader)
@@ -23,6 +24,7 @@ foreach(name disk full_disk lost_volume namespaces no_ipv6 power_cut_risk real_i
              slow_reading)
   anel_test(${name} TIER full SANITIZED)
 endforeach()
+anel_test(stalls TIER full NEEDS slow_syncs)
 anel_test(gateway_killed TIER full)
 anel_test(retention TIER full SANITIZED)
 anel_test(archives TIER full SANITIZED)

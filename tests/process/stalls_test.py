@@ -1,0 +1,132 @@
+"""Slow syncs and a blocked log do not stop a node, and its log names the real cause of a stall."""
+
+import contextlib
+import os
+import re
+import signal
+import subprocess
+import time
+import unittest
+
+from tests.support.gateway import Gateway
+from tests.support.process import BINARIES, IMPATIENT, TIMEOUT, Dealer, Ring, is_stopped, main, open_bytes, push_text, wait_until
+from tests.support.slow_disk import FOREVER, SlowDisk
+
+
+def log_of(node):
+    return open_bytes(node.log).decode()
+
+
+class SlowSyncs(unittest.TestCase):
+    def test_a_node_answers_while_its_grant_hangs_and_the_others_go_on_without_it(self):
+        ring = Ring(BINARIES, nodes=3)
+        disk = SlowDisk(ring.nodes[0])
+        with ring:
+            ring.wait_healthy()
+            disk.syncs_take(FOREVER)
+            ring.nodes[1].kill()
+            ring.nodes[2].kill()
+            wait_until(lambda: ring.status(0)["state"] == "granting", "node 0 waits for its grant")
+            ring.nodes[1].start()
+            push_text(ring, 1, "without node 0")
+            self.assertEqual(ring.status(0)["state"], "granting")
+            disk.syncs_take(0)
+            ring.wait_healthy([0, 1])
+            self.assertRegex(log_of(ring.nodes[0]), r"slow storage: a sync took \d+\.\d s")
+
+    def test_a_node_answers_while_it_rotates_the_output(self):
+        ring = Ring(BINARIES, nodes=1)
+        disk = SlowDisk(*ring.nodes)
+        with ring, Dealer(ring, 0, "rotate/test", 1) as client:
+            push_text(ring, 0, "in the first file")
+            disk.syncs_take(FOREVER)
+            client.send("hello", client.client_id, client.instance, 0)
+            wait_until(lambda: any(name.startswith(".output.") for name in os.listdir(ring.data)), "the rotation begins")
+            self.assertEqual(ring.status(0)["state"], "operational")
+            disk.syncs_take(0)
+            self.assertEqual(client.receive()[0], "welcome")
+            self.assertIn("output.000001.txt", os.listdir(ring.data))
+
+
+class BlockedLog(unittest.TestCase):
+    def full_pipe(self, path):
+        """Creates a named pipe that takes no more. @return a descriptor to read it"""
+        os.mkfifo(path)
+        pipe = os.open(path, os.O_RDWR | os.O_NONBLOCK)
+        self.addCleanup(os.close, pipe)
+        with contextlib.suppress(BlockingIOError):
+            while True:
+                os.write(pipe, b"\n" * 4096)
+        return pipe
+
+    def test_a_node_drops_lines_and_says_so_when_its_log_is_read_again(self):
+        ring = Ring(BINARIES, nodes=1, settings={f"ANEL_UNKNOWN_{number}_{'X' * 200}": "1" for number in range(1500)})
+        ring.log_tail = lambda node: "(a pipe)"
+        pipe, log = self.full_pipe(ring.nodes[0].log), bytearray()
+
+        def dropped():
+            with contextlib.suppress(BlockingIOError):
+                log.extend(os.read(pipe, 2**20))
+            return re.search(rb"dropped (\d+) log lines, because standard error was not being read", log)
+        with ring:
+            push_text(ring, 0, "while nobody reads")
+            self.assertGreater(int(wait_until(dropped, "the log counts its gap")[1]) + log.count(b"ANEL_UNKNOWN_"), 1500)
+            self.assertEqual(ring.stop(), [0])
+            dropped()
+            self.assertIn(b"left the ring", log)
+
+    def test_the_gateway_serves_and_exits_and_so_does_a_node_with_a_fatal_error(self):
+        with Ring(BINARIES, nodes=1) as ring:
+            ring.wait_healthy()
+            pipe = os.path.join(ring.folder, "pipe")
+            self.full_pipe(pipe)
+            blocked = ["sh", "-c", f'exec "$@" 2>{pipe}', "sh"]
+            gateway = Gateway(ring, before=blocked)
+            gateway.process = subprocess.Popen(gateway.command)
+            self.addCleanup(gateway.kill)
+
+            def is_ready():
+                with contextlib.suppress(ConnectionError):
+                    return gateway.request("GET", "/readyz").status == 200
+            wait_until(is_ready, "the gateway is ready")
+            gateway.post("/message", b"while nobody reads")
+            gateway.process.terminate()
+            self.assertEqual(subprocess.call([*blocked, *ring.nodes[0].command], env=ring.nodes[0].environment, timeout=TIMEOUT), 14)
+            self.assertEqual(gateway.process.wait(TIMEOUT), 0)
+
+
+class Reasons(unittest.TestCase):
+    def test_a_node_that_was_paused_says_for_how_long(self):
+        with Ring(BINARIES, nodes=3, settings=IMPATIENT) as ring:
+            ring.wait_healthy()
+            node = ring.nodes[1]
+            node.pause()
+            wait_until(lambda: is_stopped(node), "it is paused")
+            begun, before = time.monotonic(), len(log_of(node))
+            wait_until(lambda: push_text(ring, 0, "meanwhile") and time.monotonic() > begun + 1, "a second has passed")
+            seconds = time.monotonic() - begun
+            node.resume()
+            ring.wait_healthy()
+            told = re.findall(r"this node was paused for ([\d.]+) s", log_of(node)[before:])
+            self.assertGreater(max(map(float, told), default=0), seconds - 0.1)
+
+    def test_two_nodes_that_leave_together_are_never_reported_as_failed(self):
+        with Ring(BINARIES, settings={"ANEL_TOKEN_TIMEOUT_MS": "3000"}) as ring:
+            staying, leaving = ring.nodes[:3], ring.nodes[3:]
+            for _ in range(3):
+                ring.wait_healthy()
+                before = [len(log_of(node)) for node in staying]
+                for node in leaving:
+                    node.signal(signal.SIGTERM)
+                self.assertEqual([node.stop() for node in leaving], [0, 0])
+                ring.wait_healthy([0, 1, 2])
+                for node, start in zip(staying, before):
+                    wait_until(lambda: "nodes 0 1 2," in log_of(node)[start:], "the view is logged")
+                    self.assertNotRegex(log_of(node)[start:], "node [34] was dropped|connection to node [34]")
+                    self.assertEqual(set(re.findall(r"node (\d) left gracefully", log_of(node)[start:])), {"3", "4"})
+                for node in leaving:
+                    node.start()
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,24 @@
+"""A disk whose syncs take as long as a test says. Register the test with NEEDS slow_syncs."""
+
+import os
+import pathlib
+
+from tests.support.harness import BINARIES
+
+FOREVER = 10**6
+
+
+class SlowDisk:
+    """Create it before these nodes start."""
+
+    def __init__(self, *nodes):
+        self.file = pathlib.Path(nodes[0].log).with_suffix(".sync_seconds")
+        self.syncs_take(0)
+        for node in nodes:
+            node.environment.update(LD_PRELOAD=os.path.join(BINARIES, "slow_syncs.so"), SYNC_SECONDS_FILE=str(self.file))
+
+    def syncs_take(self, seconds):
+        """This also applies to the syncs that are in progress."""
+        new = self.file.with_suffix(".new")
+        new.write_text(str(seconds), encoding="ascii")
+        new.replace(self.file)
