@@ -8,6 +8,7 @@ from dataclasses import dataclass
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
 ROTATION = 16  # one in this many of the unaffected tests runs anyway
+NOT_ROTATED = ("tsan:", "compose.first")  # each needs a build of its own, which costs more than a whole turn
 ALWAYS = "compatibility.releases layout.arrows layout.changes layout.style layout.lint"
 HOSTILE = "asan:process.*"
 STORAGE = ("unit.ledger.* asan:unit.ledger* asan:unit.replicated simulation.* kernels.* process.disk process.full_disk "
@@ -99,7 +100,7 @@ def affected(tests, paths):
 
 def rotating_share(tests, commit):
     """The tests whose turn it is at this commit."""
-    return set(sorted(tests)[int(commit, 16) % ROTATION::ROTATION])
+    return {test for test in sorted(tests)[int(commit, 16) % ROTATION::ROTATION] if not test.startswith(NOT_ROTATED)}
 
 
 def select(tests, root=ROOT):

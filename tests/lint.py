@@ -76,7 +76,7 @@ def commands_for(change):
         if ".clang-tidy" not in change.paths:
             tidied = cover(tidied, changed)
     print(f"== files to compile: {len(compiled)}, for clang-tidy: {len(tidied)}", flush=True)
-    return [*([*compilers[unit], "-fsyntax-only"] for unit in sorted(compiled)),
+    return [*([*compilers[unit], "-fsyntax-only"] for unit in sorted(compiled - tidied)),  # clang-tidy compiles too
             *(["clang-tidy-19", "--quiet", "-p", BUILD, unit] for unit in sorted(tidied))]
 
 

@@ -81,8 +81,8 @@ class Selecting(unittest.TestCase):
         for path in "dev", "common/blob.hpp", "tests/support/ring.py", "new/file":
             self.assertEqual(changes.affected(TESTS, [path]), set(TESTS), path)
 
-    def test_each_test_has_one_turn_in_a_rotation(self):
-        turns = [changes.rotating_share(TESTS, f"{commit:x}") for commit in range(changes.ROTATION)]
+    def test_each_test_has_one_turn_in_a_rotation_unless_it_needs_its_own_build(self):
+        turns = [changes.rotating_share([*TESTS, "tsan:unit.feed"], f"{commit:x}") for commit in range(changes.ROTATION)]
         self.assertCountEqual([test for turn in turns for test in turn], TESTS)
 
     def test_the_table_names_only_paths_and_tests_that_exist(self):
