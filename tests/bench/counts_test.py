@@ -12,6 +12,7 @@ import signal
 import struct
 import subprocess
 import tempfile
+import time
 import unittest
 
 from tests.bench.common import BINARIES, Dealer, Ring, check_timing, wait_until
@@ -172,13 +173,21 @@ class Counts(unittest.TestCase):
 
     def test_a_round_does_not_ask_for_the_times_of_files(self):
         """Since Linux 6.13 that makes a sync slower: see FileStatus in ring/os/files.hpp."""
-        with Tracer(self.ring) as tracer:
-            push_single(self.clients[0], 100)
-        if tracer.calls is None:
-            self.skipTest(tracer.refusal)
-        calls = {row[-1]: row[3] for row in map(str.split, tracer.table.splitlines())}
-        self.assertGreaterEqual(int(calls["statx"]), 100)
-        self.assertLess(sum(int(calls.get(name, 0)) for name in ("stat", "fstat", "newfstatat")), 100)
+        def trace(work):
+            with Tracer(self.ring) as tracer:
+                began = time.monotonic()
+                work()
+                took = time.monotonic() - began
+            if tracer.calls is None:
+                self.skipTest(tracer.refusal)
+            calls = {row[-1]: row[3] for row in map(str.split, tracer.table.splitlines())}
+            return int(calls.get("statx", 0)), sum(int(calls.get(name, 0)) for name in ("stat", "fstat", "newfstatat")), took
+
+        without_times, with_times, took = trace(lambda: push_single(self.clients[0], 400))
+        _, when_idle, _ = trace(lambda: time.sleep(took))  # nodes also check their folder every second
+        print(f"calls that ask for times, in {took:.1f} s: {with_times}; when idle: {when_idle}", flush=True)
+        self.assertGreaterEqual(without_times, 400)
+        self.assertLess(with_times - when_idle, 300)
 
     def test_a_message_that_is_a_round_of_its_own_costs_no_more_than_its_bounds(self):
         costs = self.counted(lambda: push_single(self.clients[0], 100), 100)
