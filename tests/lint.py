@@ -6,6 +6,7 @@ Exit codes: 0 no findings, 1 findings, 2 usage.
 """
 
 import argparse
+import collections
 import concurrent.futures
 import functools
 import json
@@ -60,6 +61,17 @@ def cover(units, files):
     return chosen
 
 
+def tidy_commands(units, compilers):
+    """One for each target. clang-tidy spends most of its time in the headers of libraries, so it gets the files together."""
+    targets = collections.defaultdict(list)
+    for unit in sorted(units):
+        targets[re.search(r"CMakeFiles/(\w+)\.dir/", " ".join(compilers[unit]))[1]].append(unit)
+    for target, files in sorted(targets.items(), key=lambda one: -len(one[1])):
+        joined, words = BUILD / f"lint_{target}.cpp", compilers[files[0]]
+        joined.write_text("".join(f'#include "{file}"  // NOLINT\n' for file in files), encoding="utf-8")
+        yield ["clang-tidy-19", "--quiet", joined, "--", *words[1:words.index("-o")]]
+
+
 def commands_for(change):
     """@param change  None: check every file"""
     entries = json.loads((BUILD / "compile_commands.json").read_text(encoding="utf-8"))
@@ -76,8 +88,7 @@ def commands_for(change):
         if ".clang-tidy" not in change.paths:
             tidied = cover(tidied, changed)
     print(f"== files to compile: {len(compiled)}, for clang-tidy: {len(tidied)}", flush=True)
-    return [*([*compilers[unit], "-fsyntax-only"] for unit in sorted(compiled - tidied)),  # clang-tidy compiles too
-            *(["clang-tidy-19", "--quiet", "-p", BUILD, unit] for unit in sorted(tidied))]
+    return [*tidy_commands(tidied, compilers), *([*compilers[unit], "-fsyntax-only"] for unit in sorted(compiled))]
 
 
 def passes(command):
