@@ -78,12 +78,6 @@ def crc32c(data):
     return crc ^ 0xffffffff
 
 
-def anel_arguments(words):
-    """These words as arguments of `anel`. A `rotate` that has no timeout gets ours, because a busy machine can outlast its own."""
-    words = list(map(str, words))
-    return [*words, "--timeout", str(TIMEOUT)] if words[:1] == ["rotate"] and "--timeout" not in words else words
-
-
 def anel_commands():
     """The names that `anel --help` lists."""
     text = subprocess.check_output([os.path.join(BINARIES, "anel"), "--help"], text=True, timeout=TIMEOUT)

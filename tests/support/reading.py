@@ -13,7 +13,6 @@ import signal
 import subprocess
 import unittest
 
-from tests.support.harness import anel_arguments
 from tests.support.load import numbers_in
 from tests.support.process import TIMEOUT, Dealer, wait_until
 from tests.support.readers import ANEL, RingWithFeeds
@@ -24,7 +23,7 @@ csv.field_size_limit(2**30)
 
 def run(*words, **options):
     """Runs `anel`. @return (exit code, standard output as bytes, standard error as text)"""
-    done = subprocess.run([ANEL, *anel_arguments(words)], timeout=TIMEOUT, check=False, stderr=subprocess.PIPE,
+    done = subprocess.run([ANEL, *map(str, words)], timeout=TIMEOUT, check=False, stderr=subprocess.PIPE,
                           **{"stdout": subprocess.PIPE} | options)
     return done.returncode, done.stdout, done.stderr.decode()
 

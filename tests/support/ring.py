@@ -23,7 +23,7 @@ import msgpack
 import zmq
 import zmq.auth
 
-from tests.support.harness import TIMEOUT, TimedOut, anel_arguments, wait_until
+from tests.support.harness import TIMEOUT, TimedOut, wait_until
 from tests.support.ports import free_ports
 
 SEPARATOR = b"#" * 56
@@ -297,7 +297,7 @@ class Ring:
     def anel(self, *arguments, **options):
         """Runs the `anel` program; gives back what subprocess.run does."""
         environment = dict(os.environ, ANEL_NODES=self.addresses())
-        return subprocess.run([os.path.join(self.binaries, "anel"), *anel_arguments(arguments)], env=environment,
+        return subprocess.run([os.path.join(self.binaries, "anel"), *map(str, arguments)], env=environment,
                               timeout=TIMEOUT, capture_output=True, text=True, check=False, **options)
 
     def restore(self, backup):

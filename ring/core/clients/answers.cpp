@@ -20,6 +20,11 @@ void Answers::reply(const Connection& connection, ClientReply answer) {
     else context_.act(ReplyClient{connection, std::move(answer)});
 }
 
+void Answers::reply_to_hello(const NodeClient& client, ClientReply answer) {
+    if (client.rival) reply(*client.rival, answer);
+    reply(client.connection, std::move(answer));
+}
+
 /// After a refusal the client's later batches are dropped silently, until one has the expected client sequence. If its
 /// session is in doubt, it has to say hello first.
 void Answers::reject(NodeClient& client, ClientSequence sequence, RejectCode code, std::string text) {
@@ -28,7 +33,7 @@ void Answers::reject(NodeClient& client, ClientSequence sequence, RejectCode cod
         code == RejectCode::unknown) {
         client.greeting = NodeClient::Greeting::none;
     }
-    reply(client.connection, Reject{client.client_id, sequence, code, std::move(text)});
+    reply_to_hello(client, Reject{client.client_id, sequence, code, std::move(text)});
 }
 
 /// Sends the answer when `round` is durable, or at once if it already is.

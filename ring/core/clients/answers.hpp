@@ -33,6 +33,8 @@ public:
     explicit Answers(Context& context) : context_{context} {}
 
     void reply(const Connection& connection, ClientReply answer);
+    /// Replies on each connection that may be waiting for the answer to a hello.
+    void reply_to_hello(const NodeClient& client, ClientReply answer);
     void reject(NodeClient& client, ClientSequence sequence, RejectCode code, std::string text);
     void owe(NodeClient& client, Round round, ClientReply answer);
     void owe_ack(NodeClient& client, const SessionEntry& session, SequenceRuns runs = {});

@@ -11,6 +11,7 @@ namespace anel {
 namespace {
 
 constexpr auto session_changed = "the session of this client id changed while the hello waited; say hello again";
+constexpr auto said_elsewhere = "this client has also said hello on another connection; say hello again";
 
 }  // namespace
 
@@ -37,8 +38,11 @@ void Hellos::arrived(const ClientArrived& arrived, const HelloRequest& hello,
     }
     // A hello that is repeated on a welcomed connection continues the same session, even if it names no session epoch:
     // pushes that the client sent after that welcome may come right after it.
-    const bool said_again = !own && client->connection.same_socket(connection);
-    client->continues = hello.session_epoch.value == 0 && said_again ? client->session_epoch : hello.session_epoch;
+    const bool said_again = !own && (client->connection.same_socket(connection) ||
+                                     (client->rival && client->rival->same_socket(connection)));
+    const auto continues = hello.session_epoch.value == 0 && said_again ? client->session_epoch : hello.session_epoch;
+    displace_connections(*client, connection, continues == client->continues && hello.sent == client->sent);
+    client->continues = continues;
     client->connection = connection;
     known_.set_sender(*client, arrived.sender);
     client->sent = hello.sent;
@@ -47,6 +51,21 @@ void Hellos::arrived(const ClientArrived& arrived, const HelloRequest& hello,
     client->poll = polls_ + 1;  // also for a repeat, because the client may have written elsewhere since its last hello
     if (client->greeting == NodeClient::Greeting::none || client->greeting == NodeClient::Greeting::welcomed) {
         judge_later(*client, NodeClient::Greeting::asking);
+    }
+}
+
+/// After a stall, a client may have hellos waiting on several connections, of which only one is still open. libzmq does
+/// not deliver them in the order of arrival, so a displaced connection must not be left waiting. The newest one (libzmq
+/// counts its routing ids up) shares the answer if it has said the same. Any other is asked to say hello again.
+void Hellos::displace_connections(NodeClient& client, const Connection& by, bool is_same_hello) {
+    auto rival = std::exchange(client.rival, std::nullopt);
+    if (client.references == 0 || client.greeting == NodeClient::Greeting::none) return;  // nobody is waiting
+    const bool may_share = is_same_hello && client.greeting != NodeClient::Greeting::welcomed;
+    if (rival && *rival < client.connection) std::swap(*rival, client.connection);
+    for (const auto& displaced : {rival, std::optional{client.connection}}) {
+        if (!displaced || displaced->same_socket(by)) continue;
+        if (may_share && !client.rival) client.rival = displaced;
+        else answers_.reply(*displaced, Reject{client.client_id, {}, RejectCode::hello_first, said_elsewhere});
     }
 }
 
@@ -119,8 +138,8 @@ bool Hellos::welcome(NodeClient& client, const SessionEntry& session) {
     client.session_epoch = session.session_epoch;
     client.ended.reset();
     client.accepted = std::max(client.accepted, session.last);
-    answers_.reply(client.connection, Welcome{client.client_id, session.last, context_.config.self,
-                                              context_.config.client_limits, session.session_epoch});
+    answers_.reply_to_hello(client, Welcome{client.client_id, session.last, context_.config.self,
+                                            context_.config.client_limits, session.session_epoch});
     return true;
 }
 
@@ -234,7 +253,7 @@ void Hellos::refuse_all(const NodeRefusal& refusal) {
     for (auto* client : std::exchange(to_judge_, {})) {
         --client->references;
         client->greeting = NodeClient::Greeting::none;
-        answers_.reply(client->connection, Reject{client->client_id, {}, refusal.code, refusal.why});
+        answers_.reply_to_hello(*client, Reject{client->client_id, {}, refusal.code, refusal.why});
     }
 }
 

@@ -53,6 +53,7 @@ public:
     void refuse_all(const NodeRefusal& refusal);
 
 private:
+    void displace_connections(NodeClient& client, const Connection& by, bool is_same_hello);
     void judge_later(NodeClient& client, NodeClient::Greeting greeting);
     void judge_hello(NodeClient& client);
     bool welcome(NodeClient& client, const SessionEntry& session);

@@ -33,6 +33,8 @@ struct NodeClient {
     std::string client_id;
     Instance instance;
     Connection connection;  ///< the one that said the last hello, with the envelope of the last request
+    /// Another connection that has said the same hello. It gets the answer, too, and the first push decides between them.
+    std::optional<Connection> rival;
     Greeting greeting = Greeting::none;
     ClientSequence sent;                ///< the highest one it ever pushed, as its hello said
     Round continues;                    ///< the session epoch that its hello continues; 0: it may start a new one

@@ -61,11 +61,14 @@ void Pushes::arrived(const Connection& connection, const ByeRequest& bye) {
 NodeClient* Pushes::find_welcomed(const Connection& connection, std::string_view client_id, Instance instance,
                                   ClientSequence first) {
     auto* client = known_.find(client_id, instance);
-    if (!client || client->greeting != NodeClient::Greeting::welcomed || !client->connection.same_socket(connection)) {
+    const bool is_welcomed = client && client->greeting == NodeClient::Greeting::welcomed;
+    if (is_welcomed && client->rival && client->rival->same_socket(connection)) client->connection = connection;
+    if (!is_welcomed || !client->connection.same_socket(connection)) {
         answers_.reply(connection, Reject{std::string{client_id}, first, RejectCode::hello_first,
                                           "say hello on this connection and wait for the welcome"});
         return nullptr;
     }
+    client->rival.reset();
     // A REQ socket that numbers its requests takes only an answer with the number of the last one.
     if (client->connection.envelope != connection.envelope) client->connection.envelope = connection.envelope;
     return client;

@@ -56,6 +56,41 @@ BOOST_AUTO_TEST_CASE(a_push_before_the_welcome_or_over_another_connection_is_ref
     BOOST_TEST(!desk.clients.has_work());
 }
 
+// libzmq 4.3.4 and 4.3.5 read the backlog of several connections in no particular order.
+BOOST_AUTO_TEST_CASE(every_connection_with_a_hello_gets_an_answer_and_the_newest_may_push) {
+    std::vector<std::string> order{"1", "2", "3", "4"};
+    do {
+        Desk desk;
+        for (const auto& connection : order) desk.arrive(connection, hello("id", 7));
+        desk.run();
+        std::multiset<std::string> answered;
+        for (const auto& one : desk.said()) {
+            answered.insert(one.connection.routing_id);
+            if (one.connection == Desk::line("4")) BOOST_TEST(std::holds_alternative<Welcome>(one.reply));
+        }
+        BOOST_TEST((answered == std::multiset<std::string>{"1", "2", "3", "4"}));
+        desk.arrive("4", push("id", 7, 1, {"x"}));
+        desk.run();
+        const auto replies = desk.said();
+        BOOST_REQUIRE_EQUAL(replies.size(), 1U);
+        BOOST_TEST((replies[0].connection == Desk::line("4") && std::holds_alternative<Ack>(replies[0].reply)));
+        desk.arrive("3", push("id", 7, 2, {"y"}));
+        BOOST_TEST((desk.only<Reject>().code == RejectCode::hello_first));
+    } while (std::ranges::next_permutation(order).found);
+}
+
+BOOST_AUTO_TEST_CASE(a_connection_that_cannot_share_the_answer_to_a_stale_hello_is_asked_for_another) {
+    for (const auto& waiting : {push("id", 7, 1, {"x"}), hello("id", 7, 1, 1)}) {
+        Desk desk;
+        desk.greet("2", "id", 7);
+        desk.arrive("2", waiting);
+        desk.arrive("1", hello("id", 7));
+        const auto told = desk.said().at(0);
+        BOOST_TEST(
+            (told.connection == Desk::line("2") && std::get<Reject>(told.reply).code == RejectCode::hello_first));
+    }
+}
+
 // Two traps: an ack comes before the round is durable; a slow sync holds up the sockets.
 BOOST_AUTO_TEST_CASE(an_ack_waits_until_its_round_is_durable) {
     Desk desk;
