@@ -1,6 +1,7 @@
 #include "ring/transport/sockets.hpp"
 
 #include <fmt/format.h>
+#include <linux/tcp.h>
 #include <netinet/in.h>
 #include <sys/socket.h>
 #include <zmq.h>
@@ -190,6 +191,13 @@ void reset_connection(int descriptor, std::uint16_t port) {
     sockaddr nowhere{};
     nowhere.sa_family = AF_UNSPEC;  // see connect(2)
     if (connect(descriptor, &nowhere, sizeof nowhere) != 0) shutdown(descriptor, SHUT_RDWR);
+}
+
+std::optional<Traffic> traffic_of(int descriptor) {
+    tcp_info info{};
+    socklen_t size = sizeof info;
+    if (getsockopt(descriptor, IPPROTO_TCP, TCP_INFO, &info, &size) != 0) return std::nullopt;
+    return Traffic{info.tcpi_bytes_received, info.tcpi_bytes_acked};
 }
 
 std::string peer_address(int descriptor) {

@@ -125,6 +125,13 @@ std::uint16_t listen_at(Socket& socket, const Endpoint& at);
 void cut_connection(int descriptor, std::uint16_t port);
 /// The same, but libzmq does not get what the kernel has received already, which may be megabytes for each connection.
 void reset_connection(int descriptor, std::uint16_t port);
+/// Bytes over a TCP connection, as the kernel counts them.
+struct Traffic {
+    std::uint64_t received = 0;
+    std::uint64_t delivered = 0;  ///< sent, and acknowledged by the peer
+};
+/// None: the connection has ended.
+[[nodiscard]] std::optional<Traffic> traffic_of(int descriptor);
 /// The numeric host at the other end of a TCP connection; `unknown_address` if it has just ended.
 [[nodiscard]] std::string peer_address(int descriptor);
 

@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <array>
+#include <utility>
 
 #include "common/lines.hpp"
 #include "ring/transport/guard/guarded_port.hpp"
@@ -23,6 +24,7 @@ constexpr std::size_t ports_worth = 2;
 constexpr std::uint64_t bytes_per_millisecond = 2'000'000;
 constexpr milliseconds check_soonest{10};
 constexpr milliseconds check_latest{1000};
+constexpr std::size_t handshakes_per_millisecond = 50;  ///< keeps the cost of checking them to a few percent of a core
 
 }  // namespace
 
@@ -64,6 +66,7 @@ std::unique_lock<std::mutex> Guard::pause() {
 void Guard::run() {
     PollSet set;
     auto check_at = Clock::now();
+    auto check_handshakes_at = check_at;
     while (true) {
         std::unique_lock gate{gate_};
         const std::lock_guard lock{mutex_};
@@ -77,14 +80,26 @@ void Guard::run() {
         const auto checks = [this] {
             return has_too_much_ || std::ranges::any_of(ports_, &GuardedPort::may_take_memory);
         };
-        const auto left = std::max(std::chrono::ceil<milliseconds>(check_at - Clock::now()), milliseconds{0});
+        const bool has_handshakes = std::ranges::any_of(ports_, &GuardedPort::has_handshakes);
+        const auto due = has_handshakes ? std::min(check_at, check_handshakes_at) : check_at;
+        const auto left = std::max(std::chrono::ceil<milliseconds>(due - Clock::now()), milliseconds{0});
         set.wait(checks() ? std::optional{left} : std::nullopt);
         if (woken) static_cast<void>(wake_.take());
         for (auto* port : ports_) port->read_events();
+        if (Clock::now() >= check_handshakes_at) check_handshakes_at = Clock::now() + check_handshakes();
         if (!checks() || Clock::now() < check_at) continue;
         const auto until_next = check_memory();
         check_at = Clock::now() + until_next;
     }
+}
+
+milliseconds Guard::check_handshakes() {
+    std::size_t open = 0;
+    for (auto* port : ports_) {
+        port->cut_unauthenticated(bounds_.handshake_bytes);
+        open += port->unauthenticated_.size();
+    }
+    return check_soonest + milliseconds{open / handshakes_per_millisecond};
 }
 
 milliseconds Guard::check_memory() {
@@ -93,7 +108,11 @@ milliseconds Guard::check_memory() {
         malloc_trim(0);  // give freed memory back first: it should not count against clients
         resident = resident_bytes();
     }
-    has_too_much_ = resident > bounds_.memory_bytes;
+    const bool had_too_much = std::exchange(has_too_much_, resident > bounds_.memory_bytes);
+    if (has_too_much_ && !had_too_much) {
+        for (auto* port : ports_) cut_ += port->is_public() ? port->cut_unauthenticated(std::nullopt) : 0;
+        if (Clock::now() < stranger_cut_at_ + bounds_.time_to_free) return bounds_.time_to_free;
+    }
     if (has_too_much_) {
         cut_at_ = Clock::now();
         for (auto* port : ports_) cut_ += port->is_public() ? port->cut_all() : 0;

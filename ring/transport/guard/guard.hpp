@@ -5,7 +5,10 @@
 // When that is above its limit, it cuts the connections of all clients and readers. They connect and send again, as
 // after any lost connection.
 //
-// If they all came back at once, they could fill the memory again before any of them had finished a message. So they
+// On an encrypted port, a connection that has not authenticated yet may send only a few kilobytes. Such connections are
+// also the first to be cut when memory is at its limit, so a stranger does not cost the clients their connections.
+//
+// If the clients all came back at once, they could fill the memory again before any of them had finished a message. So they
 // are let in by degrees: at first as many as the memory allows with a full window each, and twice as many with every
 // second.
 //
@@ -31,6 +34,9 @@ struct ClientBounds {
     std::size_t connections = 16'384;                      ///< of the port for clients, at one time
     std::size_t connections_after_cut = 64;                ///< of each port, in the first second after all were cut
     std::uint64_t memory_bytes = std::uint64_t{1} << 30U;  ///< all are cut when this whole process has more
+    std::uint64_t handshake_bytes = 16 * 1024;  ///< the most that a connection may send before it has authenticated
+    std::chrono::milliseconds time_to_free{
+        100};  ///< for libzmq to free the memory of strangers, before clients are cut
 };
 
 class GuardedPort;
@@ -57,6 +63,8 @@ private:
     void run();
     /// @return the time until the next check
     [[nodiscard]] std::chrono::milliseconds check_memory();
+    /// @return the time until the next check
+    [[nodiscard]] std::chrono::milliseconds check_handshakes();
     /// How many connections a port for clients or readers may have now, if it usually may have `most`.
     [[nodiscard]] std::size_t connections_allowed(std::size_t most) const;
 
@@ -71,6 +79,7 @@ private:
     Mailbox<std::monostate> wake_;
     std::vector<GuardedPort*> ports_;
     std::optional<Clock::time_point> cut_at_;  ///< the last time that memory was above its limit
+    Clock::time_point stranger_cut_at_{};      ///< the last time that an unauthenticated connection was cut
     bool has_too_much_ = false;                ///< at the last check
     bool stop_ = false;
     std::thread thread_;  ///< last, because it uses all the others

@@ -8,6 +8,11 @@ constexpr auto wrong_socket_hint =
     "arrived: "
     "a ZeroMQ socket must be REQ or DEALER, not PUSH or PUB";
 
+/// libzmq does not report which connection has authenticated, but the node's own traffic shows it. A stranger gets at most a
+/// greeting (64 bytes), a WELCOME (170) and an ERROR (12). An admitted peer gets a READY (at least 32) instead of the ERROR.
+/// The sizes are those of ZeroMQ's RFCs 23 and 26.
+constexpr std::uint64_t bytes_to_stranger_max = 256;
+
 }  // namespace
 
 GuardedPort::GuardedPort(Guard& guard, zmq::context_t& context, Socket& of, const Endpoint& at,
@@ -66,12 +71,13 @@ void GuardedPort::opened(int descriptor) {
     closed(descriptor);  // if the end of the last connection with this descriptor was not reported
     connections_.emplace(descriptor, Known{++last_serial_, peer_address(descriptor)});
     silent_.emplace(last_serial_, descriptor);
+    if (encrypted_) unauthenticated_.insert(descriptor);
     ++ungreeted_;
     if (open_ != nullptr) ++*open_;
     if (++uncut_ <= (is_public() ? guard_.connections_allowed(connections_max_) : connections_max_)) return;
     while (silent_.size() > 1 && guard_.has_spoken(silent_.begin()->second)) silent_.erase(silent_.begin());
     const int oldest = silent_.begin()->second;
-    give_up(connections_.at(oldest));
+    give_up(oldest, connections_.at(oldest));
     cut_connection(oldest, port_);
     ++guard_.refused_;
 }
@@ -90,7 +96,7 @@ void GuardedPort::closed(int descriptor) {
         if (is_public() && refusal == nullptr && !gone.mapped().cut)
             guard_.refusals().add_hint(address, wrong_socket_hint);
     }
-    if (!gone.mapped().cut) give_up(gone.mapped());
+    if (!gone.mapped().cut) give_up(descriptor, gone.mapped());
     guard_.has_spoken(descriptor) = false;
     if (open_ != nullptr) --*open_;
 }
@@ -99,13 +105,34 @@ std::size_t GuardedPort::cut_all() {
     const auto count = uncut_;
     for (auto& [descriptor, known] : connections_) {
         if (known.cut) continue;
-        give_up(known);
+        give_up(descriptor, known);
         reset_connection(descriptor, port_);
     }
     return count;
 }
 
-void GuardedPort::give_up(Known& known) {
+std::size_t GuardedPort::cut_unauthenticated(std::optional<std::uint64_t> allowed) {
+    const auto before = uncut_;
+    for (auto next = unauthenticated_.begin(); next != unauthenticated_.end();) {
+        const int descriptor = *next++;
+        const auto traffic = traffic_of(descriptor);
+        if (!traffic || traffic->delivered > bytes_to_stranger_max) {
+            unauthenticated_.erase(descriptor);
+        } else if (!allowed || traffic->received > *allowed) {
+            auto& known = connections_.at(descriptor);
+            if (allowed)
+                guard_.refusals().add(&RefusalCounters::bad_handshakes, known.address,
+                                      "it sent too much before it showed a key");
+            give_up(descriptor, known);
+            reset_connection(descriptor, port_);
+            guard_.stranger_cut_at_ = Guard::Clock::now();
+        }
+    }
+    return before - uncut_;
+}
+
+void GuardedPort::give_up(int descriptor, Known& known) {
+    unauthenticated_.erase(descriptor);
     known.cut = true;
     --uncut_;
     silent_.erase(known.serial);

@@ -8,6 +8,7 @@
 #include <atomic>
 #include <functional>
 #include <map>
+#include <set>
 #include <string>
 
 #include "ring/transport/guard/guard.hpp"
@@ -42,16 +43,20 @@ private:
 
     void watch(PollSet& set) { set.add(monitor_.socket(), has_events_); }
     [[nodiscard]] bool is_public() const { return open_ != nullptr; }
-    [[nodiscard]] bool may_take_memory() const { return is_public() && !connections_.empty(); }
+    [[nodiscard]] bool has_handshakes() const { return !unauthenticated_.empty(); }
+    [[nodiscard]] bool may_take_memory() const { return has_handshakes() || (is_public() && !connections_.empty()); }
     void read_events();
     /// Also drops what these connections have sent and libzmq has not read yet. @return how many there were
     std::size_t cut_all();
+    /// The same for the connections that have not authenticated.
+    /// @param allowed  spares those that have sent no more bytes than this
+    std::size_t cut_unauthenticated(std::optional<std::uint64_t> allowed);
 
     [[nodiscard]] const char* why_refused() const;
     void opened(int descriptor);
     void closed(int descriptor);
     /// The connection does not count against the limit any more.
-    void give_up(Known& known);
+    void give_up(int descriptor, Known& known);
 
     Guard& guard_;
     std::size_t connections_max_;
@@ -67,7 +72,9 @@ private:
     /// closes the descriptor. The address of a later one may be that of the next connection with its descriptor.
     std::uint64_t confirmed_serial_ = 0;
     std::map<std::uint64_t, int> silent_;  ///< uncut connections that may not have sent anything yet, by their serial
-    const char* refusal_ = nullptr;        ///< why the connection that closes next failed its handshake
+    std::set<int>
+        unauthenticated_;  ///< uncut connections of an encrypted port, until their handshake is seen to be done
+    const char* refusal_ = nullptr;  ///< why the connection that closes next failed its handshake
     int watched_ = -1;
     std::function<void()> watched_ended_;
     bool has_events_ = false;

@@ -1,10 +1,12 @@
 // Which connections the guard cuts, and whose address it logs.
 #include <fmt/format.h>
 #include <netinet/in.h>
+#include <sys/mman.h>
 
 #include <boost/test/unit_test.hpp>
 #include <thread>
 
+#include "ring/services/keys/key_pair.hpp"
 #include "ring/transport/client_port.hpp"
 #include "ring/transport/frames.hpp"
 #include "tests/unit/transport/connects.hpp"
@@ -59,7 +61,59 @@ struct Stranger {
     Descriptor tcp{::socket(AF_INET, SOCK_STREAM, 0)};
 };
 
+/// A port that admits every key, with one client and one connection that has not begun its handshake.
+struct EncryptedPort {
+    explicit EncryptedPort(ClientBounds bounds) : guard{bounds} {
+        const auto pair = new_key_pair().value();
+        socket.raw().set(zmq::sockopt::curve_server, true);
+        socket.raw().set(zmq::sockopt::curve_secretkey, pair.secret);
+        port.emplace(guard, context, socket, Endpoint{"127.0.0.1", 0}, 10, &connections);
+        client.set(zmq::sockopt::linger, 0);
+        client.set(zmq::sockopt::reconnect_ivl, -1);
+        client.set(zmq::sockopt::curve_serverkey, pair.public_key);
+        client.set(zmq::sockopt::curve_publickey, pair.public_key);
+        client.set(zmq::sockopt::curve_secretkey, pair.secret);
+        // The guard's thread stands still during this call, so it cannot apply a low limit to the client's handshake.
+        port->when_ended(-1, [&] {
+            client.connect(tcp_address("127.0.0.1", port->port()));
+            BOOST_REQUIRE(serves_client());
+        });
+        stranger.connect(port->port());
+        testing::wait_until([&] { return connections == 2; });
+    }
+    bool serves_client() {
+        client.send(zmq::buffer(std::string(50'000, 'x')), zmq::send_flags::dontwait);
+        return testing::comes_true([&] { return receive_from_peer(socket, 100'000).has_value(); });
+    }
+
+    zmq::context_t context;
+    Guard guard;
+    std::atomic<std::uint64_t> connections{0};
+    Socket socket = open_socket(context, SocketKind::client_port, 100'000);
+    std::optional<GuardedPort> port;
+    zmq::socket_t client{context, zmq::socket_type::dealer};
+    Stranger stranger{2};
+};
+
 }  // namespace
+
+BOOST_AUTO_TEST_CASE(only_a_connection_that_has_not_authenticated_is_held_to_the_size_of_a_handshake) {
+    EncryptedPort world{{.handshake_bytes = 5}};
+    BOOST_REQUIRE(write(world.stranger.tcp.get(), "\xff\0\0\0\0\0\0\0\0\x7f", 10) == 10);  // how every greeting begins
+    testing::wait_until([&] { return world.connections == 1; });
+    BOOST_TEST(world.guard.refusals().take_lines().at(0).find("sent too much") != std::string::npos);
+    BOOST_TEST(world.serves_client());
+}
+
+BOOST_AUTO_TEST_CASE(above_the_memory_limit_unauthenticated_connections_are_cut_first) {
+    constexpr std::size_t headroom = 100'000'000;
+    EncryptedPort world{{.memory_bytes = resident_bytes() + headroom, .time_to_free = 1h}};
+    void* ballast = mmap(nullptr, 3 * headroom, PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_POPULATE, -1, 0);
+    testing::wait_until([&] { return world.guard.counters().cut > 0 && world.connections < 2; });
+    BOOST_TEST(world.serves_client());
+    BOOST_TEST(world.guard.counters().cut == 1U);
+    munmap(ballast, 3 * headroom);
+}
 
 BOOST_AUTO_TEST_CASE(above_the_memory_limit_the_clients_of_every_port_are_cut_and_no_node_is) {
     zmq::context_t context;
