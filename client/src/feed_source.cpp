@@ -1,20 +1,22 @@
 #include "client/src/feed_source.hpp"
 
 #include <fmt/format.h>
+#include <poll.h>
 
-#include <array>
+#include <algorithm>
 #include <cerrno>
-#include <thread>
 
 #include "client/src/clock.hpp"
+#include "common/random_number.hpp"
 #include "common/try.hpp"
 
 namespace anel::client {
 namespace {
 
-constexpr std::chrono::milliseconds feed_timeout_min = 3 * feed_heartbeat;
+constexpr std::chrono::milliseconds feed_timeout_min = 2 * feed_heartbeat;
 constexpr std::chrono::milliseconds feed_timeout_max = 60 * feed_heartbeat;
-constexpr std::chrono::milliseconds pause_after_lap{500};
+/// A feed that is silent for this long counts as unreachable, although its link stays open.
+constexpr std::chrono::milliseconds unreachable_after = 3 * feed_heartbeat;
 constexpr std::chrono::milliseconds look_up_pause{10};
 constexpr unsigned empty_answers_max = 5;  ///< each takes a heartbeat
 
@@ -23,7 +25,7 @@ void set_reader_heartbeats(zmq::socket_t& socket) {
     constexpr int every_ms = 5000;
     constexpr int silence_ms_max = 20'000;
     socket.set(zmq::sockopt::heartbeat_ivl, every_ms);
-    socket.set(zmq::sockopt::heartbeat_timeout, 0);  // a PONG may wait behind a large answer; see receive()
+    socket.set(zmq::sockopt::heartbeat_timeout, 0);  // a PONG may wait behind a large answer; see tick()
     socket.set(zmq::sockopt::heartbeat_ttl, silence_ms_max);
 }
 
@@ -47,19 +49,24 @@ bool fits(const FeedAnswer& answer, const FeedRequest& request) {
 Result<std::unique_ptr<FeedSource>> FeedSource::open(const std::vector<std::string>& feeds,
                                                      const std::optional<std::filesystem::path>& key_file) {
     if (feeds.empty()) return failure(ErrorCode::bad_configuration, "no feed is named", "give at least one host:port");
-    std::vector<Endpoint> addresses;
-    for (const auto& feed : feeds) addresses.push_back(ANEL_TRY(parse_address(feed)));
+    for (const auto& feed : feeds) {
+        ANEL_TRY(parse_address(feed));
+    }
     std::optional<Key> key;
     if (key_file) key = ANEL_TRY(read_key(*key_file));
     try {
-        return std::unique_ptr<FeedSource>{new FeedSource{std::move(addresses), std::move(key)}};
+        return std::unique_ptr<FeedSource>{new FeedSource{feeds, std::move(key)}};
     } catch (const zmq::error_t& error) {
         return failure(ErrorCode::io_failed, error.what());
     }
 }
 
-FeedSource::FeedSource(std::vector<Endpoint> addresses, std::optional<Key> key)
-    : addresses_{std::move(addresses)}, key_{std::move(key)}, dealer_{context_, key_}, timeout_{feed_timeout_min} {}
+FeedSource::FeedSource(std::vector<std::string> feeds, std::optional<Key> key)
+    : feeds_{std::move(feeds)},
+      key_{std::move(key)},
+      links_{context_, key_, set_reader_heartbeats, nullptr},
+      dialer_{feeds_, 0, Timing{}, random_number()},
+      timeout_{feed_timeout_min, feed_timeout_max} {}
 
 ReadResult<std::optional<Bounds>> FeedSource::find(const Search& search, std::chrono::milliseconds wait) {
     const auto answer = ANEL_TRY(ask(search, wait));
@@ -74,116 +81,171 @@ ReadResult<std::optional<ReadBatch>> FeedSource::read(const Cursor& cursor, std:
     // Another node may have more, because this one may be cut off from the others.
     empty_answers_ = batch.rounds.empty() ? empty_answers_ + 1 : 0;
     const bool stands_still = batch.end < cursor.sequence || empty_answers_ >= empty_answers_max;
-    if (stands_still && addresses_.size() > 1) leave_node();
+    if (stands_still && feeds_.size() > 1) leave(dialer_.link());
     return std::move(batch);
 }
 
 ReadResult<std::optional<CommittedCursor>> FeedSource::commit_cursor(const CommitCursor& request,
                                                                      std::chrono::milliseconds wait) {
     try {
-        if (!committer_) committer_.reset(new FeedSource{addresses_, key_});
+        if (!committer_) committer_.reset(new FeedSource{feeds_, key_});
     } catch (const zmq::error_t& error) {
         return read_failure(ReadFault::unreachable, error.what());
     }
     auto answer = committer_->ask(request, wait);
-    if (!answer && !is_final(answer.error().fault) && committer_->addresses_.size() < addresses_.size()) {
+    if (!answer && !is_final(answer.error().fault) && committer_->feeds_.size() < feeds_.size()) {
         answer.error().text += "; on several machines the first feed stores the name";
     }
     if (!answer) return tl::unexpected{std::move(answer.error())};
     if (!*answer) return std::nullopt;
     const auto& committed = std::get<CommittedCursor>(**answer);
-    if (!committed.is_copy || committer_->addresses_.size() == 1) return committed;
+    if (!committed.is_copy || committer_->feeds_.size() == 1) return committed;
     // Only the first feed gets the name. On every machine that the reader visits it would block retention for good.
-    committer_->addresses_.resize(1);
-    if (committer_->at_ == 0) return committed;
-    committer_->leave_node();
+    committer_->feeds_.resize(1);
+    const bool is_at_first = committer_->dialer_.node() == feeds_.front();
+    committer_->dialer_.turn_to(feeds_.front());
+    committer_->dialer_.set_nodes(committer_->feeds_);
+    if (is_at_first) return committed;
+    committer_->disconnect();
     return std::nullopt;
 }
 
 ReadResult<std::optional<FeedAnswer>> FeedSource::ask(const FeedRequest& request, std::chrono::milliseconds wait) {
     const Instant until = now() + wait;
-    std::this_thread::sleep_for(std::min(pause_until_, until) - now());
-    if (pause_until_ > until) return std::nullopt;
-    while (true) {
-        auto answer = ask_node(request, until);
-        if (answer && *answer) {
-            failures_ = 0;
-            has_timed_out_ = false;
-            refusal_.reset();
-        }
-        if (answer) return answer;
-        const auto error_text = fmt::format("{}: {}", to_text(addresses_[at_]), answer.error().text);
-        if (!refusal_ && is_final(answer.error().fault)) refusal_ = answer.error();
-        leave_node();
-        if (++failures_ < addresses_.size()) continue;
-        failures_ = 0;
-        if (std::exchange(has_timed_out_, false)) timeout_ = std::min(2 * timeout_, feed_timeout_max);
-        if (refusal_) return tl::unexpected{*std::exchange(refusal_, std::nullopt)};
-        pause_until_ = now() + pause_after_lap;
-        return read_failure(ReadFault::unreachable, "no node answers; the last one: " + error_text);
-    }
-}
-
-ReadResult<std::optional<FeedAnswer>> FeedSource::ask_node(const FeedRequest& request, Instant until) {
+    const auto have_all_failed = [&] {
+        return std::ranges::all_of(feeds_, [&](const auto& feed) { return failed_.contains(feed); });
+    };
+    if (asked_ && asked_ != request) disconnect();  // so that the answer to the old request cannot arrive
     try {
-        if (asked_ && asked_ != request) dealer_.close();  // so that the answer to the old request cannot arrive
-        while (!dealer_.is_open() && !ANEL_TRY(connect())) {
+        while (!have_all_failed()) {
+            // Answers come before timeouts: if this program was busy, the node may have answered long ago.
+            if (auto arrival = links_.next()) {
+                if (auto answer = take(std::move(*arrival))) return answer;
+                continue;
+            }
+            const auto due = tick(request);
+            if (have_all_failed() || links_.can_receive()) continue;
             if (now() >= until) return std::nullopt;
-            std::this_thread::sleep_for(look_up_pause);
+            const auto left = std::chrono::ceil<std::chrono::milliseconds>(std::min(due, until) - now());
+            pollfd waited{links_.descriptor(), POLLIN, 0};
+            if (::poll(&waited, 1, std::max(static_cast<int>(left.count()), 0)) < 0) throw zmq::error_t{};
         }
-        if (asked_ != request) {
-            const auto frame = encode(request);
-            (void)dealer_.socket().send(zmq::buffer(frame.data(), frame.size()), zmq::send_flags::dontwait);
-            asked_ = request;
-            asked_at_ = now();
-        }
-        if (!ANEL_TRY(receive(until))) return std::nullopt;
     } catch (const zmq::error_t& error) {
         if (error.num() == EINTR) return std::nullopt;
         return read_failure(ReadFault::unreachable, error.what());
     }
-    asked_.reset();
-    if (now() - asked_at_ < feed_timeout_min / 2) timeout_ = feed_timeout_min;
+    return tl::unexpected{end_lap()};
+}
+
+std::optional<FeedAnswer> FeedSource::take(Links::Arrival arrival) {
+    const auto link = arrival.link;
+    if (const auto* event = std::get_if<Input>(&arrival.content)) {
+        // Links race with the cheapest request. The real one may have a large answer, or store a name.
+        if (std::holds_alternative<LookedUp>(*event)) send(link, Search{});
+        if (const auto* gone = std::get_if<Disconnected>(event)) {
+            record_failure(link, {ReadFault::unreachable, gone->why});
+            leave(link);
+        }
+        return std::nullopt;
+    }
+    const bool is_new = link != dialer_.link();
+    if (is_new && !is_dialing_) {
+        leave(link);
+        return std::nullopt;
+    }
+    dialer_.choose(link, actions_);
+    perform_actions();
+    is_dialing_ = false;
+    awaited_.erase(link);
+    const auto request = std::exchange(asked_, std::nullopt);
+    if (is_new) empty_answers_ = 0;
+    if (is_new && request) timeout_.grow();  // the old link may just have been slow
+    if (is_new || !request) return std::nullopt;
+
+    timeout_.answered_in(now() - asked_at_);
+    received_ = std::get<zmq::message_t>(std::move(arrival.content));
+    auto answer = decode(*request);
+    if (!answer) {
+        record_failure(link, answer.error());
+        leave(link);
+        return std::nullopt;
+    }
+    failed_.clear();
+    refusal_.reset();
+    dialer_.reset_backoff();
+    dialer_.close_others(actions_);
+    perform_actions();
+    return std::move(*answer);
+}
+
+ReadResult<FeedAnswer> FeedSource::decode(const FeedRequest& request) const {
     auto answer = ANEL_TRY(decode_feed_answer({received_.data<std::byte>(), received_.size()}));
     if (auto* error = std::get_if<ReadError>(&answer)) return tl::unexpected{std::move(*error)};
     if (!fits(answer, request)) return read_failure(ReadFault::unreadable, "its answer does not fit the request");
     return answer;
 }
 
-ReadResult<bool> FeedSource::connect() {
-    const auto endpoint = resolver_.endpoint_of(addresses_[at_]);
-    if (!endpoint) return false;
-    asked_.reset();
-    dealer_.open(ANEL_TRY(*endpoint), set_reader_heartbeats);
-    return true;
-}
-
-ReadResult<bool> FeedSource::receive(Instant until) {
-    for (auto deadline = asked_at_ + timeout_;;) {
-        const auto left = std::chrono::ceil<std::chrono::milliseconds>(std::min(until, deadline) - now());
-        std::array<zmq::pollitem_t, 2> items{
-            {{dealer_.socket().handle(), 0, ZMQ_POLLIN, 0}, {dealer_.monitor().handle(), 0, ZMQ_POLLIN, 0}}};
-        zmq::poll(items, std::max(left, std::chrono::milliseconds{0}));
-        // An answer that came before the connection dropped still counts.
-        if (dealer_.socket().recv(received_, zmq::recv_flags::dontwait)) return true;
-        while (const auto event = dealer_.next_event()) {
-            if (const auto* gone = std::get_if<Dealer::Gone>(&*event))
-                return read_failure(ReadFault::unreachable, gone->why);
-        }
-        deadline = dealer_.deadline(asked_at_, timeout_);
-        if (now() >= deadline) {
-            has_timed_out_ = true;
-            return read_failure(ReadFault::unreachable, "it does not answer");
-        }
-        if (now() >= until) return false;
+Instant FeedSource::tick(const FeedRequest& request) {
+    const auto time = now();
+    if (dialer_.link() != 0 && !asked_) {
+        send(dialer_.link(), request);
+        asked_ = request;
+        asked_at_ = time;
     }
+    auto due = asked_ ? links_.deadline(dialer_.link(), asked_at_, timeout_.get()) : time;
+    is_dialing_ = due <= time;
+    if (is_dialing_) {
+        dialer_.dial(time, actions_);
+        perform_actions();
+        due = dialer_.due();
+    }
+    std::erase_if(awaited_, [&](const auto& entry) {
+        const auto deadline = links_.deadline(entry.first, entry.second, unreachable_after);
+        if (deadline <= time) record_failure(entry.first, {ReadFault::unreachable, "it does not answer"});
+        else due = std::min(due, deadline);
+        return deadline <= time;
+    });
+    return links_.is_looking_up() ? std::min<Instant>(due, time + look_up_pause) : due;
 }
 
-void FeedSource::leave_node() {
-    dealer_.close();
+void FeedSource::send(LinkNumber link, const FeedRequest& request) {
+    links_.perform(SendFrame{link, Blob::of(encode(request))});
+    awaited_[link] = now();
+}
+
+void FeedSource::record_failure(LinkNumber link, const ReadError& error) {
+    const auto& feed = dialer_.find(link)->node;
+    failed_.insert(feed);
+    last_failure_ = fmt::format("{}: {}", feed, error.text);
+    if (!refusal_ && is_final(error.fault)) refusal_ = error;
+}
+
+ReadError FeedSource::end_lap() {
+    failed_.clear();
+    if (!refusal_) return {ReadFault::unreachable, "no node answers; the last one: " + last_failure_};
+    disconnect();  // the caller may have another request, which need not wait for a pause
+    dialer_.reset_backoff();
+    return *std::exchange(refusal_, std::nullopt);
+}
+
+void FeedSource::leave(LinkNumber link) {
+    dialer_.failed(link, now(), actions_);
+    perform_actions();
+}
+
+void FeedSource::disconnect() {
+    dialer_.close_all(actions_);
+    perform_actions();
+}
+
+void FeedSource::perform_actions() {
+    for (const auto& action : std::exchange(actions_, {})) {
+        links_.perform(action);
+        if (const auto* closed = std::get_if<CloseLink>(&action)) awaited_.erase(closed->link);
+    }
+    if (dialer_.link() != 0) return;
     asked_.reset();
-    empty_answers_ = 0;
-    at_ = (at_ + 1) % addresses_.size();
+    is_dialing_ = true;
 }
 
 }  // namespace anel::client

@@ -1,9 +1,13 @@
 // The feeds of a ring's nodes as a source of messages (docs/PROTOCOL.md, part 3). It asks one node at a time, and turns
-// to the next if that one cannot help.
+// to the next if that one cannot help. While a node is silent, new connections race against it (session/dialer.hpp).
 #pragma once
 
-#include "client/src/dealer.hpp"
-#include "client/src/resolver.hpp"
+#include <map>
+#include <set>
+
+#include "client/src/links.hpp"
+#include "client/src/session/adaptive_timeout.hpp"
+#include "client/src/session/dialer.hpp"
 #include "common/feed_protocol.hpp"
 #include "common/instant.hpp"
 
@@ -26,33 +30,39 @@ public:
                                                                            std::chrono::milliseconds wait) override;
 
 private:
-    FeedSource(std::vector<Endpoint> addresses, std::optional<Key> key);
+    FeedSource(std::vector<std::string> feeds, std::optional<Key> key);
 
     /// Asks one node after the other, until one gives an answer that is no error.
     [[nodiscard]] ReadResult<std::optional<FeedAnswer>> ask(const FeedRequest& request, std::chrono::milliseconds wait);
-    /// Asks the present node. @return none: it has not answered yet
-    [[nodiscard]] ReadResult<std::optional<FeedAnswer>> ask_node(const FeedRequest& request, Instant until);
-    /// @return false: its name is still being looked up
-    [[nodiscard]] ReadResult<bool> connect();
-    [[nodiscard]] ReadResult<bool> receive(Instant until);
-    void leave_node();
+    /// @return the answer to the request, if this is one and it is not an error
+    [[nodiscard]] std::optional<FeedAnswer> take(Links::Arrival arrival);
+    [[nodiscard]] ReadResult<FeedAnswer> decode(const FeedRequest& request) const;
+    /// Sends the request if no node has it, and acts on timeouts. @return when to call it again
+    [[nodiscard]] Instant tick(const FeedRequest& request);
+    void send(LinkNumber link, const FeedRequest& request);
+    void record_failure(LinkNumber link, const ReadError& error);
+    [[nodiscard]] ReadError end_lap();
+    void leave(LinkNumber link);
+    void disconnect();
+    void perform_actions();
 
-    std::vector<Endpoint> addresses_;
+    std::vector<std::string> feeds_;
     std::optional<Key> key_;
     std::unique_ptr<FeedSource> committer_;  ///< serves commit_cursor(); made by its first call
     zmq::context_t context_{1};
-    Dealer dealer_;
-    Resolver resolver_{nullptr};
-    std::size_t at_ = 0;                ///< the present node
-    unsigned empty_answers_ = 0;        ///< of the present node, in a row
-    std::size_t failures_ = 0;          ///< in this lap
-    bool has_timed_out_ = false;        ///< in this lap
+    Links links_;
+    Dialer dialer_;
+    Actions actions_;                        ///< of the dialer, until they are performed
+    std::map<LinkNumber, Instant> awaited_;  ///< since when each link owes an answer, until that counts as a failure
+    std::set<std::string> failed_;           ///< the feeds that have failed in this lap
+    std::string last_failure_;
     std::optional<ReadError> refusal_;  ///< the first final error of this lap
-    Instant pause_until_{};             ///< after a lap in which every node failed
-    std::optional<FeedRequest> asked_;  ///< sent to the present node, and not answered yet
+    std::optional<FeedRequest> asked_;  ///< sent over the chosen link, and not answered yet
     Instant asked_at_{};
-    std::chrono::milliseconds timeout_;  ///< for a silence. It grows while no node answers, because links may be slow
-    zmq::message_t received_;
+    AdaptiveTimeout timeout_;  ///< other links race against the chosen one after this much silence
+    bool is_dialing_ = true;
+    unsigned empty_answers_ = 0;  ///< over the chosen link, in a row
+    zmq::message_t received_;     ///< the last answer points into it
 };
 
 }  // namespace anel::client

@@ -1,17 +1,15 @@
-#include "client/src/link.hpp"
+#include "client/src/links.hpp"
 
 #include <fmt/format.h>
 #include <poll.h>
 #include <sys/epoll.h>
 
+#include <algorithm>
 #include <array>
+#include <utility>
 
 namespace anel::client {
 namespace {
-
-int milliseconds(Duration duration) {
-    return static_cast<int>(std::chrono::duration_cast<std::chrono::milliseconds>(duration).count());
-}
 
 void release(void*, void* blob) { delete static_cast<Blob*>(blob); }
 
@@ -30,95 +28,115 @@ bool is_readable(zmq::socket_t& socket) {
     return zmq_getsockopt(socket.handle(), ZMQ_EVENTS, &state, &size) != 0 || (state & ZMQ_POLLIN) != 0;
 }
 
-}  // namespace
-
-std::optional<std::string> Link::open(const std::string& endpoint) {
-    const auto prepare = [&](zmq::socket_t& socket) {
-        socket.set(zmq::sockopt::sndhwm, 0);  // the session's window is the limit
-        socket.set(zmq::sockopt::rcvhwm, 0);
-        socket.set(zmq::sockopt::immediate, true);
-        socket.set(zmq::sockopt::handshake_ivl, 0);  // the session has the timeout
-    };
-    try {
-        dealer_.open(endpoint, prepare);
-        epoll_ = Descriptor{::epoll_create1(EPOLL_CLOEXEC)};
-        if (!epoll_.valid() || !watch(EPOLL_CTL_ADD, dealer_.socket(), EPOLLIN) ||
-            !watch(EPOLL_CTL_ADD, dealer_.monitor(), EPOLLIN)) {
-            throw zmq::error_t{};  // takes its text from errno
-        }
-    } catch (const zmq::error_t& error) {
-        close();
-        return fmt::format("{}: {}", endpoint, error.what());
-    }
-    return std::nullopt;
+/// The first frame of the next message, if one is waiting.
+std::optional<zmq::message_t> receive_frame(zmq::socket_t& socket) {
+    zmq::message_t frame;
+    if (!socket.recv(frame, zmq::recv_flags::dontwait)) return std::nullopt;
+    zmq::message_t extra;
+    for (bool more = frame.more(); more;) more = socket.recv(extra, zmq::recv_flags::dontwait) && extra.more();
+    return frame;
 }
 
-void Link::send(const Blob& frame) {
-    if (!is_open()) return;
-    try {
-        // If the frame cannot be queued, the connection is about to close. The session learns that from an event or a
-        // timeout.
-        (void)dealer_.socket().send(message_of(frame), zmq::send_flags::dontwait);
-    } catch (const zmq::error_t&) {
-        return;  // as above
-    }
-}
-
-void Link::close() {
-    epoll_ = {};
-    dealer_.close();
-}
-
-bool Link::watch(int operation, zmq::socket_t& socket, std::uint32_t wanted) {
-    epoll_event event{.events = wanted, .data = {}};
-    return ::epoll_ctl(epoll_.get(), operation, socket.get(zmq::sockopt::fd), &event) == 0;
-}
-
-void Link::mute() { watch(EPOLL_CTL_MOD, dealer_.socket(), 0); }
-void Link::unmute() { watch(EPOLL_CTL_MOD, dealer_.socket(), EPOLLIN); }
-
-bool Link::has_reply() { return is_open() && is_readable(dealer_.socket()); }
-bool Link::can_receive() { return has_reply() || (is_open() && is_readable(dealer_.monitor())); }
-
-std::optional<Input> Link::wait_for_reply(std::chrono::milliseconds at_most) {
-    std::array<pollfd, 2> sockets{
-        {{dealer_.socket().get(zmq::sockopt::fd), POLLIN, 0}, {dealer_.monitor().get(zmq::sockopt::fd), POLLIN, 0}}};
-    if (!has_reply()) (void)::poll(sockets.data(), sockets.size(), milliseconds(at_most));
-    return next_reply();
-}
-
-std::optional<Input> Link::next_event() {
-    const auto event = dealer_.next_event();
+std::optional<Input> next_event_of(Dealer& dealer) {
+    const auto event = dealer.next_event();
     if (!event) return std::nullopt;
     if (const auto* gone = std::get_if<Dealer::Gone>(&*event))
         return Disconnected{gone->why, gone->kind == Dealer::Gone::wrong_way ? Code::handshake : Code::unreachable};
     return Connected{};
 }
 
-std::optional<Input> Link::next_reply() {
-    zmq::message_t frame;
-    while (dealer_.socket().recv(frame, zmq::recv_flags::dontwait)) {
-        auto input = decode_input({frame.data<std::byte>(), frame.size()});
-        while (frame.more()) {
-            if (!dealer_.socket().recv(frame, zmq::recv_flags::dontwait)) break;
+}  // namespace
+
+Links::Links(zmq::context_t& context, std::optional<Key> key, void (*prepare)(zmq::socket_t&),
+             std::function<void()> looked_up)
+    : context_{context},
+      key_{std::move(key)},
+      prepare_{prepare},
+      epoll_{::epoll_create1(EPOLL_CLOEXEC)},
+      resolver_{std::move(looked_up)} {
+    if (!epoll_.valid()) throw zmq::error_t{};  // takes its text from errno
+}
+
+void Links::perform(const Action& action) {
+    if (const auto* send = std::get_if<SendFrame>(&action)) {
+        // If the frame cannot be queued, the connection is about to close. An event or a timeout reports that.
+        auto message = message_of(send->frame);
+        (void)zmq_msg_send(message.handle(), links_.at(send->link).dealer.socket().handle(), ZMQ_DONTWAIT);
+    } else if (const auto* open = std::get_if<OpenLink>(&action)) {
+        links_.try_emplace(open->link, context_, key_, open->node);
+    } else if (const auto* unwanted = std::get_if<CloseLink>(&action)) {
+        close(links_.at(unwanted->link).dealer);
+        links_.erase(unwanted->link);
+    }
+}
+
+std::optional<Links::Arrival> Links::next() {
+    for (auto& [number, link] : links_) {
+        auto& dealer = link.dealer;
+        if (dealer.is_open()) {
+            if (auto frame = receive_frame(dealer.socket())) return Arrival{number, std::move(*frame)};
         }
-        if (input) return input;
+        if (auto event = dealer.is_open() ? next_event_of(dealer) : connect(link))
+            return Arrival{number, std::move(*event)};
     }
     return std::nullopt;
 }
 
-void Link::receive(std::size_t most, const std::function<void(Input)>& each) {
-    // Replies that came before the connection dropped are read first, because there may be an ack among them.
-    for (std::size_t count = 0; is_open() && count < most; ++count) {
-        auto reply = next_reply();
-        if (!reply) break;
-        each(std::move(*reply));
+/// @return none if the name is still being looked up
+std::optional<Input> Links::connect(Link& link) {
+    const auto address = parse_address(link.node);
+    if (!address) return Disconnected{address.error().message()};
+    const auto endpoint = resolver_.endpoint_of(*address);
+    if (std::exchange(link.is_looking_up, !endpoint) && !endpoint) return std::nullopt;
+    if (!endpoint) return LookingUp{address->host};
+    if (!*endpoint) return Disconnected{endpoint->error().message()};
+    auto& dealer = link.dealer;
+    try {
+        dealer.open(**endpoint, prepare_);
+        if (!watch(EPOLL_CTL_ADD, dealer.socket(), EPOLLIN) || !watch(EPOLL_CTL_ADD, dealer.monitor(), EPOLLIN))
+            throw zmq::error_t{};
+    } catch (const zmq::error_t& error) {
+        close(dealer);
+        return Disconnected{fmt::format("the address cannot be used: {}: {}", **endpoint, error.what())};
     }
-    while (is_open()) {
-        auto event = next_event();
-        if (!event) break;
-        each(std::move(*event));
+    return LookedUp{};
+}
+
+/// libzmq closes its descriptors later, on another thread. Until then they would wake the sleeper.
+void Links::close(Dealer& dealer) {
+    for (auto* socket : {&dealer.socket(), &dealer.monitor()}) {
+        if (*socket) watch(EPOLL_CTL_DEL, *socket, 0);
     }
+    dealer.close();
+}
+
+bool Links::watch(int operation, zmq::socket_t& socket, std::uint32_t wanted) {
+    epoll_event event{.events = wanted, .data = {}};
+    return ::epoll_ctl(epoll_.get(), operation, socket.get(zmq::sockopt::fd), &event) == 0;
+}
+
+bool Links::can_receive() {
+    return std::ranges::any_of(links_, [](auto& entry) {
+        auto& dealer = entry.second.dealer;
+        if (!dealer.is_open()) return !entry.second.is_looking_up;
+        return is_readable(dealer.socket()) || is_readable(dealer.monitor());
+    });
+}
+
+bool Links::is_looking_up() const {
+    return std::ranges::any_of(links_, [](const auto& entry) { return entry.second.is_looking_up; });
+}
+
+void Links::mute(LinkNumber link) { watch(EPOLL_CTL_MOD, links_.at(link).dealer.socket(), 0); }
+void Links::unmute(LinkNumber link) { watch(EPOLL_CTL_MOD, links_.at(link).dealer.socket(), EPOLLIN); }
+bool Links::has_frame(LinkNumber link) { return is_readable(links_.at(link).dealer.socket()); }
+
+std::optional<zmq::message_t> Links::wait_for_frame(LinkNumber link, std::chrono::milliseconds at_most) {
+    auto& dealer = links_.at(link).dealer;
+    std::array<pollfd, 2> sockets{
+        {{dealer.socket().get(zmq::sockopt::fd), POLLIN, 0}, {dealer.monitor().get(zmq::sockopt::fd), POLLIN, 0}}};
+    if (!has_frame(link)) (void)::poll(sockets.data(), sockets.size(), static_cast<int>(at_most.count()));
+    return receive_frame(dealer.socket());
 }
 
 }  // namespace anel::client

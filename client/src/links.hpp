@@ -1,53 +1,79 @@
-// The one connection of a client. It decides nothing.
+// The open connections of a client or a reader. They do what a Dialer says, and decide nothing.
 #pragma once
 
 #include <chrono>
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 
 #include <zmq.hpp>
 
 #include "client/src/dealer.hpp"
-#include "client/src/session/session.hpp"
+#include "client/src/resolver.hpp"
+#include "client/src/session/events.hpp"
 #include "common/descriptor.hpp"
 
 namespace anel::client {
 
-class Link {
+class Links {
 public:
-    Link(zmq::context_t& context, std::optional<Key> key) : dealer_{context, std::move(key)} {}
+    /// A frame from a node, or an event of a connection.
+    struct Arrival {
+        LinkNumber link;
+        std::variant<zmq::message_t, Input> content;
+    };
 
-    /// @return why the address cannot be used, or none if the connection is being made.
-    [[nodiscard]] std::optional<std::string> open(const std::string& endpoint);
-    void close();
-    [[nodiscard]] bool is_open() const { return dealer_.is_open(); }
-    void send(const Blob& frame);
+    /// Throws zmq::error_t if there is no descriptor left.
+    /// @param prepare  sets the options of each new socket
+    /// @param looked_up  called on another thread when a name has been looked up, so that next() can continue
+    Links(zmq::context_t& context, std::optional<Key> key, void (*prepare)(zmq::socket_t&),
+          std::function<void()> looked_up);
 
-    /// Becomes readable when something arrives; -1 while the link is closed.
+    /// Performs an OpenLink, a CloseLink or a SendFrame, and ignores other actions. Failures are reported by next().
+    void perform(const Action& action);
+    /// Never waits. A link's frames come before its events, because an ack may have arrived just before it dropped.
+    [[nodiscard]] std::optional<Arrival> next();
+
+    /// Becomes readable when something arrives.
     [[nodiscard]] int descriptor() const { return epoll_.get(); }
-    /// Whether receive() has something to read. Call this before sleeping on the descriptor, which does not signal what
-    /// arrived while the link was in use.
+    /// Whether next() has something. Call this before sleeping on the descriptor, which does not signal what arrived while
+    /// a link was in use.
     [[nodiscard]] bool can_receive();
-    /// Like can_receive(), but ignores the events of the connection.
-    [[nodiscard]] bool has_reply();
-    /// Reads up to `most` waiting replies, and then the events of the connection.
-    void receive(std::size_t most, const std::function<void(Input)>& each);
+    [[nodiscard]] bool is_looking_up() const;
+    /// See Dealer::deadline().
+    [[nodiscard]] Instant deadline(LinkNumber link, Instant asked_at, Duration timeout) const {
+        return links_.at(link).dealer.deadline(asked_at, timeout);
+    }
 
-    // For a thread that reads a reply itself, while another one sleeps on descriptor(). The link has to be open.
+    // For a thread that reads a reply itself, while another one sleeps on descriptor(). The link has to be connected.
     /// Until unmute(), replies do not wake the other thread. Events of the connection do.
-    void mute();
-    void unmute();
-    /// An event of the connection ends the wait, too, and is left to receive().
-    [[nodiscard]] std::optional<Input> wait_for_reply(std::chrono::milliseconds at_most);
+    void mute(LinkNumber link);
+    void unmute(LinkNumber link);
+    /// An event of the connection ends the wait, too, and is left to next().
+    [[nodiscard]] std::optional<zmq::message_t> wait_for_frame(LinkNumber link, std::chrono::milliseconds at_most);
+    [[nodiscard]] bool has_frame(LinkNumber link);
 
 private:
-    bool watch(int operation, zmq::socket_t& socket, std::uint32_t wanted);
-    std::optional<Input> next_event();
-    std::optional<Input> next_reply();
+    struct Link {
+        Link(zmq::context_t& context, const std::optional<Key>& key, std::string address)
+            : node{std::move(address)}, dealer{context, key} {}
 
-    Dealer dealer_;
-    Descriptor epoll_;  ///< watches the descriptors of the dealer's socket and monitor
+        std::string node;
+        Dealer dealer;  ///< closed until the node's address is known
+        bool is_looking_up = false;
+    };
+
+    [[nodiscard]] std::optional<Input> connect(Link& link);
+    void close(Dealer& dealer);
+    bool watch(int operation, zmq::socket_t& socket, std::uint32_t wanted);
+
+    zmq::context_t& context_;
+    std::optional<Key> key_;
+    void (*prepare_)(zmq::socket_t&);
+    Descriptor epoll_;  ///< watches the socket and the monitor of each link
+    Resolver resolver_;
+    std::map<LinkNumber, Link> links_;
 };
 
 }  // namespace anel::client

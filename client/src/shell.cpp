@@ -65,6 +65,17 @@ std::shared_ptr<zmq::context_t> shared_context() {
     return context;
 }
 
+void set_client_options(zmq::socket_t& socket) {
+    socket.set(zmq::sockopt::sndhwm, 0);  // the session's window is the limit
+    socket.set(zmq::sockopt::rcvhwm, 0);
+    socket.set(zmq::sockopt::immediate, true);
+    socket.set(zmq::sockopt::handshake_ivl, 0);  // the dialer decides when to give up
+}
+
+std::optional<Input> input_of(const zmq::message_t& frame) {
+    return decode_input({frame.data<std::byte>(), frame.size()});
+}
+
 }  // namespace
 
 Result<std::unique_ptr<Shell>> Shell::start(Options options, const std::optional<Claim>& claim) {
@@ -85,9 +96,8 @@ Result<std::unique_ptr<Shell>> Shell::start(Options options, const std::optional
 Shell::Shell(Options options, std::optional<Key> key, const std::optional<Claim>& claim)
     : options_{std::move(options)},
       context_{shared_context()},
-      link_{*context_, std::move(key)},
       wake_fd_{::eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC)},
-      resolver_{[this] { wake(); }},
+      links_{*context_, std::move(key), set_client_options, [this] { wake(); }},
       session_{options_, [] { return Instance{random_number()}; }, claim} {
     if (!wake_fd_.valid()) throw std::system_error{errno, std::generic_category()};
     thread_ = std::thread{[this] {
@@ -148,23 +158,21 @@ tl::expected<Taken, Refused> Shell::add(Timestamp timestamp, std::span<const std
 /// @return false if the client's own thread has something to do.
 bool Shell::send_alone(Ordinal ordinal, std::optional<std::chrono::steady_clock::time_point> awaited_until) {
     const std::unique_lock link{link_mutex_, std::try_to_lock};
-    if (!link || pending_input_ || !link_.is_open()) return false;
+    if (!link || pending_input_) return false;
     Actions actions;
     {
         const std::lock_guard lock{mutex_};
         if (!session_.sends_alone()) return false;
-        session_.step(Ticked{}, session_time(), actions);
+        session_.step(Ticked{}, 0, session_time(), actions);
         // The ack must not lead to a callback of the user: those are called on the client's own thread.
         if (options_.on_settled || session_.unsettled_messages() > 1 || ordinal != session_.last_ordinal())
             awaited_until.reset();
     }
     const SignalBlock blocked;
-    if (awaited_until) link_.mute();
-    for (const auto& action : actions) {
-        if (const auto* send = std::get_if<SendFrame>(&action)) link_.send(send->frame);
-    }
+    if (awaited_until) links_.mute(session_.link());
+    for (const auto& action : actions) links_.perform(action);
     if (awaited_until) await_ack(*awaited_until);
-    if (pending_input_ || link_.has_reply()) return false;
+    if (pending_input_ || links_.has_frame(session_.link())) return false;
     const std::lock_guard lock{mutex_};
     return session_.next_wakeup().value_or(Instant::max()) >= asleep_until_;
 }
@@ -173,12 +181,14 @@ bool Shell::send_alone(Ordinal ordinal, std::optional<std::chrono::steady_clock:
 /// pushed meanwhile. Everything else is left to the client's own thread.
 void Shell::await_ack(std::chrono::steady_clock::time_point until) {
     const auto left = std::chrono::floor<std::chrono::milliseconds>(until - std::chrono::steady_clock::now());
-    pending_input_ = link_.wait_for_reply(std::clamp(left, {}, ack_wait_max));
-    link_.unmute();
+    const auto link = session_.link();
+    if (const auto frame = links_.wait_for_frame(link, std::clamp(left, {}, ack_wait_max)))
+        pending_input_ = input_of(*frame);
+    links_.unmute(link);
     const auto* replied = pending_input_ ? std::get_if<Replied>(&*pending_input_) : nullptr;
     if (replied == nullptr || !std::holds_alternative<Ack>(replied->reply)) return;
     std::unique_lock lock{mutex_};
-    if (session_.unsettled_messages() == 1) step(*std::exchange(pending_input_, std::nullopt), std::move(lock));
+    if (session_.unsettled_messages() == 1) step(*std::exchange(pending_input_, std::nullopt), link, std::move(lock));
 }
 
 /// A callback does not wait, because it would wait for its own thread.
@@ -287,8 +297,8 @@ void Shell::run() {
         if (stop) break;
         const auto error = last_error();
         outage_.update(error ? fmt::format("client '{}': {}", options_.client_id, to_text(*error)) : "", now());
-        std::array<pollfd, 2> descriptors{{{wake_fd_.get(), POLLIN, 0}, {link_.descriptor(), POLLIN, 0}}};
-        const auto wait = link_.can_receive() ? 0 : poll_milliseconds(was_woken);
+        std::array<pollfd, 2> descriptors{{{wake_fd_.get(), POLLIN, 0}, {links_.descriptor(), POLLIN, 0}}};
+        const auto wait = links_.can_receive() ? 0 : poll_milliseconds(was_woken);
         link.unlock();
         was_woken = ::poll(descriptors.data(), descriptors.size(), wait) != 0;
         link.lock();
@@ -296,10 +306,8 @@ void Shell::run() {
             std::uint64_t count = 0;
             (void)!::read(wake_fd_.get(), &count, sizeof count);
             woken_ = false;
-            if (target_node_) connect();
         }
-        if (const auto pending = std::exchange(pending_input_, std::nullopt)) step(*pending);
-        link_.receive(replies_at_once, [this](const Input& input) { step(input); });
+        receive();
     }
     Actions actions;
     std::unique_lock lock{mutex_};
@@ -307,14 +315,23 @@ void Shell::run() {
     perform_all(actions, std::move(lock));
 }
 
+void Shell::receive() {
+    if (const auto pending = std::exchange(pending_input_, std::nullopt)) step(*pending, session_.link());
+    for (std::size_t count = 0; count < replies_at_once; ++count) {
+        const auto arrival = links_.next();
+        if (!arrival) return;
+        if (const auto* event = std::get_if<Input>(&arrival->content)) step(*event, arrival->link);
+        else if (const auto reply = input_of(std::get<zmq::message_t>(arrival->content))) step(*reply, arrival->link);
+    }
+}
+
 /// @param lock  of `mutex_`; it is released before the actions are performed
-void Shell::step(const Input& input, std::unique_lock<std::mutex> lock) {
+void Shell::step(const Input& input, LinkNumber link, std::unique_lock<std::mutex> lock) {
     auto actions = std::exchange(spare_actions_, {});
-    session_.step(input, session_time(), actions);
+    session_.step(input, link, session_time(), actions);
     perform_all(actions, std::move(lock));
     actions.clear();
     spare_actions_ = std::move(actions);
-    if (const auto pending = std::exchange(pending_input_, std::nullopt)) step(*pending);
 }
 
 /// @param lock  of `mutex_`, held since the session returned these actions
@@ -324,38 +341,9 @@ void Shell::perform_all(const Actions& actions, std::unique_lock<std::mutex> loc
     for (const auto& action : actions) perform(action);
 }
 
-void Shell::connect() {
-    const auto endpoint = resolver_.endpoint_of(*target_node_);
-    if (!endpoint) {
-        pending_input_ = LookingUp{target_node_->host};
-        return;
-    }
-    target_node_.reset();
-    if (!*endpoint) {
-        pending_input_ = Disconnected{endpoint->error().message()};
-    } else if (const auto why = link_.open(**endpoint)) {
-        pending_input_ = Disconnected{"the address cannot be used: " + *why};
-    } else {
-        pending_input_ = LookedUp{};
-    }
-}
-
 void Shell::perform(const Action& action) {
     std::visit(Overloaded{
-                   [&](const OpenLink& open) {
-                       const auto address = parse_address(open.node);
-                       if (address) {
-                           target_node_ = *address;
-                           connect();
-                       } else {
-                           pending_input_ = Disconnected{address.error().message()};
-                       }
-                   },
-                   [&](const CloseLink&) {
-                       target_node_.reset();
-                       link_.close();
-                   },
-                   [&](const SendFrame& send) { link_.send(send.frame); },
+                   [&](const auto&) { links_.perform(action); },
                    [&](const Welcomed&) { changed_.notify_all(); },
                    [&](const Settled& run) { deliver(run); },
                    [&](const Lost& lost) { deliver_loss(lost); },

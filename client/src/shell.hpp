@@ -13,9 +13,8 @@
 
 #include "anel/client.hpp"
 #include "client/src/checks.hpp"
-#include "client/src/link.hpp"
+#include "client/src/links.hpp"
 #include "client/src/outage_warning.hpp"
-#include "client/src/resolver.hpp"
 #include "client/src/session/session.hpp"
 #include "common/descriptor.hpp"
 
@@ -62,11 +61,11 @@ private:
     void await_ack(std::chrono::steady_clock::time_point until);
     [[nodiscard]] bool is_own_thread() const { return std::this_thread::get_id() == thread_id_; }
     [[nodiscard]] std::chrono::steady_clock::time_point end_of_wait(std::chrono::milliseconds deadline) const;
-    void step(const Input& input) { step(input, std::unique_lock{mutex_}); }
-    void step(const Input& input, std::unique_lock<std::mutex> lock);
+    void receive();
+    void step(const Input& input, LinkNumber link = 0) { step(input, link, std::unique_lock{mutex_}); }
+    void step(const Input& input, LinkNumber link, std::unique_lock<std::mutex> lock);
     void perform_all(const Actions& actions, std::unique_lock<std::mutex> lock);
     void perform(const Action& action);
-    void connect();
     void deliver(const Settled& run);
     void deliver_loss(const Lost& lost);
     tl::expected<Taken, Refused> add(Timestamp timestamp, std::span<const std::string_view> payloads);
@@ -79,14 +78,12 @@ private:
     /// threads only try_lock it, so a callback, which runs under it, blocks nobody.
     std::mutex link_mutex_;
     std::shared_ptr<zmq::context_t> context_;
-    Link link_;
     Descriptor wake_fd_;
     std::atomic<bool> woken_{false};
-    Resolver resolver_;
-    std::optional<Endpoint> target_node_;  ///< the node to connect to, while its name is being looked up
-    Instant asleep_until_{};               ///< the client's own thread wakes up by then, in the session's time
-    Duration in_callbacks_{};              ///< how long all callbacks have taken
-    std::optional<Input> pending_input_;   ///< what connect() or await_ack() found out, for the session's next step
+    Links links_;
+    Instant asleep_until_{};              ///< the client's own thread wakes up by then, in the session's time
+    Duration in_callbacks_{};             ///< how long all callbacks have taken
+    std::optional<Input> pending_input_;  ///< a reply that await_ack() has left to the client's own thread
     OutageWarning outage_{options_.on_warning};
     Actions spare_actions_;  ///< empty between two steps; kept for its capacity
 

@@ -186,7 +186,7 @@ class Client(Shell):
             return
         self._pump()
         self._set_timer()
-        if self._link.is_ready():
+        if self._links.is_ready():
             self._cycle_soon()
 
     def _set_timer(self) -> None:

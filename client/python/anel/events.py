@@ -38,14 +38,18 @@ class SessionState(NamedTuple):
 
 
 # --- events ---------------------------------------------------------------------------------------
-class Opening(NamedTuple):
-    """The link of the last OpenLink has made progress, so the connect timeout starts again."""
+class LookingUp(NamedTuple):
+    """The name of the link's node is being looked up."""
 
-    late: str  # the error text for when that timeout expires
+    name: str
+
+
+class LookedUp(NamedTuple):
+    """The node's address is known, and the link is being made."""
 
 
 class Connected(NamedTuple):
-    """The link of the last OpenLink works."""
+    """The handshake is complete."""
 
 
 class Disconnected(NamedTuple):
@@ -91,24 +95,24 @@ class Returned(NamedTuple):
 class Relink(NamedTuple):
     """The link cannot be used any more, but its node has not failed."""
 
-    why: str
 
-
-Event = Union[Opening, Connected, Disconnected, Tick, Leave, Abandon, Returned, Relink, wire.Reply]
+Event = Union[LookingUp, LookedUp, Connected, Disconnected, Tick, Leave, Abandon, Returned, Relink, wire.Reply]
 
 
 # --- actions, to be performed in order ------------------------------------------------------------
 class OpenLink(NamedTuple):
-    """A new socket to this node. The last one is closed already."""
+    """A new socket to this node. Links are numbered from 1, and no number is reused."""
 
+    link: int
     node: Address
 
 
 class CloseLink(NamedTuple):
-    why: str
+    link: int
 
 
 class Send(NamedTuple):
+    link: int
     frame: bytes
 
 
@@ -126,8 +130,7 @@ Action = Union[OpenLink, CloseLink, Send, Welcomed, Settled, Lost, Ended]
 class State(Enum):
     """The state of the link to the current node."""
 
-    WAITING = "there is no link; the next one is opened after a pause"
-    CONNECTING = "a link was asked for"
+    CONNECTING = "no link has answered `nodes` yet"
     GREETING = "`hello` was sent, and `welcome` has not come"
     PUSHING = "sends batches"
     PAUSED = "the node said `busy`: sends nothing for the time that the node named"

@@ -5,22 +5,25 @@ Pure: no socket, clock, thread or randomness.
 
 from __future__ import annotations
 
-from typing import Sequence
+from typing import Callable, Sequence
 
 from . import wire
+from .dialer import Dialer
 from .options import Address
-from .route import Route
 
 
 class History:
-    def __init__(self, route: Route, known: wire.ClientCursor, former_ledgers: frozenset[int]) -> None:
-        """route: it learns the living nodes of this client's ring, and of no other."""
+    def __init__(self, dialer: Dialer, learn_nodes: Callable[[Sequence[str]], None], known: wire.ClientCursor,
+                 former_ledgers: frozenset[int]) -> None:
+        """learn_nodes: receives the living nodes of this client's ring, and of no other."""
         self.known = known  # after the last message that was acked
-        self._route = route
+        self._dialer = dialer
+        self._named = list(dialer.nodes)
+        self._learn_nodes = learn_nodes
         self._ledger = known.ledger  # the ledger of the last node of this ring; 0 until a node has reported it
         self._living: Sequence[str] = ()  # the nodes that the last node of this ring has reported
         self.former_ledgers = former_ledgers  # it has left these for another one, and never goes back
-        # The time and `failures_in_row` when a node first lacked `known`.
+        # The time and `failed_turns` when a node first lacked `known`.
         self._suspected_loss: tuple[float, int] | None = None
         self._lacking: set[Address] = set()  # the nodes that have said that they lack it, or are of another ring
 
@@ -37,10 +40,10 @@ class History:
             self._ledger, self._living = ring.ledger, ring.nodes
             # An adopted copy beside the true ring must not make the client forget the nodes of that ring.
             if self._ledger == self.known.ledger:
-                self._route.learn(self._living)
+                self._learn_nodes(self._living)
             return ""
         what = "runs on a folder from before a restore" if is_former else "is a node of another ring"
-        return f"{self._route.node} {what}: it has ledger {ring.ledger:016x}, and this client {self.known.ledger:016x}"
+        return f"{self._dialer.node} {what}: it has ledger {ring.ledger:016x}, and this client {self.known.ledger:016x}"
 
     def acked(self, ack: wire.Ack) -> None:
         self.known = wire.ClientCursor(self._ledger, ack.sequence, ack.hash)
@@ -50,11 +53,11 @@ class History:
         if self._ledger != self.known.ledger:
             self.former_ledgers |= {self.known.ledger}
             self.known = self.known._replace(ledger=self._ledger)
-            self._route.learn(self._living)
+            self._learn_nodes(self._living)
 
     def record_lacking(self) -> None:
         """The client cannot continue at the present node, however long it waits."""
-        self._lacking.add(self._route.node)
+        self._lacking.add(self._dialer.node)
 
     def forget_suspected_loss(self) -> None:
         """A node has the cursor, or may have it. So the earlier answers of other nodes no longer count."""
@@ -67,11 +70,11 @@ class History:
         Silence is no answer: the true ring may be restarting. But a machine may also be dead for good, so the client
         waits for a named node only up to the loss timeout.
         """
-        route = self._route
-        since, at = self._suspected_loss = self._suspected_loss or (now, route.failures_in_row)
+        dialer = self._dialer
+        since, at = self._suspected_loss = self._suspected_loss or (now, dialer.failed_turns)
         self.record_lacking()
-        all_tried = route.failures_in_row + 1 >= at + len(route.nodes)
-        return all_tried and (self._lacking.issuperset(route.named) or now >= since + loss_timeout)
+        all_tried = dialer.failed_turns + 1 >= at + len(dialer.nodes)
+        return all_tried and (self._lacking.issuperset(self._named) or now >= since + loss_timeout)
 
     def accept_loss(self, first: int | None) -> None:
         """first: the ledger sequence from which on all is gone, if the node knows it."""

@@ -1,4 +1,4 @@
-"""One DEALER socket to one node, and the events of its connection."""
+"""The open connections of a client or a reader. They do what a Dialer says, and decide nothing."""
 
 from __future__ import annotations
 
@@ -6,16 +6,18 @@ import errno
 import struct
 from socket import create_connection
 from time import monotonic
-from typing import Any, Iterator, Union
+from typing import Any, Callable, Iterator, Mapping, Union
 
 import zmq
 from zmq.backend import zmq_poll
 
 from . import wire
-from .events import Connected, Disconnected
+from .events import CloseLink, Connected, Disconnected, LookedUp, LookingUp, OpenLink, Send
 from .key import Key
+from .options import Address
+from .resolver import Resolver
 
-LinkEvent = Union[Connected, Disconnected, wire.Reply]
+Arrival = Union[bytes, LookingUp, LookedUp, Connected, Disconnected]  # a frame, or an event of a connection
 
 GONE = (
     zmq.EVENT_DISCONNECTED
@@ -35,25 +37,22 @@ _GREETING_TIMEOUT_MIN, _GREETING_TIMEOUT_MAX = 0.3, 10.0  # s
 class Link:
     """Each link has a new socket, so nothing that an earlier node has sent can be read from it."""
 
-    def __init__(self, context: zmq.Context[Any], key: Key | None) -> None:
-        self._context = context
+    def __init__(self, node: Address, key: Key | None) -> None:
+        self.node = node
+        self.is_looking_up = False
         self._key = key
         self._socket: zmq.Socket[Any] | None = None
         self._monitor: zmq.Socket[Any] | None = None
         self._opened_at = 0.0
 
-    def open(self, endpoint: str) -> None:
+    @property
+    def is_open(self) -> bool:
+        return self._socket is not None
+
+    def open(self, context: zmq.Context[Any], endpoint: str, options: Mapping[int, int]) -> None:
         """@raise zmq.ZMQError: the endpoint cannot be used."""
-        self.close()
-        socket = self._socket = self._context.socket(zmq.DEALER)
-        for option, value in (
-            (zmq.LINGER, 0),
-            (zmq.SNDHWM, 0),  # the session's window is the limit
-            (zmq.RCVHWM, 0),
-            (zmq.IPV6, int("[" in endpoint)),
-            (zmq.IMMEDIATE, 1),
-            (zmq.HANDSHAKE_IVL, 0),  # the session has the timeout
-        ):
+        socket = self._socket = context.socket(zmq.DEALER)
+        for option, value in (zmq.LINGER, 0), (zmq.IPV6, int("[" in endpoint)), *options.items():
             socket.setsockopt(option, value)
         if self._key is not None:
             self._key.encrypt(socket)
@@ -74,7 +73,7 @@ class Link:
         return [one for one in (self._socket, self._monitor) if one is not None]
 
     def descriptors(self) -> list[int]:
-        """The descriptors to wait on while `is_ready` is false, the socket's first; empty while the link is closed."""
+        """The socket's descriptor and then its monitor's; empty while the link is closed."""
         return [int(one.getsockopt(zmq.FD)) for one in self._sockets()]
 
     def send(self, frame: bytes) -> None:
@@ -85,36 +84,89 @@ class Link:
             except zmq.ZMQError:
                 return
 
-    def next_answer(self, seconds: float) -> wire.Reply | Disconnected | None:
+    def next_frame(self, seconds: float) -> bytes | None:
         """None: the link is closed, or no answer came within so many seconds."""
         # A socket's own timeout would begin again after each signal.
         if self._socket is None or not zmq_poll([(self._socket, _READABLE)], round(seconds * 1000)):
             return None
         try:
-            return wire.decode(self._socket.recv(zmq.NOBLOCK))
+            return self._socket.recv(zmq.NOBLOCK)
         except zmq.Again:
             return None
-        except wire.Unreadable as error:
-            return Disconnected(str(error))
 
-    def receive(self) -> Iterator[LinkEvent]:
-        """Everything that has arrived. Answers come first: one may be an ack from before the connection dropped."""
-        while (answer := self.next_answer(0)) is not None:
-            yield answer
-        while self._monitor is not None:
-            try:
-                event = self._monitor.recv_multipart(zmq.NOBLOCK)
-            except zmq.Again:
-                break
-            is_up = _EVENT_HEAD.unpack(event[0])[0] == zmq.EVENT_HANDSHAKE_SUCCEEDED
-            yield Connected() if is_up else why_gone(event, self._key, self._opened_at)
+    def next_arrival(self) -> Arrival | None:
+        """Frames come before events, because an ack may have arrived just before the connection dropped."""
+        if (frame := self.next_frame(0)) is not None or self._monitor is None:
+            return frame
+        try:
+            event = self._monitor.recv_multipart(zmq.NOBLOCK)
+        except zmq.Again:
+            return None
+        is_up = _EVENT_HEAD.unpack(event[0])[0] == zmq.EVENT_HANDSHAKE_SUCCEEDED
+        return Connected() if is_up else _why_gone(event, self._key, self._opened_at)
 
     def is_ready(self) -> bool:
-        """Whether there may be more to receive. The descriptors show a change only once, and sending may hide it."""
+        if not self.is_open:
+            return not self.is_looking_up
         return any(int(one.getsockopt(zmq.EVENTS)) & zmq.POLLIN for one in self._sockets())
 
 
-def why_gone(event: list[bytes], key: Key | None, opened_at: float) -> Disconnected:
+class Links(dict[int, Link]):
+    """The links by their numbers."""
+
+    def __init__(self, context: Callable[[], zmq.Context[Any]], key: Key | None, options: Mapping[int, int],
+                 resolver: Resolver) -> None:
+        """options: for each new socket."""
+        super().__init__()
+        self._context, self._key, self._options, self._resolver = context, key, options, resolver
+
+    def perform(self, action: OpenLink | CloseLink | Send) -> None:
+        """Failures are reported by `receive`."""
+        if isinstance(action, OpenLink):
+            self[action.link] = Link(action.node, self._key)
+        elif action.link not in self:
+            return  # it was lent, and has not come back
+        elif isinstance(action, Send):
+            self[action.link].send(action.frame)
+        else:
+            self.pop(action.link).close()
+
+    def receive(self) -> Iterator[tuple[int, Arrival]]:
+        """Everything that has arrived, with the number of its link. The caller may open and close links meanwhile."""
+        for number, link in list(self.items()):
+            while number in self and (arrival := link.next_arrival() if link.is_open else self._connect(link)) is not None:
+                yield number, arrival
+
+    def is_ready(self) -> bool:
+        """Whether there may be more to receive. The descriptors show a change only once, and sending may hide it."""
+        return any(link.is_ready() for link in self.values())
+
+    def descriptors(self) -> list[int]:
+        """The descriptors to wait on while `is_ready` is false."""
+        return [descriptor for link in self.values() for descriptor in link.descriptors()]
+
+    def _connect(self, link: Link) -> Arrival | None:
+        """None: the name is still being looked up. libzmq would do that on its own thread, again and again."""
+        try:
+            endpoint = self._resolver.endpoint(link.node)
+            was_looking_up, link.is_looking_up = link.is_looking_up, endpoint is None
+            if endpoint is None:
+                return None if was_looking_up else LookingUp(link.node.host)
+            link.open(self._context(), endpoint, self._options)
+        except (LookupError, RuntimeError, zmq.ZMQError) as error:  # RuntimeError: no thread can be started
+            return Disconnected(str(error))
+        return LookedUp()
+
+
+def decoded(frame: bytes) -> wire.Reply | Disconnected:
+    """The event for a frame from a client port."""
+    try:
+        return wire.decode(frame)
+    except wire.Unreadable as error:
+        return Disconnected(str(error))
+
+
+def _why_gone(event: list[bytes], key: Key | None, opened_at: float) -> Disconnected:
     """Why a connection is gone, according to the frames of an event of its monitor."""
     number, value = _EVENT_HEAD.unpack(event[0])
     if number == zmq.EVENT_DISCONNECTED:

@@ -13,14 +13,15 @@ from time import monotonic
 from typing import Callable
 
 from . import wire
-from .events import Relink, Returned, Terms, Tick
-from .link import Link, LinkEvent
+from .events import Disconnected, Relink, Returned, Terms, Tick
+from .link import Link, decoded
 from .outcome import Durable, Outcome
 
 TIMEOUT = 0.01  # s that a caller waits for its ack, before the client's thread does it
 Sent = tuple[bytes, "queue.SimpleQueue[Outcome]"]  # a packed message, and where its caller waits for the outcome
-Answer = LinkEvent | Tick | Relink  # Tick: none has come yet. Relink: nobody knows what was sent and read
-_INTERRUPTED = Relink("a send was interrupted")
+# Tick: no answer has come yet. Relink: nobody knows what was sent and read.
+Answer = wire.Reply | Disconnected | Tick | Relink
+_INTERRUPTED = Relink()
 
 
 class Loan:
@@ -95,7 +96,8 @@ class Loan:
         acked = terms.acked if self._ack is None else self._ack.last
         terms.redirect.on_busy(monotonic())
         self._link.send(wire.push(terms.client_id, terms.instance, acked + 1, [message]))
-        answer = self._link.next_answer(TIMEOUT)
+        frame = self._link.next_frame(TIMEOUT)
+        answer = Tick() if frame is None else decoded(frame)
         if isinstance(answer, wire.Ack) and answer.last == acked + 1 and answer.client_id == terms.client_id:
             now = monotonic()
             terms.redirect.acked(answer.holder, terms.node, now)
@@ -107,7 +109,7 @@ class Loan:
             if is_done:
                 told.put(Durable(answer.sequence, answer.round))
                 return
-        self._hand_back(sent, Tick() if answer is None else answer)
+        self._hand_back(sent, answer)
 
     def _hand_back(self, sent: Sent, answer: Answer) -> None:
         with self._lock:

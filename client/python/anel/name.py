@@ -26,7 +26,7 @@ class Name(Asker):
         self.done: Cursor | None = None  # all up to here is handled
         self.told: Cursor | None = None  # the last `done` that was answered
         self._name = name
-        self._asked: Cursor | None = None
+        self._committing: Cursor | None = None
 
     @property
     def has_news(self) -> bool:
@@ -35,20 +35,21 @@ class Name(Asker):
         return self._asked_at is not None or is_behind
 
     def request(self) -> list[Any]:
-        self._asked = self.done
+        self._committing = self.done
         return [VERSION, "commit", self._name, str(self.done or ""), int(self.committed is None)]
 
     def take(self, answer: Any) -> bool:
         match answer:
             case [1, "committed", str(committed), int(is_copy), *_]:
                 found = Cursor.parse(committed) if committed else None
-                if is_copy and len(self._feeds) > 1:
+                if is_copy and len(self._dialer.nodes) > 1:
                     # On several machines the first feed stores the name. On every machine that the reader visits it
                     # would block retention for good.
-                    self._feeds = self._feeds[:1]
-                    self.visit += 1
+                    self.disconnect()
+                    self._dialer.turn_to(self._dialer.nodes[0])
+                    self._dialer.set_nodes([self.address])
                 else:
-                    self.has_fetched, self.committed, self.told = True, found, self._asked
+                    self.has_fetched, self.committed, self.told = True, found, self._committing
                 return True
         raise ValueError("an answer of another kind")
 

@@ -18,12 +18,13 @@ TIMEOUT_MAX = 10 * 365 * 86_400
 
 @dataclass(frozen=True)
 class Timing:
-    """All times, in seconds. They are derived from one: how long a node may leave a request without its answer."""
+    """All times, in seconds. docs/reference/limits.md explains them in one table."""
 
     answer_timeout: float = 2.0
 
     @property
     def connect_timeout(self) -> float:
+        """If a new connection has brought no answer within this time, the client tries the next node as well."""
         return self.answer_timeout / 4
 
     @property
@@ -33,7 +34,7 @@ class Timing:
 
     @property
     def progress_timeout(self) -> float:
-        """The client leaves a node that answers, with `busy` for example, but acks nothing for this long."""
+        """The client leaves a node that answers probes, or says `busy`, but acks nothing for this long."""
         return self.answer_timeout * 4
 
     @property

@@ -11,8 +11,9 @@ from typing import Any, Iterable, Iterator
 
 import zmq
 
+from .events import Disconnected, LookedUp
 from .key import Key, KeyFile, read_key
-from .link import GONE, why_gone
+from .link import Links
 from .messages import Message
 from .name import Name
 from .options import check_process, checked_timeout, parse_nodes
@@ -23,22 +24,24 @@ from .tailer import Asker, Start, Tailer
 
 LOOK_UP_PAUSE = 0.01  # s, between two checks whether a name has been looked up
 COMMIT_INTERVAL = 0.2  # s, between two commits of a named reader
+SOCKET_OPTIONS: dict[int, int] = {
+    zmq.HEARTBEAT_IVL: 5000,
+    zmq.HEARTBEAT_TIMEOUT: 0,  # a PONG may wait behind a large answer; the Asker has the timeout
+    zmq.HEARTBEAT_TTL: 20_000,  # a node may forget this reader after this much silence
+}
 
 _process = os.getpid()  # to ask the system would take as long as to parse a message
 os.register_at_fork(after_in_child=lambda: globals().update(_process=os.getpid()))
 
 
 class _Line:
-    """The connection of one Asker."""
+    """The connections of one Asker."""
 
     def __init__(self, asker: Asker, key: Key | None) -> None:
         self._asker = asker
-        self._key = key
-        self._resolver = Resolver(lambda: None, answer_lasts=math.inf)  # the next read may come at any time
         self._context: zmq.Context[Any] | None = None  # while it is used
-        self._sockets: list[zmq.Socket[Any]] = []  # none, or a DEALER and its monitor
-        self._visit = 0  # the asker's, when they were opened
-        self._opened_at = 0.0
+        resolver = Resolver(lambda: None, answer_lasts=math.inf)  # the next read may come at any time
+        self._links = Links(self._own_context, key, SOCKET_OPTIONS, resolver)
 
     def close(self) -> None:
         self._disconnect()
@@ -47,69 +50,53 @@ class _Line:
             self._context = None
 
     def descriptors(self) -> list[int]:
-        """They signal what arrives after a receive that found nothing."""
-        return [int(one.getsockopt(zmq.FD)) for one in self._sockets]
+        """They signal what arrives after a cycle that has not returned 0."""
+        return self._links.descriptors()
 
     def cycle(self) -> float:
         """Does what can be done without waiting. @return the seconds until there is more to do, if nothing arrives."""
-        asker = self._asker
-        if self._visit != asker.visit:
-            self._disconnect()
-        if (pause := asker.pause_until - monotonic()) > 0:
-            return pause
         try:
-            if not self._sockets and not self._connect():
-                return LOOK_UP_PAUSE
-            dealer, monitor = self._sockets
-            if request := asker.ask(monotonic()):
-                dealer.send(request, zmq.NOBLOCK)
-            if frames := _receive(dealer):  # an answer that came before the connection dropped still counts
-                asker.answered(frames[-1], monotonic())
-            elif frames := _receive(monitor):
-                asker.failed(why_gone(frames, self._key, self._opened_at).why, monotonic())
-            else:
-                return asker.silent(monotonic())
-        except (LookupError, zmq.ZMQError) as error:
-            asker.failed(str(error), monotonic())
+            # Answers come before timeouts: if this program was busy, the node may have answered long ago.
+            while not self._receive():
+                wait = self._asker.tick(monotonic())
+                self._perform()
+                if not self._links.is_ready():
+                    return LOOK_UP_PAUSE if any(link.is_looking_up for link in self._links.values()) else wait
+        except BaseException:
+            self._disconnect()  # Ctrl-C may have left the asker and its links out of step
+            raise
         return 0
 
-    def _connect(self) -> bool:
-        """@return false while the name is being looked up. libzmq would do that on its own thread, again and again."""
-        endpoint = self._resolver.endpoint(self._asker.address)
-        if endpoint is None:
-            return False
+    def _receive(self) -> bool:
+        """@return whether the asker's question was answered."""
+        for link, arrival in self._links.receive():
+            is_answered = isinstance(arrival, bytes) and self._asker.answered(link, arrival, monotonic())
+            if isinstance(arrival, LookedUp):
+                self._asker.opened(link, monotonic())
+            elif isinstance(arrival, Disconnected):
+                self._asker.failed(link, arrival.why, monotonic())
+            self._perform()
+            if is_answered:
+                return True
+        return False
+
+    def _perform(self) -> None:
+        while self._asker.actions:
+            self._links.perform(self._asker.actions.pop(0))
+
+    def _own_context(self) -> zmq.Context[Any]:
         self._context = self._context or zmq.Context()
-        dealer = self._context.socket(zmq.DEALER)
-        dealer.setsockopt(zmq.LINGER, 0)
-        dealer.setsockopt(zmq.IPV6, int("[" in endpoint))
-        dealer.setsockopt(zmq.HEARTBEAT_IVL, 5000)
-        dealer.setsockopt(zmq.HEARTBEAT_TIMEOUT, 0)  # a PONG may wait behind a large answer; the Asker has the timeout
-        dealer.setsockopt(zmq.HEARTBEAT_TTL, 20_000)  # a node may forget this reader after this much silence
-        if self._key is not None:
-            self._key.encrypt(dealer)
-        self._sockets, self._visit = [dealer, dealer.get_monitor_socket(GONE)], self._asker.visit
-        self._opened_at = monotonic()
-        dealer.connect(endpoint)
-        return True
+        return self._context
 
     def _disconnect(self) -> None:
-        sockets, self._sockets = self._sockets, []
-        if sockets:
-            sockets[0].disable_monitor()
-        for one in sockets:
-            one.close()
-        self._asker.disconnected()
+        self._asker.disconnect()
+        self._asker.actions.clear()
+        while self._links:
+            self._links.popitem()[1].close()
 
 
 def _warn(text: str) -> None:
     logging.getLogger("anel").warning("anel: reader: %s. A node has a feed only if ANEL_FEED_PORT is set", text)
-
-
-def _receive(socket: zmq.Socket[Any]) -> list[bytes]:
-    try:
-        return socket.recv_multipart(zmq.NOBLOCK)
-    except zmq.Again:
-        return []
 
 
 class ReaderShell:

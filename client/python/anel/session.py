@@ -8,14 +8,13 @@ from __future__ import annotations
 from typing import Any, Sequence
 
 from . import wire
-from .events import Abandon, Action, Connected, Disconnected, Event, Leave, Opening, Relink, Returned, State
-from .events import SessionState, Terms, Tick, Welcomed
+from .events import Abandon, Action, Connected, Disconnected, Event, Leave, LookedUp, LookingUp, Relink, Returned
+from .events import Send, SessionState, State, Terms, Tick, Welcomed
 from .outcome import Closed, Lost, Refused, Unknown, durables
 from .plural import plural
 from .session_link import SessionLink
 
 HELLOS_IN_ROW_MAX = 3
-QUICK_ACKS_MAX = 32  # after so many, the slow ones before them hardly count
 BUSY = "the node takes no more messages for now"
 HINTS = {  # what people can do about refusals that are not final
     "disk_full": "free some space on the disk of the data folder",
@@ -76,24 +75,13 @@ class Session(SessionLink):
         packed_bytes_max = min(self._message_bytes + wire.MESSAGE_OVERHEAD, self._batch_bytes - wire.PUSH_OVERHEAD)
         return Terms(self.client_id, self.instance, self.backlog.acked, packed_bytes_max, self.node, self._redirect)
 
-    def step(self, event: Event, now: float) -> list[Action]:
-        """Handles one event. @return what the shell must do, in this order."""
+    def step(self, event: Event, now: float, link: int = 0) -> list[Action]:
+        """Handles one event, which has come from `link` if it is about one. @return what the shell must do, in this order."""
         if self.state is State.ENDED:
             return []
         match event:
             case Tick():
                 self._tick(now)
-            case Opening(late):
-                if self.state is State.CONNECTING:
-                    self._late = late
-                    self._expect_connection(now)
-            case Connected():
-                if self.state is State.CONNECTING:
-                    self._on_connected(now)
-            case Disconnected() if self.state is State.WAITING:
-                pass
-            case Disconnected(why, wrong_way):
-                self._fail_over(why, now, "handshake" if wrong_way else "closed")
             case Leave():
                 self._leave_requested = True
                 if self._said_hello:
@@ -104,20 +92,48 @@ class Session(SessionLink):
                 self._end(Unknown(code, why), Closed(code, why))
             case Returned():
                 self._on_returned(event, now)
-            case Relink(why):
+            case Relink():
                 if self.state is State.PUSHING:
-                    self._relink(why, now)
+                    self._reconnect(self.node, now)
+            case _ if link not in self._dialer.attempts:
+                pass
+            case LookingUp(name):
+                self._dialer.attempts[link].timeout_text = f"the name '{name}' was not resolved in time"
+            case LookedUp():
+                self._dialer.attempts[link].timeout_text = "no connection in time"
+            case Connected():
+                self._dialer.attempts[link].timeout_text = "no answer in time"
+                self._actions.append(Send(link, wire.ask_nodes()))
+            case Disconnected(why, wrong_way):
+                self._link_failed(link, why, now, "handshake" if wrong_way else "closed")
             case _:
-                if self.state not in (State.WAITING, State.CONNECTING):
-                    self._on_reply(event, now)
+                self._take_reply(link, event, now)
         if self._claim:
             self.snapshot = SessionState(self._was_welcomed, self._session_epoch, self.backlog.acked,
                                          self._history.known, self._history.former_ledgers,
                                          self.refusal if self.has_ended else None)
-        actions, self._actions = self._actions, []
+        actions = self._actions.copy()
+        self._actions.clear()
         return actions
 
     # --- answers ----------------------------------------------------------------------------------------
+    def _take_reply(self, link: int, reply: wire.Reply, now: float) -> None:
+        """The first link that answers wins the race. Only that one gets a hello."""
+        if link == self.link:
+            self._heard_from_node(now)
+            self._on_reply(reply, now)
+        elif not self._is_dialing():
+            self._dialer.failed(link, now)
+        elif not isinstance(reply, wire.Other):
+            if self._is_silent:
+                self._probe_timeout.grow()  # the probe may just have been stuck behind a large frame
+            self._leave_link()
+            self._dialer.choose(link)
+            self.state = State.GREETING
+            self._on_reply(reply, now)
+            if link == self.link:
+                self._greet(now)
+
     def _on_reply(self, reply: wire.Reply, now: float) -> None:
         # The client id is empty if the node could not read it. Another id is that of an earlier client at this address.
         if not isinstance(reply, (wire.Nodes, wire.Other)) and reply.client_id not in ("", self.client_id):
@@ -129,7 +145,6 @@ class Session(SessionLink):
                 if self.state is State.GREETING:
                     self._on_welcome(reply, now)
             case wire.Nodes():
-                self._expect_sign_of_life(now)
                 if why := self._history.why_foreign(reply):
                     self._pass_over(why, now)
             case wire.Busy():
@@ -142,6 +157,7 @@ class Session(SessionLink):
 
     def _on_welcome(self, welcome: wire.Welcome, now: float) -> None:
         self._redirect.arrived()
+        self._dialer.close_others()
         self._set_limits(welcome.limits)
         backlog = self.backlog
         if self._session_epoch_to_name() not in (0, welcome.session_epoch):
@@ -183,13 +199,10 @@ class Session(SessionLink):
         if backlog.messages == 0 or self.reason_code == "closed":
             self._clear_error()
         if backlog.messages == 0:
-            self._route.failures_in_row = 0
-            if backlog.sent == 0 and not self._leave_requested:  # otherwise an ack or a bye may have timed out
-                self._ack_times.answered()
+            self._dialer.reset_backoff()
         self.state = State.PUSHING
         self._expect_answer(now)
         self._expect_progress(now)
-        self._resent = backlog.assigned
         self._send_pending(now)
 
     def _on_ack(self, ack: wire.Ack, now: float) -> None:
@@ -198,26 +211,24 @@ class Session(SessionLink):
         outcomes = durables(ack.sequences_after(self.backlog.acked), ack.round)
         self._actions += self.backlog.settle_acked(ack.last, outcomes)
         self._history.acked(ack)
-        self._route.failures_in_row = 0
+        self._dialer.reset_backoff()
         self._hellos_in_row = 0
         self._final_refusals = 0
         self._clear_error()
         self._redirect.acked(ack.holder, self.node, now)
         if self.backlog.messages == 0:
             self._redirect.on_idle(now)
-        if 0 < self._timed <= ack.last:
-            self._timed = 0
-            self._ack_times.add(now - self._timed_since)
-            self._ack_times.answered()
+        self._probe_timeout.answered_in(self._slowest_probe)
+        self._progress_timeout.answered_in(now - self._waiting_since)
+        self._slowest_probe = 0.0
         self._expect_answer(now)
         self._expect_progress(now)
         self._send_pending(now)
 
     def _on_returned(self, returned: Returned, now: float) -> None:
         if returned.ack is not None:
-            for _ in range(min(returned.ack.last - self.backlog.acked, QUICK_ACKS_MAX)):
-                self._ack_times.add(0)  # a caller reads only acks that come at once
-            self._ack_times.answered()
+            for timeout in self._probe_timeout, self._progress_timeout:  # a caller reads only acks that come at once
+                timeout.answered_in(0, answers=returned.ack.last - self.backlog.acked)
             self.backlog.skip_numbers(returned.ack.last)
         if returned.sent is not None:
             self.backlog.add_sent(*returned.sent)
@@ -236,7 +247,7 @@ class Session(SessionLink):
             asked = min(max(busy.retry_after_ms, 1) / 1000, self.timing.answer_timeout)
             self._pause_until = now + asked
             self.state = State.PAUSED
-            self._record_error(BUSY, "busy")
+            self._record_error(BUSY, "busy", self.node)
 
     def _on_reject(self, reject: wire.Reject, now: float) -> None:
         code, text = reject.code, reject.text

@@ -5,19 +5,20 @@ Pure: no socket, clock, thread or randomness. The other half, in session.py, han
 
 from __future__ import annotations
 
+from contextlib import suppress
 from typing import Callable, Sequence
 
 from . import wire
-from .ack_times import AckTimes
+from .adaptive_timeout import AdaptiveTimeout
 from .backlog import Backlog, Batch
-from .connect_timeout import ConnectTimeout
-from .events import Action, Claim, CloseLink, Ended, OpenLink, Send, State
+from .dialer import Attempt, Dialer
+from .events import Action, Claim, Ended, Send, State
 from .history import History
-from .options import Address, Options
+from .options import Address, Options, parse_address
 from .outcome import Closed, Error, Refused, Unknown
-from .route import Route
+from .redirect import HolderRedirect
 
-PAUSE_DOUBLINGS_MAX = 2
+SECONDS_PER_KIB_MAX = 1 / 16  # the slowest network that a probe makes allowance for
 
 
 class SessionLink:
@@ -39,28 +40,28 @@ class SessionLink:
         self._new_instance = new_instance
         self.options = options
         self.timing = options.timing
-        self._ack_times = AckTimes(self.timing)
-        self._connect_timeout = ConnectTimeout(self.timing.connect_timeout)
-        self._connecting_since = 0.0
-        self._timed = 0  # the client sequence whose ack is the next that `_ack_times` gets; 0: none
-        self._timed_since = 0.0
-        self._resent = 0  # acks up to here may answer an earlier push, so they are not timed (Karn's algorithm)
+        self._probe_timeout = AdaptiveTimeout(self.timing.probe_timeout, 256 * self.timing.probe_timeout)
+        self._progress_timeout = AdaptiveTimeout(self.timing.progress_timeout, 32 * self.timing.progress_timeout)
+        self._waiting_since = 0.0  # for the next welcome, ack or bye
         self._probe_deadline = 0.0  # for sending a probe, or for the answer to it
-        self._is_probing = False
-        self._route = Route(nodes, options)
-        self._redirect = self._route.redirect
+        self._probed_at: float | None = None  # None: the node has spoken since the last probe
+        self._slowest_probe = 0.0  # since the last ack
+        self._is_silent = False  # a probe has timed out. The link stays open, and others race against it
+        self._actions: list[Action] = []
+        self._named = list(nodes)
+        self._dialer = Dialer(nodes, options.first_node, self.timing, self.instance, self._actions.append)
+        self._redirect = HolderRedirect(self._named)
         known, former_ledgers = (claim.cursor, claim.former_ledgers) if claim else (wire.ClientCursor(), frozenset())
-        self._history = History(self._route, known, former_ledgers)
-        self.state = State.WAITING
+        self._history = History(self._dialer, self._learn_nodes, known, former_ledgers)
+        self.state = State.CONNECTING
         self.backlog = Backlog()
         if claim and claim.is_probe:
             self.backlog.sent = 1  # no node creates a session, or takes one over, for a hello that has pushed something
         self.limits = wire.Limits()  # those of the present node
         self._session_epoch = claim.session_epoch if claim else 0  # as the welcome reported it; 0 if unknown
-        self._late = ""  # the error text for when the link does not come up in time
         self.reason = ""  # why there is no progress, for people
         self.reason_code = "closed"  # the code that a node gave with it
-        self._reason_at = 0  # what `failures_in_row` was then
+        self._reason_at = 0  # what `failed_turns` was then
         self._message_bytes = options.message_bytes
         self._batch_bytes = options.batch_bytes
         self._said_hello = False
@@ -69,112 +70,145 @@ class SessionLink:
         self._hellos_in_row = 0  # hellos on this link since the last ack
         self._final_refusals = 0  # of messages that another node may have, since the last ack
         self._pause_until = 0.0
-        self._answer_deadline = 0.0
         self._progress_deadline = 0.0
         self.refusal: Error = Closed("closed", "the client was closed")  # for pushes after the end
-        self._actions: list[Action] = []
 
     @property
     def node(self) -> Address:
         """The node that the session is connected to, or is trying to reach."""
-        return self._route.node
+        return self._dialer.node
+
+    @property
+    def link(self) -> int:
+        """The link that carries its requests; 0 while it is connecting."""
+        return self._dialer.link
 
     def next_wakeup(self) -> float | None:
         """When a Tick is due at the latest; None: only another event can change anything."""
-        match self.state:
-            case State.WAITING:
-                return self._pause_until
-            case State.CONNECTING:
-                return self._answer_deadline
-            case State.GREETING | State.LEAVING:
-                return min(self._probe_deadline, self._answer_deadline)
-            case State.PAUSED:
-                return min(self._pause_until, self._progress_deadline)
-            case State.PUSHING if self.backlog.next > 0:
-                return min(self._probe_deadline, self._answer_deadline, self._progress_deadline)
-        return None
+        if self.has_ended:
+            return None
+        if self._is_dialing():
+            return self._dialer.due
+        if self.state is State.PAUSED:
+            return min(self._pause_until, self._progress_deadline)
+        return min(self._probe_deadline, self._progress_deadline) if self._awaits_answer() else None
 
     # --- the link ---------------------------------------------------------------------------------------
+    def _is_dialing(self) -> bool:
+        return self._is_silent or self.state is State.CONNECTING
+
+    def _awaits_answer(self) -> bool:
+        return self.backlog.next > 0 if self.state is State.PUSHING else self.state in (State.GREETING, State.LEAVING)
+
     def _tick(self, now: float) -> None:
-        is_overdue = now >= min(self._probe_deadline, self._answer_deadline)
-        match self.state:
-            case State.WAITING if now >= self._pause_until:
-                self._open_link(now)
-            case State.CONNECTING if now >= self._answer_deadline:
-                self._fail_over(self._late, now)
-            case State.GREETING | State.LEAVING if is_overdue:
-                self._probe_or_leave(now)
-            case State.PAUSED if now >= self._progress_deadline:
+        if self.state is State.PAUSED:
+            if now >= self._progress_deadline:
                 self._fail_over("busy for too long", now)
-            case State.PAUSED if now >= self._pause_until:
+            elif now >= self._pause_until:
                 self.state = State.PUSHING
                 self._expect_answer(now)
-                self._send_pending(now)
-            case State.PUSHING if self.backlog.next > 0 and is_overdue:
-                self._probe_or_leave(now)
-            case State.PUSHING if self.backlog.next > 0 and now >= self._progress_deadline:
-                self._fail_over("no ack in time", now)
-            case State.PUSHING:
-                self._send_pending(now)
+        elif self._awaits_answer() and not self._is_silent:
+            if now >= self._progress_deadline:
+                self._progress_timeout.grow()
+                self._fail_over("no ack in time" if self.state is State.PUSHING else "no answer in time", now)
+            elif now >= self._probe_deadline and self._probed_at is not None:
+                self._is_silent = True
+            elif now >= self._probe_deadline:
+                self._probe(now)
+        self._dial(now)
+        self._send_pending(now)
 
-    def _open_link(self, now: float) -> None:
+    def _dial(self, now: float) -> None:
+        if self._is_dialing():
+            if late := self._dialer.overdue(now):
+                self._record_failure(late, late.timeout_text, "closed")
+            self._dialer.dial(now)
+
+    def _probe(self, now: float) -> None:
+        """The probe is `nodes`, which a node answers without the ring."""
+        longest = self.timing.answer_timeout + SECONDS_PER_KIB_MAX * (self.backlog.in_flight_bytes // 1024)
+        self._probed_at, self._probe_deadline = now, now + min(self._probe_timeout.seconds, longest)
+        self._send(wire.ask_nodes())
+
+    def _heard_from_node(self, now: float) -> None:
+        timing = self.timing
+        took = 0.0 if self._probed_at is None else now - self._probed_at
+        self._probed_at, self._slowest_probe = None, max(self._slowest_probe, took)
+        if self._is_silent:
+            self._is_silent = False
+            if took <= timing.answer_timeout:  # anything longer was an outage
+                self._probe_timeout.grow()
+            self._progress_deadline += took
+            self._dialer.choose(self.link)
+            if self.reason_code == "closed":
+                self._clear_error()
+        # Probes get rarer as the wait goes on, so that a slow ring does not drown in them.
+        self._probe_deadline = now + min(max(now - self._waiting_since, timing.probe_after), timing.answer_timeout / 2)
+
+    def _leave_link(self) -> None:
+        """Forgets what belonged to the chosen link. Everything without an ack will be sent again."""
         self.state = State.CONNECTING
+        self._is_silent = False
         self._hellos_in_row = 0
-        self._timed = 0
         self._redirect.start_over()
-        self._actions.append(OpenLink(self.node))
-
-    def _relink(self, why: str, now: float) -> None:
-        self._actions.append(CloseLink(why))
         self.backlog.leave_link()
-        self._open_link(now)
+
+    def _reconnect(self, node: Address, now: float) -> None:
+        """Replaces a link that has not failed."""
+        self._dialer.close_all()
+        self._dialer.turn_to(node)
+        self._leave_link()
+        self._dial(now)
 
     def _renew_instance(self, now: float) -> None:
         self.instance = self._new_instance()
         self.backlog.renew()
         self._session_epoch = 0
-        # It gets a new link, so that a late answer to the old session cannot reach the new one.
-        self._actions.append(CloseLink("a new session begins"))
-        self._open_link(now)
+        self._reconnect(self.node, now)  # so that a late answer to the old session cannot reach the new one
 
-    def _probe_or_leave(self, now: float) -> None:
-        """The answer is overdue. The probe is `nodes`, which a node answers without the ring."""
-        if self._is_probing or now >= self._answer_deadline:
-            self._ack_times.timed_out()
-            self._fail_over("no answer in time", now)
-        else:
-            self._probe_deadline, self._is_probing = now + self._ack_times.timing.probe_timeout, True
-            self._actions.append(Send(wire.ask_nodes()))
+    def _learn_nodes(self, living: Sequence[str]) -> None:
+        """Adds the nodes that a node reports, so that a client with one address survives the loss of that node.
 
-    def _record_error(self, reason: str, code: str) -> None:
+        Learned nodes may be unreachable, so a named node gets another turn between any two of them. With node a named,
+        and b, c and d learned, the order is a, b, a, c, a, d.
+        """
+        named, nodes, addresses = self._named, list(self._named), {}
+        for text in living:
+            with suppress(ValueError):
+                addresses[text] = parse_address(text)
+        self._redirect.set_living_nodes({} if self.options.stay else addresses)
+        for count, node in enumerate(one for one in addresses.values() if one not in named):
+            nodes += [named[(count - 1) % len(named)], node] if count else [node]
+        self._dialer.set_nodes(nodes)
+
+    def _record_error(self, reason: str, code: str, node: Address) -> None:
         """A node's refusal says more than a failure to reach the others, so it is kept until that node's next turn."""
-        outdated = self._route.failures_in_row >= self._reason_at + len(self._route.nodes)
+        outdated = self._dialer.failed_turns >= self._reason_at + len(self._dialer.nodes)
         if code != "closed" or self.reason_code == "closed" or outdated:
-            text = f"{reason} (at {self.node})"
-            self.reason, self.reason_code, self._reason_at = text, code, self._route.failures_in_row
+            self.reason, self.reason_code, self._reason_at = f"{reason} (at {node})", code, self._dialer.failed_turns
 
     def _clear_error(self) -> None:
         self.reason, self.reason_code = "", "closed"
 
+    def _record_failure(self, attempt: Attempt, why: str, code: str) -> None:
+        """A client that cannot reach the holder returns to the node that it came from."""
+        self._record_error(why, code, attempt.node)
+        self._dialer.try_next = self._redirect.abort_move(attempt.node)
+
+    def _link_failed(self, link: int, why: str, now: float, code: str) -> None:
+        self._record_failure(self._dialer.attempts[link], why, code)
+        if link == self.link:
+            self._leave_link()
+        self._dialer.failed(link, now)
+        self._dial(now)
+
     def _fail_over(self, why: str, now: float, code: str = "closed") -> None:
-        """Moves to the next node: at once until every node has been tried, and after a growing pause from then on."""
-        self._record_error(why, code)
-        if self.state is State.CONNECTING:
-            self._connect_timeout.failed()
-        self._actions.append(CloseLink(why))
-        self.backlog.leave_link()
-        laps = self._route.fail_over()
-        self.state = State.WAITING
-        self._pause_until = now
-        if laps > 0:
-            self._pause_until += self.timing.retry_pause * 2 ** min(laps - 1, PAUSE_DOUBLINGS_MAX)
-        else:
-            self._open_link(now)
+        self._link_failed(self.link, why, now, code)
 
     def _retry_elsewhere(self, error: Error, now: float) -> None:
         """Another node may have taken the message, so its number cannot be given to another message."""
         self._final_refusals += 1
-        if self._final_refusals > 2 * len(self._route.nodes):
+        if self._final_refusals > 2 * len(self._dialer.nodes):
             self._end(Unknown(error.code, error.text), error)
         else:
             self._fail_over(error.text, now, error.code)
@@ -184,51 +218,40 @@ class SessionLink:
         if self.backlog.messages == 0:
             return False
         self._redirect.on_busy(now)
-        if self.backlog.numbered > 0 or not self._route.redirect_to_holder(now):
+        if self.backlog.numbered > 0 or self._redirect.target is None:
             return False
-        self._relink("the client redirects to the holder", now)
+        self._redirect.begin_move(self.node, now)
+        self._reconnect(self._redirect.target, now)
         return True
 
-    def _expect_connection(self, now: float) -> None:
-        nodes = len(self._route.nodes)
-        self._connecting_since = now
-        self._answer_deadline = now + self._connect_timeout.get(nodes, self._route.failures_in_row // nodes)
-
-    def _on_connected(self, now: float) -> None:
-        took = min(now, self._answer_deadline) - self._connecting_since  # if it was more, this process was paused
-        self._connect_timeout.connected(took)
-        self._ack_times.connected(took)
-        self._actions.append(Send(wire.ask_nodes()))  # it is answered before the hello
-        self._greet(now)
-
     def _expect_answer(self, now: float) -> None:
-        self._answer_deadline = now + self._ack_times.timing.answer_timeout
-        self._expect_sign_of_life(now)
-
-    def _expect_sign_of_life(self, now: float) -> None:
-        self._probe_deadline, self._is_probing = now + self._ack_times.timing.probe_after, False
+        self._waiting_since, self._probe_deadline, self._probed_at = now, now + self.timing.probe_after, None
 
     def _expect_progress(self, now: float) -> None:
-        self._progress_deadline = now + self._ack_times.timing.progress_timeout
+        self._progress_deadline = now + self._progress_timeout.seconds
 
     def _end(self, sent: Error, unsent: Error) -> None:
         self.state = State.ENDED
         self.reason, self.reason_code = unsent.text, unsent.code
         self.refusal = unsent
         self.has_ended = True
-        self._actions.append(CloseLink(str(unsent)))
+        self._dialer.close_all()
         self._actions += self.backlog.settle_all(sent, unsent)
         self._actions.append(Ended())
 
     # --- what is sent -----------------------------------------------------------------------------------
+    def _send(self, frame: bytes) -> None:
+        self._actions.append(Send(self._dialer.link, frame))
+
     def _greet(self, now: float) -> None:
         self.state = State.GREETING
         self._said_hello = True
         self._hellos_in_row += 1
         self._expect_answer(now)
+        self._expect_progress(now)
         known = self._history.known
         hello = wire.hello(self.client_id, self.instance, self.backlog.sent, self._session_epoch_to_name(), known)
-        self._actions.append(Send(hello))
+        self._send(hello)
 
     def _session_epoch_to_name(self) -> int:
         """What was pushed may be written in that session. In another one it would be written a second time."""
@@ -277,7 +300,7 @@ class SessionLink:
             too_large = self._why_too_large(batch)
             if not too_large:
                 batch = backlog.number_next()
-                self._actions.append(Send(wire.push(self.client_id, self.instance, batch.first, batch.messages)))
+                self._send(wire.push(self.client_id, self.instance, batch.first, batch.messages))
                 backlog.sent_next()
             elif len(batch.messages) > 1:
                 backlog.cut(backlog.next, len(batch.messages) // 2)
@@ -290,9 +313,8 @@ class SessionLink:
                     self._end(Unknown(error.code, error.text), error)
                     return
                 self._actions += backlog.refuse(backlog.next, error)
-        if not self._timed and backlog.next > 0 and backlog.assigned > self._resent:
-            self._timed, self._timed_since = backlog.assigned, now
         if self._leave_requested and backlog.messages == 0:
             self.state = State.LEAVING
             self._expect_answer(now)
-            self._actions.append(Send(wire.bye(self.client_id, self.instance)))
+            self._expect_progress(now)
+            self._send(wire.bye(self.client_id, self.instance))

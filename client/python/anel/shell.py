@@ -15,11 +15,10 @@ import zmq
 
 from . import wire
 from .backlog import Settled
-from .events import Abandon, Action, Claim, CloseLink, Disconnected, Ended, Event, Opening, OpenLink, Send, Tick
-from .events import Welcomed
+from .events import Abandon, Action, Claim, CloseLink, Ended, Event, LookedUp, OpenLink, Send, Tick, Welcomed
 from .key import Key, KeyFile, read_key
-from .link import Link
-from .options import Address, Options, check_client_id, parse_nodes
+from .link import Links, decoded
+from .options import Options, check_client_id, parse_nodes
 from .outage import OutageWarning
 from .outcome import Durable, Error, Lost
 from .resolver import Resolver
@@ -31,6 +30,8 @@ Fresh = deque[tuple[bytes, Any]]  # each packed message that the session does no
 NO_ACK = "no ack came in time"
 CLOSE_TIMEOUT = 10.0  # s
 INTERRUPTED_CLOSE_TIMEOUT = 1.0  # s, if a block ends by Ctrl-C or is cancelled
+# The session's window limits the queues, and the dialer decides when to give up on a handshake.
+SOCKET_OPTIONS: dict[int, int] = {zmq.SNDHWM: 0, zmq.RCVHWM: 0, zmq.IMMEDIATE: 1, zmq.HANDSHAKE_IVL: 0}
 
 
 def packed(text: Text, time: int | None) -> bytes:
@@ -86,10 +87,8 @@ class Shell:
         self._failed = 0
         self._warned = ""  # why a posted message has failed, as last logged since the last flush
         self._outage = OutageWarning()
-        self._link = self._new_link()
-        self._watched: list[int] = []  # descriptors of the link
-        self._resolver = Resolver(self._wake)
-        self._wanted: Address | None = None  # the node to connect to, while its name is being looked up
+        self._links = Links(zmq.Context.instance, self._key, SOCKET_OPTIONS, Resolver(self._wake))
+        self._watched: list[int] = []  # descriptors of the links
         self._process = os.getpid()
         self._end_warning = weakref.finalize(self, _warn_at_end, self._process, self._fresh, self._session)
 
@@ -177,10 +176,11 @@ class Shell:
     def _pump(self) -> None:
         """Does everything that can be done now without waiting."""
         try:
-            self._connect()
             # Answers come before timeouts: if this program was busy, the node may have answered long ago.
-            for event in self._link.receive():
-                self._step(event)
+            for link, arrival in self._links.receive():
+                if isinstance(arrival, LookedUp):
+                    self._watch_only(self._links.descriptors())
+                self._step(decoded(arrival) if isinstance(arrival, bytes) else arrival, link)
             self._step(Tick())
             self._outage.update("" if self._ended else self._session.error_text, self._warn_of_outage)
         except BaseException as error:
@@ -202,14 +202,14 @@ class Shell:
             raise errors[0].again()
 
     # --- actions ----------------------------------------------------------------------------------------
-    def _step(self, event: Event) -> None:
-        for action in self._session.step(event, monotonic()):
+    def _step(self, event: Event, link: int = 0) -> None:
+        for action in self._session.step(event, monotonic(), link):
             self._perform(action)
 
     def _perform(self, action: Action) -> None:
         match action:
-            case Send(frame):
-                self._link.send(frame)
+            case Send() | OpenLink():
+                self._links.perform(action)
             case Settled():
                 if isinstance(action.outcomes[0], Error):
                     self._failed += len(action.tokens)
@@ -221,15 +221,10 @@ class Shell:
                 self._losses.append(action)
                 self._errors[:] = [action.again()]  # it matters more than the outcome of one message
                 self._warn(action.text)
-            case OpenLink(node):
-                self._wanted = node
-                self._connect()
-                if self._wanted is not None:
-                    self._step(Opening(f"the name '{node.host}' was not resolved in time"))
             case CloseLink():
-                self._wanted = None
                 self._watch_only([])
-                self._link.close()
+                self._links.perform(action)
+                self._watch_only(self._links.descriptors())
             case Welcomed() | Ended():
                 self._changed_now()
 
@@ -237,28 +232,9 @@ class Shell:
         if isinstance(outcome, Error) and not self._errors:
             self._errors.append(outcome.again())
 
-    def _new_link(self) -> Link:
-        return Link(zmq.Context.instance(), self._key)
-
     def _watch_only(self, descriptors: list[int]) -> None:
         for descriptor in self._watched:
             self._unwatch(descriptor)
         self._watched = descriptors
         for descriptor in descriptors:
             self._watch(descriptor)
-
-    def _connect(self) -> None:
-        if self._wanted is None:
-            return
-        try:
-            endpoint = self._resolver.endpoint(self._wanted)
-            if endpoint is None:
-                return
-            self._wanted = None
-            self._link.open(endpoint)
-        except (LookupError, RuntimeError, zmq.ZMQError) as error:  # RuntimeError: no thread can be started
-            self._wanted = None
-            self._step(Disconnected(str(error)))
-        else:
-            self._watch_only(self._link.descriptors())
-            self._step(Opening("no connection in time"))

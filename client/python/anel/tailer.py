@@ -2,15 +2,20 @@
 
 from __future__ import annotations
 
+import math
 import re
+import secrets
 from collections import deque
 from datetime import datetime, timedelta, timezone
 from typing import Any, NamedTuple, Protocol, Union
 
 import msgpack
 
+from .adaptive_timeout import AdaptiveTimeout
+from .dialer import Dialer
+from .events import CloseLink, OpenLink, Send
 from .messages import Message, RoundText
-from .options import Address
+from .options import Address, Timing
 from .outcome import Unreadable
 from .wire import unpack
 
@@ -18,8 +23,8 @@ Start = Union[str, int, datetime]  # "oldest", "end" or a cursor; a sequence; a 
 
 VERSION = 1
 HEARTBEAT = 1.0  # s; a live node answers within this time
-TIMEOUT_MIN, TIMEOUT_MAX = 3 * HEARTBEAT, 60 * HEARTBEAT
-PAUSE = 0.5  # s, after every node has failed
+TIMEOUT_MIN, TIMEOUT_MAX = 2 * HEARTBEAT, 60 * HEARTBEAT  # other links race against a node that is silent for this long
+UNREACHABLE_AFTER = 3 * HEARTBEAT  # a silent feed then counts as unreachable, although its link stays open
 EMPTY_ANSWERS_MAX = 5  # each takes a heartbeat
 BATCH_BYTES = 256 * 1024
 FINAL = ("malformed", "other_ledger", "other_history", "name_refused", "removed", "damaged")
@@ -177,6 +182,7 @@ class Questions(Protocol):
 
 class Asker:
     """Asks one node at a time, one question at a time. A node that cannot help is left for the next one.
+    While a node is silent, new connections race against it (dialer.py).
 
     An error is final only after a whole lap, because another machine may still have the file that this one lacks.
     """
@@ -184,86 +190,116 @@ class Asker:
     def __init__(self, feeds: list[Address], questions: Questions) -> None:
         self._questions = questions
         self.error_text = ""
-        self.visit = 0  # grows whenever a node is left; each visit needs a new connection
-        self.pause_until = 0.0  # nothing is asked before this time
-        self._feeds = feeds
-        self._asked_at: float | None = None  # None: no answer is owed
-        self._timeout = TIMEOUT_MIN  # it grows while no node answers, because links may be slow
-        self._failures = 0  # in this lap
-        self._has_timed_out = False  # in this lap
-        self._is_connected = False  # the present connection has brought an answer
-        self._first_took = 0.0  # the first answer on the last connection that brought one, including the handshake
+        self.actions: list[OpenLink | CloseLink | Send] = []  # for the caller to perform and remove
+        self._dialer = Dialer(feeds, 0, Timing(), secrets.randbits(31), self.actions.append)
+        self._asked: tuple[int, float] | None = None  # the link that owes the answer to the question, and since when
+        self._timeout = AdaptiveTimeout(TIMEOUT_MIN, TIMEOUT_MAX)
+        self._awaited: dict[int, float] = {}  # since when each link owes an answer, until that counts as a failure
+        self._failed: set[Address] = set()  # in this lap
         self._refusal: Unreadable | None = None  # the first final error of this lap
 
     @property
     def address(self) -> Address:
-        return self._feeds[self.visit % len(self._feeds)]
+        return self._dialer.node
 
-    def ask(self, now: float) -> bytes | None:
-        """The frame to send now; None: the last one has no answer yet."""
-        if self._asked_at is not None:
-            return None
-        self._asked_at = now
-        packed: bytes = msgpack.packb(self._questions.request())
-        return packed
+    @property
+    def _asked_at(self) -> float | None:
+        """None: the chosen link, if there is one, owes no answer."""
+        return self._asked[1] if self._asked and self._asked[0] == self._dialer.link else None
 
-    def answered(self, frame: bytes, now: float) -> None:
+    def tick(self, now: float) -> float:
+        """Sends the question if no node has it, and acts on timeouts.
+
+        @return the seconds until the next call is due.   @raise Unreadable
+        """
+        for link, since in list(self._awaited.items()):
+            if link not in self._dialer.attempts:
+                del self._awaited[link]
+            elif now >= since + UNREACHABLE_AFTER:
+                del self._awaited[link]
+                self._record_failure(self._dialer.attempts[link].node, "it does not answer")
+        if self._dialer.link and self._asked_at is None:
+            self._asked = self._dialer.link, now
+            self._send(self._dialer.link, self._questions.request(), now)
+        if (due := self._dials_from()) <= now:
+            self._dialer.dial(now)
+            due = self._dialer.due
+        return min([due, *(since + UNREACHABLE_AFTER for since in self._awaited.values())]) - now
+
+    def opened(self, link: int, now: float) -> None:
+        """Links race with the cheapest question. The real one may have a large answer, or store a name."""
+        self._send(link, [VERSION, "find", 0, 0, 0], now)
+
+    def answered(self, link: int, frame: bytes, now: float) -> bool:
+        """@return whether this was the answer to the question.   @raise Unreadable"""
+        asked_at, is_new = self._asked_at, link != self._dialer.link
+        if is_new and now < self._dials_from():
+            self._dialer.failed(link, now)
+            return False
+        self._dialer.choose(link)
+        self._asked = None
+        self._awaited.pop(link, None)
+        if asked_at is None:
+            return False
+        if is_new:
+            self._timeout.grow()  # the old link may just have been slow
+            return False
+        self._timeout.answered_in(now - asked_at)
+        if (why := self._take(frame, now)) is not None:
+            self.failed(link, why, now)
+        return True
+
+    def failed(self, link: int, why: str, now: float) -> None:
         """@raise Unreadable"""
-        assert self._asked_at is not None
-        if now - self._asked_at < TIMEOUT_MIN / 2:
-            self._timeout = TIMEOUT_MIN
-        if not self._is_connected:
-            self._is_connected, self._first_took = True, now - self._asked_at
-        self._asked_at = None
+        feed = self._dialer.attempts[link].node
+        self._dialer.failed(link, now)
+        self._record_failure(feed, why)
+
+    def disconnect(self) -> None:
+        """Closes all links. An open question is asked again at the next tick."""
+        self._dialer.close_all()
+
+    def _dials_from(self) -> float:
+        if not self._dialer.link:
+            return 0
+        return math.inf if self._asked_at is None else self._asked_at + self._timeout.seconds
+
+    def _send(self, link: int, request: list[Any], now: float) -> None:
+        self._awaited[link] = now
+        self.actions.append(Send(link, msgpack.packb(request)))
+
+    def _take(self, frame: bytes, now: float) -> str | None:
+        """@return why this node cannot help; None: it has."""
         try:
             match unpack(frame, "replace"):
                 case [1, "reject", str(code), str(text), int(resume), *_]:
                     if code in FINAL and not self._refusal:
                         self._refusal = Unreadable(code, text, resume or None)
-                    why = text
+                    return text
                 case answer:
-                    if not self._questions.take(answer) and len(self._feeds) > 1:
-                        self._leave_node()  # it may be cut off from the others
-                    self._failures, self._has_timed_out, self._refusal, self.error_text = 0, False, None, ""
-                    return
+                    is_current = self._questions.take(answer)
         except NewerFormat:
-            why = "its output has a format that is newer than this reader"
+            return "its output has a format that is newer than this reader"
         except (ValueError, TypeError, OverflowError, msgpack.UnpackException):
-            why = "it does not answer as a feed does; is this its ANEL_FEED_PORT?"
-        self.failed(why, now)
+            return "it does not answer as a feed does; is this its ANEL_FEED_PORT?"
+        self._failed, self._refusal, self.error_text = set(), None, ""
+        self._dialer.reset_backoff()
+        self._dialer.close_others()
+        if not is_current and len(self._dialer.nodes) > 1:
+            self._dialer.failed(self._dialer.link, now)  # it may be cut off from the others
+        return None
 
-    def silent(self, now: float) -> float:
-        """Nothing has come. @return how many seconds more to wait for it.   @raise Unreadable"""
-        assert self._asked_at is not None
-        timeout = self._timeout if self._is_connected else min(max(self._timeout, 2 * self._first_took), TIMEOUT_MAX)
-        if (left := self._asked_at + timeout - now) > 0:
-            return left
-        self._has_timed_out = True
-        self.failed("it does not answer", now)
-        return 0
-
-    def failed(self, why: str, now: float) -> None:
-        """Leaves the present node. @raise Unreadable"""
-        error_text = f"no node answers; the last one: {self.address}: {why}"
-        self._leave_node()
-        self._failures = (self._failures + 1) % len(self._feeds)
-        if self._failures:
+    def _record_failure(self, feed: Address, why: str) -> None:
+        self._failed.add(feed)
+        if not self._failed.issuperset(self._dialer.nodes):
             return
-        if self._has_timed_out:
-            self._timeout, self._has_timed_out = min(2 * self._timeout, TIMEOUT_MAX), False
-        refusal, self._refusal = self._refusal, None
+        refusal, self._refusal, self._failed = self._refusal, None, set()
         if refusal:
+            self.disconnect()  # there may be another question, which need not wait for a pause
+            self._dialer.reset_backoff()
             self._questions.refused(refusal)
         else:
-            self.error_text, self.pause_until = error_text, now + PAUSE
-
-    def disconnected(self) -> None:
-        """The reader has closed its connection, so the question has to be asked again."""
-        self._asked_at, self._is_connected = None, False
-
-    def _leave_node(self) -> None:
-        self.visit += 1
-        self.disconnected()
+            self.error_text = f"no node answers; the last one: {feed}: {why}"
 
 
 class Tailer(Asker):

@@ -168,22 +168,23 @@ class Threaded(Shell):
         if len(self._acked_sends) != 1 or self._fresh or self._waiters or is_greenlet:
             return
         terms = self._session.terms()
-        if terms is not None and not self._link.is_ready():
+        if terms is not None and not self._links.is_ready():
             self._watch_only(self._watched[1:])  # a connection that drops still wakes this thread, and an ack does not
-            self._loan = loan.Loan(self._link, terms, self._wake)
+            self._loan = loan.Loan(self._links[self._session.link], terms, self._wake)
 
     def _recall(self) -> None:
         if self._loan is None:
             return
         self._watch_only([])
         returned, answer = self._loan.recall(self._session.timing.probe_timeout)
+        link = self._session.link
         if self._loan.is_written_off:
-            self._link = self._new_link()
-        self._watch_only(self._link.descriptors())
+            del self._links[link]
+        self._watch_only(self._links.descriptors())
         self._pending += returned.sent is not None
         self._loan = None
         self._step(returned)
-        self._step(answer)
+        self._step(answer, link)
         self._changed_now()
 
     def _tell_sends(self) -> None:
@@ -220,7 +221,7 @@ class Threaded(Shell):
             return
 
     def _wait(self) -> None:
-        if self._ended or self._loan is None and self._link.is_ready() or self._idle and self._fresh:
+        if self._ended or self._loan is None and self._links.is_ready() or self._idle and self._fresh:
             return
         due = self._session.next_wakeup()
         ready = self._selector.select(None if due is None else max(0.0, due - monotonic()))

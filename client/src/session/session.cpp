@@ -36,14 +36,12 @@ void report(Ordinal first, SequenceRun known, Round round, Actions& actions) {
 Session::Session(Options options, std::function<Instance()> fresh_instance, const std::optional<Claim>& claim)
     : options_{std::move(options)},
       fresh_instance_{std::move(fresh_instance)},
-      nodes_{options_.nodes},
-      node_{options_.first_node % nodes_.size()},
+      instance_{claim ? claim->instance : fresh_instance_()},
+      dialer_{options_.nodes, options_.first_node, options_.timing, instance_.value},
       open_{options_.client_id} {
-    ANEL_ASSERT(!nodes_.empty());
     ANEL_ASSERT(options_.batch_messages > 0);
     ANEL_ASSERT(options_.batch_messages <= limits::batch_messages_max);
     node_limits_.message_bytes = options_.message_bytes;  // until a welcome reports the limit of the node
-    instance_ = claim ? claim->instance : fresh_instance_();
     if (!claim) return;
     claim_ = claim->purpose;
     cursor_ = claim->cursor;
@@ -211,7 +209,7 @@ void Session::settle_unknown(const ClientError& error, Actions& actions) {
 void Session::end(const ClientError& error, Actions& actions) {
     state_ = LinkState::ended;
     last_error_ = error;
-    actions.emplace_back(CloseLink{});
+    dialer_.close_all(actions);
     if (!open_.empty()) seal_open();
     settle_unknown(error, actions);
     for (; !backlog_.empty(); backlog_.pop_front()) settle(backlog_.front(), Refused{error}, actions);

@@ -13,57 +13,19 @@
 #include <vector>
 
 #include "anel/options.hpp"
-#include "client/src/session/ack_times.hpp"
+#include "client/src/session/adaptive_timeout.hpp"
 #include "client/src/session/batch.hpp"
 #include "client/src/session/claim.hpp"
-#include "client/src/session/connect_timeout.hpp"
+#include "client/src/session/dialer.hpp"
 #include "client/src/session/holder_redirect.hpp"
 #include "common/client_protocol.hpp"
 #include "common/instant.hpp"
 
 namespace anel::client {
 
-// --- inputs --------------------------------------------------------------------------------------
-struct LookingUp {  ///< the name of the node of the last OpenLink is being looked up
-    std::string name;
-};
-struct LookedUp {};    ///< its address is known, and the link is being made
-struct Connected {};   ///< the link of the last OpenLink works
-struct Disconnected {  ///< the link dropped, was refused, or could not be made
-    std::string why;
-    Code code = Code::unreachable;  ///< or `handshake`, or `unsupported`
-};
-struct Replied {
-    ClientReply reply;
-};
-struct Ticked {};          ///< time has passed, or a message was added
-struct LeaveRequested {};  ///< say `bye` when the outcome of all messages is known
-using Input = std::variant<LookingUp, LookedUp, Connected, Disconnected, Replied, Ticked, LeaveRequested>;
-
-/// The input for a frame from a node. None for a reply of an unknown kind, which a newer node may send.
-[[nodiscard]] std::optional<Input> decode_input(BytesView frame);
-
-// --- actions, to be performed in order -----------------------------------------------------------
-struct OpenLink {  ///< a new socket to the node at this address; the last one is closed already
-    std::string node;
-};
-struct CloseLink {};
-struct SendFrame {
-    Blob frame;
-};
-/// The first welcome of a session with a claim has come.
-struct Welcomed {};
-/// The `bye` is durable, or the session cannot continue. Nothing follows.
-struct Ended {
-    bool bye_is_durable = false;
-};
-using Action = std::variant<OpenLink, CloseLink, SendFrame, Welcomed, Settled, Lost, Ended>;
-using Actions = std::vector<Action>;
-
 /// The state of the link to the current node.
 enum class LinkState {
-    waiting,     ///< there is no link; the next one is opened after a pause
-    connecting,  ///< a link was asked for
+    connecting,  ///< no link has answered `nodes` yet
     greeting,    ///< `hello` was sent, and `welcome` has not come
     pushing,     ///< sends batches
     paused,      ///< the node said `busy`: sends nothing for the time that the node named
@@ -97,7 +59,8 @@ public:
     Ordinal add(Timestamp timestamp, std::string_view payload);
 
     /// Takes one input at the time `now`. Appends what the shell must do, in this order.
-    void step(const Input& input, Instant now, Actions& actions);
+    /// @param link  where the input came from; ignored for Ticked and LeaveRequested
+    void step(const Input& input, LinkNumber link, Instant now, Actions& actions);
 
     /// Whether something can be sent now, so that a step is due.
     [[nodiscard]] bool wants_step() const;
@@ -113,7 +76,9 @@ public:
     [[nodiscard]] LinkState state() const { return state_; }
     [[nodiscard]] Instance instance() const { return instance_; }
     /// The address of the node that it is connected to, or is trying to reach.
-    [[nodiscard]] const std::string& node() const { return nodes_[node_]; }
+    [[nodiscard]] const std::string& node() const { return dialer_.node(); }
+    /// The link that carries its requests; 0 while it is connecting.
+    [[nodiscard]] LinkNumber link() const { return dialer_.link(); }
     [[nodiscard]] std::size_t unsettled_messages() const { return unsettled_messages_; }
     [[nodiscard]] std::size_t unsettled_bytes() const { return unsettled_bytes_; }
     [[nodiscard]] bool has_capacity() const;
@@ -138,7 +103,7 @@ private:
     /// A node has said that it lacks `cursor_`, and the others are being asked.
     struct SuspectedLoss {
         Instant since;
-        std::size_t at;  ///< what failures_in_row_ was then
+        std::size_t at;  ///< what Dialer::failed_turns() was then
     };
 
     // session.cpp: the backlog
@@ -162,20 +127,22 @@ private:
     void send_next_from(std::size_t index);
 
     // session_link.cpp: the link, what goes out over it, and timeouts
-    void on(const LookingUp& input, Instant now, Actions& actions);
-    void on(const LookedUp&, Instant now, Actions& actions);
-    void on(const Connected&, Instant now, Actions& actions);
-    void on(const Disconnected& input, Instant now, Actions& actions);
-    void on(const Ticked&, Instant now, Actions& actions);
-    void on(const LeaveRequested&, Instant now, Actions& actions);
-    void open_link(Instant now, Actions& actions);
-    void close_link(Actions& actions);
-    void record_error(const ClientError& error);
-    void fail_over(const ClientError& error, Instant now, Actions& actions);
-    [[nodiscard]] bool go_to(const std::string& address);
+    void tick(Instant now, Actions& actions);
+    [[nodiscard]] bool is_dialing() const { return state_ == LinkState::connecting || is_silent_; }
+    void dial(Instant now, Actions& actions);
+    void take_reply(LinkNumber link, const ClientReply& reply, Instant now, Actions& actions);
+    void heard_from_node(Instant now, Actions& actions);
+    void leave_link();
+    void reconnect(const std::string& address, Instant now, Actions& actions);
+    void record_error(const ClientError& error, const std::string& address);
+    void record_failure(const Dialer::Attempt& attempt, const ClientError& error);
+    void link_failed(LinkNumber link, const ClientError& error, Instant now, Actions& actions);
+    void fail_over(const ClientError& error, Instant now, Actions& actions) {
+        link_failed(link(), error, now, actions);
+    }
     [[nodiscard]] bool redirect_to_holder(Instant now, Actions& actions);
     [[nodiscard]] bool awaits_answer() const;
-    void probe_or_leave(Instant now, Actions& actions);
+    void probe(Instant now, Actions& actions);
     void greet(Instant now, Actions& actions);
     /// The session epoch that a hello has to name, because something was pushed in that session; otherwise 0.
     [[nodiscard]] Round session_epoch_to_name() const { return sent_.value == 0 ? Round{} : session_epoch_; }
@@ -183,13 +150,11 @@ private:
     void send_pending(Instant now, Actions& actions);
     void send_next(Actions& actions);
     void leave_if_asked(Instant now, Actions& actions);
-    void expect_connection(Instant now);
     void expect_answer(Instant now);
-    void expect_sign_of_life(Instant now);
-    void expect_progress(Instant now) { progress_deadline_ = now + ack_times_.timing().progress_timeout(); }
+    void expect_progress(Instant now) { progress_deadline_ = now + progress_timeout_.get(); }
 
     // session_replies.cpp: the answers of a node
-    void on(const Replied& input, Instant now, Actions& actions);
+    void dispatch(const ClientReply& reply, Instant now, Actions& actions);
     void on_reply(const NodesReply& ring, Instant now, Actions& actions);
     void on_reply(const Welcome& welcome, Instant now, Actions& actions);
     void on_reply(const Ack& ack, Instant now, Actions& actions);
@@ -213,38 +178,32 @@ private:
     Options options_;
     std::function<Instance()> fresh_instance_;
     Instance instance_;
-    LinkState state_ = LinkState::waiting;
-    std::vector<std::string> nodes_;     ///< configured and learned nodes, in the order in which they are tried
-    std::size_t node_ = 0;               ///< index in `nodes_`
+    LinkState state_ = LinkState::connecting;
+    Dialer dialer_;
     LedgerId ledger_{};                  ///< the ledger of the last node of this ring; 0 until one is known
     Cursor cursor_;                      ///< after the last message that was acked; each hello carries it
     std::vector<std::string> living_;    ///< the nodes that the last node of this ring has reported
     std::set<LedgerId> former_ledgers_;  ///< it never goes back to these
     HolderRedirect redirect_{options_.nodes};
     std::optional<SuspectedLoss> suspected_loss_;
-    std::set<std::string> lacking_;  ///< the nodes that have said that they lack `cursor_`, or are of another ring
-    /// How many links in a row have failed. An ack resets it, and so does a welcome while no message is waiting.
-    std::size_t failures_in_row_ = 0;
+    std::set<std::string> lacking_;   ///< the nodes that have said that they lack `cursor_`, or are of another ring
     std::size_t hellos_in_row_ = 0;   ///< hellos on this link since the last ack
     std::size_t final_refusals_ = 0;  ///< of messages that another node may have, since the last ack
-    AckTimes ack_times_{options_.timing};
-    ConnectTimeout connect_timeout_{options_.timing.connect_timeout()};
-    Instant connecting_since_{};
-    ClientSequence timed_{0};  ///< its ack is the next that `ack_times_` gets; 0: none
-    Instant timed_since_{};
-    ClientSequence resent_{0};  ///< acks up to here may answer an earlier push and are not timed (Karn's algorithm)
-    Instant probe_deadline_{};  ///< for sending a probe, or for the answer to it
-    bool is_probing_ = false;
+    AdaptiveTimeout probe_timeout_{options_.timing.probe_timeout(), 256 * options_.timing.probe_timeout()};
+    AdaptiveTimeout progress_timeout_{options_.timing.progress_timeout(), 32 * options_.timing.progress_timeout()};
+    Instant waiting_since_{};           ///< for the next welcome, ack or bye
+    Instant probe_deadline_{};          ///< for sending a probe, or for the answer to it
+    std::optional<Instant> probed_at_;  ///< none: the node has spoken since the last probe
+    Duration slowest_probe_{};          ///< since the last ack
+    bool is_silent_ = false;            ///< a probe has timed out. The link stays open, and others race against it
     bool leave_requested_ = false;
     std::optional<Claim::Purpose> claim_;
     bool was_welcomed_ = false;
     limits::ClientLimits node_limits_;
     Instant pause_until_{};
-    Instant answer_deadline_{};
     Instant progress_deadline_{};
-    std::string resolving_;  ///< the name that is being looked up, if any
     std::optional<ClientError> last_error_;
-    std::size_t last_error_at_ = 0;  ///< what failures_in_row_ was then
+    std::size_t last_error_at_ = 0;  ///< what Dialer::failed_turns() was then
 
     std::deque<Entry> backlog_;
     std::size_t next_ = 0;     ///< index of the next batch to send over this link

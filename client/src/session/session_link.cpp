@@ -9,7 +9,8 @@
 namespace anel::client {
 namespace {
 
-constexpr std::size_t pause_doublings_max = 2;
+/// The slowest network that a probe makes allowance for: 16 KiB/s.
+constexpr std::chrono::microseconds time_per_kib_max{62'500};
 
 /// Why the batch is too large for a node, or none if it fits.
 ///
@@ -25,9 +26,33 @@ std::optional<std::string> why_too_large(const Batch& batch, const limits::Clien
 
 }  // namespace
 
-void Session::step(const Input& input, Instant now, Actions& actions) {
+void Session::step(const Input& input, LinkNumber link, Instant now, Actions& actions) {
     if (state_ == LinkState::ended) return;
-    std::visit([&](const auto& one) { on(one, now, actions); }, input);
+    if (std::holds_alternative<Ticked>(input)) return tick(now, actions);
+    if (std::holds_alternative<LeaveRequested>(input)) {
+        leave_requested_ = true;
+        return send_pending(now, actions);
+    }
+    auto* attempt = dialer_.find(link);
+    if (attempt == nullptr) return;
+    std::visit(Overloaded{
+                   [&](const LookingUp& host) {
+                       attempt->timeout_text = fmt::format("the name '{}' was not resolved in time", host.name);
+                   },
+                   [&](const LookedUp&) { attempt->timeout_text = "no connection in time"; },
+                   [&](const Connected&) {
+                       attempt->timeout_text = "no answer in time";
+                       actions.emplace_back(SendFrame{link, Blob::of(encode(NodesRequest{}))});
+                   },
+                   [&](const Disconnected& gone) {
+                       if (gone.code == Code::unsupported)
+                           forget_suspected_loss();  // like any refusal that is not final
+                       link_failed(link, {gone.code, gone.why}, now, actions);
+                   },
+                   [&](const Replied& replied) { take_reply(link, replied.reply, now, actions); },
+                   [](const auto&) {},
+               },
+               input);
 }
 
 /// New messages wait for a move to the holder, because a message that is sent again may not learn its ledger sequence.
@@ -49,34 +74,84 @@ bool Session::sends_alone() const {
 }
 
 std::optional<Instant> Session::next_wakeup() const {
-    switch (state_) {
-        case LinkState::waiting: return pause_until_;
-        case LinkState::connecting: return answer_deadline_;
-        case LinkState::greeting:
-        case LinkState::leaving: return std::min(probe_deadline_, answer_deadline_);
-        case LinkState::paused: return std::min(pause_until_, progress_deadline_);
-        case LinkState::pushing:
-            if (next_ > 0) return std::min({probe_deadline_, answer_deadline_, progress_deadline_});
-            return std::nullopt;
-        case LinkState::ended: return std::nullopt;
-    }
+    if (state_ == LinkState::ended) return std::nullopt;
+    if (is_dialing()) return dialer_.due();
+    if (state_ == LinkState::paused) return std::min(pause_until_, progress_deadline_);
+    if (awaits_answer()) return std::min(probe_deadline_, progress_deadline_);
     return std::nullopt;
+}
+
+void Session::tick(Instant now, Actions& actions) {
+    if (state_ == LinkState::paused) {
+        if (now >= progress_deadline_) return fail_over({Code::unreachable, "busy for too long"}, now, actions);
+        if (now < pause_until_) return;
+        state_ = LinkState::pushing;
+        expect_answer(now);
+    } else if (awaits_answer() && !is_silent_) {
+        if (now >= progress_deadline_) {
+            progress_timeout_.grow();
+            const auto* text = state_ == LinkState::pushing ? "no ack in time" : "no answer in time";
+            return fail_over({Code::unreachable, text}, now, actions);
+        }
+        if (now >= probe_deadline_ && probed_at_) is_silent_ = true;
+        else if (now >= probe_deadline_) probe(now, actions);
+    }
+    dial(now, actions);
+    send_pending(now, actions);
 }
 
 // --- the link ------------------------------------------------------------------------------------
 
-void Session::open_link(Instant now, Actions& actions) {
-    state_ = LinkState::connecting;
-    hellos_in_row_ = 0;
-    resolving_.clear();
-    redirect_.start_over();
-    expect_connection(now);
-    timed_ = {};
-    actions.emplace_back(OpenLink{nodes_[node_]});
+void Session::dial(Instant now, Actions& actions) {
+    if (!is_dialing()) return;
+    if (const auto* late = dialer_.overdue(now)) record_failure(*late, {Code::unreachable, late->timeout_text});
+    dialer_.dial(now, actions);
 }
 
-void Session::close_link(Actions& actions) {
-    actions.emplace_back(CloseLink{});
+/// The first link that answers wins the race. Only that one gets a hello.
+void Session::take_reply(LinkNumber link, const ClientReply& reply, Instant now, Actions& actions) {
+    if (link == dialer_.link()) {
+        heard_from_node(now, actions);
+        return dispatch(reply, now, actions);
+    }
+    if (!is_dialing()) return dialer_.failed(link, now, actions);
+    if (is_silent_) probe_timeout_.grow();  // the probe may just have been stuck behind a large frame
+    leave_link();
+    dialer_.choose(link, actions);
+    state_ = LinkState::greeting;
+    dispatch(reply, now, actions);
+    if (link == dialer_.link()) greet(now, actions);
+}
+
+void Session::heard_from_node(Instant now, Actions& actions) {
+    const auto& timing = options_.timing;
+    const auto took = now - std::exchange(probed_at_, std::nullopt).value_or(now);
+    slowest_probe_ = std::max(slowest_probe_, took);
+    if (std::exchange(is_silent_, false)) {
+        if (took <= timing.answer_timeout) probe_timeout_.grow();  // anything longer was an outage
+        progress_deadline_ += took;
+        dialer_.choose(link(), actions);
+        if (last_error_ && last_error_->code == Code::unreachable) last_error_.reset();
+    }
+    // Probes get rarer as the wait goes on, so that a slow ring does not drown in them.
+    probe_deadline_ = now + std::clamp<Duration>(now - waiting_since_, timing.probe_after(), timing.answer_timeout / 2);
+}
+
+/// The probe is `nodes`, which a node answers without the ring.
+void Session::probe(Instant now, Actions& actions) {
+    const auto longest =
+        options_.timing.answer_timeout + time_per_kib_max * static_cast<std::int64_t>(in_flight_bytes_ / 1024);
+    probed_at_ = now;
+    probe_deadline_ = now + std::min<Duration>(probe_timeout_.get(), longest);
+    actions.emplace_back(SendFrame{link(), Blob::of(encode(NodesRequest{}))});
+}
+
+/// Forgets what belonged to the chosen link. Everything without an ack will be sent again.
+void Session::leave_link() {
+    state_ = LinkState::connecting;
+    is_silent_ = false;
+    hellos_in_row_ = 0;
+    redirect_.start_over();
     for (auto& entry : backlog_) {
         if (!entry.numbered()) break;
         entry.sent_before = true;
@@ -85,36 +160,33 @@ void Session::close_link(Actions& actions) {
 }
 
 /// A node's refusal says more than a failure to reach the other nodes, so it stays until it is that node's turn again.
-void Session::record_error(const ClientError& error) {
+void Session::record_error(const ClientError& error, const std::string& address) {
     const bool has_refusal = last_error_ && last_error_->code != Code::unreachable;
-    if (error.code == Code::unreachable && has_refusal && failures_in_row_ < last_error_at_ + nodes_.size()) return;
-    last_error_ = {error.code, fmt::format("{} (at {})", error.text, node())};
-    last_error_at_ = failures_in_row_;
+    const bool is_recent = dialer_.failed_turns() < last_error_at_ + dialer_.nodes().size();
+    if (error.code == Code::unreachable && has_refusal && is_recent) return;
+    last_error_ = {error.code, fmt::format("{} (at {})", error.text, address)};
+    last_error_at_ = dialer_.failed_turns();
 }
 
-/// Moves to the next node. Until every node has been tried, that happens at once. After that each attempt follows a
-/// pause, which grows. A client that could not reach the holder returns to the node that it came from.
-///
-/// For example, with three nodes and the default times: nodes 0, 1 and 2 are tried one after the other. In the second
-/// lap there are 100 ms before each attempt, in the third 200 ms, and 400 ms from the fourth on.
-void Session::fail_over(const ClientError& error, Instant now, Actions& actions) {
-    record_error(error);
-    if (state_ == LinkState::connecting) connect_timeout_.failed();
-    close_link(actions);
-    if (const auto back = redirect_.abort_move(node()); !back || !go_to(*back)) node_ = (node_ + 1) % nodes_.size();
-    ++failures_in_row_;
-    state_ = LinkState::waiting;
-    pause_until_ = now;
-    const auto laps = failures_in_row_ / nodes_.size();
-    if (laps > 0) pause_until_ += options_.timing.retry_pause() * (1 << std::min(laps - 1, pause_doublings_max));
-    if (pause_until_ <= now) open_link(now, actions);
+/// A client that cannot reach the holder returns to the node that it came from.
+void Session::record_failure(const Dialer::Attempt& attempt, const ClientError& error) {
+    record_error(error, attempt.node);
+    if (auto back = redirect_.abort_move(attempt.node)) dialer_.try_next(std::move(*back));
 }
 
-/// Makes this the node of the next link. @return false if it is not among the nodes any more.
-bool Session::go_to(const std::string& address) {
-    const auto found = std::ranges::find(nodes_, address);
-    if (found != nodes_.end()) node_ = static_cast<std::size_t>(found - nodes_.begin());
-    return found != nodes_.end();
+void Session::link_failed(LinkNumber link, const ClientError& error, Instant now, Actions& actions) {
+    record_failure(*dialer_.find(link), error);
+    if (link == dialer_.link()) leave_link();
+    dialer_.failed(link, now, actions);
+    dial(now, actions);
+}
+
+/// Replaces a link that has not failed.
+void Session::reconnect(const std::string& address, Instant now, Actions& actions) {
+    dialer_.close_all(actions);
+    dialer_.turn_to(address);
+    leave_link();
+    dial(now, actions);
 }
 
 /// Opens a link to the holder if that is due, there is a message to send, and none is in flight.
@@ -124,10 +196,7 @@ bool Session::redirect_to_holder(Instant now, Actions& actions) {
     redirect_.on_busy(now);
     if (!redirect_.target() || has_numbered()) return false;
     redirect_.begin_move(node(), now);
-    const bool is_known = go_to(*redirect_.target());
-    ANEL_ASSERT(is_known);
-    close_link(actions);
-    open_link(now, actions);
+    reconnect(*redirect_.target(), now, actions);
     return true;
 }
 
@@ -135,39 +204,19 @@ bool Session::awaits_answer() const {
     return state_ == LinkState::greeting || state_ == LinkState::leaving || (state_ == LinkState::pushing && next_ > 0);
 }
 
-void Session::expect_connection(Instant now) {
-    connecting_since_ = now;
-    answer_deadline_ = now + connect_timeout_.get(nodes_.size(), failures_in_row_ / nodes_.size());
-}
-
 void Session::expect_answer(Instant now) {
-    answer_deadline_ = now + ack_times_.timing().answer_timeout;
-    expect_sign_of_life(now);
-}
-
-void Session::expect_sign_of_life(Instant now) {
-    probe_deadline_ = now + ack_times_.timing().probe_after();
-    is_probing_ = false;
-}
-
-/// The answer is overdue. The probe is `nodes`, which a node answers without the ring.
-void Session::probe_or_leave(Instant now, Actions& actions) {
-    if (is_probing_ || now >= answer_deadline_) {
-        ack_times_.timed_out();
-        fail_over({Code::unreachable, "no answer in time"}, now, actions);
-        return;
-    }
-    probe_deadline_ = now + ack_times_.timing().probe_timeout();
-    is_probing_ = true;
-    actions.emplace_back(SendFrame{Blob::of(encode(NodesRequest{}))});
+    waiting_since_ = now;
+    probe_deadline_ = now + options_.timing.probe_after();
+    probed_at_.reset();
 }
 
 void Session::greet(Instant now, Actions& actions) {
     state_ = LinkState::greeting;
     ++hellos_in_row_;
     expect_answer(now);
+    expect_progress(now);
     const HelloRequest hello{options_.client_id, instance_, sent_, session_epoch_to_name(), cursor_};
-    actions.emplace_back(SendFrame{Blob::of(encode(hello))});
+    actions.emplace_back(SendFrame{link(), Blob::of(encode(hello))});
 }
 
 void Session::send_next(Actions& actions) {
@@ -177,7 +226,7 @@ void Session::send_next(Actions& actions) {
         assigned_ = entry.last();
         sent_ = std::max(sent_, assigned_);
     }
-    actions.emplace_back(SendFrame{entry.batch.frame(instance_, entry.first)});
+    actions.emplace_back(SendFrame{link(), entry.batch.frame(instance_, entry.first)});
     in_flight_bytes_ += entry.batch.frame_bytes();
 }
 
@@ -207,10 +256,6 @@ void Session::send_pending(Instant now, Actions& actions) {
             return;
         }
     }
-    if (timed_.value == 0 && next_ > 0 && assigned_ > resent_) {
-        timed_ = assigned_;
-        timed_since_ = now;
-    }
     leave_if_asked(now, actions);
 }
 
@@ -218,68 +263,8 @@ void Session::leave_if_asked(Instant now, Actions& actions) {
     if (!leave_requested_ || unsettled_messages_ > 0) return;
     state_ = LinkState::leaving;
     expect_answer(now);
-    actions.emplace_back(SendFrame{Blob::of(encode(ByeRequest{options_.client_id, instance_}))});
-}
-
-void Session::on(const LookingUp& input, Instant, Actions&) { resolving_ = input.name; }
-
-/// The look-up may have taken most of the time, so the connect timeout starts again.
-void Session::on(const LookedUp&, Instant now, Actions&) {
-    if (state_ != LinkState::connecting) return;
-    resolving_.clear();
-    expect_connection(now);
-}
-
-void Session::on(const Connected&, Instant now, Actions& actions) {
-    if (state_ != LinkState::connecting) return;
-    const auto took = std::min(now, answer_deadline_) - connecting_since_;  // if it was more, this process was paused
-    connect_timeout_.connected(took);
-    ack_times_.connected(took);
-    actions.emplace_back(SendFrame{Blob::of(encode(NodesRequest{}))});  // it is answered before the hello
-    greet(now, actions);
-}
-
-void Session::on(const Disconnected& input, Instant now, Actions& actions) {
-    if (state_ == LinkState::waiting) return;
-    if (input.code == Code::unsupported) forget_suspected_loss();  // like any other refusal that is not final
-    fail_over({input.code, input.why}, now, actions);
-}
-
-void Session::on(const LeaveRequested&, Instant now, Actions& actions) {
-    leave_requested_ = true;
-    send_pending(now, actions);
-}
-
-void Session::on(const Ticked&, Instant now, Actions& actions) {
-    if (awaits_answer() && now >= std::min(probe_deadline_, answer_deadline_)) return probe_or_leave(now, actions);
-    switch (state_) {
-        case LinkState::waiting:
-            if (now >= pause_until_) open_link(now, actions);
-            return;
-        case LinkState::connecting:
-            if (now < answer_deadline_) return;
-            if (resolving_.empty()) fail_over({Code::unreachable, "no connection in time"}, now, actions);
-            else
-                fail_over({Code::unreachable, fmt::format("the name '{}' was not resolved in time", resolving_)}, now,
-                          actions);
-            return;
-        case LinkState::paused:
-            if (now >= progress_deadline_) {
-                fail_over({Code::unreachable, "busy for too long"}, now, actions);
-            } else if (now >= pause_until_) {
-                state_ = LinkState::pushing;
-                expect_answer(now);
-                send_pending(now, actions);
-            }
-            return;
-        case LinkState::pushing:
-            if (next_ > 0 && now >= progress_deadline_) fail_over({Code::unreachable, "no ack in time"}, now, actions);
-            else send_pending(now, actions);
-            return;
-        case LinkState::greeting:
-        case LinkState::leaving:
-        case LinkState::ended: return;
-    }
+    expect_progress(now);
+    actions.emplace_back(SendFrame{link(), Blob::of(encode(ByeRequest{options_.client_id, instance_}))});
 }
 
 }  // namespace anel::client

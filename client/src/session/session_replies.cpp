@@ -48,16 +48,15 @@ std::optional<Input> decode_input(BytesView frame) {
     return Disconnected{reply.error().message(), is_newer ? Code::unsupported : Code::unreachable};
 }
 
-void Session::on(const Replied& input, Instant now, Actions& actions) {
-    if (state_ == LinkState::waiting || state_ == LinkState::connecting) return;
-    const auto handle = [&](const auto& reply) {
+void Session::dispatch(const ClientReply& reply, Instant now, Actions& actions) {
+    const auto handle = [&](const auto& one) {
         // The client id is empty if the node could not read it.
-        if constexpr (requires { reply.client_id; }) {
-            if (!reply.client_id.empty() && reply.client_id != options_.client_id) return;
+        if constexpr (requires { one.client_id; }) {
+            if (!one.client_id.empty() && one.client_id != options_.client_id) return;
         }
-        on_reply(reply, now, actions);
+        on_reply(one, now, actions);
     };
-    std::visit(handle, input.reply);
+    std::visit(handle, reply);
 }
 
 /// Adds the nodes that a node reports, so that a client that was given one address survives the loss of that node.
@@ -66,26 +65,22 @@ void Session::on(const Replied& input, Instant now, Actions& actions) {
 /// turn between any two of them. With node a named, and b, c and d learned, the order is a, b, a, c, a, d.
 void Session::learn_nodes(const std::vector<std::string>& living) {
     redirect_.set_living_nodes(living);
-    const auto present = node();
     const auto& named = options_.nodes;
-    nodes_ = named;
+    auto nodes = named;
     std::size_t learned = 0;
     for (const auto& node : living) {
         if (std::find(named.begin(), named.end(), node) != named.end()) continue;
-        if (learned > 0) nodes_.push_back(named[(learned - 1) % named.size()]);
-        nodes_.push_back(node);
+        if (learned > 0) nodes.push_back(named[(learned - 1) % named.size()]);
+        nodes.push_back(node);
         ++learned;
     }
-    if (node_ < nodes_.size() && nodes_[node_] == present) return;  // keep the position in the list
-    node_ = static_cast<std::size_t>(std::find(nodes_.begin(), nodes_.end(), present) - nodes_.begin());
-    if (node_ == nodes_.size()) nodes_.push_back(present);
+    dialer_.set_nodes(std::move(nodes));
 }
 
 /// Any address may lead to the node of another ring, and what the client sends must not go there. For example, a node
 /// of ours has stopped, and a stranger has taken its port. Or the client reaches its node through a tunnel, and that
 /// node calls itself 127.0.0.1:5000, which on the client's machine is a ring of its own.
 void Session::on_reply(const NodesReply& ring, Instant now, Actions& actions) {
-    expect_sign_of_life(now);
     if (cursor_.ledger == LedgerId{}) cursor_.ledger = ring.ledger;
     const auto other_ledger = [&](std::string_view what) {
         return ClientError{Code::other_ledger, fmt::format("{} {}: it has ledger {:016x}, and this client {:016x}",
@@ -125,6 +120,7 @@ void Session::forget_suspected_loss() {
 void Session::on_reply(const Welcome& welcome, Instant now, Actions& actions) {
     if (state_ != LinkState::greeting) return;
     redirect_.arrived();
+    dialer_.close_others(actions);
     node_limits_ = welcome.limits;
     // What was pushed in one session must not continue in another, which does not know what the first one wrote. (No
     // node welcomes a client to a session other than the one that it names. But this process may have been restored
@@ -175,15 +171,10 @@ void Session::on_reply(const Welcome& welcome, Instant now, Actions& actions) {
     in_flight_bytes_ = 0;
     // A refusal stays while messages wait: a node with a full disk, for example, welcomes and then refuses again.
     if (unsettled_messages_ == 0 || (last_error_ && last_error_->code == Code::unreachable)) last_error_.reset();
-    if (unsettled_messages_ == 0) {
-        failures_in_row_ = 0;
-        // Otherwise an ack or a bye may have timed out, and the next one would again.
-        if (sent_.value == 0 && !leave_requested_) ack_times_.answered();
-    }
+    if (unsettled_messages_ == 0) dialer_.reset_backoff();
     state_ = LinkState::pushing;
     expect_answer(now);
     expect_progress(now);
-    resent_ = assigned_;
     send_pending(now, actions);
 }
 
@@ -191,16 +182,13 @@ void Session::on_reply(const Ack& ack, Instant now, Actions& actions) {
     if (ack.last > assigned_ || ack.last <= acked_) return;
     settle_acked(ack, actions);
     last_error_.reset();
-    failures_in_row_ = 0;
+    dialer_.reset_backoff();
     hellos_in_row_ = 0;
     final_refusals_ = 0;
     if (!options_.stay) redirect_.acked(ack.holder, node(), now);
     if (unsettled_messages_ == 0) redirect_.on_idle(now);
-    if (timed_.value != 0 && timed_ <= acked_) {
-        timed_ = {};
-        ack_times_.add(now - timed_since_);
-        ack_times_.answered();
-    }
+    probe_timeout_.answered_in(std::exchange(slowest_probe_, {}));
+    progress_timeout_.answered_in(now - waiting_since_);
     expect_answer(now);
     expect_progress(now);
     send_pending(now, actions);
@@ -217,7 +205,7 @@ void Session::on_reply(const Busy& busy, Instant now, Actions& actions) {
     const std::chrono::milliseconds asked{std::clamp<std::uint64_t>(busy.retry_after_ms, 1, 60'000)};
     pause_until_ = now + std::min<Duration>(asked, options_.timing.answer_timeout);
     state_ = LinkState::paused;
-    record_error({Code::busy, busy_text});
+    record_error({Code::busy, busy_text}, node());
 }
 
 /// The session is over: the ledger has forgotten it, or another instance has the client id. If this answers a push, it
@@ -249,9 +237,9 @@ void Session::leave_session(const ClientError& error, Instant now, Actions& acti
 /// message can be taken for a repeat of a lost one.
 void Session::lose_history(const Lost& lost, Instant now, Actions& actions) {
     const ClientError error{Code::other_history, lost.text};
-    if (!suspected_loss_) suspected_loss_ = SuspectedLoss{now, failures_in_row_};
+    if (!suspected_loss_) suspected_loss_ = SuspectedLoss{now, dialer_.failed_turns()};
     lacking_.insert(node());
-    const bool all_tried = failures_in_row_ + 1 >= suspected_loss_->at + nodes_.size();
+    const bool all_tried = dialer_.failed_turns() + 1 >= suspected_loss_->at + dialer_.nodes().size();
     const bool all_lack = std::ranges::all_of(options_.nodes, [&](const auto& one) { return lacking_.contains(one); });
     if (!all_tried || (!all_lack && now < suspected_loss_->since + options_.timing.loss_timeout())) {
         fail_over(error, now, actions);
@@ -281,8 +269,7 @@ void Session::renew_instance(Instant now, Actions& actions) {
     acked_ = {};
     assigned_ = {};
     final_refusals_ = 0;
-    actions.emplace_back(CloseLink{});
-    open_link(now, actions);
+    reconnect(node(), now, actions);
 }
 
 void Session::on_reply(const Reject& reject, Instant now, Actions& actions) {
@@ -353,7 +340,7 @@ void Session::on_refused_batch(const Reject& reject, Instant now, Actions& actio
 /// Another node may have taken the message, so its number cannot be reused. Tries the other nodes for two laps, and
 /// then gives up the session.
 void Session::retry_elsewhere(const ClientError& error, Instant now, Actions& actions) {
-    if (++final_refusals_ > 2 * nodes_.size()) end(error, actions);
+    if (++final_refusals_ > 2 * dialer_.nodes().size()) end(error, actions);
     else fail_over(error, now, actions);
 }
 
@@ -364,7 +351,7 @@ void Session::on_reply(const Byed&, Instant, Actions& actions) {
 void Session::finish_leaving(Actions& actions) {
     state_ = LinkState::ended;
     last_error_.reset();
-    actions.emplace_back(CloseLink{});
+    dialer_.close_all(actions);
     actions.emplace_back(Ended{.bye_is_durable = true});
 }
 

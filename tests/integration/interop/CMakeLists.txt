@@ -6,7 +6,7 @@ anel_test(keys NEEDS driven_reader)
 
 # The Python package of client/python: its session without sockets, its calls, rings that are killed and paused, and
 # programs that are interrupted, fork, or end without a word.
-foreach(name session parts client)
+foreach(name session parts outages client)
   anel_test(python_${name})
 endforeach()
 anel_test(python_program TIMED)

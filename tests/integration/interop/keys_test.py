@@ -76,6 +76,8 @@ class Node(threading.Thread):
 
     def answer(self, kind, *fields):
         match kind, *fields:
+            case ["nodes"]:
+                return "nodes", int(LEDGER, 16), []
             case "hello", name, _instance, *_:
                 self.ids.append(name)
                 return "welcome", name, 0, 0, {"session_epoch": 1}

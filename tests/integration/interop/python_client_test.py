@@ -113,9 +113,9 @@ class OnOneRing(unittest.TestCase):
             async with anel.aio.Client(self.ring.addresses(), options=anel.Options(answer_timeout=600)) as client:
                 await client.send("before the work")
                 future = await client.push("during the work")
-                with mock.patch.object(client._link, "receive", list):
+                with mock.patch.object(client._links, "receive", list):
                     client._pump()  # sends, and reads nothing
-                wait_until(client._link.is_ready, "the ack has come")
+                wait_until(client._links.is_ready, "the ack has come")
                 with mock.patch("anel.shell.monotonic", lambda: time.monotonic() + 601):
                     client._pump()
                 self.assertEqual((future.done(), client.last_error), (True, None))

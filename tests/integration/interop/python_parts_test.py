@@ -5,8 +5,9 @@ import unittest
 import msgpack
 
 from anel import Options, Unreadable, wire
+from anel.events import OpenLink
 from anel.options import Address, parse_address, parse_nodes
-from anel.tailer import EMPTY_ANSWERS_MAX, PAUSE, TIMEOUT_MIN, Tailer
+from anel.tailer import EMPTY_ANSWERS_MAX, TIMEOUT_MIN, UNREACHABLE_AFTER, Tailer
 
 LEDGER, HASH = "1" * 16, "2" * 16
 TEA = b"Container 0 \nMensagem: tea\n"
@@ -24,16 +25,27 @@ def batch(last, *rounds, ledger=LEDGER, end=9):
 class Reading(unittest.TestCase):
     """What a reader makes of answers that real nodes give only in a race, or never. reader_test.py has the others."""
 
+    now = 0
+
     def begin(self, start=f"{LEDGER}:4:{HASH}", feeds="a:1"):
         self.tailer = Tailer(parse_nodes(feeds), start)
         self.answer(*extent(5))
         self.answer(*batch(4))
 
+    def ask(self):
+        """Lets the reader connect, if it has to. Returns the Send of its question."""
+        self.now += 1
+        self.tailer.tick(self.now)
+        if isinstance(opened := self.tailer.actions[-1], OpenLink):
+            self.tailer.answered(opened.link, b"", self.now)
+            self.tailer.tick(self.now)
+        return self.tailer.actions[-1]
+
     def answer(self, *fields):
         """Returns the question that this answers."""
-        asked = msgpack.unpackb(self.tailer.ask(0))[1:]
-        self.tailer.answered(msgpack.packb([1, *fields]), 0)
-        return asked
+        asked = self.ask()
+        self.tailer.answered(asked.link, msgpack.packb([1, *fields]), self.now)
+        return msgpack.unpackb(asked.frame)[1:]
 
     def test_fields_that_a_later_node_appends_are_passed_over_but_not_a_later_format(self):
         for start in f"{LEDGER}:4:{HASH}", "oldest":
@@ -113,34 +125,26 @@ class Reading(unittest.TestCase):
             self.answer(*batch(5, end=5))
         self.assertEqual((self.tailer.address.host, self.tailer.error_text), ("b", ""))
 
-    def test_a_reader_pauses_and_raises_its_timeout_when_all_nodes_were_silent(self):
+    def test_a_reader_reports_an_outage_when_all_nodes_are_silent_and_still_takes_a_late_answer(self):
         self.begin(feeds="a:1,b:1")
-        for now in 0, TIMEOUT_MIN:
-            self.tailer.ask(now)
-            self.assertEqual((self.tailer.silent(now), self.tailer.error_text), (TIMEOUT_MIN, ""))
-            self.tailer.silent(now + TIMEOUT_MIN)
-        self.assertEqual(self.tailer.pause_until, 2 * TIMEOUT_MIN + PAUSE)
+        asked = self.ask()
+        self.now += TIMEOUT_MIN
+        self.tailer.tick(self.now)
+        self.tailer.opened(self.tailer.actions[-1].link, self.now)
+        self.tailer.tick(self.now + UNREACHABLE_AFTER - 0.1)
+        self.assertEqual(self.tailer.error_text, "")
+        self.tailer.tick(self.now + UNREACHABLE_AFTER)
         self.assertIn("b:1: it does not answer", self.tailer.error_text)
-        self.tailer.ask(100)
-        self.assertEqual(self.tailer.silent(100), 2 * TIMEOUT_MIN)
+        self.tailer.answered(asked.link, msgpack.packb([1, *batch(5, (5, 1, TEA))]), 100)
+        self.assertEqual((self.tailer.position.next().sequence, self.tailer.error_text), (5, ""))
 
-    def test_a_reader_raises_its_timeout_whichever_node_was_the_silent_one(self):
-        self.begin(feeds="a:1,b:1")
-        self.tailer.ask(0)
-        self.tailer.silent(TIMEOUT_MIN)
-        self.tailer.failed("the connection was refused", TIMEOUT_MIN)
-        self.tailer.ask(10)
-        self.assertEqual(self.tailer.silent(10), 2 * TIMEOUT_MIN)
-
-    def test_a_reader_gives_a_new_connection_twice_the_time_that_the_last_one_needed(self):
-        self.tailer = Tailer(parse_nodes("a:1"), 5)
-        self.tailer.ask(0)
-        self.tailer.answered(msgpack.packb([1, *extent(5)]), 5)
-        self.tailer.ask(5)
-        self.assertEqual((self.tailer.silent(5), self.tailer.error_text), (TIMEOUT_MIN, ""))
-        self.tailer.disconnected()
-        self.tailer.ask(6)
-        self.assertEqual(self.tailer.silent(6), 10)
+    def test_an_answer_that_is_overtaken_by_a_new_connection_gets_twice_the_time(self):
+        self.begin()
+        self.ask()
+        self.now += TIMEOUT_MIN
+        asked = self.ask()
+        self.tailer.tick(self.now + 2 * TIMEOUT_MIN - 0.1)
+        self.assertIs(self.tailer.actions[-1], asked)
 
     def test_what_is_no_start_is_refused(self):
         for start, error in (0, ValueError), (2**63, ValueError), (1.5, TypeError), (None, TypeError):

@@ -108,15 +108,15 @@ class WithALentLink(unittest.TestCase):
 
     def test_an_interrupted_send_goes_to_the_same_node_again_under_its_number(self):
         world = self.returned()
-        world.step(Relink("interrupted"))
+        world.step(Relink())
         world.meet(last=5)
         self.assertEqual((world.opened, world.hellos, world.pushes), ([0, 0], [0, 6], [(6, ["sixth"])]))
 
     def test_a_node_that_owes_a_caller_its_ack_is_left_in_time(self):
         world = self.returned()
-        world.tick(1.9)
-        self.assertEqual(world.opened, [0])
         world.tick(0.2)
+        self.assertEqual(world.opened, [0])
+        world.tick(0.3)
         self.assertEqual(world.opened, [0, 1])
 
 

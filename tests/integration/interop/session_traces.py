@@ -4,7 +4,7 @@ import msgpack
 
 from anel import Durable, Lost, Refused, wire
 from anel.backlog import Settled
-from anel.events import Abandon, Claim, Connected, Disconnected, Ended, Leave, OpenLink, Send, Welcomed
+from anel.events import Abandon, Claim, Connected, Disconnected, Ended, Leave, OpenLink, Send, Tick, Welcomed
 from tests.integration.interop.session_world import World  # first: it says where the package is
 
 CURSOR = wire.ClientCursor(5, 90, f"{190:016x}")
@@ -47,15 +47,17 @@ class Player(World):
 
     def perform(self, verb, words, named):
         session = self.session
-        if verb in ("connect", "meet"):
-            self.step(Connected())
-        if verb in ("nodes", "welcome", "meet"):
-            self.step(wire.Nodes(int(self.ring["ledger"]), [f"{node}:1" for node in self.ring["living"].split("/")]))
+        connects = verb in ("connect", "meet")
+        link = int(named.pop("link", self.newest_link if connects else 0))
+        if connects:
+            self.unlogged(Connected(), link)
+        if connects or verb in ("nodes", "welcome"):
+            self.step(wire.Nodes(int(self.ring["ledger"]), [f"{node}:1" for node in self.ring["living"].split("/")]), link)
         match verb, *words:
             case "welcome" | "meet", last:
                 limits = {name if name == "window_bytes" else f"max_{name}": int(named[name]) for name in named}
                 last = self.acked if last == "all" else int(last)
-                self.step(wire.Welcome("tea", last, 0, wire.Limits(**limits), int(self.ring["session_epoch"])))
+                self.step(wire.Welcome("tea", last, 0, wire.Limits(**limits), int(self.ring["session_epoch"])), link)
             case "push", *_:
                 self.add(words)
             case "wait", milliseconds:
@@ -68,7 +70,14 @@ class Player(World):
                 self.step(wire.decode(msgpack.packb([1, "reject", "tea", int(sequence), code, "why"])))
             case ["drop" | "leave" | "byed" | "give_up"]:
                 self.step({"drop": Disconnected("gone"), "leave": Leave(), "byed": wire.Byed("tea"),
-                           "give_up": Abandon(session.reason_code, "gave up")}[verb])
+                           "give_up": Abandon(session.reason_code, "gave up")}[verb], link)
+            case "silence", milliseconds:
+                end = self.now + int(milliseconds) / 1000
+                while self.now < end:
+                    self.now = min(session.next_wakeup() or end, end) + 1e-9
+                    self.unlogged(Tick())
+            case ["links?"]:
+                self.log.append(" ".join(["links", *map(str, self.links)]))
             case ["capacity?"]:
                 self.log.append("yes" if session.has_capacity() else "no")
             case ["error?"]:
@@ -82,6 +91,11 @@ class Player(World):
                 self.log.append("never" if due is None else f"in {round((due - self.now) * 1000)}")
             case _:
                 assert verb in ("connect", "nodes"), verb
+
+    def unlogged(self, event, link=0):
+        log = self.log.copy()
+        self.step(event, link)
+        self.log = log
 
     def add(self, words):
         for word in words:
@@ -103,9 +117,9 @@ class Player(World):
     def record(self, action):
         super().record(action)
         match action:
-            case OpenLink(node):
+            case OpenLink(_, node):
                 self.log.append(f"open {node.host}")
-            case Send(frame):
+            case Send(_, frame):
                 self.record_request(msgpack.unpackb(frame)[1:])
             case Settled():
                 for (name, _), outcome in zip(action.tokens, action.outcomes):
@@ -119,8 +133,6 @@ class Player(World):
         assert request[1:3] in ([], ["tea", self.session.instance])
         match request:
             case "hello", _, instance, sent, *more:
-                if self.log[-1:] == ["probe"]:  # each link begins with that question
-                    self.log.pop()
                 self.log.append(f"hello {instance} sent={sent} session_epoch={more[0] if more else 0}{after(*more[1:])}")
             case "push", _, _, first, messages:
                 self.log.append(" ".join([f"push {first}", *(shown(payload) for _, payload in messages)]))

@@ -6,7 +6,7 @@ import msgpack
 
 from anel import Options, wire
 from anel.backlog import Settled
-from anel.events import Connected, Disconnected, Opening, OpenLink, Send, State, Tick
+from anel.events import CloseLink, Connected, Disconnected, OpenLink, Send, State, Tick
 from anel.options import Address
 from anel.session import Session
 
@@ -20,18 +20,31 @@ class World:
         named = [Address(str(node), 1) for node in range(nodes)]
         self.session = Session("tea", itertools.count(7).__next__, named, options, claim)
         self.opened, self.hellos, self.pushes, self.outcomes = [], [], [], {}
+        self.links = []  # the open ones
 
-    def step(self, event):
-        for action in self.session.step(event, self.now):
+    @property
+    def newest_link(self):
+        return max(self.links, default=0)
+
+    def step(self, event, link=0):
+        """link: by default the chosen one, or else the newest."""
+        for action in self.session.step(event, self.now, link or self.session.link or self.newest_link):
             self.record(action)
-            if isinstance(action, OpenLink):
-                self.step(Opening("no connection in time"))
+
+    def connect(self):
+        """The newest link comes up and answers."""
+        self.step(Connected(), self.newest_link)
+        self.step(wire.Nodes(5, []), self.newest_link)
 
     def record(self, action):
         match action:
-            case OpenLink(node):
+            case OpenLink(link, node):
+                self.links.append(link)
                 self.opened.append(int(node.host))
-            case Send(frame):
+            case CloseLink(link):
+                self.links.remove(link)
+            case Send(link, frame):
+                assert link in self.links
                 match msgpack.unpackb(frame):
                     case [1, "hello", _, _, sent, *_]:
                         self.hellos.append(sent)
@@ -61,13 +74,12 @@ class World:
         self.step(wire.Busy("tea", first, milliseconds))
 
     def welcome(self, last=0, **limits):
-        self.step(wire.Nodes(5, []))
         self.step(wire.Welcome("tea", last, 0, wire.Limits(**limits), 3))
 
     def meet(self, last=0, **limits):
         """The next link works, and its node welcomes the client."""
         self.tick()
-        self.step(Connected())
+        self.connect()
         self.welcome(last, **limits)
         return self
 
@@ -88,11 +100,13 @@ class FakeRing:
 
     def turn(self):
         world = self.world
-        if world.session.state is State.WAITING:
-            world.tick(0.2)
-        if world.session.state is State.CONNECTING:
-            self.taken, self.deaf = len(world.pushes), False
-            world.step(Disconnected("refused") if self.dice(4) else Connected())
+        if not world.links:
+            world.tick(0.5)
+        if world.newest_link != world.session.link:
+            if self.dice(4):
+                world.step(Disconnected("refused"), world.newest_link)
+            else:
+                world.connect()
         elif world.session.state is State.GREETING:
             self.taken, self.deaf = len(world.pushes), False
             if self.dice(5):

@@ -20,12 +20,10 @@ struct FakeRing {
 
 void run_ring(World& world, FakeRing& ring, std::mt19937_64& random) {
     const auto dice = [&](unsigned sides) { return random() % sides == 0; };
-    if (world.session.state() == LinkState::waiting) world.tick(200ms);
-    if (world.session.state() == LinkState::connecting) {
-        ring.taken = world.pushes.size();
-        ring.deaf = false;
-        if (dice(4)) return void(world.step(Disconnected{"refused"}));
-        world.step(Connected{});
+    if (world.links.empty()) world.tick(400ms);
+    if (world.newest_link() != world.session.link()) {
+        if (dice(4)) return void(world.step(Disconnected{"refused"}, world.newest_link()));
+        if (!dice(4)) world.connect();
     }
     if (world.session.state() == LinkState::greeting) {
         ring.deaf = false;
@@ -33,7 +31,7 @@ void run_ring(World& world, FakeRing& ring, std::mt19937_64& random) {
         if (dice(5)) return world.reject(0, RejectCode::no_ring);
         return world.welcome(ring.written.size());
     }
-    while (ring.taken < world.pushes.size()) {
+    while (world.session.link() != 0 && ring.taken < world.pushes.size()) {
         const auto push = world.pushes[ring.taken++];
         const auto first = push.first.value;
         if (first > ring.written.size() + 1 || (ring.deaf && first != ring.written.size() + 1)) continue;

@@ -11,7 +11,7 @@ BOOST_AUTO_TEST_CASE(what_one_ack_covers_is_told_as_one_run) {
     World world;
     for (int number = 0; number < 12; ++number) BOOST_REQUIRE(push(world.session, 1, "x"));
     world.tick();
-    world.step(Connected{});
+    world.connect();
     world.welcome(0);
     world.ack(9);
     BOOST_TEST((world.outcomes.size() == 9U && world.runs == 1U));
@@ -34,8 +34,7 @@ BOOST_AUTO_TEST_CASE(a_name_that_is_still_looked_up_is_left_for_the_next_node_an
     BOOST_TEST(world.session.last_error()->text == "the name 'slow.example' was not resolved in time (at 0:1)");
     world.step(LookingUp{"quick.example"});
     world.tick(400ms);
-    world.step(LookedUp{});  // the connection has a time of its own
-    world.tick(400ms);
+    world.step(LookedUp{});
     BOOST_TEST(world.session.node() == "1:1");
     world.tick(100ms);
     BOOST_TEST(world.session.last_error()->text == "no connection in time (at 1:1)");

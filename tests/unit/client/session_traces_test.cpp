@@ -86,12 +86,16 @@ private:
         step.set("ledger", ledger_.value);
         step.set("session_epoch", session_epoch_.value);
         if (step.named.contains("living")) living_ = split(step.named.at("living"), '/');
-        if (verb == "connect" || verb == "meet") note(world_.step(Connected{}));
-        if (verb == "nodes" || verb == "welcome" || verb == "meet") announce();
+        const bool connects = verb == "connect" || verb == "meet";
+        link_ = connects ? world_.newest_link() : 0;
+        step.set("link", link_);
+        if (connects) world_.step(Connected{}, link_);
+        if (connects || verb == "nodes" || verb == "welcome") announce();
         if (verb == "welcome" || verb == "meet") welcome(step);
         else if (verb == "push") add(step);
         else if (verb == "wait") note(world_.tick(milliseconds{step.number(1)}));
-        else if (verb == "drop") note(world_.step(Disconnected{"gone"}));
+        else if (verb == "drop") note(world_.step(Disconnected{"gone"}, link_));
+        else if (verb == "silence") pass_in_silence(milliseconds{step.number(1)});
         else if (verb == "ack") ack(step);
         else if (verb == "busy") note(world_.reply(Busy{"tea", {step.number(1)}, step.number(2)}));
         else if (verb == "reject") reject(step);
@@ -104,6 +108,7 @@ private:
         const auto& session = world_.session;
         const auto& error = session.last_error();
         const auto& verb = step.words.at(0);
+        if (verb == "links?") return fmt::format("links {}", fmt::join(world_.links, " "));
         if (verb == "capacity?") return session.has_capacity() ? "yes" : "no";
         if (verb == "error?") return error ? std::string{name_of(error->code)} : "none";
         if (verb == "says?") return error && to_text(*error).find(step.words.at(1)) != std::string::npos ? "yes" : "no";
@@ -111,12 +116,16 @@ private:
             return std::to_string(session.snapshot().durable.value) + shown(session.snapshot().cursor);
         BOOST_REQUIRE_EQUAL(verb, "wakeup?");
         const auto due = session.next_wakeup();
-        return due ? fmt::format("in {}", (*due - world_.now) / milliseconds{1}) : "never";
+        return due ? fmt::format("in {}", std::chrono::round<milliseconds>(*due - world_.now).count()) : "never";
+    }
+    void pass_in_silence(Duration time) {
+        const auto end = world_.now + time;
+        while (world_.now < end) world_.tick(std::min(world_.session.next_wakeup().value_or(end), end) - world_.now);
     }
     void announce() {
         Texts addresses;
         for (const auto& node : living_) addresses.push_back(node + ":1");
-        note(world_.reply(NodesReply{ledger_, addresses}));
+        note(world_.reply(NodesReply{ledger_, addresses}, link_));
     }
     void welcome(const Step& step) {
         limits::ClientLimits limits;
@@ -124,7 +133,7 @@ private:
         step.set("batch_bytes", limits.batch_bytes);
         step.set("window_bytes", limits.window_bytes);
         note(world_.reply(
-            Welcome{"tea", {step.words.at(1) == "all" ? acked_ : step.number(1)}, {0}, limits, session_epoch_}));
+            Welcome{"tea", {step.words.at(1) == "all" ? acked_ : step.number(1)}, {0}, limits, session_epoch_}, link_));
     }
     void add(const Step& step) {
         for (const auto& word : std::span{step.words}.subspan(1)) {
@@ -180,7 +189,6 @@ private:
         if (std::holds_alternative<ByeRequest>(request)) log_.emplace_back("bye");
         if (std::holds_alternative<NodesRequest>(request)) log_.emplace_back("probe");
         if (const auto* hello = std::get_if<HelloRequest>(&request)) {
-            if (!log_.empty() && log_.back() == "probe") log_.pop_back();  // each link begins with that question
             log_.push_back(fmt::format("hello {} sent={} session_epoch={}{}", hello->instance.value, hello->sent.value,
                                        hello->session_epoch.value, shown(hello->cursor)));
         }
@@ -207,6 +215,7 @@ private:
     }
 
     World world_;
+    LinkNumber link_ = 0;  ///< of the present input
     LedgerId ledger_{5};
     Round session_epoch_{3};
     Texts living_;

@@ -39,6 +39,8 @@ public:
     }
     /// Welcomes the client and waits for its first push.
     void welcome() {
+        await<NodesRequest>();
+        say(NodesReply{{5}, {}});
         await<HelloRequest>();
         say(Welcome{"tea", {0}, {0}, {}, {3}});
         await<PushRequest>();

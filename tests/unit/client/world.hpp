@@ -5,6 +5,7 @@
 
 #include <boost/test/unit_test.hpp>
 #include <map>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -36,10 +37,13 @@ public:
         return wanted;
     }
 
-    Actions step(const Input& input) {
+    [[nodiscard]] LinkNumber newest_link() const { return links.empty() ? 0 : *links.rbegin(); }
+    /// @param link  0: the chosen link, or else the newest one
+    Actions step(const Input& input, LinkNumber link = 0) {
+        if (link == 0) link = session.link() != 0 ? session.link() : newest_link();
         const bool alone = std::holds_alternative<Ticked>(input) && session.sends_alone();
         Actions actions;
-        session.step(input, now, actions);
+        session.step(input, link, now, actions);
         if (alone) BOOST_TEST((actions.size() == 1 && std::holds_alternative<SendFrame>(actions[0])));
         record(actions);
         return actions;
@@ -48,14 +52,16 @@ public:
         now += time;
         return step(Ticked{});
     }
-    Actions reply(ClientReply one) { return step(Replied{std::move(one)}); }
+    Actions reply(ClientReply one, LinkNumber link = 0) { return step(Replied{std::move(one)}, link); }
+    /// The newest link comes up and answers.
+    void connect() {
+        step(Connected{}, newest_link());
+        reply(NodesReply{{5}, {}}, newest_link());
+    }
     void ack(std::uint64_t last) { reply(Ack{"tea", {last}, {100 + last}, {9}, {{{101}, last}}, 200 + last}); }
     void reject(std::uint64_t sequence, RejectCode code) { reply(Reject{"tea", {sequence}, code, "why"}); }
     void busy(std::uint64_t first, std::uint64_t ms) { reply(Busy{"tea", {first}, ms}); }
-    void welcome(std::uint64_t last) {
-        reply(NodesReply{{5}, {}});
-        reply(Welcome{"tea", {last}, {0}, {}, {3}});
-    }
+    void welcome(std::uint64_t last) { reply(Welcome{"tea", {last}, {0}, {}, {3}}); }
 
     static ClientRequest request_of(const SendFrame& send) {
         return decode_request(send.frame.bytes(), {UINT32_MAX, UINT32_MAX, UINT32_MAX}).value();
@@ -63,6 +69,7 @@ public:
 
     Session session;
     Instant now{std::chrono::seconds{1000}};
+    std::set<LinkNumber> links;  ///< the open ones
     std::vector<SentPush> pushes;
     std::map<std::uint64_t, Outcome> outcomes;  ///< by ordinal; each settled once, or the test fails
     std::size_t runs = 0;                       ///< how many Settled have come
@@ -76,6 +83,9 @@ private:
                     BOOST_TEST(outcomes.emplace(at, run->outcome_of({at})).second, "settled twice: " << at);
             }
             const auto* send = std::get_if<SendFrame>(&action);
+            if (const auto* open = std::get_if<OpenLink>(&action)) links.insert(open->link);
+            if (const auto* close = std::get_if<CloseLink>(&action)) BOOST_TEST(links.erase(close->link) == 1U);
+            if (send) BOOST_TEST(links.contains(send->link));
             const auto request = send ? request_of(*send) : StatusRequest{};
             if (const auto* batch = std::get_if<PushRequest>(&request)) {
                 BOOST_TEST((batch->client_id == "tea" && batch->instance == session.instance()));

@@ -1,0 +1,29 @@
+// A timeout that doubles when it has proved too short, and shrinks back while answers are quick.
+//
+// A measured time never makes it grow, so the length of an outage has no effect on it.
+#pragma once
+
+#include <algorithm>
+
+#include "common/instant.hpp"
+
+namespace anel::client {
+
+class AdaptiveTimeout {
+public:
+    AdaptiveTimeout(Duration min, Duration max) : min_{min}, max_{max}, value_{min} {}
+
+    [[nodiscard]] Duration get() const { return value_; }
+    void grow() { value_ = std::min(2 * value_, max_); }
+    /// Shrinks the timeout by a quarter if an answer has taken less than half of it.
+    void answered_in(Duration took) {
+        if (took < value_ / 2) value_ = std::max(min_, value_ * 3 / 4);
+    }
+
+private:
+    Duration min_;
+    Duration max_;
+    Duration value_;
+};
+
+}  // namespace anel::client
