@@ -120,9 +120,9 @@ Result<void> CheckpointThread::write(Job& job) {
     while (true) {
         auto previous = ANEL_TRY(view_.newest_mark());
         if (previous && previous->round >= round) return {};
-        auto walk = walk_to(round, previous);
-        if (walk) return finish(*walk, previous, std::move(job.snapshot));
-        if (walk.error().code != ErrorCode::try_again) return forward_error(walk);
+        auto done =
+            walk_to(round, previous).and_then([&](const Walk& walk) { return finish(walk, previous, job.snapshot); });
+        if (done || done.error().code != ErrorCode::try_again) return done;
         if (ANEL_TRY(view_.newest_mark()) == previous) {
             return ledger_damaged(
                 fmt::format("the journal in {} after the newest checkpoint is missing", view_.folders.path.string()),
@@ -132,10 +132,11 @@ Result<void> CheckpointThread::write(Job& job) {
 }
 
 Result<void> CheckpointThread::finish(const Walk& walk, const std::optional<CheckpointMark>& previous,
-                                      Snapshot snapshot) {
+                                      Snapshot& snapshot) {
     const Position& at = walk.position;
     // The disk may have lost the snapshot's round, and another one has its number now. This node is about to notice.
     if (at.sequence != snapshot.sequence || at.wall_us != snapshot.wall_us) return {};
+    ANEL_TRY(store_text(walk, previous));
     ANEL_TRY(check_tail(walk, previous));
     const auto tail = ANEL_TRY(output_.tail_hash(at.output_end));
     const CheckpointMark mark{{.round = at.round,
@@ -148,9 +149,7 @@ Result<void> CheckpointThread::finish(const Walk& walk, const std::optional<Chec
                                .rising_from = walk.entry.rising_from},
                               walk.gaps};
 
-    const std::uint64_t durable = previous ? previous->output_end : 0;
-    ANEL_TRY(output_.make_durable(durable));
-    output_.evict_old_text(durable, at.output_end);
+    output_.evict_old_text(previous ? previous->output_end : 0, at.output_end);
     ANEL_TRY(walk.index.write(view_.files, view_.folders));
     // The node that made this segment may be paused before it syncs the folder. The checkpoint needs the segment, and
     // all older ones are about to be removed, so its name must be durable first.
@@ -162,6 +161,29 @@ Result<void> CheckpointThread::finish(const Walk& walk, const std::optional<Chec
     ANEL_TRY(check_folder());
     ANEL_TRY(trim_below(view_.files, view_.folders, mark));
     return trim_waiting_outputs(view_.files, view_.folders, walk.segment->header().output);
+}
+
+Result<bool> CheckpointThread::is_stored(const Walk& walk) {
+    const ReadAt read = [this](std::span<std::byte> into, std::uint64_t at) { return output_.read_stored(into, at); };
+    ahead_.forget();
+    for (const auto& sum : walk.text) {
+        if (!ANEL_TRY(output_.is_suspect(sum.bytes.begin))) continue;
+        if (ANEL_TRY(crc_of_text(ahead_, read, sum.bytes)) != sum.crc && !ANEL_TRY(output_.is_removed(sum.bytes)))
+            return false;
+    }
+    return true;
+}
+
+Result<void> CheckpointThread::store_text(const Walk& walk, const std::optional<CheckpointMark>& previous) {
+    const std::uint64_t from = previous ? previous->output_end : 0;
+    if (ANEL_TRY(is_stored(walk))) return output_.make_durable(from);
+    ANEL_TRY(output_.drop_cache_from(from));
+    // Later rounds may have been in those pages, too.
+    const Round durable{walk.segment->base_round().value + walk.segment->durable()};
+    ANEL_TRY(walk_to(std::max(walk.position.round, durable), previous));
+    const bool is_cured = ANEL_TRY(is_stored(walk));
+    ANEL_TRY(output_.make_durable(from));
+    return is_cured ? Result<void>{} : not_stored(output_name);
 }
 
 Result<void> CheckpointThread::check_folder() const {
@@ -269,7 +291,7 @@ Result<void> CheckpointThread::take_slot(Walk& walk, std::uint64_t slot, Round l
     auto header = ANEL_TRY(walk.segment->header_at(slot));
     auto is_reported = ANEL_TRY(output_.reports_write_errors(after.round, header.output_offset));
     // The holder may have been paused after it decided the last round and before it wrote the text.
-    if (!is_reported || after.round == last) {
+    if (!is_reported || after.round == last || ANEL_TRY(output_.is_suspect(header.output_offset))) {
         auto record = ANEL_TRY(walk.segment->read(slot, buffer_));
         ANEL_TRY(is_reported ? output_.write_if_missing(record.text, header.output_offset)
                              : output_.write(record.text, header.output_offset));

@@ -2,8 +2,8 @@
 // removed one frees its space, which takes long as well.
 //
 // A checkpoint has these steps: wait until the round is durable, walk through the journal since the previous
-// checkpoint, write again what output.txt may lack, sync output.txt and the index, make the checkpoint,
-// remove what it makes obsolete.
+// checkpoint, write again what output.txt may lack, read back what a failed write may have affected, sync output.txt,
+// write the index, make the checkpoint, remove what it makes obsolete.
 #pragma once
 
 #include "ring/ledger/journal/round_index.hpp"
@@ -67,10 +67,14 @@ private:
     /// Rotated files are left to readers and audits: whatever happens to old text must not stop new writes.
     [[nodiscard]] Result<void> check_tail(const Walk& walk, const std::optional<CheckpointMark>& previous);
     [[nodiscard]] Result<std::optional<std::uint32_t>> crc_of_output(const ByteRange& bytes);
+    /// Whether the disk has the suspect text of this walk (OutputWriter::is_suspect).
+    [[nodiscard]] Result<bool> is_stored(const Walk& walk);
+    /// Makes the text of this walk durable, and checks that on the disk where a sync proves nothing. `sync_failed`.
+    [[nodiscard]] Result<void> store_text(const Walk& walk, const std::optional<CheckpointMark>& previous);
     [[nodiscard]] Result<void> write(Job& job);
-    /// The steps of write() that follow the walk.
+    /// The steps of write() that follow the walk. It consumes the snapshot, unless it fails with `try_again`.
     [[nodiscard]] Result<void> finish(const Walk& walk, const std::optional<CheckpointMark>& previous,
-                                      Snapshot snapshot);
+                                      Snapshot& snapshot);
     /// Walks from the previous checkpoint to `round`. `try_again`: a part of the journal is gone, usually because another
     /// node made a newer checkpoint meanwhile.
     [[nodiscard]] Result<Walk> walk_to(Round round, const std::optional<CheckpointMark>& previous);

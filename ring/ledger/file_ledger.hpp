@@ -155,6 +155,8 @@ private:
     [[nodiscard]] Result<void> for_each_text(SegmentNumber last, Round end, const TextVisitor& visit);
     /// Whether the output has the text of all rounds since the newest checkpoint.
     [[nodiscard]] Result<bool> has_all_text();
+    /// The length of the output that the newest checkpoint has made durable.
+    [[nodiscard]] Result<std::uint64_t> checkpointed_bytes() const;
     /// Writes what it lacks of that text, up to round `end` in segment `last`.
     [[nodiscard]] Result<void> rewrite_output(SegmentNumber last, Round end);
     /// `next` may begin a new file of the output. This repairs the previous file before it gets its final name.

@@ -49,10 +49,18 @@ Result<bool> FileLedger::has_all_text() {
     };
     auto compared = for_each_text(newest()->number(), end, compare);
     if (!compared && compared.error().code != ErrorCode::fenced) return forward_error(compared);
-    return compared && has_all;
+    return compared && has_all && output_.is_stored_from(ANEL_TRY(checkpointed_bytes())).value_or(false);
+}
+
+Result<std::uint64_t> FileLedger::checkpointed_bytes() const {
+    const auto mark = ANEL_TRY(view().newest_mark());
+    return mark ? mark->output_end : 0;
 }
 
 Result<void> FileLedger::rewrite_output(SegmentNumber last, Round end) {
+    // Text that is only in the page cache has to go from there before a write can help.
+    const auto from = ANEL_TRY(checkpointed_bytes());
+    if (!ANEL_TRY(output_.is_stored_from(from))) ANEL_TRY(output_.drop_cache_from(from));
     return for_each_text(last, end, [this](std::string_view text, std::uint64_t offset) {
         return output_.write_if_missing(text, offset);
     });
@@ -67,8 +75,8 @@ Result<void> FileLedger::recover_agreed_text(Segment& last, std::uint64_t agreed
     const auto& header = last.header();
     // The node that made an empty segment may not have got to recover_last_text().
     if (may_lack_text_ || (slots == 0 && ANEL_TRY(output_.size()) < header.gap_begin)) {
-        const auto mark = ANEL_TRY(view().newest_mark());
-        ANEL_TRY(fenced_if_slept(last, output_.check(mark ? mark->output_end : 0)));
+        const auto certain = ANEL_TRY(checkpointed_bytes());
+        ANEL_TRY(fenced_if_slept(last, output_.check(certain)));
         return rewrite_output(last.number(), {header.base_round + agreed});
     }
     const auto certain = slots > 0 ? ANEL_TRY(last.header_at(slots)).output_offset : header.gap_begin;

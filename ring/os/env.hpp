@@ -24,6 +24,7 @@ struct FileCall {
         make_folder,
         read,
         read_from_disk,  ///< past the page cache
+        drop_cache,      ///< the clean pages from `offset` on
         list,
         write,
         reserve,  ///< the size of the file stays

@@ -229,6 +229,45 @@ Result<std::size_t> read_from_disk(int fd, std::span<std::byte> into, std::uint6
     return bytes;
 }
 
+void drop_cache(int fd, std::uint64_t from) {
+    const auto at = static_cast<off_t>(from);
+    file_call({.kind = FileCall::drop_cache, .fd = fd, .offset = at},
+              [&] { return ::posix_fadvise(fd, at, 0, POSIX_FADV_DONTNEED); });
+}
+
+Result<bool> is_stored(int fd, BytesView bytes, std::uint64_t offset, std::string_view what) {
+    constexpr std::size_t part_bytes = 4 * 1024 * 1024;
+    Bytes stored;
+    for (std::size_t done = 0; done < bytes.size(); done += stored.size()) {
+        stored.resize(std::min(part_bytes, bytes.size() - done));
+        const auto got = ANEL_TRY(read_from_disk(fd, stored, offset + done, what));
+        if (got < stored.size() || as_text(stored) != as_text(bytes.subspan(done, got))) return false;
+    }
+    return true;
+}
+
+Result<void> ensure_stored(FileSystem& files, int fd, BytesView bytes, std::uint64_t offset, std::string_view what) {
+    if (ANEL_TRY(is_stored(fd, bytes, offset, what))) return {};
+    drop_cache(fd);
+    ANEL_TRY(write_all(files, fd, {bytes}, offset, "cache.dropped", what));
+    if (ANEL_TRY(is_stored(fd, bytes, offset, what))) return {};
+    return files.fdatasync(fd) != 0 ? sync_failure(what, errno) : not_stored(what);  // the sync may know the cause
+}
+
+tl::unexpected<Error> not_stored(std::string_view what) {
+    return failure(ErrorCode::sync_failed,
+                   fmt::format("the disk lacks a part of {}, although its sync succeeded", what),
+                   "check the disk and start again; if this repeats, unmount and remount the volume first");
+}
+
+Result<void> write_durably(FileSystem& files, int fd, BytesView bytes, std::uint64_t offset, std::string_view point,
+                           std::string_view what) {
+    const bool overwrites = offset < ANEL_TRY(status_of(fd, what)).bytes;
+    ANEL_TRY(write_all(files, fd, {bytes}, offset, point, what));
+    if (overwrites) ANEL_TRY(ensure_stored(files, fd, bytes, offset, what));
+    return files.fdatasync(fd) == 0 ? Result<void>{} : sync_failure(what, errno);
+}
+
 Result<BytesView> ReadAhead::get(const ReadAt& read, std::uint64_t offset, std::uint64_t bytes) {
     if (offset < begin_ || offset + bytes > begin_ + filled_) {
         // Most walks end after a few records, so the pieces begin small.

@@ -109,6 +109,25 @@ public:
 [[nodiscard]] Result<std::size_t> read_from_disk(int fd, std::span<std::byte> into, std::uint64_t offset,
                                                  std::string_view what);
 
+/// Drops the clean pages from byte `from` on from the page cache, unless they are mapped. Whatever the disk lacks of them is
+/// gone afterwards.
+///
+/// This is the cure for a page whose write-back has failed. On ext4 in Linux 6.12, its block stays marked as unwritten for
+/// as long as the page is cached. Later writes and syncs report success, and the block reads as zeros after the next mount.
+void drop_cache(int fd, std::uint64_t from = 0);
+/// Whether the disk itself has these bytes at `offset`.
+[[nodiscard]] Result<bool> is_stored(int fd, BytesView bytes, std::uint64_t offset, std::string_view what);
+/// For bytes that were just written where an earlier write may have failed. If they do not reach the disk, this drops the
+/// file's cached pages and writes them again. `sync_failed` if that does not help. The caller syncs afterwards, because the
+/// disk may have them only in its own cache.
+[[nodiscard]] Result<void> ensure_stored(FileSystem& files, int fd, BytesView bytes, std::uint64_t offset,
+                                         std::string_view what);
+/// The error for a disk that lacks what a sync has confirmed: `sync_failed`.
+[[nodiscard]] tl::unexpected<Error> not_stored(std::string_view what);
+/// Writes and syncs. Bytes that overwrite an earlier attempt are also read back, with ensure_stored().
+[[nodiscard]] Result<void> write_durably(FileSystem& files, int fd, BytesView bytes, std::uint64_t offset,
+                                         std::string_view point, std::string_view what);
+
 /// Reads as read_at() does, from one file or from the output as a whole.
 using ReadAt = std::function<Result<std::size_t>(std::span<std::byte>, std::uint64_t)>;
 

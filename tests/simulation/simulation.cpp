@@ -56,6 +56,7 @@ void Simulation::add_station(const std::string& path) {
     station.cut_power = [this, &station] {
         if (world_.faults) cut_power(station);
     };
+    station.pages_evicted = [this, &station] { pages_evicted(station); };
     station.lose_pages = [this, &station] {
         if (world_.faults) lose_pages(station);
     };

@@ -74,6 +74,7 @@ private:
     void deafen_one();
     void cut_power(Station& station);
     void lose_pages(Station& station);
+    void pages_evicted(Station& station);
     /// @param share  of the pages that could not be written
     void evict(Station& station, double share);
     void part();

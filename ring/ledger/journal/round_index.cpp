@@ -71,8 +71,7 @@ Result<void> IndexWriter::write(FileSystem& files, const Folders& folders) const
             ANEL_TRY(fsync_folder(files, folder.get(), ".anel/index"));
         }
         if (!fd.valid()) continue;  // this node was paused, and retention has removed the file meanwhile
-        ANEL_TRY(write_all(files, fd.get(), {run.bytes}, run.offset, "index.write", name));
-        if (files.fdatasync(fd.get()) != 0) return sync_failure(name, errno);
+        ANEL_TRY(write_durably(files, fd.get(), run.bytes, run.offset, "index.write", name));
     }
     return {};
 }

@@ -138,10 +138,14 @@ Result<std::uint64_t> Segment::complete(FileSystem& files) {
         slots = ANEL_TRY(count_records());
     }
     const std::uint64_t synced = durable();
-    ANEL_TRY(write_again(files, synced + 1, slots));
+    const auto records = ANEL_TRY(write_again(files, synced + 1, slots));
+    // If this process dies after it has dropped the cache, records are lost that were never acked, as by an eviction.
+    const auto end = ANEL_TRY(position_at(slots)).file_offset;
+    ANEL_TRY(ensure_stored(files, fd(), records, end - records.size(), name));
     const auto effect = fail_points::pass(synced < slots ? "segment.sync" : "seal.sync");
     errno = effect.error;
     if (effect.error != 0 || files.fdatasync(fd()) != 0) return sync_failure(name, errno);
+    static_cast<void>(words_.raise(stored_bytes_word, end));  // a lower value only costs time
     return slots;
 }
 
@@ -151,13 +155,16 @@ bool Segment::pin(std::uint64_t slot) {
 
 void Segment::unpin() { unlock_range(fd(), all_slots); }
 
-Result<void> Segment::write_again(FileSystem& files, std::uint64_t first, std::uint64_t last) {
+Result<Bytes> Segment::write_again(FileSystem& files, std::uint64_t first, std::uint64_t last) {
+    Bytes records;
     Bytes buffer;
     for (std::uint64_t slot = first; slot <= last; ++slot) {
         ANEL_TRY(read(slot, buffer));
-        ANEL_TRY(write_all(files, fd(), {buffer}, starts_[slot - 1], "segment.write_again", "a record of the journal"));
+        records.insert(records.end(), buffer.begin(), buffer.end());
     }
-    return {};
+    if (records.empty()) return records;
+    ANEL_TRY(write_all(files, fd(), {records}, starts_[first - 1], "segment.write_again", "a record of the journal"));
+    return records;
 }
 
 void Segment::raise_durable(std::uint64_t slots) {

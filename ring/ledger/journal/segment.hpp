@@ -55,6 +55,8 @@ class Segment {
 public:
     static constexpr std::uint64_t sealed_bit = std::uint64_t{1} << 63U;
     static constexpr std::uint64_t records_begin = 8192;
+    /// This word of page 0 says up to which byte the disk is known to have the file. complete() sets it.
+    static constexpr std::size_t stored_bytes_word = 3;
 
     /// None: there is no such file. `ledger_damaged` if its header is wrong, `unsupported` if it has another version.
     /// Only LedgerView::open_segment() knows whether the file counts, so use that.
@@ -104,7 +106,8 @@ public:
     [[nodiscard]] bool pin(std::uint64_t slot);
     void unpin();
     /// Writes the records of these slots once more, so that the next sync covers them. See sync_thread.hpp.
-    [[nodiscard]] Result<void> write_again(FileSystem& files, std::uint64_t first, std::uint64_t last);
+    /// @return their bytes, which begin at position_at(first - 1)
+    [[nodiscard]] Result<Bytes> write_again(FileSystem& files, std::uint64_t first, std::uint64_t last);
 
     /// Sets the final count of decided slots, which is in the header of the next segment.
     void set_final_slots(std::uint64_t slots) { final_slots_ = slots; }

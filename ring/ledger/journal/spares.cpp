@@ -47,6 +47,13 @@ bool is_still_segment(int fd, std::uint64_t number) {
     return header && header->number == number;
 }
 
+/// A write may have failed after the last record that counted, and new records must not go into such a page.
+void drop_unchecked_pages(int fd) {
+    std::uint64_t stored = 0;
+    const auto into = std::as_writable_bytes(std::span{&stored, 1});
+    drop_cache(fd, read_at(fd, into, Segment::stored_bytes_word * sizeof stored, "a spare") ? stored : 0);
+}
+
 /// When the file was made, in seconds since 1970. None: it is gone, or its file system does not tell.
 std::optional<std::int64_t> creation_time_of(int folder, std::uint64_t number) {
     struct statx status{};
@@ -78,6 +85,7 @@ std::optional<Spare> take_spare(FileSystem& files, const Folders& folders) {
         if (!files.has_alone(fd.get())) continue;
         // From here on our descriptor keeps every other node from taking it. One may have taken it and ended before.
         if (!is_still_segment(fd.get(), *number)) continue;
+        drop_unchecked_pages(fd.get());
         fail_points::pass("spare.taken");
         return Spare{std::move(fd), {*number}};
     }

@@ -154,7 +154,8 @@ Result<Round> SyncThread::sync(Watched& watched, Round decided) {
     if (slots <= durable && last >= decided) {
         return last;  // another node has synced it, or we have
     }
-    if (const auto older = std::min(slots, watched.slots_to_write_again); durable < older) {
+    const auto older = std::min(slots, watched.slots_to_write_again);
+    if (durable < older) {
         ANEL_TRY(segment.write_again(files_, durable + 1, older));
         // The page cache may have lost a record between our read and our write, and a candidate may have counted
         // without it. One that seals the segment after this check finds it.
@@ -167,6 +168,7 @@ Result<Round> SyncThread::sync(Watched& watched, Round decided) {
     if (!watched.records || watched.records->end() < end) {
         watched.records = ANEL_TRY(MappedTail::map(segment.fd(), Segment::records_begin, 2 * end, name));
     }
+    const bool has_reached_disk = durable >= older || ANEL_TRY(segment.count_stored(durable, slots)) == slots;
     const auto begun = env().now();
     const auto effect = fail_points::pass("segment.sync");
     errno = effect.error;
@@ -181,6 +183,8 @@ Result<Round> SyncThread::sync(Watched& watched, Round decided) {
             "run anel verify, and start this node again");
     }
     const auto took = env().now() - begun;
+    // Only a grant may drop the cached pages, because the holder may be adding a record to the last one.
+    if (!has_reached_disk) return not_stored(name);
     watched.quick_slots = took <= quick ? std::optional{slots} : std::nullopt;
     if (took >= stall) may_stall_until_ = begun + took + stall_counts_for;
     if (took_) took_(std::chrono::duration_cast<std::chrono::microseconds>(took));

@@ -3,7 +3,7 @@
 //
 // Linux reports a failed write-back only to descriptors that were open at that time, and only once to each. So this
 // class has a descriptor of its own for each segment. Records that may have been written before that descriptor was
-// opened are written again through it, with the same bytes, before its first sync counts.
+// opened are written again through it, with the same bytes, and read back from the disk before its first sync counts.
 //
 // A sync leaves the segment's first page alone. Its two words change with each round, so an fdatasync would write them
 // each time, which made a sync of one small round a third longer. Nothing needs them on the disk, because the records

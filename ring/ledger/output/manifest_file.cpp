@@ -99,8 +99,7 @@ Result<void> put_entries(FileSystem& files, int anel, std::span<const OutputFile
     const auto first = entries.front().number;
     const auto fd = ANEL_TRY(open_or_make(files, anel, chunk_name(chunk_of(first))));
     const auto offset = (first - chunk_of(first)) * entry_bytes;
-    ANEL_TRY(write_all(files, fd.get(), {bytes}, offset, "manifest.write", ".anel/manifest"));
-    if (files.fdatasync(fd.get()) != 0) return sync_failure(".anel/manifest", errno);
+    ANEL_TRY(write_durably(files, fd.get(), bytes, offset, "manifest.write", ".anel/manifest"));
     return fsync_folder(files, anel, ".anel");
 }
 

@@ -86,6 +86,7 @@ protected:
         FileIdentity identity;
         Reservation reservation;
         Round opened_after{std::numeric_limits<std::uint64_t>::max()};  ///< see OutputWriter::opened_after()
+        std::uint64_t suspect_bytes = UINT64_MAX;                       ///< see OutputWriter::is_suspect()
         /// It has to stay open, because its next sync reports whether some text reached the disk.
         bool vouches = false;
         std::optional<WhichArchive> archive{};  ///< none: it is a plain file

@@ -139,12 +139,58 @@ void OutputWriter::opened_before(Round round) {
     for (auto& [number, file] : open_) {
         file.opened_after = std::min(file.opened_after, round);
         file.vouches = true;
+        constexpr std::uint64_t page_bytes_max = 64 * 1024;
+        if (const auto status = status_at(file.fd.get(), "")) {
+            const auto pages = (status->bytes + page_bytes_max - 1) / page_bytes_max;
+            file.suspect_bytes = std::min(file.suspect_bytes, pages * page_bytes_max);
+        }
     }
 }
 
 Result<bool> OutputWriter::reports_write_errors(Round round, std::uint64_t offset) const {
     const auto* one = ANEL_TRY(opened(manifest_.with_offset(offset).number));
     return one == nullptr || round > one->opened_after;
+}
+
+Result<OutputWriter::OpenFile*> OutputWriter::plain_file_at(std::uint64_t offset) const {
+    auto* file = ANEL_TRY(opened(manifest_.with_offset(offset).number));
+    return file == nullptr || file->archive ? nullptr : file;
+}
+
+Result<bool> OutputWriter::is_suspect(std::uint64_t offset) const {
+    const auto* file = ANEL_TRY(plain_file_at(offset));
+    return file != nullptr && offset - manifest_.with_offset(offset).base < file->suspect_bytes;
+}
+
+Result<std::size_t> OutputWriter::read_stored(std::span<std::byte> into, std::uint64_t offset) const {
+    const auto* file = ANEL_TRY(plain_file_at(offset));
+    if (file == nullptr) return 0;
+    const auto& one = manifest_.with_offset(offset);
+    into = into.first(std::min<std::uint64_t>(into.size(), end_of(one.number) - offset));
+    return read_from_disk(file->fd.get(), into, offset - one.base, output_name);
+}
+
+Result<bool> OutputWriter::is_stored_from(std::uint64_t offset) const {
+    constexpr std::uint64_t part_bytes = 4 * 1024 * 1024;
+    Bytes cached;
+    for (const auto end = ANEL_TRY(size()); offset < end;) {
+        const auto& one = manifest_.with_offset(offset);
+        const auto bytes = std::min(part_bytes, std::min(end, end_of(one.number)) - offset);
+        if (const auto* file = ANEL_TRY(plain_file_at(offset))) {
+            cached.resize(bytes);
+            cached.resize(ANEL_TRY(read_at(file->fd.get(), cached, offset - one.base, output_name)));
+            if (!ANEL_TRY(is_stored(file->fd.get(), cached, offset - one.base, output_name))) return false;
+        }
+        offset += bytes;
+    }
+    return true;
+}
+
+Result<void> OutputWriter::drop_cache_from(std::uint64_t offset) const {
+    for (;; offset = end_of(manifest_.with_offset(offset).number)) {
+        if (const auto* file = ANEL_TRY(plain_file_at(offset))) drop_cache(file->fd.get());
+        if (!is_rotated(offset)) return {};
+    }
 }
 
 Result<std::uint64_t> OutputWriter::checked_size(std::uint64_t bytes) const {

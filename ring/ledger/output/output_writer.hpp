@@ -48,6 +48,15 @@ public:
     /// Whether make_durable() would report a failed write-back of this round's text. If not, the text has to be
     /// written again first.
     [[nodiscard]] Result<bool> reports_write_errors(Round round, std::uint64_t offset) const;
+    /// Whether this byte may be in a page whose write-back failed before its file was opened here. A sync proves nothing
+    /// about such a page, even for newer text (see drop_cache()).
+    [[nodiscard]] Result<bool> is_suspect(std::uint64_t offset) const;
+    /// As read(), but from the disk itself, and only within one plain file.
+    [[nodiscard]] Result<std::size_t> read_stored(std::span<std::byte> into, std::uint64_t offset) const;
+    /// Whether the disk has all that the page cache shows from this byte on.
+    [[nodiscard]] Result<bool> is_stored_from(std::uint64_t offset) const;
+    /// Drops the cached pages of the file with this byte and of all later ones. The journal must have their unsynced text.
+    [[nodiscard]] Result<void> drop_cache_from(std::uint64_t offset) const;
 
     /// Takes over the newer files that another writer has open.
     void take(OutputWriter other);
@@ -77,6 +86,8 @@ private:
         : OutputReader{files, folders, true}, journal_{folders.journal.get()} {}
     /// As opened(), for a caller that writes, or needs failed writes to be reported. An archive counts as removed.
     [[nodiscard]] Result<OpenFile*> opened_to_write(std::uint64_t number) const;
+    /// The plain file with this byte; null if it was removed or is an archive.
+    [[nodiscard]] Result<OpenFile*> plain_file_at(std::uint64_t offset) const;
     /// The size of output.txt, after a check that it is still this file and has its part of the first `bytes`.
     [[nodiscard]] Result<std::uint64_t> checked_size(std::uint64_t bytes) const;
     [[nodiscard]] Result<void> name_rotated(const OutputFile& next);

@@ -69,6 +69,8 @@ private:
         const auto put = [this](std::string_view text, std::uint64_t offset) {
             return report_.adopted ? output_.write(text, offset) : output_.write_if_missing(text, offset);
         };
+        const auto synced = untrimmed.mark.value_or(CheckpointMark{}).output_end;
+        if (!ANEL_TRY(output_.is_stored_from(synced))) ANEL_TRY(output_.drop_cache_from(synced));
         LedgerEnd end;
         end.segment = untrimmed.newest;
         end.gaps = untrimmed.mark.value_or(CheckpointMark{}).gaps;
@@ -96,6 +98,7 @@ private:
         const auto& entries = sessions.by_idleness();
         end.sessions = {end.at.round, end.at.sequence, end.at.wall_us, {entries.begin(), entries.end()}};
         ANEL_TRY(output_.make_durable(report_.removed_bytes));
+        if (!ANEL_TRY(output_.is_stored_from(synced))) return not_stored(output_name);
         return end;
     }
 

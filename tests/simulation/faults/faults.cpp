@@ -176,7 +176,10 @@ void Simulation::lose_pages(Station& station) {
 void Simulation::evict(Station& station, double share) {
     if (!world_.faults || station.is_closed) return;
     const auto is_chosen = [&](const SimFile&, std::size_t) { return world_.random.chance(share); };
-    if (!site_.kernel.disk.evict(station.data(), is_chosen)) return;
+    if (site_.kernel.disk.evict(station.data(), is_chosen)) pages_evicted(station);
+}
+
+void Simulation::pages_evicted(Station& station) {
     world_.strike(Fault::page_evicted);
     world_.tell([&] { return "unwritten pages of " + station.path + " are evicted"; });
     station.has_lost_pages = true;

@@ -103,7 +103,12 @@ std::string SimFile::stored_sector(std::size_t number) const {
     return text;
 }
 
+void SimFile::refuse_sector(std::size_t number) {
+    if (number * sector_bytes >= stored.size()) stuck.insert(number);
+}
+
 void SimFile::store_sector(std::size_t number) {
+    if (stuck.contains(number)) return;
     stored.resize(std::max(stored.size(), (number + 1) * sector_bytes));
     stored.replace(number * sector_bytes, sector_bytes, sector(number));
 }
@@ -190,6 +195,7 @@ void Disk::fail_sync(const FileCall& call) {
     if (file->is_folder) return;
     heard = ++file->errors;
     const auto [first, end] = covered_by(call, *file);
+    for (auto entry = first; entry != end; ++entry) file->refuse_sector(entry->first);
     file->dirty.erase(first, end);
 }
 
@@ -208,6 +214,10 @@ std::int64_t Disk::perform(const FileCall& call, const std::function<std::int64_
     // tmpfs has nothing to sync, and would only fill the memory that is reserved with zeros.
     if (file && (call.kind == FileCall::sync || call.kind == FileCall::sync_all)) return sync(call);
     if (file && call.kind == FileCall::read_from_disk) return read_from_disk(*file, call);
+    if (file && call.kind == FileCall::drop_cache) {
+        const auto is_in_range = [&](const SimFile&, std::size_t sector) { return sector >= sectors_for(offset); };
+        return evict_from(*file, "/proc/self/fd/" + std::to_string(call.fd), is_in_range) ? 1 : 0;
+    }
     if (file && (call.kind == FileCall::reserve || call.kind == FileCall::extend)) {
         const auto end = offset + static_cast<std::size_t>(call.bytes);
         file->room = std::max(file->room, end);
@@ -235,6 +245,7 @@ std::int64_t Disk::perform(const FileCall& call, const std::function<std::int64_
         case FileCall::shorten:
             if (offset < file->bytes.size()) mark_dirty(*file, offset, file->bytes.size());
             file->bytes.resize(offset);
+            file->stuck.erase(file->stuck.lower_bound(sectors_for(offset)), file->stuck.end());
             file->room = (offset + 4095) / 4096 * 4096;
             break;
         case FileCall::map: pages_[static_cast<std::uintptr_t>(result)] = file; break;

@@ -5,6 +5,7 @@
 #include <filesystem>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <unordered_map>
 #include <vector>
@@ -39,6 +40,8 @@ struct SimFile {
     std::size_t stored_size = 0;
     /// The sectors that the next sync writes, each with the last few states that it had since the sync before.
     std::map<std::size_t, std::vector<std::string>> dirty;
+    /// New sectors whose write has failed. As with ext4 in Linux 6.12, no write reaches them until they have left the cache.
+    std::set<std::size_t> stuck;
     std::size_t room = 0;      ///< up to this byte it can be written on a full disk
     std::uint64_t errors = 0;  ///< failed syncs. A descriptor hears once of those that came after it was opened
 
@@ -55,6 +58,8 @@ struct SimFile {
     /// As the disk has it.
     [[nodiscard]] std::string stored_sector(std::size_t number) const;
     void store_sector(std::size_t number);
+    /// The disk has refused this sector.
+    void refuse_sector(std::size_t number);
 };
 
 /// Paths begin at its root, an empty folder, which it leaves empty.
@@ -114,7 +119,9 @@ private:
     void note_open(const FileCall& call, int fd);
     void change_name(const FileCall& call, const SharedFile& file);
     [[nodiscard]] std::int64_t sync(const FileCall& call);
-    [[nodiscard]] static std::int64_t read_from_disk(const SimFile& file, const FileCall& call);
+    [[nodiscard]] static std::int64_t read_from_disk(SimFile& file, const FileCall& call);
+    /// @param real  the path of the real file
+    static bool evict_from(SimFile& file, const std::string& real, const Choice& is_chosen);
     void for_each_file(const std::string& path, const std::function<void(SimFile&, const std::string&)>& visit);
 
     [[nodiscard]] SharedFile copy_of(const SharedFile& file, Identities identities, Copies& copies);

@@ -28,6 +28,7 @@ struct Machine {
     std::function<void(const Program&, const FileCall&, const SharedFile&)> watch{};
     std::function<void()> cut_power{};
     std::function<void()> lose_pages{};
+    std::function<void()> pages_evicted{};
 
     [[nodiscard]] std::string data() const { return path + "/data"; }
     [[nodiscard]] std::string boot() const { return path + ", boot " + std::to_string(boots); }

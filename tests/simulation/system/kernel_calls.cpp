@@ -29,6 +29,7 @@ std::string describe_call(const FileCall& call, const std::string& file) {
         case FileCall::make_folder: return "mkdir " + path;
         case FileCall::read: return fmt::format("read {}, {} bytes at {}", file, call.bytes, call.offset);
         case FileCall::read_from_disk: return fmt::format("read {} from the disk at {}", file, call.offset);
+        case FileCall::drop_cache: return fmt::format("drop the cache of {} from {}", file, call.offset);
         case FileCall::list: return "list " + file;
         case FileCall::write: return fmt::format("write {}, {} bytes at {}", file, bytes_to_write(call), call.offset);
         case FileCall::reserve:
@@ -112,7 +113,7 @@ int Kernel::error_for(const FileCall& what) {
         disk.fail_sync(what);
         return EIO;
     }
-    const bool may_fail = what.word == nullptr && what.kind != FileCall::lock;
+    const bool may_fail = what.word == nullptr && what.kind != FileCall::lock && what.kind != FileCall::drop_cache;
     return may_fail && world_.fault(world_.plan.call_failure, Fault::call_failed) ? EIO : 0;
 }
 
@@ -154,6 +155,7 @@ void Kernel::after_call(const FileCall& what, std::int64_t result) {
         wake_all(&machine.wakes);
     }
     try {
+        if (what.kind == FileCall::drop_cache && result == 1) machine.pages_evicted();
         if (is_change(what) || is_sync(what)) machine.watch(*program_, what, file);
     } catch (...) {
         failure_ = std::current_exception();

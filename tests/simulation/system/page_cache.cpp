@@ -30,7 +30,12 @@ void Disk::write_back(const std::string& path, const Choice& is_chosen) {
 bool Disk::fail_write_back(const std::string& path, const Choice& is_chosen) {
     bool has_failed = false;
     for_each_file(path, [&](SimFile& file, const std::string&) {
-        if (std::erase_if(file.dirty, [&](const auto& entry) { return is_chosen(file, entry.first); }) == 0) return;
+        const auto refuse = [&](const auto& entry) {
+            if (!is_chosen(file, entry.first)) return false;
+            file.refuse_sector(entry.first);
+            return true;
+        };
+        if (std::erase_if(file.dirty, refuse) == 0) return;
         ++file.errors;
         has_failed = true;
     });
@@ -41,28 +46,35 @@ bool Disk::evict(const std::string& path, const Choice& is_chosen) {
     bool has_changed = false;
     static_cast<void>(current(path));
     for_each_file(path, [&](SimFile& file, const std::string& name) {
-        if (file.errors == 0) return;
-        for (std::size_t sector = 0; sector * SimFile::sector_bytes < file.bytes.size(); ++sector) {
-            const auto begin = sector * SimFile::sector_bytes;
-            const auto old = file.stored_sector(sector).substr(0, file.bytes.size() - begin);
-            if (file.dirty.contains(sector) || file.bytes.compare(begin, old.size(), old) == 0) continue;
-            if (!is_chosen(file, sector)) continue;
-            file.bytes.replace(begin, old.size(), old);
-            const Descriptor fd{::open((path_ / name).c_str(), O_WRONLY | O_CLOEXEC)};
-            const auto written = ::pwrite(fd.get(), old.data(), old.size(), static_cast<off_t>(begin));
-            ANEL_ASSERT(written == std::ssize(old));
-            has_changed = true;
-        }
+        has_changed = evict_from(file, path_ / name, is_chosen) || has_changed;
     });
     return has_changed;
 }
 
-std::int64_t Disk::read_from_disk(const SimFile& file, const FileCall& call) {
+bool Disk::evict_from(SimFile& file, const std::string& real, const Choice& is_chosen) {
+    bool has_changed = false;
+    for (std::size_t sector = 0; file.errors > 0 && sector * SimFile::sector_bytes < file.bytes.size(); ++sector) {
+        const auto begin = sector * SimFile::sector_bytes;
+        const auto old = file.stored_sector(sector).substr(0, file.bytes.size() - begin);
+        const bool differs = file.stuck.contains(sector) || file.bytes.compare(begin, old.size(), old) != 0;
+        if (file.dirty.contains(sector) || !differs || !is_chosen(file, sector)) continue;
+        file.stuck.erase(sector);
+        file.bytes.replace(begin, old.size(), old);
+        const Descriptor fd{::open(real.c_str(), O_WRONLY | O_CLOEXEC)};
+        const auto written = ::pwrite(fd.get(), old.data(), old.size(), static_cast<off_t>(begin));
+        ANEL_ASSERT(written == std::ssize(old));
+        has_changed = true;
+    }
+    return has_changed;
+}
+
+std::int64_t Disk::read_from_disk(SimFile& file, const FileCall& call) {
     const auto offset = static_cast<std::size_t>(call.offset);
     const auto bytes = std::min(call.into.size(), std::max(file.bytes.size(), offset) - offset);
     for (std::size_t done = 0; done < bytes; done += SimFile::sector_bytes) {
         // The kernel writes dirty pages before it reads past them.
         const auto sector = (offset + done) / SimFile::sector_bytes;
+        if (file.stuck.contains(sector)) file.dirty.erase(sector);
         const auto text = file.dirty.contains(sector) ? file.sector(sector) : file.stored_sector(sector);
         std::ranges::copy(std::as_bytes(std::span{text}), call.into.subspan(done).begin());
     }
