@@ -125,9 +125,13 @@ Result<std::uint64_t> DurableRounds::readable_slots(Evidence evidence) {
     // up to the grant.
     if (segment.sealed() && !segment.from_earlier_boot()) slots = std::max(known, std::min(slots, segment.decided()));
     if (takes_all || slots == known) return slots;
-    // The first sync may report an old error. Neither proves that the records were written, so they are read back.
-    if (!sync(segment)) ANEL_TRY(sync(segment));
-    return segment.count_stored(known, slots);
+    // A sync does not prove that the records were written, so they are read back. That comes first, because it also finds
+    // what the disk has only in its own cache. The first sync may report an old error.
+    auto stored = segment.count_stored(known, slots);
+    if (sync(segment)) return stored;
+    stored = segment.count_stored(known, slots);
+    ANEL_TRY(sync(segment));
+    return stored;
 }
 
 Result<void> DurableRounds::take_slots(Segment& segment, std::uint64_t slots) {
