@@ -21,16 +21,21 @@ Result<void> write_last_backup(FileSystem& files, const Folders& folders, std::c
     return file.replace(file_name);
 }
 
-std::optional<std::chrono::seconds> age_of_last_backup(FileSystem& files, const Folders& folders,
-                                                       std::chrono::sys_seconds now) {
+std::optional<std::chrono::sys_seconds> read_last_backup(FileSystem& files, const Folders& folders) {
     const auto file = open_existing(files, folders.anel.get(), file_name, O_RDONLY | O_NONBLOCK);
     if (!file || !file->valid()) return std::nullopt;
-    Bytes line(18);  // any number of that length fits into the type of `now`
+    Bytes line(18);  // any number of that length fits into the result
     line.resize(read_at(file->get(), line, 0, file_name).value_or(0));
     auto text = as_text(line);
     const auto seconds = parse_number(take_until('\n', text));
     if (!seconds) return std::nullopt;
-    return std::max(now.time_since_epoch() - std::chrono::seconds{*seconds}, std::chrono::seconds{0});
+    return std::chrono::sys_seconds{std::chrono::seconds{*seconds}};
+}
+
+std::optional<std::chrono::seconds> age_of_last_backup(FileSystem& files, const Folders& folders,
+                                                       std::chrono::sys_seconds now) {
+    const auto time = read_last_backup(files, folders);
+    return time ? std::optional{std::max(now - *time, std::chrono::seconds{0})} : std::nullopt;
 }
 
 }  // namespace anel

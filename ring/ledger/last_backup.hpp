@@ -11,7 +11,9 @@ namespace anel {
 
 [[nodiscard]] Result<void> write_last_backup(FileSystem& files, const Folders& folders, std::chrono::sys_seconds time);
 
-/// How long ago that was; 0 if it seems to lie ahead. None: there is no such file, or it cannot be read.
+/// None: there is no such file, or it cannot be read.
+[[nodiscard]] std::optional<std::chrono::sys_seconds> read_last_backup(FileSystem& files, const Folders& folders);
+/// How long ago that was; 0 if it seems to lie ahead.
 [[nodiscard]] std::optional<std::chrono::seconds> age_of_last_backup(FileSystem& files, const Folders& folders,
                                                                      std::chrono::sys_seconds now);
 

@@ -80,8 +80,9 @@ Hint hint_for(const Folders& folders, Hint hint) {
 
 Result<void> check_not_closed(const Folders& folders) {
     if (ANEL_TRY(has_marker(folders, Marker::unfinished))) {
-        return unusable(fmt::format("{} is a copy that anel migrate has not finished", folders.path.string()),
-                        "run it again");
+        return unusable(
+            fmt::format("{} is a copy that anel restore or anel migrate has not finished", folders.path.string()),
+            "run it again");
     }
     if (ANEL_TRY(has_marker(folders, Marker::moved))) {
         return unusable(fmt::format("the ledger in {} was moved by anel migrate, and continues in its copies",

@@ -19,8 +19,11 @@ enum class Marker {
     backup,        ///< `anel backup` has made this folder, and nobody has adopted it yet
     new_rotation,  ///< the other machines do not have this folder's rotation yet (shared_rotation.hpp)
     may_remove,  ///< `anel settings --yes` has allowed retention to remove an oversized file (ring/services/retention)
-    unfinished,  ///< `anel migrate` still fills this folder, or was interrupted. This one lies beside `.anel`
+    unfinished,  ///< `anel migrate` or `anel restore` has not finished this folder. This one lies beside `.anel`
 };
+
+/// The text of the marker `unfinished` if a restore has put it there.
+inline constexpr std::string_view unfinished_restore = "restore\n";
 
 /// Its name in its folder.
 [[nodiscard]] const char* name_of(Marker marker);

@@ -31,7 +31,7 @@ add_executable(anel
   gateway/command.cpp gateway/gateway.cpp gateway/outbox.cpp gateway/tokens.cpp
   key/key.cpp key/key_change.cpp
   maintenance/backup.cpp maintenance/prune.cpp maintenance/reader_names.cpp maintenance/repair.cpp maintenance/reset.cpp
-  maintenance/rotate.cpp maintenance/settings.cpp maintenance/verify.cpp
+  maintenance/restore.cpp maintenance/rotate.cpp maintenance/settings.cpp maintenance/verify.cpp
   mirror/command.cpp mirror/mirror.cpp
   read/chosen_source.cpp read/options.cpp read/read.cpp read/report.cpp
   send/command.cpp send/plain.cpp send/resume_errors.cpp send/resuming.cpp send/summary.cpp

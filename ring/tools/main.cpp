@@ -15,8 +15,8 @@ std::vector<anel::command::Command> anel::command::all_commands() {
     add("Messaging",
         {send_command, gateway_command, read_command, watch_command, export_command, mirror_command, reader_command});
     add("Ring", {up_command, demo_command, status_command, doctor_command, key_command});
-    add("Storage", {settings_command, rotate_command, prune_command, backup_command, repair_command, migrate_command,
-                    reset_command});
+    add("Storage", {settings_command, rotate_command, prune_command, backup_command, restore_command, repair_command,
+                    migrate_command, reset_command});
     add("Audit", {verify_command, sign_command, prove_command});
     add("Other", {completion_command, help_command});
     return all;

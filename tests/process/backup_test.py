@@ -7,6 +7,7 @@ import fcntl
 import json
 import os
 import pathlib
+import random
 import shutil
 import subprocess
 import unittest
@@ -55,6 +56,7 @@ class Update(WithRing):
         self.ring.restore(self.backup)
         self.assertEqual(self.messages(self.data), [str(number) for number in range(6000)])
         self.assertIn("was restored", self.update(code=2))
+        wait_until(lambda: self.ring.status(0)["backup_age_seconds"] is not None, "the alert still has its metric")
 
     def test_status_and_metrics_show_the_age_of_the_last_good_one(self):
         self.anel("backup", self.data, self.backup)
@@ -133,7 +135,7 @@ class Update(WithRing):
             file.write_bytes(good)
         self.update()
 
-    def test_a_damaged_plain_backup_does_not_become_a_good_one(self):
+    def test_the_first_update_of_a_plain_backup_checks_all_of_it(self):
         self.ring.stop()
         for node in self.ring.nodes:
             node.environment["ANEL_SEGMENT_BYTES"] = "65536"
@@ -145,7 +147,8 @@ class Update(WithRing):
         with open(self.backup / "output.txt", "r+b") as file:
             file.seek(2000)
             file.write(b"y")
-        self.assertIn(f"{self.backup} is damaged", self.update(code=1))
+        self.assertIn("replaced: output.txt", self.update())
+        self.anel("verify", self.backup)
 
     def test_adopted_text_is_never_taken_from_the_original_again(self):
         self.ring.stop()
@@ -171,8 +174,8 @@ class Update(WithRing):
         self.anel("send", "two")
         self.ring.stop()
         subprocess.run(["chmod", "-R", "go=", self.data], check=True)
-        self.update()
         self.anel("backup", self.data, self.copy)
+        self.update()
         paths = [self.backup, *self.backup.rglob("*"), self.copy, *self.copy.rglob("*")]
         self.assertEqual([path for path in paths if path.stat().st_mode & 0o077], [])
 
@@ -185,6 +188,100 @@ class Update(WithRing):
                          self.anel("verify", self.copy)):
                 self.assertEqual("ANEL_LEDGER" in said, is_replica, said)
             shutil.rmtree(self.copy)
+
+    def test_a_replica_without_its_node_is_not_fresh_and_one_that_lags_is_no_other_history(self):
+        self.anel("send", "one")
+        self.ring.stop()
+        shutil.copytree(self.data, self.copy)
+        self.ring.start()
+        self.anel("send", "two")
+        self.ring.stop()
+        for folder in self.data, self.copy:
+            (folder / ".anel/replica").touch()
+        self.assertIn("its node is not running", self.update())
+        self.assertFalse((self.data / ".anel/last-backup").exists())
+        self.assertIn("is behind its backup", self.anel("backup", "--update", self.copy, self.backup, code=1))
+
+
+def files_of(folder):
+    return {path.relative_to(folder): path.read_bytes() for path in folder.rglob("*") if path.is_file()}
+
+
+class Incomplete(WithRing):
+    WORDS = [random.Random(seed).randbytes(40_000).hex() for seed in range(4)]
+
+    def setUp(self):
+        super().setUp()
+        for word in self.WORDS[:-1]:
+            self.update()
+            self.anel("send", word)
+            self.anel("rotate")
+            wait_until(lambda: not list(self.data.glob("output.0*.txt")), "the file is compressed")
+        self.stale = files_of(self.backup)
+        self.anel("send", self.WORDS[-1])
+        self.ring.stop()
+        self.anel("key", "new", "alice", self.data, "--out", self.data.with_name("key"))
+        self.update()
+        self.oldest = self.backup / "output.000001.txt.zst"
+
+    def restore(self, *options, code=0):
+        before = files_of(self.backup)
+        said = self.anel("restore", self.backup, self.copy, *options, code=code)
+        self.assertEqual(files_of(self.backup), before)
+        return said
+
+    def test_whichever_file_is_missing_short_or_stale_the_restore_fails_or_has_everything(self):
+        # A restore writes a new `ledger`, and the journal has the entries of the newest index.
+        dispensable = {".anel/verified", ".anel/last-backup", ".anel/ledger", ".anel/index/4"}
+        for name, good in files_of(self.backup).items():
+            for bad in {None, good[:len(good) // 2], self.stale.get(name)} - {good}:
+                with self.subTest(name=name, size=bad and len(bad)):
+                    (self.backup / name).unlink() if bad is None else (self.backup / name).write_bytes(bad)
+                    done = self.ring.anel("restore", self.backup, self.copy)
+                    (self.backup / name).write_bytes(good)
+                    if done.returncode == 0:
+                        restored = self.messages(self.copy)
+                        shutil.rmtree(self.copy)
+                        self.assertEqual(restored, self.WORDS)
+                        self.assertIn(str(name), dispensable)
+                    elif self.copy.exists():
+                        self.assertEqual(os.listdir(self.copy), [".unfinished"])
+        self.restore()
+        self.assertEqual(self.messages(self.copy), self.WORDS)
+        self.assertIn("overwrites nothing", self.restore(code=2))
+
+    def test_a_missing_oldest_file_is_named_and_lost_only_on_request(self):
+        self.oldest.unlink()
+        for said in (self.restore(code=1), self.anel("verify", self.backup, code=1),
+                     self.anel("repair", "--adopt", self.backup, code=1),
+                     self.anel("backup", self.backup, self.copy.with_name("other"), code=1)):
+            self.assertIn("output.000001.txt (sequence 1) is missing", said)
+        node = self.ring.nodes[0]
+        node.environment["ANEL_DATA"] = str(self.copy)
+        node.start()
+        self.assertNotEqual(node.process.wait(TIMEOUT), 0)
+        self.assertIn("accepted: output.000001.txt", self.restore("--accept-loss"))
+        self.assertEqual(self.messages(self.copy), self.WORDS[1:])
+
+    def test_an_update_replaces_what_the_data_folder_still_has(self):
+        for file in self.oldest, self.backup / "output.txt", self.backup / ".anel/index/2":
+            good = file.read_bytes()
+            for bad, options in (None, ()), (good[:-3], ()), (good[:30] + bytes([good[30] ^ 1]) + good[31:], ("--verify",)):
+                with self.subTest(file=file.name, size=bad and len(bad)):
+                    file.unlink() if bad is None else file.write_bytes(bad)
+                    self.assertIn(f"replaced: {file.relative_to(self.backup)}", self.update(*options))
+                    self.assertEqual(file.read_bytes(), good)
+
+    def test_a_loss_is_reported_by_every_update_until_the_file_is_pruned(self):
+        self.anel("prune", self.data, "--retention-bytes", "100K")
+        self.oldest.unlink()
+        for _ in range(2):
+            self.assertIn("(sequence 1) is missing", self.update(code=1))
+        self.anel("prune", self.backup, "--retention-bytes", "150K")
+        self.anel("verify", self.backup)
+        self.update()
+        self.restore()
+        self.assertEqual(self.messages(self.copy), self.WORDS[2:])
 
 
 class Killed(WithRing):
@@ -200,6 +297,9 @@ class Killed(WithRing):
                 done = subprocess.run(["strace", "-o", "/dev/null", f"--trace={call}", f"--inject={call}:signal=KILL:when={number}",
                                        ANEL, "backup", "--update", self.data, target], capture_output=True, check=False)
                 self.assertIn(done.returncode, (0, -9), done.stderr)
+                self.anel("restore", target, self.copy)
+                found.add(tuple(self.messages(self.copy)))
+                shutil.rmtree(self.copy)
                 subprocess.run([restorer, "repair", "--adopt", target], stdout=subprocess.DEVNULL, timeout=TIMEOUT, check=True)
                 self.anel("verify", target)
                 found.add(tuple(self.messages(target)))

@@ -301,12 +301,11 @@ class Ring:
                               timeout=TIMEOUT, capture_output=True, text=True, check=False, **options)
 
     def restore(self, backup):
-        """Stops the nodes, puts a copy of this backup in place of the data folder, adopts it, and starts them again."""
+        """Stops the nodes, restores this backup in place of the data folder, and starts them again."""
         self.stop()
         shutil.rmtree(self.data)
-        shutil.copytree(backup, self.data)
-        adopted = self.anel("repair", "--adopt", self.data)
-        assert adopted.returncode == 0, adopted.stdout + adopted.stderr
+        restored = self.anel("restore", backup, self.data)
+        assert restored.returncode == 0, restored.stdout + restored.stderr
         self.start()
 
 

@@ -5,16 +5,16 @@
 set -eu
 
 # After a power cut only the journal may have them, and in a damaged ledger only the text.
-if [ -n "$(anel read -n 1 /shared_data 2>/dev/null; find /shared_data -maxdepth 1 -name 'output*' -size +0)" ]; then
+if [ ! -e /shared_data/.unfinished ] &&
+    [ -n "$(anel read -n 1 /shared_data 2>/dev/null; find /shared_data -maxdepth 1 -name 'output*' -size +0)" ]; then
     echo "this volume has messages, so it stays as it is; delete its claim to get an empty one" >&2
     exit 1
 fi
-anel reset --yes /shared_data
-if [ "$1" = refill ]; then exec anel backup /backups/anel /shared_data; fi
+[ -e /shared_data/.unfinished ] || anel reset --yes /shared_data  # an interrupted job is simply run again
+if [ "$1" = refill ]; then exec anel restore --replica /backups/anel /shared_data; fi
 
 if [ "$ANEL_NODES_EXPECTED" = 1 ]; then
-    anel backup /backups/anel /shared_data
-    anel repair --adopt /shared_data
+    anel restore /backups/anel /shared_data
 else
     anel migrate /backups/anel /shared_data
 fi

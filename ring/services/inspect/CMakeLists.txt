@@ -6,6 +6,8 @@ add_library(ring_inspect STATIC
   audit_sessions.cpp
   backup.cpp
   backup_commit.cpp
+  backup_contents.cpp
+  backup_healing.cpp
   backup_moment.cpp
   backup_staging.cpp
   backup_update.cpp
@@ -14,5 +16,6 @@ add_library(ring_inspect STATIC
   new_ledger.cpp
   repair.cpp
   repair_report.cpp
+  restore.cpp
   unpack_archives.cpp)
 target_link_libraries(ring_inspect PUBLIC ring_core ring_keys ring_reading)

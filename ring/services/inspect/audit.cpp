@@ -11,6 +11,7 @@
 #include "ring/os/errors.hpp"
 #include "ring/services/inspect/audit_output.hpp"
 #include "ring/services/inspect/audit_sessions.hpp"
+#include "ring/services/inspect/backup_contents.hpp"
 #include "ring/services/inspect/ledger_files.hpp"
 
 namespace anel {
@@ -33,6 +34,7 @@ public:
         // The journal comes first, because a running ring trims it while the older text is read.
         ANEL_TRY(check_journal());
         if (scope_ == AuditScope::journal) return {};
+        if (report_.is_backup) ANEL_TRY(audit_contents(view_, output_, report_));
         ANEL_TRY(audit_older_text(view_, output_, untrimmed_.mark, from_, journal_begin_, progress, report_));
         audit_word_indexes(view_, progress, report_);
         return {};

@@ -32,6 +32,7 @@ enum class FindingKind {
     index_lost,       ///< older entries are, so readers cannot get those rounds
     word_index,       ///< the word index of an archive is damaged, or does not describe its messages
     sessions,         ///< the sessions of the journal and of the checkpoint do not add up
+    incomplete,       ///< a backup lacks something that it has listed
     damaged,          ///< the pass could not go on
 };
 
@@ -76,6 +77,7 @@ struct AuditReport {
     std::uint64_t sessions = 0;        ///< client ids seen in the records
     std::uint64_t counted_rounds = 0;  ///< whose messages were counted against all sessions they changed
     bool is_backup = false;            ///< `anel backup` has made the folder, so it is no fault that it is a copy
+    bool has_contents = false;         ///< that backup lists what it contains (backup_contents.hpp)
     bool is_of_replica = false;        ///< that backup may be of a ring on several machines
     bool last_round_pending = false;   ///< decided, not yet in output.txt: the next holder writes it
     bool awaits_recovery = false;      ///< a power cut or a lost volume explains all text that differs
@@ -94,7 +96,7 @@ struct AuditReport {
     /// Readers can get all that the ring wrote, from the output or at least from the journal.
     [[nodiscard]] bool has_all_text() const {
         using enum FindingKind;
-        return !has(output_missing, lost, changed, unchecked, index_lost, damaged);
+        return !has(output_missing, lost, changed, unchecked, index_lost, incomplete, damaged);
     }
 };
 

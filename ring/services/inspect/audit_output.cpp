@@ -7,6 +7,7 @@
 #include "common/plural.hpp"
 #include "common/reading/source.hpp"
 #include "ring/os/errors.hpp"
+#include "ring/services/inspect/backup_contents.hpp"
 #include "ring/services/reading/word_index.hpp"
 
 namespace anel {
@@ -113,7 +114,8 @@ Result<void> audit_manifest(const Folders& folders, const OutputReader& output, 
         ++report.files;
         if (const auto missing = std::exchange(gone, std::nullopt)) {
             report.add({.kind = FindingKind::file_missing,
-                        .text = rotated_name(*missing) + " is missing between others",
+                        .text = (report.is_backup ? describe_rotated(manifest, *missing) : rotated_name(*missing)) +
+                                " is missing between others",
                         .hint = "put it back, or remove those before it too"});
             report.removed_files = report.removed_bytes = 0;  // these count only the oldest ones
         }

@@ -36,7 +36,7 @@ std::string_view name_of(FindingKind kind) {
     constexpr std::array names{"ledger_copied", "output_replaced", "output_missing", "file_missing", "file_extra",
                                "file_expired",  "differs",         "changed",        "unchecked",    "lost",
                                "appended",      "trailing",        "index_differs",  "index_lost",   "word_index",
-                               "sessions",      "damaged"};
+                               "sessions",      "incomplete",      "damaged"};
     static_assert(names.size() == static_cast<std::size_t>(FindingKind::damaged) + 1);
     return names[static_cast<std::size_t>(kind)];
 }
@@ -103,10 +103,9 @@ std::vector<std::string> describe(const AuditReport& report) {
         if (finding.kind == trailing || finding.kind == file_expired) say(finding.line());
     }
     if (report.is_of_replica) {
-        say("backup: a node with ANEL_LEDGER starts on this folder as it is; a standalone ring needs anel repair "
-            "--adopt");
+        say("backup: a node with ANEL_LEDGER starts on this folder as it is; a standalone ring needs anel restore");
     } else if (report.is_backup) {
-        say("backup: run anel repair --adopt before starting a ring on this folder");
+        say("backup: use anel restore to turn it into a data folder");
     }
     say("clean: output and ledger agree");
     return lines;

@@ -91,6 +91,13 @@ Result<BackupReport> report_on(const LedgerMoment& moment, const LedgerView& fro
 Result<BackupReport> copy_moment(const LedgerMoment& moment, const LedgerView& from, OutputReader& output,
                                  const std::filesystem::path& target, const Progress& progress) {
     FileSystem& files = from.files;
+    // The copy of a backup gets a list of its own, which would hide what that backup has lost.
+    AuditReport source;
+    source.last_round = moment.end.round;
+    source.last_sequence = moment.end.sequence;
+    ANEL_TRY(audit_contents(from, output, source));
+    if (!source.findings.empty())
+        return modified_externally(source.findings.front().text, "put a good copy of it back");
     auto to = ANEL_TRY(with_rights_for(target, [&] { return open_folder_to_read(target); }));
     ANEL_TRY(with_rights_for(target, [&] { return make_inner_folders(files, to); }));
     ANEL_TRY(copy_checkpoint(files, moment, to));
@@ -112,13 +119,20 @@ Result<BackupReport> copy_moment(const LedgerMoment& moment, const LedgerView& f
     return report_on(moment, from, ANEL_TRY(audit(target, AuditScope::all_of_any_copy, progress)));
 }
 
+BackupContents contents_for(const BackupReport& report) {
+    BackupContents contents;
+    contents.is_of_replica = report.is_of_replica;
+    contents.end = {report.last_round, report.last_sequence, report.output_bytes};
+    return contents;
+}
+
 Result<void> finish_backup(FileSystem& files, const Folders& original, const std::filesystem::path& target,
                            const BackupReport& report) {
     const RightsFor writing{target};
     auto copy = ANEL_TRY(open_folder_to_read(target));
     ANEL_TRY(open_inner_folders(copy));
     ANEL_TRY(fill_empty_folders(files, copy));
-    ANEL_TRY(put_marker(files, copy, Marker::backup, report.is_of_replica ? "" : backup_of_one_folder));
+    ANEL_TRY(write_contents(files, copy, copy.data.get(), contents_for(report)));
     narrow_rights(original, copy);
     return {};
 }

@@ -16,6 +16,8 @@ struct BackupReport {
     bool is_of_replica = false;  ///< the folder is one machine's copy of a replicated ledger, or a backup of one
     AuditReport check;           ///< of the copy; after an update, of its new part
     std::optional<Sequence> updated_from{};  ///< the last message of the backup that was there; none: it is a new one
+    std::vector<std::string> replaced{};     ///< old files that an update found missing or damaged, and copied again
+    std::vector<std::string> damage{};  ///< what is wrong with old files of which the original has no good copy either
 
     /// Nothing is missing or changed in the copy.
     [[nodiscard]] bool sound() const { return check.has_all_text(); }
@@ -25,20 +27,19 @@ struct BackupReport {
 [[nodiscard]] tl::unexpected<Error> unsound_copy_of(const std::filesystem::path& folder);
 
 /// Copies what the ring has decided by now into `target`, a new or an empty folder. `.anel/ledger` is copied last, so
-/// that an unfinished copy is not mistaken for a ledger. Before a ring can use the copy, it needs `anel repair
-/// --adopt`.
+/// that an unfinished copy is not mistaken for a ledger. Before a ring can use the copy, it needs restore().
 [[nodiscard]] Result<BackupReport> backup(const std::filesystem::path& folder, const std::filesystem::path& target,
                                           const Progress& progress = no_progress);
 
 /// Makes a backup in a new or empty `target`, or adds what has become durable since to the backup that is there. That
 /// one can be restored at any moment, and keeps the files that retention has removed from `folder` (docs/decisions/0062).
-/// The report is always sound.
+/// What it adds is always sound. It checks the sizes of the old files, and with `verifies` all of their text.
 ///
 /// `bad_configuration`, `folder_unusable`: the target is no backup of this ledger and its history, or is in use.
 /// `modified_externally`: what is new is damaged, or was removed. `disk_full`, `io_failed`, `sync_failed`.
 [[nodiscard]] Result<BackupReport> update_backup(const std::filesystem::path& folder,
                                                  const std::filesystem::path& target,
-                                                 const Progress& progress = no_progress);
+                                                 const Progress& progress = no_progress, bool verifies = false);
 
 // The two steps of backup().
 /// `bad_configuration` if the folder is there and not empty. A new one is no more open to others than `original`.

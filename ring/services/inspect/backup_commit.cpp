@@ -26,10 +26,10 @@ Result<bool> is_committed(const Folders& folders, const char* ledger) {
 
 /// FAT writes where a renamed file begins, and its size, only with the sync of that file.
 Result<void> rename_durably(FileSystem& files, const Folders& folders, const std::string& from, const std::string& to) {
-    const auto file = ANEL_TRY(open_existing(files, folders.data.get(), from, O_RDONLY));
     if (files.rename(folders.data.get(), from.c_str(), to.c_str()) != 0) {
         return io_failure(fmt::format("rename {} to {}", from, to), errno);
     }
+    const auto file = ANEL_TRY(open_existing(files, folders.data.get(), to, O_RDONLY));
     if (files.fsync(file.get()) != 0) return sync_failure(to, errno);
     return fsync_folder(files, folders.data.get(), "the backup");
 }
@@ -37,7 +37,13 @@ Result<void> rename_durably(FileSystem& files, const Folders& folders, const std
 /// Durably: after a power cut, FAT could otherwise have a name whose blocks another file has got.
 Result<void> remove_ledger(FileSystem& files, const Folders& folders, const char* name) {
     if (!ANEL_TRY(is_named(folders.data.get(), name))) return {};
-    ANEL_TRY(remove_tree(folders.path, name));
+    // FUSE reports a close to its server only later, and keeps a hidden name for the file until then.
+    auto removed = remove_tree(folders.path, name);
+    for (int attempt = 0; !removed && attempt < 10; ++attempt) {
+        env().sleep(std::chrono::milliseconds{20});
+        removed = remove_tree(folders.path, name);
+    }
+    ANEL_TRY(std::move(removed));
     return fsync_folder(files, folders.data.get(), "the backup");
 }
 
@@ -89,28 +95,30 @@ Result<void> roll_back(FileSystem& files, const std::filesystem::path& backup, C
         if (text == CutText::kept) ANEL_TRY(keep_text_from(files, old, end.at.output_end));
         ANEL_TRY(cut_off(files, old.folders.data.get(), output_name, end.at.output_end - end.file.base));
     }
-    return remove_ledger(files, old.folders, staging_folder);
+    return {};
 }
 
 // --- after the commit ----------------------------------------------------------------------------
 
 /// Moves a staged file into the backup's folder, if it is still staged. It has one of its names at any moment.
 Result<void> move_in(FileSystem& files, const Folders& staged, const std::string& name) {
-    const auto file = ANEL_TRY(open_existing(files, staged.anel.get(), name, O_RDONLY));
+    auto file = ANEL_TRY(open_existing(files, staged.anel.get(), name, O_RDONLY));
     if (!file.valid()) return {};
     // Only a rename replaces a file. After an interruption the two names may be of one file, and then both stay.
     const int data = staged.data.get();
     const auto hidden = ".output.update";
     files.unlink(data, hidden);
-    if (files.link(file.get(), data, hidden) == 0) {
+    const int error = files.link(file.get(), data, hidden) == 0 ? 0 : errno;
+    file = {};
+    if (error == 0) {
         ANEL_TRY(fsync_folder(files, data, "the backup"));
         ANEL_TRY(rename_durably(files, staged, hidden, name));
         files.unlink(data, hidden);
         if (files.unlink(staged.anel.get(), name.c_str()) != 0) return io_failure("remove the staged " + name, errno);
-    } else if (has_no_links(errno)) {
+    } else if (has_no_links(error)) {
         ANEL_TRY(rename_durably(files, staged, fmt::format("{}/{}", staging_folder, name), name));
     } else {
-        return io_failure("name " + name, errno);
+        return io_failure("name " + name, error);
     }
     return fsync_folder(files, staged.anel.get(), staging_folder);
 }
@@ -118,11 +126,14 @@ Result<void> move_in(FileSystem& files, const Folders& staged, const std::string
 /// Rotates the old backup's output.txt, as a ring does, until it is the newest file of the new one. The entries that
 /// this adds to the old manifest say that the files have no rounds. So to the old ledger, their text follows its last round.
 Result<void> rotate_old_backup(FileSystem& files, const std::filesystem::path& backup, const Folders& staged) {
-    const auto old = ANEL_TRY(open_to_read(files, backup));
-    const auto end = ANEL_TRY(old_end(old.view(files)));
+    std::optional old = ANEL_TRY(open_to_read(files, backup));
+    const auto end = ANEL_TRY(old_end(old->view(files)));
+    const auto newest = old->output.newest().number;
+    const auto old_ledger = std::move(old->folders.anel);
+    old.reset();
     const auto manifest = ANEL_TRY(read_manifest(files, staged.anel.get()));
     for (auto next : manifest) {
-        if (next.number <= old.output.newest().number) continue;
+        if (next.number <= newest) continue;
         ANEL_TRY(move_in(files, staged, rotated_name(next.number - 1)));
         ANEL_TRY(move_in(files, staged, archive_name(next.number - 1)));
         ANEL_TRY(
@@ -130,7 +141,7 @@ Result<void> rotate_old_backup(FileSystem& files, const std::filesystem::path& b
         next.segment = end.segment.next().value;
         next.base_round = end.at.round.value;
         next.base_sequence = end.at.sequence;
-        ANEL_TRY(write_manifest_entry(files, old.folders.anel.get(), next));
+        ANEL_TRY(write_manifest_entry(files, old_ledger.get(), next));
         ANEL_TRY(rename_durably(files, staged, waiting_name(next), output_name));
     }
     return move_in(files, staged, output_name);
@@ -159,8 +170,7 @@ Result<void> roll_forward(FileSystem& files, const std::filesystem::path& backup
     const auto staged = ANEL_TRY(open_staged_ledger(files, backup));
     ANEL_TRY(remove_ledger(files, staged, unfinished_ledger));  // of an adoption that was given up
     ANEL_TRY(count_appended_records(files, staged));
-    ANEL_TRY(rotate_old_backup(files, backup, staged));
-    return rename_durably(files, staged, staging_folder, unfinished_ledger);
+    return rotate_old_backup(files, backup, staged);
 }
 
 Result<void> settle(FileSystem& files, const std::filesystem::path& backup, CutText text) {
@@ -170,6 +180,8 @@ Result<void> settle(FileSystem& files, const std::filesystem::path& backup, CutT
     if (ANEL_TRY(is_committed(folders, ledger_folder)) && ANEL_TRY(is_named(data, staging_folder))) {
         const bool is_staged = ANEL_TRY(is_committed(folders, staging_folder));
         ANEL_TRY(is_staged ? roll_forward(files, backup) : roll_back(files, backup, text));
+        ANEL_TRY(is_staged ? rename_durably(files, folders, staging_folder, unfinished_ledger)
+                           : remove_ledger(files, folders, staging_folder));
     }
     // Between these two renames there is no `.anel`, as during an adoption. The repair of any release completes that.
     if (ANEL_TRY(is_committed(folders, unfinished_ledger))) {
@@ -187,7 +199,7 @@ Result<void> settle(FileSystem& files, const std::filesystem::path& backup, CutT
 
 }  // namespace
 
-bool has_no_links(int error) { return error == EPERM || error == EOPNOTSUPP || error == ENOSYS; }
+bool has_no_links(int error) { return error == EPERM || error == EOPNOTSUPP || error == ENOSYS || error == EXDEV; }
 
 Result<Folders> open_staged_ledger(FileSystem& files, const std::filesystem::path& backup) {
     auto staged = ANEL_TRY(open_folder_to_read(backup));

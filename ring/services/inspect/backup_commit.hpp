@@ -3,6 +3,9 @@
 // An update builds a whole new `.anel` in the staging folder, with the new files of the output beside it. It commits by
 // putting the marker `backup` there. Before that, it has only appended to the files of the old backup.
 //
+// Nothing may be open while it is renamed, replaced or removed. SMB refuses that, and NFS and FUSE keep such a file under a
+// hidden name, so that its folder cannot be removed.
+//
 // Release 1.0 knows nothing of this. It can restore the backup all the same, because after each step the folder is the
 // old backup with some text after its last round, or the new one.
 #pragma once

@@ -1,7 +1,7 @@
 // Builds the next state of a backup beside the old one (backup_commit.hpp).
 //
-// What the backup has is never taken from the original again: the staging folder gets a hard link to it. What is new is
-// appended to those files, or copied.
+// What is new is appended to the backup's files, or copied. The staging folder gets hard links to the old files, but only
+// after the append: sshfs, bindfs and mergerfs cache a size for each name of a file.
 #include <fcntl.h>
 #include <fmt/format.h>
 
@@ -88,8 +88,7 @@ private:
             if (part.empty()) break;  // the journal has the rest, or the audit misses it
             ANEL_TRY(write_all(files_, file.get(), {part}, at, "backup.write", name));
         }
-        if (files_.fdatasync(file.get()) != 0) return sync_failure(name, errno);
-        return fsync_folder(files_, folder, name);
+        return files_.fdatasync(file.get()) == 0 ? Result<void>{} : sync_failure(name, errno);
     }
 
     /// Entries after the old checkpoint do not count for the old backup, so they are written into the files it shares.
@@ -104,27 +103,13 @@ private:
         ANEL_TRY(fsync_folder(files_, folder.get(), ".anel/index"));
         const Round indexed = moment_.untrimmed.mark.value_or(CheckpointMark{}).round;
         for (Round first = backup_.mark.value_or(CheckpointMark{}).round.next(); first <= indexed;) {
-            constexpr std::uint64_t entries_max = 100'000;  // in memory at once
             const auto& file = manifest_.with_round(first);
-            Round last = std::min(indexed, Round{first.value + entries_max});
+            Round last = indexed;
             if (file != manifest_.back()) last = std::min(last, Round{manifest_.after(file.number).base_round});
-            ANEL_TRY(add_entries(file, first, last));
+            ANEL_TRY(copy_entries(from_, file, first, last, to_, &old_));  // the audit finds any that is missing
             first = last.next();
         }
         return {};
-    }
-
-    /// The audit finds an entry that is missing.
-    Result<void> add_entries(const OutputFile& file, Round first, Round last) {
-        auto original = ANEL_TRY(
-            with_rights_for(from_.folders.path, [&] { return IndexReader::open(files_, from_.folders, file); }));
-        IndexWriter entries;
-        for (Round round = first; round <= last; round = round.next()) {
-            const auto entry = ANEL_TRY(round <= old_.last_round() ? old_.first_intact(round, round)
-                                                                   : original.first_intact(round, round));
-            if (entry) entries.add(file, *entry);
-        }
-        return entries.write(files_, to_);
     }
 
     /// Completes the file that is output.txt in the old backup. If the original has made it an archive, that replaces it.
@@ -139,9 +124,10 @@ private:
             if (checked_from_.offset > old_file_.base) checked_from_ = end_before(old_file_);
             return copy_whole(files_, *archive, to_.data.get(), archive_name(old_file_.number));
         }
-        const auto name = rotated_name(old_file_.number);
-        ANEL_TRY(keep(backup_.folders.data.get(), output_name, to_.data.get(), name));
-        return append(to_.data.get(), name, read, manifest_.after(old_file_.number).base - old_file_.base);
+        const int data = backup_.folders.data.get();
+        ANEL_TRY(append(data, output_name, read, manifest_.after(old_file_.number).base - old_file_.base));
+        ANEL_TRY(keep(data, output_name, to_.data.get(), rotated_name(old_file_.number)));
+        return fsync_folder(files_, to_.data.get(), staging_folder);
     }
 
     /// After a rotation no segment is shared: the old backup must keep its last round while its output is rotated.
@@ -154,10 +140,10 @@ private:
                 continue;
             }
             const auto name = std::to_string(segment->number().value);
+            ANEL_TRY(append(backup_.folders.journal.get(), name, reader_of(segment->fd(), name), end.file_offset));
             ANEL_TRY(keep(backup_.folders.journal.get(), name, to_.journal.get(), name));
-            ANEL_TRY(append(to_.journal.get(), name, reader_of(segment->fd(), name), end.file_offset));
         }
-        return {};
+        return fsync_folder(files_, to_.journal.get(), ".anel/journal");
     }
 
     /// The original forgets the checksums of gaps in files that it has removed. The backup still has those files.

@@ -7,6 +7,7 @@
 
 #include "common/descriptor_limit.hpp"
 #include "ring/ledger/markers.hpp"
+#include "ring/ledger/output/output_writer.hpp"
 #include "ring/os/durable_file.hpp"
 #include "ring/os/errors.hpp"
 #include "ring/os/file_lock.hpp"
@@ -23,9 +24,6 @@ namespace fs = std::filesystem;
 
 /// In `.anel`, while the first run fills the target. It shows that the next run may remove what is there.
 constexpr const char* first_run = "first-backup";
-
-/// In `.anel`. All text of this backup was found sound once. A plain `anel backup` keeps a damaged copy, too.
-constexpr const char* verified_sign = "verified";
 
 constexpr const char* new_target = "keep it, and back up into a new folder";
 
@@ -161,13 +159,30 @@ Result<std::optional<IndexEntry>> entry_of_original(FileSystem& files, Original&
     return index.first_intact({file.base_round + 1}, round);
 }
 
+/// Whether the original is a replica whose rounds the backup continues, as far as the backup still has them.
+Result<bool> is_lagging_replica(const Original& original, DurableRounds& old) {
+    const auto& source = original.opened.folders;
+    const auto& end = original.moment.end;
+    if (end.round > old.last_round() ||
+        !ANEL_TRY(with_rights_for(source.path, [&] { return is_bound_to_log(source); })))
+        return false;
+    const auto ours = end.round.value == 0 ? std::nullopt : ANEL_TRY(old.first_intact(end.round, end.round));
+    return !ours || ours->hash == end.hash;
+}
+
 /// The hash of a round covers all rounds before it, so one round tells whether the histories are the same.
 Result<void> check_same_history(FileSystem& files, Original& original, DurableRounds& old) {
     const auto& source = original.opened.folders;
     const auto manifest = manifest_of(original.moment, original.opened.output);
     const auto& file = old.output().newest();
     const Round last = old.last_round();
-    if (original.moment.end.round < last || manifest.back().number < file.number) return other_history(source, old);
+    if (original.moment.end.round < last || manifest.back().number < file.number) {
+        if (!ANEL_TRY(is_lagging_replica(original, old))) return other_history(source, old);
+        return failure(ErrorCode::try_again,
+                       fmt::format("nothing was backed up: the replica in {} is behind its backup (sequence {} of {})",
+                                   source.path.string(), original.moment.end.sequence.value, old.last_sequence().value),
+                       "start its node, and run this again when it has caught up");
+    }
     ANEL_TRY(check_no_gap(original, old));
     if (!manifest.is_trimmed(file.number) && manifest.file(file.number).base != file.base)
         return other_history(source, old);
@@ -201,64 +216,69 @@ Result<void> check_continues(FileSystem& files, Original& original, DurableRound
     return check_same_history(files, original, old);
 }
 
-/// Text is appended at the end of output.txt, so that must be where the last round ends.
-Result<void> check_end(FileSystem& files, const OpenedLedger& backup) {
+Result<std::uint64_t> end_of_last_round(FileSystem& files, const OpenedLedger& backup) {
     const LedgerView view = backup.view(files);
     const auto untrimmed = ANEL_TRY(find_untrimmed_journal(view));
     const auto newest = ANEL_TRY(view.open_segment(untrimmed.newest, Access::read));
-    const auto end = newest ? ANEL_TRY(newest->tip()).output_end : backup.file.identity().adopted_bytes;
-    if (ANEL_TRY(backup.output.size()) == end) return {};
-    return modified_externally(
-        fmt::format("{} does not end where its last round does", (backup.folders.path / output_name).string()),
-        new_target);
+    return newest ? ANEL_TRY(newest->tip()).output_end : backup.file.identity().adopted_bytes;
 }
 
-/// An update reads old text no more, so the first one checks all of a backup that was made in another way.
-Result<void> check_old_text(const Folders& backup, const Progress& progress) {
-    if (ANEL_TRY(is_named(backup.anel.get(), verified_sign))) return {};
-    const auto report = ANEL_TRY(audit(backup.path, AuditScope::all_of_any_copy, progress));
-    const auto fault = std::ranges::find_if(report.findings, &AuditFinding::is_fault);
-    if (!report.failure && fault == report.findings.end()) return {};
-    const auto why = report.failure ? report.failure->cause : fault->text;
-    return modified_externally(fmt::format("{} is damaged: {}", backup.path.string(), why), new_target);
-}
-
-Result<void> commit(FileSystem& files, const fs::path& target, const BackupReport& report) {
+Result<void> commit(FileSystem& files, const fs::path& target, const BackupReport& report, const Healed& healed) {
     const auto staged = ANEL_TRY(open_staged_ledger(files, target));
-    ANEL_TRY(put_verified_sign(files, staged.anel.get()));
-    return put_marker(files, staged, Marker::backup, report.is_of_replica ? "" : backup_of_one_folder);
+    if (healed.is_verified) ANEL_TRY(put_verified_sign(files, staged.anel.get()));
+    auto contents = contents_for(report);
+    contents.text = healed.text;
+    // Snapshots of a damaged backup must not push out those from before the damage.
+    if (healed.damage.empty()) contents.series = healed.series;
+    return write_contents(files, staged, staged.anel.get(), std::move(contents));
 }
 
-Result<BackupReport> update(FileSystem& files, const fs::path& folder, const Folders& target,
-                            const Progress& progress) {
+/// Stages an update, and commits it.
+Result<BackupReport> update(FileSystem& files, const fs::path& folder, const Folders& target, const Progress& progress,
+                            bool verifies) {
     auto original = ANEL_TRY(hold_original(files, folder));
     auto& source = original.opened;
-    const auto old = ANEL_TRY(open_rounds(files, target.path));
+    auto old = ANEL_TRY(open_rounds(files, target.path));
     ANEL_TRY(check_continues(files, original, *old));
-    ANEL_TRY(check_end(files, old->ledger()));
-    ANEL_TRY(check_old_text(old->ledger().folders, progress));
     narrow_rights(source.folders, target);  // before new text gets there
+    const auto end = ANEL_TRY(end_of_last_round(files, old->ledger()));
+    // New text is appended to output.txt, and text that somebody else has put there must not be lost.
+    const auto wrong_end = modified_externally(
+        fmt::format("{} does not end where its last round does", (target.path / output_name).string()), new_target);
+    if (ANEL_TRY(old->output().size()) > end) return wrong_end;
+    const auto healed = ANEL_TRY(heal_backup(source.view(files), source.output, *old, end, verifies, progress));
+    if (!healed.replaced.empty()) old = ANEL_TRY(open_rounds(files, target.path));
+    if (ANEL_TRY(old->output().size()) != end) return wrong_end;
+
     auto report = stage_update(original.moment, source.view(files), source.output, *old, progress);
     // The damage was found in the staged copy, but it has most likely come from the original.
     if (!report && report.error().code == ErrorCode::ledger_damaged)
         report.error().hint =
             fmt::format("nothing was backed up; anel verify {} says whether the original is damaged", folder.string());
-    const auto committed = report.and_then([&](const BackupReport& staged) {
-        return check_sound(staged, folder, target.path).and_then([&] { return commit(files, target.path, staged); });
-    });
-    const auto settled = settle_update(files, target.path);
-    ANEL_TRY(Result<void>{committed});
-    ANEL_TRY(Result<void>{settled});
-    narrow_rights(source.folders, target);
+    if (!report) return report;
+    ANEL_TRY(check_sound(*report, folder, target.path));
+    ANEL_TRY(commit(files, target.path, *report, healed));
+    report->replaced = healed.replaced;
+    report->damage = healed.damage;
     return report;
+}
+
+/// Creates what a backup cannot be opened without. A store may have dropped the empty folders of a backup of 1.0, and an
+/// empty output.txt is filled like any other short file.
+Result<void> create_missing_names(FileSystem& files, const fs::path& target) {
+    auto folders = ANEL_TRY(open_folder_to_read(target));
+    ANEL_TRY(open_inner_folders(folders));
+    if (!folders.journal.valid() || !folders.checkpoint.valid()) ANEL_TRY(make_inner_folders(files, folders));
+    return ANEL_TRY(is_named(folders.data.get(), output_name)) ? Result<void>{} : OutputWriter::create(files, folders);
 }
 
 }  // namespace
 
-Result<BackupReport> update_backup(const fs::path& folder, const fs::path& target, const Progress& progress) {
+Result<BackupReport> update_backup(const fs::path& folder, const fs::path& target, const Progress& progress,
+                                   bool verifies) {
     allow_all_descriptors();  // a moment needs one for each segment
     FileSystem files;
-    ANEL_TRY(open_to_read(files, folder));  // no target is made for a folder without a ledger
+    const auto source = ANEL_TRY(open_to_read(files, folder)).folders;  // no target is made without a ledger
     ANEL_TRY(add_target_folder(target));
     const RightsFor writing{target};
     if (!status_at(AT_FDCWD, target.c_str())) ANEL_TRY(make_empty_folder(files, target, folder));
@@ -272,10 +292,13 @@ Result<BackupReport> update_backup(const fs::path& folder, const fs::path& targe
     }
     ANEL_TRY(settle_update(files, target));
     if (!ANEL_TRY(is_backup(folders))) return make_first(files, folder, folders, progress);
-    // A store may have dropped the empty folders of a backup of 1.0.
-    ANEL_TRY(open_inner_folders(folders));
-    if (!folders.journal.valid() || !folders.checkpoint.valid()) ANEL_TRY(make_inner_folders(files, folders));
-    return update(files, folder, folders, progress);
+    ANEL_TRY(create_missing_names(files, target));
+    auto report = update(files, folder, folders, progress, verifies);
+    const auto settled = settle_update(files, target);
+    if (!report) return report;
+    ANEL_TRY(Result<void>{settled});
+    narrow_rights(source, folders);
+    return report;
 }
 
 }  // namespace anel

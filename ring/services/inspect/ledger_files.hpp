@@ -3,6 +3,7 @@
 //                                     backup                   adoption       take-over by a replica
 //     manifest.*, index/, settings    copied                   copied         copied
 //     clients/, server.*, page.token  copied                   copied         copied
+//     last-backup                     copied                   copied         copied
 //     keys                            copied                   -              copied
 //     readers/                        unless of a replica      copied         copied
 //     replica, newcomer, founder      -                        -              copied
@@ -17,8 +18,6 @@
 
 namespace anel {
 
-/// The text of the marker `backup` if the ledger is known not to be replicated. Otherwise the marker is empty, as in 1.0.
-inline constexpr std::string_view backup_of_one_folder = "one folder\n";
 /// Whether this is a replica, or a backup that may have come from one.
 [[nodiscard]] Result<bool> may_be_of_replica(FileSystem& files, const Folders& folders);
 

@@ -12,6 +12,7 @@
 #include "ring/os/errors.hpp"
 #include "ring/os/folder_lock.hpp"
 #include "ring/services/inspect/backup_commit.hpp"
+#include "ring/services/inspect/backup_contents.hpp"
 #include "ring/services/inspect/new_ledger.hpp"
 #include "ring/services/inspect/unpack_archives.hpp"
 #include "ring/services/reading/word_index.hpp"
@@ -133,6 +134,7 @@ Result<void> finish_rotation(const LedgerView& view, OutputWriter& output, Repai
 Result<RepairReport> find_faults(const LedgerView& view, OutputReader& output, const RepairOptions& options) {
     RepairReport report{ANEL_TRY(audit(view, output, AuditScope::all, options.progress))};
     if (report.failure) return tl::unexpected{*report.failure};
+    if (options.mode == RepairMode::adopt && !options.accept_loss) ANEL_TRY(check_restorable(report));
     const bool is_moved = ANEL_TRY(has_marker(view.folders, Marker::moved));
     report.adopted = options.mode == RepairMode::adopt && (report.needs_adoption() || is_moved);
     return report;

@@ -24,7 +24,8 @@ enum class RepairMode {
 struct RepairOptions {
     std::filesystem::path folder;
     RepairMode mode = RepairMode::rewrite;
-    bool dry_run = false;  ///< only check; nodes may be running
+    bool dry_run = false;      ///< only check; nodes may be running
+    bool accept_loss = false;  ///< adopt a backup even if it is incomplete
     bool keep_id = false;  ///< the folder is a copy of a replicated ledger, which continues (ring/services/replicated)
     /// Of the ledger that is made if the folder has text and no ledger. None: `jsonl` if the text begins with a brace.
     std::optional<OutputFormat> format{};
@@ -69,6 +70,7 @@ struct RepairReport : AuditReport {
 
 /// `folder_unusable`: there is nothing to repair here, a node is running, or the folder is to be adopted but is a
 /// replica. `ledger_damaged`: nothing on the volume can restore it; the text says what to do. Nothing was changed then.
+/// `modified_externally`: the folder is to be adopted, but is an incomplete backup.
 [[nodiscard]] Result<RepairReport> repair(const RepairOptions& options);
 
 /// The report for people, line by line; the last one says how it ended.

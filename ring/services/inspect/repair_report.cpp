@@ -44,6 +44,7 @@ std::string line_of(const AuditFinding& finding, const RepairReport& report, con
         case file_extra:
         case file_expired:
         case sessions:
+        case incomplete:
         case damaged: break;
     }
     return finding.line();
@@ -65,7 +66,7 @@ std::string ending(const RepairReport& report, const RepairOptions& options) {
                 appended->hint, accept);
         }
         using enum FindingKind;
-        if (!report.has(lost, changed, unchecked, index_lost, damaged, sessions)) {
+        if (!report.has(lost, changed, unchecked, index_lost, incomplete, damaged, sessions)) {
             return fmt::format("no messages are lost, but {}. To use it: {}",
                                report.has(output_missing) ? "output.txt must be rebuilt" : "these files are copies",
                                accept);

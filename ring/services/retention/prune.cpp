@@ -50,14 +50,14 @@ public:
     Result<PruneReport> run() {
         using Obstacle = PruneReport::Obstacle;
         const auto rotated = ANEL_TRY(measure());
-        const auto readers = ANEL_TRY(list_readers(files_, folders_));
+        const auto readers = is_backup_ ? std::vector<ReaderName>{} : ANEL_TRY(list_readers(files_, folders_));
         for (const auto& [number, file] : rotated) {
             const auto& next = manifest_.after(number);
             const bool is_checkpointed = checkpoint_.value > next.base_round;
             report_.slowest = slowest_before(readers, next.base_sequence);
             const bool is_ready = is_due(number) && is_checkpointed && !report_.slowest;
             const bool is_spared = is_ready && ANEL_TRY(must_spare(number, file));
-            if (is_ready && !is_spared && !options_.dry_run) {
+            if (is_ready && !is_spared && !options_.dry_run && !is_backup_) {
                 // We list the readers again, with a sync: one may just have been made, and after a power cut a cursor
                 // that was not synced could fall back into this file.
                 report_.slowest = slowest_before(ANEL_TRY(list_durable_readers(files_, folders_)), next.base_sequence);
@@ -155,7 +155,8 @@ private:
         // What the operator has put back after retention had removed it is no longer ours.
         if ((!plain && !archive) || ANEL_TRY(output_.is_expired(number))) return Rotated{.bytes = index};
         const auto text = plain ? *plain : *archive;
-        const bool waits = stored_.compress != Compress::off && !options_.not_compressible.contains(number);
+        const bool waits =
+            !is_backup_ && stored_.compress != Compress::off && !options_.not_compressible.contains(number);
         const auto words = archive ? bytes_of_file(word_index_name(number)).value_or(0) : 0;
         return Rotated{text + index + words, waits ? text - std::min(text, archive.value_or(0)) : 0, true};
     }
@@ -223,6 +224,8 @@ private:
 
     FileSystem& files_;
     const Folders& folders_;
+    /// In a backup, no reader will catch up and no file will be compressed.
+    bool is_backup_ = has_marker(folders_, Marker::backup).value_or(false);
     const OutputReader& output_;
     const Manifest& manifest_;
     std::uint64_t unnumbered_bytes_;

@@ -35,6 +35,7 @@ Command prove_command();
 Command repair_command();
 Command reset_command();
 Command backup_command();
+Command restore_command();
 Command rotate_command();
 Command settings_command();
 Command prune_command();

@@ -1,16 +1,20 @@
 // `anel backup`: copies a whole ledger. The ring may keep running.
 // `anel migrate`: makes such copies of a ring that has stopped, one for each machine that it moves to.
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
+#include "common/lines.hpp"
 #include "common/plural.hpp"
 #include "ring/ledger/last_backup.hpp"
 #include "ring/ledger/markers.hpp"
+#include "ring/os/clock.hpp"
 #include "ring/services/inspect/backup.hpp"
 #include "ring/services/inspect/migrate.hpp"
 #include "ring/tools/cli/commands.hpp"
 #include "ring/tools/cli/moved_folder.hpp"
 #include "ring/tools/cli/progress_line.hpp"
 #include "ring/tools/cli/report_json.hpp"
+#include "ring/tools/doctor/running.hpp"
 
 namespace anel::command {
 namespace {
@@ -19,26 +23,46 @@ struct BackupFlags {
     std::string folder;
     std::string target;
     bool update = false;
+    bool verify = false;
     bool json = false;
 };
 
 /// Empty for a folder that was moved: the copy is of no use to a ring.
 std::string how_to_restore(const BackupReport& report, const BackupFlags& flags) {
     if (was_moved(flags.folder)) return {};
-    if (flags.update) {  // an adoption in place would end the updates
-        return report.is_of_replica
-                   ? "To restore: start a node with ANEL_LEDGER on a copy of it. Only a standalone ring "
-                     "needs anel repair --adopt"
-                   : "To restore: copy it to the data folder, and run anel repair --adopt on the copy";
-    }
-    const auto* use =
-        report.is_of_replica ? "A node with ANEL_LEDGER starts on it as it is. For a standalone ring" : "To use it";
-    return fmt::format("{}: anel repair --adopt {}, then start the ring on it", use, flags.target);
+    return fmt::format("To restore: anel restore {} FOLDER{}", flags.target,
+                       report.is_of_replica ? ", with --replica for a node with ANEL_LEDGER" : "");
 }
 
-void print_report(const BackupReport& report, const BackupFlags& flags) {
+/// A replica has the acked messages only as far as its node has fetched them, so this waits a little for that node.
+/// @return why the folder may lack messages that were acked before now; empty if it has them all
+std::string why_not_current(const std::string& folder) {
+    using namespace std::chrono_literals;
+    auto folders = open_folder_to_read(folder);
+    if (!folders || !open_inner_folders(*folders) || !is_bound_to_log(*folders).value_or(false)) return {};
+    Settings settings;
+    settings.data = folder;
+    const auto round_of = [](const NodeAnswer& answer) {
+        return answer.status ? parse_number(field_of(*answer.status, "round")).value_or(0) : 0;
+    };
+    std::optional<std::uint64_t> needed;
+    for (const auto until = steady_now() + 5s; steady_now() < until; sleep_for(100ms)) {
+        const auto ring = doctor::ask_running(settings, 2000);
+        if (ring.living.empty()) return "its node is not running";
+        if (!ring.is_from_own_node) continue;
+        const auto& own =
+            *std::next(ring.answers.begin(), std::distance(ring.living.begin(), ring.living.find(*ring.own)));
+        needed = needed.value_or(round_of(std::ranges::max(ring.answers, {}, round_of)));
+        if (own.status->value("taking_pushes", false) && round_of(own) >= *needed) return {};
+    }
+    return needed ? "its node is not up to date with the ring" : "its node does not answer";
+}
+
+void print_report(const BackupReport& report, const BackupFlags& flags, bool is_current) {
     if (flags.json) {
-        return print_json({{"complete", report.sound()},
+        return print_json({{"complete", report.sound() && report.damage.empty()},
+                           {"current", is_current},
+                           {"replaced", report.replaced},
                            {"last_round", report.last_round.value},
                            {"last_sequence", report.last_sequence.value},
                            {"output_bytes", report.output_bytes},
@@ -52,8 +76,11 @@ void print_report(const BackupReport& report, const BackupFlags& flags) {
     if (report.updated_from) {
         fmt::print("updated: from sequence {} to {}, now {} of output\n", report.updated_from->value,
                    report.last_sequence.value, plural(report.output_bytes, "byte"));
-        fmt::print("checked: the journal, and the output from byte {} on; anel verify {} checks everything\n",
-                   report.check.checked_from, flags.target);
+        for (const auto& name : report.replaced) fmt::print("replaced: {}, which was missing or damaged\n", name);
+        if (flags.verify) fmt::print("checked: everything\n");
+        else
+            fmt::print("checked: the journal, and the output from byte {} on; anel verify {} checks everything\n",
+                       report.check.checked_from, flags.target);
         if (!advice.empty()) fmt::print("{}\n", advice);
         return;
     }
@@ -75,16 +102,31 @@ Result<void> record_backup(const std::string& folder, std::chrono::sys_seconds b
 
 int run(const BackupFlags& flags) {
     const auto begun = std::chrono::floor<std::chrono::seconds>(std::chrono::system_clock::now());
-    const auto report =
-        (flags.update ? update_backup : backup)(flags.folder, flags.target, ProgressLine{"backup"}.callback());
+    const auto lag = why_not_current(flags.folder);
+    ProgressLine progress{"backup"};
+    const auto report = flags.update ? update_backup(flags.folder, flags.target, progress.callback(), flags.verify)
+                                     : backup(flags.folder, flags.target, progress.callback());
+    progress.clear();
     if (!report) return fail("backup", report.error());
-    print_report(*report, flags);
+    print_report(*report, flags, lag.empty());
     warn_if_moved("backup", flags.folder);
     if (const auto* gap = report->check.find(FindingKind::file_missing)) {
         fmt::print(stderr, "anel backup: in the copy as in the original, {}\n", gap->line());
     }
     if (!report->sound()) return fail("backup", unsound_copy_of(flags.folder).value());
-    if (const auto recorded = flags.update ? record_backup(flags.folder, begun) : Result<void>{}; !recorded) {
+    if (!report->damage.empty()) {
+        return fail("backup",
+                    fmt::format("the new messages are backed up, but in {}, {}. The data folder has no good copy "
+                                "either: put one back, or drop the old files with anel prune {}",
+                                flags.target, fmt::join(report->damage, "; "), flags.target),
+                    exit_incomplete);
+    }
+    if (!lag.empty()) {
+        fmt::print(
+            stderr,
+            "anel backup: {} is a replica, and {}. The backup may lack acked messages, and does not count as fresh\n",
+            flags.folder, lag);
+    } else if (const auto recorded = flags.update ? record_backup(flags.folder, begun) : Result<void>{}; !recorded) {
         fmt::print(stderr, "anel backup: the backup is complete, but anel status will not show its age: {}\n",
                    recorded.error().cause);
     }
@@ -126,16 +168,18 @@ Command backup_command() {
     command.add("target", &flags->target, "A new or empty folder, or an existing backup with --update", "TARGET")
         .required = true;
     command.add("--update", &flags->update, "Incremental backup: copy and verify only what TARGET lacks");
+    command.add("--verify", &flags->verify, "Also verify all that TARGET has, and replace damaged files").needs = {
+        "--update"};
     command.add("--json", &flags->json, "Print the report as JSON");
     command.footer =
         "The backup contains every message acked before the command started, and is verified after copying.\n"
+        "For a replica, that holds only if its node is up to date; the command warns otherwise.\n"
         "An interrupted update still leaves a restorable backup. Files that retention deletes stay in the backup.\n"
         "Exit codes: 0 success, 1 the backup is incomplete or the update failed, 2 usage error, no ledger, or TARGET\n"
         "is not empty (with --update: is in use, or is not a backup of this ledger and history).\n\n"
         "Examples:\n"
         "  anel backup --update shared_data /backups/anel    # every few minutes\n"
-        "  anel backup shared_data /backups/monday\n"
-        "  anel repair --adopt /backups/monday    # restore: then start a ring on this folder";
+        "  anel backup shared_data /backups/monday";
     return command;
 }
 

@@ -139,6 +139,7 @@ Command prune_command() {
     command.footer =
         "Safe while the ring runs. Deletes only whole rotated files that all named readers have read.\n"
         "Without a limit option, the ledger's own limits apply (see anel settings).\n"
+        "This is also the way to drop old files from a backup.\n"
         "Exit codes: 0 the folder is within the limits, 1 it is not (for example, a reader is behind), or a file "
         "cannot\n"
         "be deleted, 2 usage error or no ledger.\n\n"

@@ -20,6 +20,7 @@ constexpr int exit_cannot = 1;
 struct RepairFlags {
     std::string folder;
     bool adopt = false;
+    bool accept_loss = false;
     bool dry_run = false;
     bool json = false;
 };
@@ -43,6 +44,7 @@ int run(const RepairFlags& flags) {
         if (const auto safe = default_folder_to_change(); !safe) return fail("repair", safe.error());
     }
     options.mode = flags.adopt ? RepairMode::adopt : RepairMode::rewrite;
+    options.accept_loss = flags.accept_loss;
     options.dry_run = flags.dry_run;
     auto environment = values_of(own_variables());
     for (const auto& setting : setting_table()) {
@@ -83,11 +85,12 @@ int run(const RepairFlags& flags) {
 
 Command repair_command() {
     auto flags = std::make_shared<RepairFlags>();
-    Command command{"repair", "Repair a modified data folder, or adopt a restored backup",
-                    [flags] { return run(*flags); }};
+    Command command{"repair", "Repair a modified data folder, or adopt a copied one", [flags] { return run(*flags); }};
     add_folder_argument(command, flags->folder);
     command.add("--adopt", &flags->adopt,
                 "Accept a copied folder, text without a ledger, or damage that the journal cannot repair");
+    command.add("--accept-loss", &flags->accept_loss, "Adopt a backup even if parts of it are missing or damaged")
+        .needs = {"--adopt"};
     command.add("--dry-run", &flags->dry_run, "Show what would be done; safe while nodes are running");
     command.add("--json", &flags->json, "Print the report as JSON");
     command.footer =
@@ -97,7 +100,7 @@ Command repair_command() {
         "2 nothing to repair in this folder, a node is running, or --adopt was used on a replica.\n\n"
         "Examples:\n"
         "  anel repair --dry-run shared_data\n"
-        "  anel repair --adopt shared_data    # after restoring a backup";
+        "  anel repair --adopt shared_data    # after copying the folder";
     return command;
 }
 

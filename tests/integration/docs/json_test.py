@@ -182,8 +182,9 @@ class Printed(unittest.TestCase):
         output = self.folder / "damaged" / "output.txt"
         output.write_bytes(output.read_bytes().replace(b'"two"', b'"owt"'))
         self.one("anel verify", "verify", "damaged", *signed, code=1)
+        self.one("anel restore", "restore", "damaged", "restored", "--accept-loss")
         self.one("anel repair", "repair", "damaged", "--dry-run", code=1)
-        self.one("anel repair", "repair", "damaged", "--adopt")
+        self.one("anel repair", "repair", "damaged", "--adopt", "--accept-loss")
 
     def lose_a_message(self):
         self.must("backup", self.data, "backup")

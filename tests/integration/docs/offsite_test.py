@@ -1,19 +1,20 @@
-"""The commands of BACKUP.md that copy a backup off the machine and restore it, with the real restic and rclone.
+"""The commands of BACKUP.md that copy a backup off the machine and restore it, with the real restic.
 
-SeaweedFS is the S3 store. All three come from conda-forge.
+SeaweedFS is the S3 store. Both come from conda-forge.
 """
 
 import os
 import pathlib
 import re
 import shutil
+import signal
 import subprocess
 import unittest
 
 from tests.support.process import BINARIES, REPOSITORY, TIMEOUT, Ring, enter_namespaces, main, skip_file, wait_until
 
 TOOLS = pathlib.Path(REPOSITORY, "build/tools/offsite")
-PACKAGES = ["restic=0.18.1", "rclone=1.73.3", "seaweedfs=4.18"]
+PACKAGES = ["restic=0.18.1", "seaweedfs=4.18"]
 GUIDE = pathlib.Path(REPOSITORY, "docs/guides/BACKUP.md").read_text(encoding="utf-8")
 DAY_BYTES = 500_000
 DAYS = 10
@@ -30,12 +31,28 @@ class Offsite(unittest.TestCase):
         self.folder, self.sent = pathlib.Path(self.ring.folder), []
         self.environment = {"PATH": f"{TOOLS}/bin:{BINARIES}:{os.environ['PATH']}", "HOME": self.ring.folder,
                             "ANEL_NODES": self.ring.addresses()}
-        self.run_lines("echo secret > /etc/anel/restic.password")
+        self.start_store()
+        prepare, self.upload, self.listing, self.inspect, self.restore = blocks_of("restic and S3")
+        self.exports = "".join(re.findall(r"^export .*\n", prepare, re.MULTILINE))
+        self.run_lines("echo secret > /etc/anel/restic.password\n" + prepare)
+
+    def start_store(self):
+        (self.folder / "store").mkdir()
+        log = self.enterContext(open(self.folder / "weed.log", "wb"))
+        store = self.enterContext(subprocess.Popen(
+            [TOOLS / "bin/weed", "server", "-s3", "-ip=127.0.0.1", f"-dir={self.folder}/store", "-master.volumeSizeLimitMB=64",
+             "-volume.max=30", "-volume.minFreeSpace=0"], cwd=self.folder, stdout=log, stderr=log,
+            env=self.environment | {"AWS_ACCESS_KEY_ID": "KEY_ID", "AWS_SECRET_ACCESS_KEY": "SECRET"}))
+        self.addCleanup(store.kill)
+        wait_until(lambda: b"Start Seaweed S3 API Server" in (self.folder / "weed.log").read_bytes(), "the store is up", 0.1)
+
+    def localized(self, lines):
+        places = {"/var/lib/anel": self.ring.data, "/var/backups": self.ring.folder, "/etc/anel": self.ring.folder,
+                  "/var/cache": self.ring.folder, "https://s3.example.org": "http://127.0.0.1:8333"}
+        return re.sub("|".join(map(re.escape, places)), lambda found: places[found[0]], self.exports + lines)
 
     def run_lines(self, lines, **options):
-        places = {"/var/lib/anel": self.ring.data, "/var/backups": self.ring.folder, "/etc/anel": self.ring.folder,
-                  "sftp:backup@example.org:": f"{self.ring.folder}/repository-", "https://s3.example.org": "http://127.0.0.1:8333"}
-        lines = re.sub("|".join(map(re.escape, places)), lambda found: places[found[0]], lines)
+        lines = self.localized(lines)
         done = subprocess.run(["sh", "-ec", lines], env=self.environment, cwd=self.folder, text=True, timeout=10 * TIMEOUT,
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False, **options)
         self.assertEqual(done.returncode, 0, f"{lines}\n{done.stdout}")
@@ -49,44 +66,48 @@ class Offsite(unittest.TestCase):
         wait_until(lambda: not list(pathlib.Path(self.ring.data).glob("output.0*.txt")), "the files are compressed")
         self.run_lines("anel backup --update /var/lib/anel /var/backups/anel")
 
-    def check(self, heading, bytes_in):
-        """@param bytes_in  how much an upload has transferred, by what it has printed"""
-        prepare, upload, restore = blocks_of(heading)
-        exports = "".join(re.findall(r"^export .*\n", prepare, re.MULTILINE))
-        self.run_lines(prepare)
-        self.live(DAYS)
-        self.run_lines("anel key new rotate /var/lib/anel --out key; anel backup --update /var/lib/anel /var/backups/anel")
-        self.environment["ANEL_KEY"] = str(self.folder / "key")
-        first = bytes_in(self.run_lines(exports + upload))
-        self.live(1)
-        second = bytes_in(self.run_lines(exports + upload))
-        print(f"{heading}: {first:.0f} bytes, then {second:.0f}")
-        self.assertGreater(second, DAY_BYTES)
-        self.assertLess(second, 1.5 * first / DAYS)
+    def uploaded_bytes(self):
+        return size_of(re.search(r"\(([\d.]+ \w+) stored\)", self.run_lines(self.upload))[1])
 
+    def kill_an_upload(self):
+        slow = self.localized(self.upload.replace("restic backup", "restic backup --limit-upload 2"))
+        with subprocess.Popen(["sh", "-ec", slow], env=self.environment | {"RESTIC_PROGRESS_FPS": "5"}, stdout=subprocess.PIPE,
+                              start_new_session=True) as upload:
+            self.assertTrue(any(b" files " in line and b"total" in line for line in upload.stdout), "it reports progress")
+            os.killpg(upload.pid, signal.SIGKILL)
+
+    def lose_the_machine(self):
         self.ring.stop()
-        shutil.rmtree(self.ring.data)
-        shutil.rmtree(self.folder / "anel")
-        self.run_lines(exports + restore + "anel verify /var/lib/anel")
-        self.assertEqual(os.stat(f"{self.ring.data}/.anel/server.key_secret").st_mode & 0o077, 0)
-        self.ring.start()
-        self.run_lines("anel send restored")
-        self.assertEqual(self.run_lines("anel read /var/lib/anel --raw").split(), [*self.sent, "restored"])
+        self.run_lines("rm -rf /var/lib/anel /var/backups/anel /var/backups/download /var/cache/restic")
 
-    def test_restic(self):
-        self.check("restic", lambda said: size_of(re.search(r"\(([\d.]+ \w+) stored\)", said)[1]))
+    def check_restore(self, messages):
+        """Picks the snapshot as the guide says."""
+        self.lose_the_machine()
+        snapshot, = [one for one in re.findall(r"^([0-9a-f]{8}) ", self.run_lines(self.listing), re.MULTILINE)
+                     if self.run_lines(f"snapshot={one}\n{self.inspect}").endswith(f"sequences 1 {len(messages)}\n")]
+        self.run_lines(f"snapshot={snapshot}\n{self.restore}")
+        self.assertEqual(self.run_lines("anel read /var/lib/anel --raw").split(), messages)
 
-    def test_rclone_to_s3(self):
-        (self.folder / "store").mkdir()
-        log = self.enterContext(open(self.folder / "weed.log", "wb"))
-        self.environment |= {"AWS_ACCESS_KEY_ID": "KEY_ID", "AWS_SECRET_ACCESS_KEY": "SECRET"}
-        store = self.enterContext(subprocess.Popen(
-            [TOOLS / "bin/weed", "server", "-s3", "-ip=127.0.0.1", f"-dir={self.folder}/store", "-master.volumeSizeLimitMB=64",
-             "-volume.max=30", "-volume.minFreeSpace=0"], env=self.environment, cwd=self.folder, stdout=log, stderr=log))
-        self.addCleanup(store.kill)
-        wait_until(lambda: b"Start Seaweed S3 API Server" in (self.folder / "weed.log").read_bytes(), "the store is up", 0.1)
-        self.environment["RCLONE_VERBOSE"] = "1"
-        self.check("rclone and S3", lambda said: size_of(re.findall(r"Transferred:\s+([\d.]+ \w+) /", said)[-1]))
+    def test_nothing_pushes_the_archive_out_of_the_store(self):
+        self.live(DAYS)
+        first = self.uploaded_bytes()
+        self.live(1)
+        self.assertTrue(DAY_BYTES < self.uploaded_bytes() < 1.5 * first / DAYS)
+        archived = self.sent.copy()
+        self.live(1)
+        self.kill_an_upload()
+        self.check_restore(archived)
+
+        self.run_lines("anel prune /var/lib/anel --retention-bytes 2M")
+        for _ in "the restored machine, which retains less", "a new and empty one":
+            self.ring.start()
+            self.live(1)
+            for _ in range(14):  # more than the policy keeps
+                self.run_lines(self.upload)
+            self.lose_the_machine()
+            os.mkdir(self.ring.data)
+        self.run_lines("restic prune")
+        self.check_restore(archived)
 
 
 def size_of(text):
@@ -97,6 +118,6 @@ def size_of(text):
 if __name__ == "__main__":
     if not (TOOLS / "bin/weed").exists() and (not shutil.which("micromamba") or subprocess.run(
             ["micromamba", "create", "-qy", "-p", TOOLS, "-c", "conda-forge", *PACKAGES], check=False).returncode != 0):
-        skip_file("restic, rclone and SeaweedFS cannot be had with micromamba")
+        skip_file("restic and SeaweedFS cannot be had with micromamba")
     enter_namespaces("--net")  # the store listens on many fixed ports, and must reach nothing else
     main()

@@ -12,7 +12,7 @@ from tests.support.harness import REPOSITORY, TimedOut, wait_until
 # Each of these must work on the installation that the ones before it leave behind.
 ORDER = ("SERVICE", "KEYS", "RETENTION", "BACKUP", "AUDIT", "MONITORING", "UPGRADE")
 # These need another machine. offsite_test.py follows them.
-OFF_SITE = ("restic", "rclone and S3")
+OFF_SITE = ("restic and S3",)
 # These give up soon, or show something a moment after its cause. It does no harm to run them again: that send is refused.
 REPEATABLE = ("anel status", "anel doctor", "anel reader list", "anel send --timeout", "anel read 127", "anel sign 127", "ls ")
 
@@ -36,7 +36,7 @@ def sessions(name):
 
 def plain(line):
     """Without what differs from run to run: keys, names, rounds, sizes, times, and which node has the token."""
-    line = re.sub(r"null(?=[\d,nul]*,\d+\]}$)", "0", line)  # of resent messages, the gateway may know only the last sequence
+    line = re.sub(r"null(?=.*,\d+\]}$)", "0", line)  # of resent messages, the gateway may know only the last sequence
     line = re.sub(r"\+\w{8}\+\S{44}|[0-9a-f]{16,}|\d[\d.]*", "_", " ".join(line.split()))
     line = re.sub(r"(_ [a-z]+)s\b", r"\1", line)  # the plural that goes with a number
     return re.sub(r"(no|yes|parked) _$", "_", line)
@@ -96,7 +96,7 @@ class Player:
     def follow(self, name):
         """Follows one guide of ORDER from top to bottom, and checks that it leaves a healthy ring."""
         for heading, language, text in blocks(name):
-            if (name, heading) == ("BACKUP", "Restore") and "--adopt" in text:
+            if (name, heading) == ("BACKUP", "Restore") and "anel restore" in text:
                 self.play("$ anel send 'sent after the backup'\n", text)
             elif (name, heading) == ("BACKUP", "Repair"):
                 stop, repair = text.split("\n", 1)

@@ -54,6 +54,10 @@ systemctl start anel-backup
 [ "$(anel read /mnt/backup/anel --raw | xargs)" = "one two" ]
 [ "$(stat -c %U /mnt/backup/anel $data/.anel/last-backup | xargs)" = "root anel" ]
 eventually 'anel status | grep "^last backup: "'
+systemctl is-active anel-backup-verify.timer
+sed -i s/one/uno/ /mnt/backup/anel/output.txt
+systemctl start anel-backup-verify
+anel verify --quiet /mnt/backup/anel
 systemctl disable --now anel-backup.timer
 umount /mnt/backup
 fails systemctl start anel-backup

@@ -343,7 +343,7 @@ BOOST_AUTO_TEST_CASE(after_an_adoption_no_sequence_names_other_bytes_than_those_
         BOOST_REQUIRE(backup(original.folder.path(), copy.path()));
     }
     change_byte(copy.path() / rotated_name(2), 150);  // in a payload
-    const auto repaired = repair({.folder = copy.path(), .mode = RepairMode::adopt, .files = nullptr, .boot = {}});
+    const auto repaired = repair({.folder = copy.path(), .mode = RepairMode::adopt, .accept_loss = true, .boot = {}});
     BOOST_REQUIRE_MESSAGE(repaired.has_value(), why(repaired));
     const auto given = read_from(copy.path());
     BOOST_TEST(given.text.starts_with(content_of(copy.path() / rotated_name(1))));

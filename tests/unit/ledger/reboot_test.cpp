@@ -239,10 +239,9 @@ BOOST_AUTO_TEST_CASE(what_a_descriptor_did_not_see_written_is_written_again_befo
     files.calls.clear();
     must_sync(*ledger, {segment}, 3);
     ledger.reset();
-    BOOST_REQUIRE(files.calls.size() == 3U);
-    BOOST_TEST(files.calls[0].starts_with("write"));
-    BOOST_TEST(files.calls[1].starts_with("write"));
-    BOOST_TEST(files.calls[2] == "sync");
+    BOOST_REQUIRE(files.calls.size() == 2U);
+    BOOST_TEST(files.calls[0].starts_with("write"));  // both records at once
+    BOOST_TEST(files.calls[1] == "sync");
 }
 
 BOOST_AUTO_TEST_SUITE_END()

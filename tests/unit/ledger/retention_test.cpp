@@ -637,6 +637,7 @@ BOOST_FIXTURE_TEST_CASE(an_adoption_leaves_an_empty_output_empty_if_the_file_bef
     BOOST_REQUIRE(backup(folder.path(), target.path()));
     for (const auto file : finished()) std::filesystem::remove(target.path() / rotated_name(file));
     RepairOptions options;
+    options.accept_loss = true;
     options.folder = target.path();
     options.mode = RepairMode::adopt;
     const auto report = repair(options);

@@ -1,0 +1,160 @@
+#include "ring/services/inspect/backup_contents.hpp"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <sstream>
+
+#include "common/reading/source.hpp"
+#include "ring/ledger/markers.hpp"
+#include "ring/os/crc32c.hpp"
+#include "ring/os/errors.hpp"
+#include "ring/services/keys/shared_key_files.hpp"
+
+namespace anel {
+namespace {
+
+constexpr std::string_view of_one_folder = "one folder\n";
+
+/// None: there is no such file.
+Result<std::optional<std::string>> text_of_file(FileSystem& files, int folder, const std::string& name) {
+    constexpr std::uint64_t bytes_max = 256 * 1024 * 1024;
+    const auto file = ANEL_TRY(open_existing(files, folder, name, O_RDONLY));
+    if (!file.valid()) return std::nullopt;
+    Bytes bytes(std::min(ANEL_TRY(status_of(file.get(), name)).bytes, bytes_max));
+    bytes.resize(ANEL_TRY(read_at(file.get(), bytes, 0, name)));
+    return std::string{as_text(bytes)};
+}
+
+Result<BackupContents::Files> list_side_files(FileSystem& files, const Folders& backup) {
+    std::vector<std::string> names{"settings", "page.token", server_secret, server_public, shared_keys_file};
+    const auto clients = ANEL_TRY(clients_with_keys(backup));
+    for (const auto& client : clients) names.push_back(fmt::format("{}/{}.key", clients_folder, client));
+    BackupContents::Files listed;
+    if (ANEL_TRY(is_named(backup.anel.get(), clients_folder)))
+        listed[clients_folder] = {};  // even empty, it closes the ring
+    for (const auto& name : names) {
+        if (const auto text = ANEL_TRY(text_of_file(files, backup.anel.get(), name)))
+            listed[name] = {text->size(), crc32c(as_bytes(*text))};
+    }
+    return listed;
+}
+
+std::string with_checksum(std::string_view text) { return fmt::format("{}crc {}\n", text, crc32c(as_bytes(text))); }
+
+/// @param text  has passed its checksum. Lines of unknown kinds are for later releases
+void parse_list(const std::string& text, BackupContents& into) {
+    std::istringstream lines{text};
+    for (std::string line; std::getline(lines, line);) {
+        std::istringstream words{line};
+        std::string kind;
+        words >> kind;
+        if (kind == "sequences") words >> into.first.value >> into.end.sequence.value;
+        if (kind == "series") words >> std::hex >> into.series;
+        if (kind == "end") words >> into.end.round.value >> into.end.offset;
+        if (kind != "text" && kind != "side") continue;
+        BackupContents::File file;
+        std::string name;
+        std::getline(words >> file.bytes >> file.crc >> std::ws, name);
+        (kind == "text" ? into.text : into.side_files)[name] = file;
+    }
+}
+
+}  // namespace
+
+Result<std::optional<BackupContents>> read_contents(FileSystem& files, const Folders& backup) {
+    const auto text = ANEL_TRY(text_of_file(files, backup.anel.get(), name_of(Marker::backup)));
+    if (!text) return std::nullopt;
+    BackupContents contents;
+    contents.is_of_replica = !text->starts_with(of_one_folder);
+    if (text->empty() || *text == of_one_folder) return contents;
+    if (with_checksum(text->substr(0, text->rfind("crc "))) != *text)
+        return failure(ErrorCode::ledger_damaged, ".anel/backup, which lists what the backup contains, is damaged");
+    parse_list(*text, contents);
+    return contents;
+}
+
+Result<void> write_contents(FileSystem& files, const Folders& backup, int text, BackupContents contents) {
+    const auto names = ANEL_TRY(list_names(text, "the backup"));
+    for (const auto& name : names) {
+        if (!rotated_number(name)) continue;
+        const auto status = status_at(text, name.c_str());
+        if (!status) return io_failure("stat " + name, errno);
+        contents.text[name] = {status->bytes};
+    }
+    contents.side_files = ANEL_TRY(list_side_files(files, backup));
+    const auto manifest = ANEL_TRY(read_manifest(files, backup.anel.get()));
+    const auto oldest = std::find_if(manifest.begin(), manifest.end() - 1,
+                                     [&](const OutputFile& file) { return contents.has_file(file.number); });
+    auto list = fmt::format("{}sequences {} {}\nend {} {}\n", contents.is_of_replica ? "replica\n" : of_one_folder,
+                            oldest->base_sequence.next().value, contents.end.sequence.value, contents.end.round.value,
+                            contents.end.offset);
+    list += fmt::format("series {:016x}\n", contents.series != 0 ? contents.series : env().random());
+    for (const auto& [name, file] : contents.text) list += fmt::format("text {} {} {}\n", file.bytes, file.crc, name);
+    for (const auto& [name, file] : contents.side_files)
+        list += fmt::format("side {} {} {}\n", file.bytes, file.crc, name);
+    return put_marker(files, backup, Marker::backup, with_checksum(list));
+}
+
+std::string describe_rotated(const Manifest& manifest, std::uint64_t number) {
+    if (number >= manifest.back().number) return rotated_name(number);
+    const auto first = manifest.file(number).base_sequence.next();
+    const auto last = manifest.after(number).base_sequence;
+    return fmt::format("{} ({})", rotated_name(number), first <= last ? sequences_text(first, last) : "no messages");
+}
+
+Result<void> audit_contents(const LedgerView& view, const OutputReader& output, AuditReport& report) {
+    const auto add = [&](std::string text) { report.add({.kind = FindingKind::incomplete, .text = std::move(text)}); };
+    const auto read = read_contents(view.files, view.folders);
+    if (!read && read.error().code != ErrorCode::ledger_damaged) return tl::unexpected{read.error()};
+    if (!read) add(read.error().cause);
+    if (!read || !*read || !(*read)->is_listed()) return {};
+    const auto& contents = **read;
+    report.has_contents = true;
+    for (const auto& [name, file] : contents.text) {
+        const auto number = rotated_number(name).value_or(0);
+        if (ANEL_TRY(output.is_expired(number))) continue;
+        if (number >= output.newest().number || ANEL_TRY(output.is_removed(output.manifest().file(number))))
+            add(describe_rotated(output.manifest(), number) + " is missing from the backup");
+    }
+    const auto& end = contents.end;
+    if (report.last_round < end.round) {
+        add(fmt::format("the backup's journal is stale: it lacks {}",
+                        report.last_sequence < end.sequence ? sequences_text(report.last_sequence.next(), end.sequence)
+                                                            : "its last rounds"));
+    } else if (ANEL_TRY(output.size()) < end.offset) {
+        add(fmt::format("output.txt is short or stale: the backup should reach sequence {}", end.sequence.value));
+    }
+    auto present = ANEL_TRY(list_side_files(view.files, view.folders));
+    for (const auto& [name, file] : contents.side_files) {
+        const auto found = present.extract(name);
+        if (found.empty()) add(fmt::format(".anel/{} is missing from the backup", name));
+        else if (found.mapped() != file) add(fmt::format(".anel/{} is damaged, or is from another time", name));
+    }
+    for (const auto& [name, file] : present) {
+        if (name.starts_with(clients_folder)) add(fmt::format(".anel/{} is not part of this backup", name));
+    }
+    return {};
+}
+
+Result<void> check_restorable(const AuditReport& report) {
+    constexpr std::size_t shown_max = 5;
+    if (!report.is_backup) return {};
+    std::vector<std::string> faults;
+    for (const auto& finding : report.findings) {
+        using enum FindingKind;
+        // The journal makes up for these. But a backup with a list had all its text, so there `differs` is damage.
+        const bool is_repairable = finding.kind == index_differs || finding.kind == word_index ||
+                                   (finding.kind == differs && !report.has_contents);
+        if (finding.is_fault && !is_repairable) faults.push_back(finding.text);
+    }
+    if (faults.empty()) return {};
+    if (faults.size() > shown_max) {
+        faults.resize(shown_max);
+        faults.emplace_back("and more, which anel verify lists");
+    }
+    return modified_externally(fmt::format("the backup is incomplete: {}", fmt::join(faults, "; ")), accept_loss_hint);
+}
+
+}  // namespace anel

@@ -1,0 +1,194 @@
+#include "ring/services/inspect/restore.hpp"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <cerrno>
+
+#include "common/reading/source.hpp"
+#include "ring/ledger/markers.hpp"
+#include "ring/os/durable_file.hpp"
+#include "ring/os/file_lock.hpp"
+#include "ring/os/folder_lock.hpp"
+#include "ring/os/privilege.hpp"
+#include "ring/os/remove_tree.hpp"
+#include "ring/services/inspect/backup_commit.hpp"
+#include "ring/services/inspect/backup_contents.hpp"
+#include "ring/services/inspect/backup_moment.hpp"
+#include "ring/services/inspect/ledger_files.hpp"
+
+namespace anel {
+namespace {
+
+/// Whether this name in a backup belongs to it, or to an interrupted update.
+bool is_part_of_backup(const std::string& name) {
+    return is_text_name(name) || waiting_file(name) || name == ledger_folder || name == unfinished_ledger ||
+           name == staging_folder;
+}
+
+/// It reads the backup with the caller's rights, and writes with those of the new folder's owner.
+class Restorer {
+public:
+    explicit Restorer(const RestoreOptions& options) : options_{options} {}
+
+    Result<RepairReport> run() {
+        ANEL_TRY(enter_data_folder(options_.folder));
+        ANEL_TRY(open_backup());
+        ANEL_TRY(claim_folder());
+        auto report = copy().and_then([&] { return check_and_adopt(); });
+        if (!report) {
+            static_cast<void>(clear_folder());
+            return report;
+        }
+        if (report->old_ledger)
+            ANEL_TRY(remove_tree(options_.folder, *std::exchange(report->old_ledger, std::nullopt)));
+        ANEL_TRY(remove_marker(files_, folder_, Marker::unfinished));
+        return report;
+    }
+
+private:
+    Result<void> open_backup() {
+        ANEL_TRY(add_target_folder(options_.backup));
+        const AsCaller reading;
+        backup_ = ANEL_TRY(open_folder_to_read(options_.backup));
+        ANEL_TRY(check_not_newer(backup_));
+        if (lock_file(backup_.data.get(), LockKind::shared) == Lock::busy)
+            return unusable(options_.backup.string() + " is being updated", "try again when that has finished");
+        for (const auto* ledger : {ledger_folder, unfinished_ledger}) {
+            if (status_at(backup_.data.get(), fmt::format("{}/{}", ledger, name_of(Marker::backup)).c_str())) return {};
+        }
+        return unusable(options_.backup.string() + " is not a finished backup: it has no .anel/backup",
+                        "a plain copy of a data folder needs anel repair --adopt instead");
+    }
+
+    Result<void> claim_folder() {
+        const auto& path = options_.folder;
+        if (!status_at(AT_FDCWD, path.c_str())) {
+            if (mkdir_guarded(path, (rights_of(backup_.data.get(), "") & ~mode_t{S_IWOTH}) | S_IRWXU) != 0)
+                return unusable(io_failure("create " + path.string(), errno).value().cause);
+            const auto parent = ANEL_TRY(open_folder_to_read(path / ".."));
+            ANEL_TRY(fsync_folder(files_, parent.data.get(), path.string()));
+        }
+        folder_ = ANEL_TRY(open_data_folder(path, std::nullopt));
+        const auto locked = ANEL_TRY(open_folder_to_read(path));
+        ANEL_TRY(take_folder_lock_alone(locked.data.get(), locked));
+        if (!ANEL_TRY(marker_says(files_, folder_, Marker::unfinished, unfinished_restore))) {
+            const auto names = ANEL_TRY(list_names(folder_.data.get(), path.string()));
+            if (std::ranges::any_of(names,
+                                    [](const auto& name) { return name != "lost+found" && !is_hidden_name(name); }))
+                return unusable(path.string() + " is not empty, and a restore overwrites nothing",
+                                "move it aside, or name a new folder");
+            ANEL_TRY(put_marker(files_, folder_, Marker::unfinished, unfinished_restore));
+        }
+        marker_ = ANEL_TRY(open_existing(files_, folder_.data.get(), name_of(Marker::unfinished), O_RDONLY));
+        if (lock_file(marker_.get(), LockKind::exclusive) != Lock::taken)
+            return unusable("another restore is filling " + path.string());
+        return clear_folder();
+    }
+
+    /// Removes whatever a restore creates, except the marker.
+    Result<void> clear_folder() {
+        const auto names = ANEL_TRY(list_names(folder_.data.get(), "the data folder"));
+        for (const auto& name : names) {
+            if (is_part_of_backup(name) || is_hidden_name(name) || name.starts_with(".anel.") ||
+                name.starts_with(".output."))
+                ANEL_TRY(remove_tree(options_.folder, name));
+        }
+        return {};
+    }
+
+    Result<void> copy() {
+        const int from = backup_.data.get();
+        auto names = ANEL_TRY(as_caller([&] { return list_names(from, "the backup"); }));
+        std::erase_if(names, std::not_fn(is_part_of_backup));
+        for (const AsCaller reading; const auto& name : names)
+            total_bytes_ += status_at(from, name.c_str()).value_or(FileStatus{}).bytes;
+        for (const auto& name : names) ANEL_TRY(copy_entry(from, folder_.data.get(), name));
+        return fsync_folder(files_, folder_.data.get(), "the data folder");
+    }
+
+    Result<void> copy_entry(int from, int to, const std::string& name) {
+        const auto source =
+            ANEL_TRY(as_caller([&] { return open_existing(files_, from, name, O_RDONLY | O_NONBLOCK | O_NOFOLLOW); }));
+        struct stat parent{};
+        struct stat status{};
+        if (::fstat(from, &parent) != 0 || ::fstat(source.get(), &status) != 0)
+            return io_failure("stat " + name, errno);
+        // The owner of a folder can give any file there a name of the backup, to have root copy it for them.
+        const bool is_foreign = parent.st_uid != 0 && status.st_uid != parent.st_uid &&
+                                (status.st_mode & S_IROTH) == 0 && ledger_owner(source.get()) != status.st_uid &&
+                                refuses_links();
+        if (is_foreign)
+            return unusable(fmt::format("{} in the backup belongs to another user than its folder", name),
+                            "give all of the backup to one user");
+        const mode_t rights = status.st_mode & (S_ISDIR(status.st_mode) ? ACCESSPERMS : DEFFILEMODE) & ~mode_t{S_IWOTH};
+        if (S_ISDIR(status.st_mode)) return copy_folder(source.get(), to, name, rights);
+        const auto read = [&](std::span<std::byte> into, std::uint64_t at) {
+            options_.progress("copying", copied_bytes_ += into.size(), total_bytes_);
+            return as_caller([&] { return read_at(source.get(), into, at, name); });
+        };
+        ANEL_TRY(copy_bytes(files_, read, static_cast<std::uint64_t>(status.st_size), {}, to, name, rights));
+        const std::array times{status.st_atim, status.st_mtim};
+        static_cast<void>(
+            ::utimensat(to, name.c_str(), times.data(), AT_SYMLINK_NOFOLLOW));  // they tell the backup's age
+        return {};
+    }
+
+    Result<void> copy_folder(int source, int to, const std::string& name, mode_t rights) {
+        if (files_.make_folder(to, name.c_str(), rights | S_IRWXU) != 0) return creation_failure(to, name, errno);
+        const auto folder = ANEL_TRY(open_existing(files_, to, name, O_RDONLY | O_DIRECTORY));
+        const auto names = ANEL_TRY(as_caller([&] { return list_names(source, name); }));
+        for (const auto& inner : names) {
+            if (!is_hidden_name(inner)) ANEL_TRY(copy_entry(source, folder.get(), inner));
+        }
+        return fsync_folder(files_, folder.get(), name);
+    }
+
+    Result<RepairReport> check_and_adopt() {
+        ANEL_TRY(settle_restored_backup(files_, options_.folder).map_error([&](Error error) {
+            return explained(std::move(error));
+        }));
+        leave_data_folder();
+        options_.copied();
+        RepairOptions adoption;
+        adoption.folder = options_.folder;
+        adoption.mode = RepairMode::adopt;
+        adoption.dry_run = options_.as_replica;
+        adoption.accept_loss = options_.accept_loss;
+        adoption.progress = options_.progress;
+        auto report = ANEL_TRY(repair(adoption).map_error([&](Error error) { return explained(std::move(error)); }));
+        if (report.first_ledger)
+            return tl::unexpected{explained({ErrorCode::ledger_damaged, ".anel/ledger is missing"})};
+        return report;
+    }
+
+    /// The advice for a damaged ledger is about a data folder, and does not fit a backup.
+    Error explained(Error error) {
+        const bool is_damage = error.code == ErrorCode::ledger_damaged || error.code == ErrorCode::modified_externally;
+        if (!is_damage || error.hint.text == accept_loss_hint) return error;
+        const AsCaller reading;
+        const auto contents =
+            open_inner_folders(backup_).and_then([&](bool) { return read_contents(files_, backup_); });
+        const auto listed = contents.value_or(std::nullopt).value_or(BackupContents{});
+        return {error.code,
+                fmt::format("{} cannot be restored: {}",
+                            listed.is_listed() ? sequences_text(listed.first, listed.end.sequence) : "the backup",
+                            error.cause),
+                fmt::format("replace the bad files in {}, and run this again", options_.backup.string())};
+    }
+
+    const RestoreOptions& options_;
+    FileSystem files_;
+    Folders backup_;
+    Folders folder_;
+    Descriptor marker_;  ///< locked while this restore runs
+    std::uint64_t total_bytes_ = 0;
+    std::uint64_t copied_bytes_ = 0;
+};
+
+}  // namespace
+
+Result<RepairReport> restore(const RestoreOptions& options) { return Restorer{options}.run(); }
+
+}  // namespace anel

@@ -1,0 +1,83 @@
+// `anel restore`: turns a backup into a data folder.
+#include "ring/services/inspect/restore.hpp"
+
+#include <fmt/format.h>
+
+#include "common/plural.hpp"
+#include "ring/tools/cli/commands.hpp"
+#include "ring/tools/cli/files_of_root.hpp"
+#include "ring/tools/cli/progress_line.hpp"
+#include "ring/tools/cli/report_json.hpp"
+#include "ring/tools/key/key.hpp"
+
+namespace anel::command {
+namespace {
+
+struct RestoreFlags {
+    std::string backup;
+    std::string folder;
+    bool accept_loss = false;
+    bool replica = false;
+    bool json = false;
+};
+
+int run(const RestoreFlags& flags) {
+    ProgressLine progress{"restore"};
+    auto report = restore({.backup = flags.backup,
+                           .folder = flags.folder,
+                           .accept_loss = flags.accept_loss,
+                           .as_replica = flags.replica,
+                           .progress = progress.callback(),
+                           .copied = [&] { static_cast<void>(give_files_of_root(flags.folder)); }});
+    progress.clear();
+    if (!report) return fail("restore", report.error());
+    std::erase_if(report->findings, std::not_fn(&AuditFinding::is_fault));
+    if (flags.json) {
+        print_json({{"last_round", report->last_round.value},
+                    {"last_sequence", report->last_sequence.value},
+                    {"findings", json_of(report->findings)},
+                    {"key_names", clients_in(flags.folder)}});
+        return exit_success;
+    }
+    for (const auto& finding : report->findings)
+        fmt::print("{}: {}\n", flags.accept_loss ? "accepted" : "repaired", finding.text);
+    fmt::print("restored and verified: {} of output, up to sequence {}. Start {} on {}\n",
+               plural(report->output_bytes - report->removed_bytes, "byte"), report->last_sequence.value,
+               flags.replica ? "the node with ANEL_LEDGER" : "the ring", flags.folder);
+    if (flags.replica) return exit_success;
+    if (report->is_of_replica)
+        fmt::print("This is a standalone ring. To rejoin one on several machines, use --replica instead.\n");
+    if (!report->has_contents && report->removed_files > 0) {
+        fmt::print(
+            "The {} missing. A backup of an earlier release does not record whether that is intended.\n",
+            report->removed_files == 1 ? "oldest file is" : fmt::format("{} oldest files are", report->removed_files));
+    }
+    print_restored_keys(flags.folder);
+    return exit_success;
+}
+
+}  // namespace
+
+Command restore_command() {
+    auto flags = std::make_shared<RestoreFlags>();
+    Command command{"restore", "Restore a backup into a new data folder", [flags] { return run(*flags); }};
+    command.add("backup", &flags->backup, "A folder made by anel backup; it is never modified", "BACKUP").required =
+        true;
+    command.add("folder", &flags->folder, "A new or empty folder", "FOLDER").required = true;
+    command.add("--accept-loss", &flags->accept_loss, "Restore the rest if parts of the backup are missing or damaged");
+    command.add("--replica", &flags->replica, "Restore one machine of a ring whose NATS stream has survived")
+        .excludes = {"--accept-loss"};
+    command.add("--json", &flags->json, "Print the report as JSON");
+    command.footer =
+        "Copies the backup, verifies all of it, and begins a new ledger that continues it. If the command fails, no "
+        "node\n"
+        "will start on FOLDER: fix the cause, and run it again.\n"
+        "Exit codes: 0 success, 1 the backup is incomplete or cannot be copied, 2 usage error, BACKUP is not a backup, "
+        "or\n"
+        "FOLDER is not empty.\n\n"
+        "Example:\n"
+        "  anel restore /backups/anel shared_data";
+    return command;
+}
+
+}  // namespace anel::command

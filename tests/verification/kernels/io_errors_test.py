@@ -1,0 +1,50 @@
+"""Writes fail under Debian's kernels, and the disk recovers without a new mount. Nothing that is acked may be lost."""
+
+import pathlib
+import shutil
+import tempfile
+import unittest
+
+from tests.support.harness import BINARIES, TIMEOUT
+from tests.verification.kernels.guest import Guest
+from tests.verification.kernels.machine import HERE, install_qemu
+
+
+def setUpModule():
+    install_qemu()
+
+
+class Rows:
+    @classmethod
+    def setUpClass(cls):
+        folder = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
+        with open(folder / "disk", "wb") as disk:
+            disk.truncate(2**30)
+        programs = [f"{BINARIES}/anel", f"{BINARIES}/aneld", *map(shutil.which, ("dmsetup", "mkfs.ext4"))]
+        cls.guest = cls.enterClassContext(Guest(folder, cls.RELEASE, programs, "driver=file,filename=disk,cache.no-flush=on",
+                                                modules=["dm_thin_pool"]))
+
+    def check(self, story):
+        code, lines = self.guest.run(f"TIMEOUT={TIMEOUT}\n{(HERE / 'io_errors.sh').read_text()}\n{story}")
+        self.assertEqual(code, 0, "\n".join(lines))
+
+    def test_a_failed_record_that_stays_in_the_journal(self):
+        self.check("node_fails 64MiB")
+
+    def test_failed_text_whose_journal_is_then_trimmed(self):
+        self.check("node_fails 512KiB")
+
+    def test_a_failed_update_of_a_backup(self):
+        self.check("backup_fails")
+
+
+class Debian12(Rows, unittest.TestCase):
+    RELEASE = "bookworm"
+
+
+class Debian13(Rows, unittest.TestCase):
+    RELEASE = "trixie"
+
+
+if __name__ == "__main__":
+    unittest.main()
