@@ -3,6 +3,7 @@
 import datetime
 import http.server
 import json
+import os
 import pathlib
 import queue
 import signal
@@ -48,7 +49,7 @@ class ParsedJson(ReadingTest):
 
 
 class Receiver(http.server.ThreadingHTTPServer):
-    """Stores the rows of each POST by their sequences. `answer()` gives the status, or holds the request."""
+    """Stores the rows of each POST by their keys. `answer()` gives the status, or holds the request."""
 
     def __init__(self, answer):
         self.rows, self.repeats = {}, 0
@@ -57,10 +58,10 @@ class Receiver(http.server.ThreadingHTTPServer):
         class Handler(http.server.BaseHTTPRequestHandler):
             def do_POST(self):
                 rows = json_rows(self.rfile.read(int(self.headers["Content-Length"])))
-                status = answer()
+                status = answer() if self.headers["Content-Type"] == "application/json" else 415
                 for row in rows if status == 200 else []:
-                    receiver.repeats += row["sequence"] in receiver.rows
-                    receiver.rows[row["sequence"]] = payload_of(row)
+                    receiver.repeats += row["key"] in receiver.rows
+                    receiver.rows[row["key"]] = payload_of(row)
                 self.send_response(status)
                 self.send_header("Location", "/login")
                 self.end_headers()
@@ -68,7 +69,7 @@ class Receiver(http.server.ThreadingHTTPServer):
             def log_message(self, *_):
                 pass
         super().__init__(("127.0.0.1", 0), Handler)
-        self.curl = f"curl -fsL --max-redirs 0 --noproxy '*' --data-binary @- http://127.0.0.1:{self.server_port}/"
+        self.curl = f"curl -fsL --max-redirs 0 --noproxy '*' --json @- http://127.0.0.1:{self.server_port}/"
         threading.Thread(target=self.serve_forever, args=[0.01], daemon=True).start()
 
 
@@ -164,11 +165,42 @@ class Exec(ReadingTest):
 
     def test_a_watch_that_is_stopped_during_a_command_commits_nothing_and_says_so(self):
         ring = self.filled(0)
-        watch = self.start("watch", ring.data, "--reader", "siem", "--exec", "echo begun; exec sleep 600")
-        watch.stdout.readline()
-        wait_until(lambda: watch.send_signal(signal.SIGTERM) or watch.poll() is not None, "the watch ends")
-        self.assertIn(b"sequences 1 to 2 not delivered", watch.stderr.read())
-        self.assertEqual((watch.returncode, self.committed(ring)), (1, 0))
+        loop = "while :; do sleep 0.01; done"
+        for stop, command in [(signal.SIGTERM, f"trap 'exit 0' TERM; echo $$; {loop}"), (signal.SIGINT, f"(echo $$; {loop}) | cat"),
+                              (signal.SIGTERM, "(trap '' TERM; echo $$; exec sleep 600); :")]:
+            watch = self.start("watch", ring.data, "--reader", "siem", "--exec", command)
+            group = int(watch.stdout.readline())
+            os.killpg(group, 0)
+            watch.send_signal(stop)
+            self.assertEqual(watch.wait(TIMEOUT), 1)
+            self.assertRaises(ProcessLookupError, os.killpg, group, 0)
+            self.assertIn(b"sequences 1 to 2 not delivered", watch.stderr.read())
+            self.assertEqual(self.committed(ring), 0)
+
+    def test_a_message_that_is_always_refused_is_named_and_skipped_only_by_its_key(self):
+        ring = self.filled(1)
+        forward = [ring.data, "--reader", "siem", "--raw", "--exec", 'rows=$(cat); case $rows in *"e 6"*) exit 3; esac; echo "$rows"']
+        watch = self.start("watch", *forward)
+        line = next(line for line in watch.stderr if b"--skip" in line).decode()
+        watch.terminate()
+        self.assertIn("sequence 6 not delivered", line)
+        self.assertEqual((watch.stdout.read(), self.committed(ring)), (lines(numbered(1, 5)), 5))
+        self.assert_fails(run("read", *forward, "--skip", "6"), 2, "allowed: keys")
+        self.assert_fails(run("read", *forward, "--skip", "6:0123456789abcdef"), 1, "not delivered")
+        self.assertEqual(run("read", *forward, "--skip", line.split()[-1]),
+                         (0, lines(numbered(7, 8)), "anel read: skipping sequence 6 because of --skip\n"))
+
+    def test_a_restore_changes_no_key_and_reuses_none(self):
+        ring = self.filled(1)
+
+        def keys():
+            return [row["key"] for row in json_rows(self.everywhere(ring, "--json", "--exec", "cat")[1])]
+        self.must("backup", ring.data, f"{ring.folder}/backup")
+        ring.anel("send", "the same text").check_returncode()
+        before = keys()
+        ring.restore(f"{ring.folder}/backup")
+        ring.anel("send", "the same text").check_returncode()
+        self.assertEqual((keys()[:8], len({*before, *keys()})), (before[:8], 10))
 
 
 if __name__ == "__main__":

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <spawn.h>
 #include <sys/mman.h>
+#include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -10,11 +11,14 @@
 #include <cerrno>
 #include <csignal>
 #include <cstdlib>
+#include <thread>
 
 #include "common/reading/source.hpp"
+#include "ring/os/clock.hpp"
 #include "ring/os/files.hpp"
 #include "ring/os/privilege.hpp"
 #include "ring/tools/cli/commands.hpp"
+#include "ring/tools/read/rows.hpp"
 
 namespace anel::command {
 namespace {
@@ -44,23 +48,60 @@ Result<pid_t> start_shell(std::string command, std::vector<std::string> variable
     const std::array<char*, 4> arguments{shell.data(), option.data(), command.data(), nullptr};
     posix_spawn_file_actions_t actions;
     ::posix_spawn_file_actions_init(&actions);
+    // A new session, and not only a new group: a background group would stop forever at a password prompt.
+    posix_spawnattr_t attributes;
+    ::posix_spawnattr_init(&attributes);
+    ::posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSID);
     pid_t child = 0;
     int error = ::posix_spawn_file_actions_adddup2(&actions, input, STDIN_FILENO);
     if (error == 0)
-        error = ::posix_spawn(&child, shell.c_str(), &actions, nullptr, arguments.data(), environment.data());
+        error = ::posix_spawn(&child, shell.c_str(), &actions, &attributes, arguments.data(), environment.data());
+    ::posix_spawnattr_destroy(&attributes);
     ::posix_spawn_file_actions_destroy(&actions);
     if (error != 0) return io_failure("start " + shell, error);
     return child;
 }
 
+/// Reaps all children that have exited, including orphans of earlier commands. @return the status of `shell`, if it is one
+std::optional<int> reap_children(pid_t shell) {
+    std::optional<int> found;
+    int status = 0;
+    for (pid_t child = 0; (child = ::waitpid(-1, &status, WNOHANG)) > 0;) {
+        if (child == shell) found = status;
+    }
+    return found;
+}
+
+/// Polls, because a signal may go to another thread or arrive just before a blocking call.
+/// @return none: a stop was requested first
+std::optional<int> wait_for_shell(pid_t shell) {
+    using namespace std::chrono_literals;
+    for (std::chrono::microseconds pause = 50us; !signalled(); pause = std::min(pause * 17 / 16, 20'000us)) {
+        if (const auto status = reap_children(shell)) return status;
+        std::this_thread::sleep_for(pause);
+    }
+    return std::nullopt;
+}
+
+/// Returns when no process of the group is left.
+void terminate_group(pid_t group) {
+    using namespace std::chrono_literals;
+    for (const int number : {SIGTERM, SIGCONT}) ::kill(-group, number);
+    const auto kill_at = steady_now() + 8s;  // before `docker stop` kills us
+    while (::kill(-group, steady_now() < kill_at ? 0 : SIGKILL) == 0 || errno != ESRCH) {
+        std::this_thread::sleep_for(5ms);
+        reap_children(group);
+    }
+}
+
 }  // namespace
 
-void Forwarder::add(std::string_view row, const Cursor& after, Instant now) {
-    if (batches_.empty() || !has_room(batches_.back(), row.size())) batches_.push_back({after.sequence, now});
-    auto& batch = batches_.back();
-    batch.rows.append(row);
-    batch.end = after;
-    ++batch.messages;
+bool Forwarder::add(std::string_view row, const Cursor& after, Instant now) {
+    if (std::ranges::count(options_.skipped, Cursor{{}, after.sequence, after.hash}) > 0) return false;
+    if (batches_.empty() || !has_room(batches_.back(), row.size())) batches_.push_back({now});
+    batches_.back().text.append(row);
+    batches_.back().rows.push_back({after, row.size()});
+    return true;
 }
 
 std::chrono::milliseconds Forwarder::time_left(Instant now) const {
@@ -72,34 +113,57 @@ std::chrono::milliseconds Forwarder::time_left(Instant now) const {
 }
 
 Result<Cursor> Forwarder::deliver() {
-    const auto& batch = batches_.front();
+    auto& batch = batches_.front();
     const auto status = run_command(batch);
-    const Cursor end = batch.end;
+    const Cursor end = batch.rows.back().after;
     if (status == 0) {
         batches_.pop_front();
         return end;
     }
+    ++batch.failures;
     std::string why;
     if (!status) why = status.error().message();
     else if (WIFEXITED(*status)) why = fmt::format("the command exited with status {}", WEXITSTATUS(*status));
     else why = fmt::format("the command was killed by signal {}", WTERMSIG(*status));
-    return failure(ErrorCode::io_failed,
-                   fmt::format("{} not delivered: {}", sequences_text(batch.first, end.sequence), why));
+    return failure(
+        ErrorCode::io_failed,
+        fmt::format("{} not delivered: {}", sequences_text(batch.rows.front().after.sequence, end.sequence), why));
+}
+
+bool Forwarder::narrow() {
+    auto& batch = batches_.front();
+    if (batch.failures < failures_to_narrow || batch.rows.size() == 1) return false;
+    const auto middle = batch.rows.begin() + std::ssize(batch.rows) / 2;
+    Batch half{batch.begun, batch.failures, {batch.rows.begin(), middle}};
+    for (const auto& row : half.rows) half.text.append(batch.text, half.text.size(), row.bytes);
+    batch.rows.erase(batch.rows.begin(), middle);
+    batch.text.erase(0, half.text.size());
+    batches_.push_front(std::move(half));
+    return true;
+}
+
+std::string Forwarder::advice() const {
+    const auto& rows = batches_.front().rows;
+    if (rows.size() > 1) return "To retry, and to find a message that is always refused, use anel watch --until-end";
+    return "If the receiver is up and refuses only this message, add --skip " +
+           message_key(rows.front().after.sequence, rows.front().after.hash);
 }
 
 Result<int> Forwarder::run_command(const Batch& batch) const {
     const AsCaller caller;
-    std::signal(SIGCHLD, SIG_DFL);  // if our parent ignores it, there would be no exit status
-    const auto input = ANEL_TRY(input_with(batch.rows));
-    std::vector variables{fmt::format("ANEL_BATCH_FIRST={}", batch.first.value),
-                          fmt::format("ANEL_BATCH_LAST={}", batch.end.sequence.value),
-                          fmt::format("ANEL_BATCH_COUNT={}", batch.messages)};
+    std::signal(SIGCHLD, SIG_DFL);       // if our parent ignores it, there would be no exit status
+    ::prctl(PR_SET_CHILD_SUBREAPER, 1);  // a container's init may not reap orphans, and zombies keep their group alive
+    const auto input = ANEL_TRY(input_with(batch.text));
+    std::vector variables{fmt::format("ANEL_BATCH_FIRST={}", batch.rows.front().after.sequence.value),
+                          fmt::format("ANEL_BATCH_LAST={}", batch.rows.back().after.sequence.value),
+                          fmt::format("ANEL_BATCH_COUNT={}", batch.rows.size())};
     const pid_t child = ANEL_TRY(start_shell(options_.command, std::move(variables), input.get()));
-    for (int status = 0;;) {
-        if (signalled()) ::kill(child, SIGTERM);
-        if (::waitpid(child, &status, 0) == child) return status;
-        if (errno != EINTR) return io_failure("wait for the command", errno);
-    }
+    const auto status = wait_for_shell(child);
+    // kcat 1.7.1, for example, exits with 0 on SIGTERM although its messages are unsent.
+    const bool is_stopped = signalled();
+    if (is_stopped || status != 0) terminate_group(child);
+    if (is_stopped || !status) return failure(ErrorCode::io_failed, "the command was stopped");
+    return *status;
 }
 
 }  // namespace anel::command

@@ -26,6 +26,7 @@ struct ReadFlags {
     std::optional<std::string> grep;
     std::optional<std::string> exec;
     std::optional<std::uint64_t> offset;
+    std::string skip;
     std::string from;
     std::string key_file;
     bool until_end = false;
@@ -106,6 +107,13 @@ Result<void> choose_output(const ReadFlags& flags, ReadOptions& options) {
         return misuse("--exec '': allowed: a shell command");
     auto& forward = options.forward;
     forward.command = flags.exec.value_or("");
+    for (std::string_view keys = flags.skip; !keys.empty();) {
+        const auto after = parse_cursor(fmt::format(":{}", take_until(',', keys)));
+        if (!after || after->hash == 0)
+            return misuse("--skip '{}': allowed: keys such as 42:9be0c4d17a3f5e68, as --json --show-cursor prints them",
+                          flags.skip);
+        forward.skipped.push_back(*after);
+    }
     if (forward.messages_max == 0) return misuse("--batch-messages 0: allowed: 1 or more");
     if (forward.bytes_max == 0 || forward.bytes_max > 1U << 30U)
         return misuse("--batch-bytes {}: allowed: 1 to {}", forward.bytes_max, 1U << 30U);
@@ -147,13 +155,14 @@ void add_output_options(Command& command, ReadFlags& flags) {
              "Like --json, but embed JSON payloads as objects, for jq .message.verb; other payloads go in message_text")
         .excludes = {"--raw", "-z"};
     command.add("--show-cursor", &flags.options.show_cursor,
-                "Include each message's cursor; requires --json or --parse-json");
+                "Include each message's key and cursor; requires --json or --parse-json");
     command
         .add("--exec", into(flags.exec),
              "Pipe each batch to this shell command, and advance the cursor only if it exits with 0. Sets "
-             "ANEL_BATCH_FIRST, ANEL_BATCH_LAST and ANEL_BATCH_COUNT",
+             "ANEL_BATCH_FIRST, ANEL_BATCH_LAST and ANEL_BATCH_COUNT. JSON rows get a key for deduplication",
              "COMMAND")
         .excludes = {"--position"};
+    command.add("--skip", &flags.skip, "Do not forward the messages with these keys", "KEY,...").needs = "--exec";
     const auto add_limit = [&](const char* name, std::uint64_t& limit, const char* help) {
         auto& option = command.add(name, &limit, help, "N");
         option.show_default = true;
@@ -232,7 +241,7 @@ Command watch_command() {
         "Examples: tail from the last ten messages; the same from two nodes; forward all messages\n"
         "  anel watch shared_data -n 10 --raw\n"
         "  anel watch 127.0.0.1:7000..7001 -n 10 --json\n"
-        "  anel watch shared_data --reader siem --json --exec 'curl -fsSL --max-redirs 0 -m 30 --data-binary @- "
+        "  anel watch shared_data --reader siem --json --exec 'curl -fsSL --max-redirs 0 -m 30 --json @- "
         "http://siem/events'";
     return command;
 }

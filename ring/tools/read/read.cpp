@@ -221,7 +221,8 @@ private:
     }
 
     ReadResult<void> print_all(Tailer& tailer) {
-        RowWriter writer{options_.format, options_.show_cursor ? std::optional{shown_->ledger} : std::nullopt};
+        RowWriter writer{options_.format, options_.show_cursor ? std::optional{shown_->ledger} : std::nullopt,
+                         forwarder_.has_value()};
         const std::uint64_t begin = shown_->sequence.value;
         const bool shows_progress = !selection_.follow && isatty(STDOUT_FILENO) == 0;
         bool is_moved = false;
@@ -271,8 +272,18 @@ private:
                 if (named_) ANEL_TRY(retry([&] { return named_->commit_cursor(*shown_, read_slice); }));
                 continue;
             }
-            if (!options_.retries_command || must_stop()) return false;
-            warn(fmt::format("{}; retrying in {} ms", undelivered_, backoff.count()));
+            if (must_stop()) return false;
+            if (!options_.retries_command) {
+                undelivered_ += ". " + forwarder_->advice();
+                return false;
+            }
+            if (forwarder_->narrow()) {
+                warn(undelivered_ + "; retrying in two halves");
+                sleep_for(command_backoff_min);
+                continue;
+            }
+            warn(fmt::format("{}; retrying in {} ms{}", undelivered_, backoff.count(),
+                             forwarder_->is_narrowed() ? ". " + forwarder_->advice() : ""));
             sleep_for(std::exchange(backoff, std::min(2 * backoff, command_backoff_max)));
         }
         shown_ = examined_;
@@ -323,7 +334,8 @@ private:
             if (!writer.append(rows_, whole, *message)) break;
             const bool is_last = examine(message->sequence);
             if (forwarder_) {
-                forwarder_->add(rows_, examined_, steady_now());
+                if (!forwarder_->add(rows_, examined_, steady_now()))
+                    warn(fmt::format("skipping sequence {} because of --skip", message->sequence.value));
                 rows_.clear();
             }
             if (++messages_ == options_.messages_max) return is_last;

@@ -54,8 +54,12 @@ std::string row_begin(RowFormat format, Sequence sequence, Round round, WallTime
     return fmt::format(R"({{"sequence":{},"round":{},"time":"{}",)", sequence.value, round.value, utc_text(wall_us));
 }
 
+std::string message_key(Sequence sequence, std::uint64_t round_hash) {
+    return fmt::format(FMT_COMPILE("{}:{:016x}"), sequence.value, round_hash);
+}
+
 bool RowWriter::is_verbatim(const RoundText& round) const {
-    return format_ == RowFormat::text || (format_ == RowFormat::json && round.text.starts_with('{') && !cursors_of_);
+    return format_ == RowFormat::text || (format_ == RowFormat::json && round.text.starts_with('{') && !has_keys_);
 }
 
 ReadResult<void> RowWriter::append(std::string& rows, const RoundText& round) {
@@ -101,6 +105,7 @@ void RowWriter::append_json(std::string& rows, const RoundText& round, const Par
     } else {
         append_json_member(rows, "message", payload);
     }
+    if (has_keys_) rows.append(R"(,"key":")").append(message_key(message.sequence, round.hash)) += '"';
     if (cursors_of_) {
         rows += ',';
         append_json_member(rows, "cursor", to_text(Cursor{*cursors_of_, message.sequence, round.hash}));

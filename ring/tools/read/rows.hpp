@@ -23,11 +23,15 @@ enum class RowFormat {
 /// How the row of a message begins in JSON or CSV. With the time in it, no other history has the same.
 [[nodiscard]] std::string row_begin(RowFormat format, Sequence sequence, Round round, WallTime wall_us);
 
+/// `sequence:hash`, with the hash of the message's round. A restore reuses sequences, but never a key, and changes none.
+[[nodiscard]] std::string message_key(Sequence sequence, std::uint64_t round_hash);
+
 class RowWriter {
 public:
     /// @param cursors_of  only for JSON: each object gets the cursor after its message, in this ledger
-    explicit RowWriter(RowFormat format, std::optional<LedgerId> cursors_of = std::nullopt)
-        : format_{format}, cursors_of_{cursors_of} {}
+    /// @param has_keys  only for JSON: each object gets its message_key(), as it does with `cursors_of`
+    explicit RowWriter(RowFormat format, std::optional<LedgerId> cursors_of = std::nullopt, bool has_keys = false)
+        : format_{format}, cursors_of_{cursors_of}, has_keys_{has_keys || cursors_of} {}
 
     /// Whether the rows of a round are its text, so that it need not be parsed.
     [[nodiscard]] bool is_verbatim(const RoundText& round) const;
@@ -43,6 +47,7 @@ private:
 
     RowFormat format_;
     std::optional<LedgerId> cursors_of_;
+    bool has_keys_;
     Round timed_;  ///< the round whose time is in `time_`
     std::string time_;
 };
