@@ -19,7 +19,7 @@ groups:
         for: 1m
         annotations: {summary: "{{ $labels.instance }} has a warning, which anel status shows"}
       - alert: AnelNotAnswering
-        expr: up{job="anel"} == 0
+        expr: up{job=~"anel|anel-gateway"} == 0
         for: 1m
         annotations: {summary: "{{ $labels.instance }} does not answer"}
       - alert: AnelNotDurable
@@ -53,3 +53,13 @@ groups:
         # On several machines, the backup of any one folder will do.
         expr: min(anel_backup_age_seconds) > 3600
         annotations: {summary: "the last successful backup is more than an hour old"}
+      - alert: AnelGatewayRefuses
+        # Not increase(), which misses the first refusal of each sender.
+        expr: anel_gateway_refused_requests_total unless anel_gateway_refused_requests_total == anel_gateway_refused_requests_total offset 10m
+        annotations: {summary: "the gateway {{ $labels.instance }} refused a request, and its sender may have dropped the events"}
+      - alert: AnelGatewayHandshakesFail
+        expr: increase(anel_gateway_failed_handshakes_total[5m]) > 3
+        annotations: {summary: "TLS handshakes with the gateway {{ $labels.instance }} are failing"}
+      - alert: AnelGatewayHolds
+        expr: anel_gateway_held_seconds > 30
+        annotations: {summary: "the gateway {{ $labels.instance }} has held a request for more than 30 seconds"}

@@ -10,9 +10,11 @@
 #include <cstddef>
 #include <cstdlib>
 #include <cstring>
+#include <numeric>
 #include <string_view>
 
 #include "common/descriptor.hpp"
+#include "common/lines.hpp"
 
 namespace anel {
 namespace {
@@ -23,6 +25,13 @@ std::string_view variable(const char* name) {
 }
 
 }  // namespace
+
+std::vector<int> activated_sockets() {
+    if (parse_number<pid_t>(variable("LISTEN_PID")) != ::getpid()) return {};
+    std::vector<int> sockets(parse_number<std::uint16_t>(variable("LISTEN_FDS")).value_or(0));
+    std::iota(sockets.begin(), sockets.end(), STDERR_FILENO + 1);
+    return sockets;
+}
 
 void notify_ready() {
     const auto path = variable("NOTIFY_SOCKET");

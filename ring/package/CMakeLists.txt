@@ -14,7 +14,8 @@ function(install_folder_for_debian folder destination)
 endfunction()
 install_for_debian(FILES ${debian}/aneld@.service ${debian}/anel-signer.service ${debian}/anel-backup.service
                    ${debian}/anel-backup.timer ${debian}/anel-backup-verify.service ${debian}/anel-backup-verify.timer
-                   ${debian}/anel-gateway.service DESTINATION lib/systemd/system)
+                   ${debian}/anel-gateway.service ${debian}/anel-gateway.socket ${debian}/anel-forward@.service
+                   DESTINATION lib/systemd/system)
 install_for_debian(PROGRAMS ${debian}/check-mount DESTINATION libexec/anel)
 install_for_debian(FILES ${debian}/aneld.env ${debian}/aneld-0.env ${debian}/aneld-1.env ${debian}/aneld-2.env
                    ${debian}/backup.env ${debian}/gateway.env DESTINATION /etc/anel)

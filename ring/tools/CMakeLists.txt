@@ -16,7 +16,7 @@ find_package(ZLIB REQUIRED)
 add_library(anel_streams STATIC
   cli/json_scanner.cpp
   export/export_folder.cpp
-  gateway/body.cpp
+  gateway/body.cpp gateway/receipt.cpp gateway/request.cpp
   read/cursor_file.cpp read/filtered_source.cpp read/forwarder.cpp read/json_payload.cpp read/message_filter.cpp
   read/rows.cpp read/time_text.cpp
   send/decompressor.cpp send/line_reader.cpp send/one_source.cpp

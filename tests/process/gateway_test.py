@@ -1,5 +1,7 @@
 """`anel gateway` answers 200 only for what is durable, writes nothing of a bad request, and is closed by default."""
 
+import base64
+import concurrent.futures
 import contextlib
 import gzip
 import json
@@ -10,18 +12,29 @@ import shutil
 import signal
 import socket
 import ssl
+import subprocess
 import unittest
 
 from tests.support.gateway import Gateway, answer_on, make_certificate, request_bytes, rows_of
 from tests.support.keys import RingWithKeys
 from tests.support.process import REPOSITORY, TIMEOUT, check_memory, end_session, main, wait_until
+from tests.support.reading import payload_of
 
 GZIP = {"Content-Encoding": "gzip"}
+ZSTD = {"Content-Encoding": "zstd"}
 ALICE, BOB = "a" * 16, "b" * 16
 
 
 def bearer(token):
     return {"Authorization": f"Bearer {token}"}
+
+
+def basic(password):
+    return {"Authorization": "Basic " + base64.b64encode(f"anyone:{password}".encode()).decode()}
+
+
+def zstd(data):
+    return subprocess.check_output(["zstd"], input=data)
 
 
 def has_answer(connection):
@@ -63,7 +76,8 @@ class Bodies(GatewayTest):
                                    ("/array/items?timeout=30s", indented, ['{"a":[1,2]}', "{}"])]:
             data = body.encode()
             two_members = gzip.compress(data[:1]) + gzip.compress(data[1:])
-            sent = [gateway.post(path, data), gateway.post(path, two_members, GZIP), gateway.post(path, iter([data[:1], data[1:]]))]
+            sent = [gateway.post(path, data), gateway.post(path, two_members, GZIP), gateway.post(path, iter([data[:1], data[1:]])),
+                    gateway.post(path, zstd(data[:1]) + zstd(data[1:]), ZSTD)]
             stored = {row["sequence"]: row["message"] for row in rows_of(self.ring)}
             for sequences in sent:
                 # If the node was so slow that the gateway reconnected, all sequences but the last may be null.
@@ -81,16 +95,17 @@ class Bodies(GatewayTest):
         for path, body, headers, status, pattern in [
                 ("/lines", b"", {}, 400, "empty"), ("/message", iter([]), {}, 400, "empty"),
                 ("/message", gzip.compress(b""), GZIP, 400, "empty"),
-                *(("/array", text, {}, 400, "not valid JSON") for text in (b"[1,]", b"[1", b"[1] 2", b"[1,01]", b'[1,"\n"]', b'[1,"\xff"]')),
+                *(("/array", text, {}, 400, "not valid JSON") for text in (b"[1,]", b"[1", b"[1] 2", b"[1,01]", b'[1,"\n"]', b'[1,\xff]')),
                 ("/array", b"[" * 20_000 + b"]" * 20_000, {}, 400, "not valid JSON"),
                 ("/array", b"{}", {}, 400, "not a JSON array"), ("/array/items", b"[1]", {}, 400, 'the key "items"'),
                 ("/array/items", b'{"item":[1]}', {}, 400, 'the key "items"'),
                 ("/array/items", b'{"items":7}', {}, 400, "not a JSON array"),
                 ("/array/items", b'{"items":[1],"items":[2]}', {}, 400, "twice"),
                 ("/array/items", b'{"items":[1],"more":}', {}, 400, "not valid JSON"),
-                ("/lines", b"first\n" + large, {}, 413, "message 2 has 2097153 bytes; the ring's limit is 2097152"),
+                ("/message", large, {}, 413, "the message has 2097153 bytes; the ring's limit is 2097152"),
                 ("/lines", too_large, {}, 413, "the limit is 3145728"), ("/lines", iter([too_large]), {}, 413, "the limit is"),
-                ("/lines", gzip.compress(too_large), GZIP, 413, "expands beyond"), ("/lines", b"\n" * 100_001, {}, 413, "100000"),
+                ("/lines", gzip.compress(too_large), GZIP, 413, "expands beyond"), ("/lines", zstd(too_large), ZSTD, 413, "expands beyond"),
+                ("/lines", zstd(b"a\nb\n")[:-1], ZSTD, 400, "cut off"), ("/lines?headers=a", b"\n" * 9999, {"A": "x" * 9999}, 413, "headers"),
                 ("/lines", b"plain", GZIP, 400, "invalid gzip"), ("/lines", gzip.compress(b"a\nb\n")[:-1], GZIP, 400, "cut off"),
                 ("/lines", gzip.compress(b"a\n") + b"more", GZIP, 400, "invalid gzip"),
                 ("/lines", b"a", {"Content-Encoding": "br"}, 415, "gzip"),
@@ -105,14 +120,41 @@ class Bodies(GatewayTest):
             cut_off.shutdown(socket.SHUT_WR)
             self.assertEqual(cut_off.recv(1), b"")
         self.assertEqual(gateway.post("/message", b"good"), [1])
-        self.assertEqual(gateway.log.read_text().count("answered 415 to 127.0.0.1: "), 1)
+        gateway.wait_for_log("answered 415 to anonymous at 127.0.0.1: ")
+        self.assertEqual(gateway.log.read_text().count("answered 413"), 1)
+
+    def test_a_bad_event_costs_no_neighbor_and_is_reported(self):
+        gateway, long, wanted = self.start(), b'"%s"' % (b"x" * 2**22), []
+        events = [b"1", long, b'"\xff"', b"7" * 2**21, b"2"]
+        for path, body, invalid in ("/lines", b"\n".join(events), None), ("/array", b"[%s]" % b",".join(events), 1):
+            receipt = json.loads(gateway.request("POST", path, body).text)
+            self.assertEqual([receipt.get(name) for name in ("count", "oversized", "invalid_utf8")], [7, 1, invalid])
+            wanted += [b"1", long[:2**21], long[2**21:2**22], long[2**22:], *events[2:]]
+        self.assertTrue([payload_of(row) for row in rows_of(self.ring)] == wanted)
+        self.assertEqual([gateway.metric(kind + '_events_total{sender="anonymous"}') for kind in ("oversized", "invalid_utf8")], [2, 1])
+        gateway.wait_for_log("anonymous sent 1 event longer than", "anonymous sent 1 event with invalid UTF-8")
+
+    def test_a_million_events_need_little_memory_and_get_a_short_response(self):
+        gateway = self.start()
+        receipt = json.loads(gateway.request("POST", "/lines", b"\n" * 10**6).text)
+        self.assertIn(receipt.pop("first_sequence"), (1, None))
+        self.assertEqual(receipt, {"count": 10**6, "last_sequence": 10**6})
+        check_memory("memory of a gateway after a million events, MiB", gateway.memory_mib("VmHWM"), 40)
+
+    def test_a_webhook_stores_its_headers_but_no_credential(self):
+        gateway, secrets = self.start("--tokens", self.tokens), {"Cookie": "c", "X-Gitlab-Token": "t", "X-Url": f"//a:{ALICE}@b"} | basic(ALICE)
+        gateway.post(f"/message?headers=X-Event-Key%2CAbsent&headers={','.join(secrets)}", b'{\n "a": 1.0\n}', secrets | {"X-Event-Key": 'p"'})
+        gateway.post("/lines?headers=A", b'{},"headers":1\n\xff', basic(ALICE) | {"A": "1"})
+        self.assertEqual(list(map(json.loads, self.messages())), [
+            {"headers": {"x-event-key": 'p"'} | {name.lower(): "(redacted)" for name in secrets}, "body": {"a": 1}},
+            {"headers": {"a": "1"}, "body_text": '{},"headers":1'}, {"headers": {"a": "1"}, "body_base64": "/w=="}])
 
     def test_one_connection_carries_many_requests(self):
         gateway = self.start()
         with gateway.connect(request_bytes("/message", b"one", "Expect: 100-continue")[:-3]) as connection:
             self.assertEqual(connection.recv(25, socket.MSG_WAITALL), b"HTTP/1.1 100 Continue\r\n\r\n")
             connection.sendall(b"one")
-            self.assertEqual(answer_on(connection), (200, '{"sequences":[1]}\n'))
+            self.assertEqual(answer_on(connection), (200, '{"count":1,"first_sequence":1,"last_sequence":1,"sequences":[1]}\n'))
             connection.sendall(request_bytes("/array", b"[") + request_bytes("/lines", b"two") + request_bytes("/lines", b"three"))
             connection.shutdown(socket.SHUT_WR)
             answers = b"".join(iter(lambda: connection.recv(4096), b""))
@@ -158,6 +200,17 @@ class Holding(GatewayTest):
         gateway.post("/message", b"x", bearer(ALICE))
         self.assertEqual(sorted(self.messages()), ["first", *"xxxxxxx", "y"])
 
+    def test_a_retry_may_be_compressed_differently_but_needs_the_same_body_and_stored_headers(self):
+        gateway, path, body = self.start(), "/array/a?headers=id", b'{"a":[1],"page":1}'
+        self.node.pause()
+        self.hold(gateway, path, gzip.compress(body), "Content-Encoding: gzip", "Id: 1").close()
+        others = [self.hold(gateway, path, body, "Id: 2"), self.hold(gateway, path, b'{"a":[1],"page":2}', "Id: 1")]
+        retry = self.enterContext(gateway.connect(request_bytes(path, zstd(body), "Content-Encoding: zstd", "Id: 1")))
+        gateway.wait_for_metric("joined_requests_total", 1)
+        wait_until(lambda: gateway.metric("held_seconds") >= 1, "the age of the oldest request grows")
+        self.node.resume()
+        self.assertEqual(([answer_on(one)[0] for one in (retry, *others)], len(self.messages())), ([200] * 3, 3))
+
     def test_a_full_gateway_says_503_writes_nothing_of_that_and_stays_healthy(self):
         gateway = self.start(before=["prlimit", "--nofile=60"])  # 30 connections, and 24 requests
         gateway.post("/message", b"first")
@@ -179,14 +232,47 @@ class Holding(GatewayTest):
     def test_memory_is_bounded_and_uploads_that_stall_starve_nobody(self):
         gateway = self.start()
         body = (b"x" * 999_999 + b"\n") * 16
-        stalled = [self.enterContext(gateway.connect(request_bytes("/lines", body)[:-1])) for _ in range(20)]
+        stalled = [self.enterContext(gateway.connect(request_bytes("/lines", body)[:-1])) for _ in range(8)]
+        for _ in range(50):
+            self.enterContext(gateway.connect(request_bytes("/lines", body)[:200]))
         self.assertEqual(len(gateway.post("/lines", body)), 16)
-        self.assertEqual({answer_on(one)[0] for one in stalled[:10]}, {503})
+        self.assertEqual([answer_on(one)[0] for one in stalled if has_answer(one)], [503])
         self.node.pause()
         for _ in range(4):
             self.hold(gateway, "/lines", body)
-        self.assert_refused(gateway.request("POST", "/lines", body), 503, "waiting for the ring")
+        self.assert_refused(gateway.request("POST", "/lines", None, {"Content-Length": len(body)}), 503, "waiting for the ring")
+        self.hold(gateway, "/message", b"a small request still fits")
         check_memory("most memory of a gateway, MiB", gateway.memory_mib("VmHWM"), 400)
+
+    def test_more_uploads_than_fit_into_memory_all_finish(self):
+        gateway, request = self.start(), request_bytes("/array", b"[1]".ljust(12_000_000))
+        begun = [self.enterContext(gateway.connect(request[:70_000])) for _ in range(24)]
+        with concurrent.futures.ThreadPoolExecutor(len(begun)) as pool:
+            statuses = pool.map(lambda one: one.sendall(memoryview(request)[70_000:]) or answer_on(one)[0], begun)
+        self.assertEqual(list(statuses), [200] * 24)
+        check_memory("memory of a gateway with 288 MB of uploads, MiB", gateway.memory_mib("VmHWM"), 170)
+
+    def test_with_socket_activation_a_restart_refuses_nothing(self):
+        gateway = self.start(listener=self.enterContext(socket.create_server(("127.0.0.1", 0))))
+        gateway.post("/message", b"before")
+        gateway.process.terminate()
+        waiting = [self.enterContext(gateway.connect(request_bytes("/message", b"during"))) for _ in range(20)]
+        self.assertEqual(gateway.process.wait(TIMEOUT), 0)
+        waiting.append(self.enterContext(gateway.connect(request_bytes("/message", b"between"))))
+        gateway.start()
+        self.assertEqual(([answer_on(one)[0] for one in waiting], len(self.messages())), ([200] * 21, 22))
+        with socket.create_server(("", 0)) as public, self.assertRaisesRegex(AssertionError, "add --tokens"):
+            self.start(listener=public)
+
+    def test_a_rate_limit_does_not_make_the_gateway_unready(self):
+        self.ring.anel_key("new", "web", "--rate", "50000")
+        self.ring.wait_needs_keys(0)
+        gateway = self.start("--key", self.ring.key("web"))
+        gateway.post("/message", b"x" * 2_000_000)  # the allowance of 40 s
+        self.hold(gateway, "/message", b"throttled")
+        wait_until(lambda: gateway.metric("held_seconds") >= 1, "the node has asked the gateway to wait")
+        wait_until(lambda: gateway.request("GET", "/readyz").status == 200, "the gateway is ready")
+        self.assertEqual(gateway.metric("held_requests"), 1)
 
     def test_sigterm_finishes_what_is_held_and_a_second_signal_does_not_exit_with_0(self):
         patient, hurried = self.start(), self.start()
@@ -236,10 +322,15 @@ class Access(GatewayTest):
         self.ring.anel_key("new", "web")
         self.ring.wait_needs_keys(0)
         gateway = self.start("--tokens", self.tokens, "--key", self.ring.key("web"))
-        for headers in {}, bearer(""), bearer(ALICE[1:]), bearer(ALICE + "a"), {"Authorization": f"Basic {ALICE}"}:
+        for headers in {}, bearer(""), bearer(ALICE[1:]), bearer(ALICE + "a"), basic(ALICE[1:]), {"Authorization": f"Basic {ALICE}"}:
             self.assert_refused(gateway.request("POST", "/message", b"x", headers), 401, "token")
         self.assertEqual([gateway.request("GET", path).status for path in ("/healthz", "/metrics")], [200, 401])
-        gateway.post("/message", b"1", bearer(ALICE))
+        gateway.post("/message", b"1", basic(ALICE))
+        for token in ALICE, BOB:
+            gateway.request("POST", "/typo", b"x", bearer(token))
+        gateway.wait_for_log("404 to alice at", "404 to bob at")
+        for labels, count in ('sender="bob",code="404"', 1), ('sender="(unknown)",code="401"', 6):
+            self.assertEqual(gateway.metric(f"refused_requests_total{{{labels}}}", bearer(BOB)), count)
         gateway.post("/message", b"2", {"authorization": f"bearer {BOB}"})
         self.tokens.write_text(f"{BOB}\ncarol {ALICE[::-1]}c\n")
         self.assert_refused(gateway.request("POST", "/message", b"x", bearer(ALICE)), 401, "not known")
@@ -261,6 +352,8 @@ class Access(GatewayTest):
         shutil.copy(new_key, key)
         self.assertRaises(ssl.SSLCertVerificationError, gateway.connect)
         gateway.trusted = new
+        socket.create_connection(("127.0.0.1", gateway.port)).close()  # a health check
+        gateway.wait_for_metric("failed_handshakes_total", 1)
         gateway.post("/message", b"renewed")
         kept_open.sendall(request_bytes("/message", b"on the old connection"))
         self.assertEqual(answer_on(kept_open)[0], 200)

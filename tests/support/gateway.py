@@ -40,10 +40,16 @@ def answer_on(connection):
 
 
 class Gateway:
-    """`trusted`: the certificate that its clients trust, if it has TLS. `before`: a program that starts it."""
+    """`trusted`: the certificate that its clients trust, if it has TLS. `before`: a program that starts it.
 
-    def __init__(self, ring, *options, trusted=None, before=()):
-        self.port, = free_ports(1)
+    `listener`: a socket to pass to it, as systemd does.
+    """
+
+    def __init__(self, ring, *options, trusted=None, before=(), listener=None):
+        self.port, = listener.getsockname()[1:2] if listener else free_ports(1)
+        self.input = listener or subprocess.DEVNULL
+        if listener:
+            before = ["sh", "-c", 'export LISTEN_FDS=1 LISTEN_PID=$$; exec "$@" 3<&0 </dev/null', "sh"]
         self.url = f"{'https' if trusted else 'http'}://127.0.0.1:{self.port}"
         self.command = [*before, ANEL, "gateway", "--port", str(self.port), "--nodes", ring.addresses(), *map(str, options)]
         self.log = pathlib.Path(ring.folder, f"gateway_{self.port}.log")
@@ -63,7 +69,7 @@ class Gateway:
 
     def start(self):
         with self.log.open("wb") as log:
-            self.process = subprocess.Popen(self.command, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+            self.process = subprocess.Popen(self.command, stdin=self.input, stdout=log, stderr=log)
         wait_until(lambda: "listening on" in self.log.read_text() or self.process.poll() is not None, "the gateway starts")
         assert self.process.poll() is None, self.log.read_text()
 
@@ -89,7 +95,7 @@ class Gateway:
 
     def post(self, path, body, headers=None):
         """For a request that must succeed. @return its sequences"""
-        response = self.request("POST", path, body, headers)
+        response = self.request("POST", f"{path}{'&' if '?' in path else '?'}sequences=all", body, headers)
         assert response.status == 200, (response.status, response.text)
         return json.loads(response.text)["sequences"]
 
@@ -99,6 +105,9 @@ class Gateway:
 
     def wait_for_metric(self, name, value, headers=None):
         wait_until(lambda: self.metric(name, headers) == value, f"{name} is {value}")
+
+    def wait_for_log(self, *texts):
+        wait_until(lambda: all(text in self.log.read_text() for text in texts), f"the log has {texts}")
 
     def memory_mib(self, kind="VmRSS"):
         status = pathlib.Path(f"/proc/{self.pid}/status").read_text(encoding="ascii")

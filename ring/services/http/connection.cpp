@@ -3,8 +3,10 @@
 #include <fmt/format.h>
 
 #include <array>
+#include <boost/asio/post.hpp>
 #include <boost/beast/http/parser.hpp>
 #include <boost/beast/http/string_body.hpp>
+#include <map>
 
 #include "common/lines.hpp"
 #include "ring/transport/address.hpp"
@@ -18,10 +20,11 @@ using Clock = std::chrono::steady_clock;
 
 /// Also the most that a connection reads ahead of its parser.
 constexpr std::uint32_t header_bytes_max = 32'768;
-/// Cutting a body that is smaller than this would free too little.
-constexpr std::size_t small_body_bytes = 65'536;
-/// A peer that does not read its answer delays a shutdown for no longer than this.
-constexpr std::chrono::seconds drain_timeout{5};
+/// An upload has stalled if one step takes longer than this. That is half the rate which the reference asks for.
+constexpr std::size_t upload_step_bytes = 131'072;
+constexpr std::chrono::seconds upload_step_timeout{4};
+/// During a shutdown, this replaces the timeout for peers.
+constexpr std::chrono::seconds drain_timeout{2};
 
 }  // namespace
 
@@ -30,6 +33,7 @@ public:
     enum class Phase {
         headers,    ///< waits for the next request, or for the rest of its headers
         body,       ///< the router has accepted the headers
+        queued,     ///< the rest of the body is not read until memory is reserved for it
         handled,    ///< the handler has the request; reading goes on only to notice when the peer closes
         answering,  ///< writes the answer
         /// Has answered for the last time, and discards input until the peer closes. Closing a socket with unread input
@@ -47,22 +51,29 @@ public:
         place_ = all_.waiting_.insert(all_.waiting_.end(), shared_from_this());
         enter(Phase::headers);
         stream_.handshake(asio::ssl::stream_base::server, [self = shared_from_this()](error_code error, std::size_t) {
-            if (error) self->hang_up();
+            if (error) self->fail_handshake(error);
             else self->advance();
         });
     }
 
     void answer(const HttpAnswer& answer) override {
         if (phase_ == Phase::closed) return;
-        if (all_.options_.on_answer) all_.options_.on_answer(address_, answer);
+        if (all_.options_.on_answer) all_.options_.on_answer(address_, std::exchange(user_, {}), answer);
+        auto body_bytes = answer.body.size();
+        if (const auto rest = answer.rest) {
+            while (const auto bytes = rest().size()) body_bytes += bytes;
+        }
         keep_alive_ = keep_alive_ && !all_.is_draining_;
-        auto text = fmt::format("HTTP/1.1 {} {}\r\nConnection: {}\r\n{}Content-Type: {}\r\nContent-Length: {}\r\n",
-                                answer.status, view_of(http::obsolete_reason(static_cast<http::status>(answer.status))),
-                                keep_alive_ ? "keep-alive" : "close", all_.options_.headers, answer.content_type,
-                                answer.body.size());
+        auto text =
+            fmt::format("HTTP/1.1 {} {}\r\nConnection: {}\r\n{}Content-Type: {}\r\nContent-Length: {}\r\n",
+                        answer.status, view_of(http::obsolete_reason(static_cast<http::status>(answer.status))),
+                        keep_alive_ ? "keep-alive" : "close", all_.options_.headers, answer.content_type, body_bytes);
         for (const auto& [name, value] : answer.headers) text += fmt::format("{}: {}\r\n", name, value);
         text += "\r\n";
-        if (!is_head_) text += answer.body;
+        if (!is_head_) {
+            text += answer.body;
+            rest_ = answer.rest;
+        }
         enter(Phase::answering);
         write(text);
     }
@@ -81,20 +92,51 @@ public:
         answer(why);
     }
 
-    void restart_timeout() { enter(phase_); }
+    void time_out() {
+        if (!is_in_body()) hang_up();
+        else if (all_.is_draining_) refuse(retry_later("the server is shutting down"));
+        else if (phase_ == Phase::queued) refuse(retry_later("too many large bodies are arriving at once"));
+        else refuse(retry_later("the body is arriving too slowly"));
+    }
+
+    /// The memory that a queued upload needs. A chunked one does not declare its size.
+    [[nodiscard]] std::size_t upload_bytes() const {
+        return parser_->content_length().value_or(all_.options_.body_bytes_max);
+    }
+    void admit_upload() {
+        reserved_bytes_ = upload_bytes();
+        all_.reserved_bytes_ += reserved_bytes_;
+        enter(Phase::body);
+        asio::post(stream_.socket().get_executor(), [self = shared_from_this()] { self->advance(); });
+    }
+    /// Unread input means that the server is the slow side.
+    [[nodiscard]] bool is_stalled_upload() {
+        error_code ignored;
+        return reserved_bytes_ > 0 && Clock::now() - since_ > upload_step_timeout &&
+               stream_.socket().available(ignored) == 0;
+    }
+    [[nodiscard]] bool is_moving_upload() { return reserved_bytes_ > 0 && !is_stalled_upload(); }
 
     [[nodiscard]] Phase phase() const { return phase_; }
-    [[nodiscard]] Clock::time_point deadline() const { return deadline_; }
-    [[nodiscard]] std::size_t body_bytes() const { return body_bytes_; }
+    [[nodiscard]] bool is_in_body() const { return phase_ == Phase::body || phase_ == Phase::queued; }
+    [[nodiscard]] Clock::time_point deadline() const { return since_ + all_.options_.timeout; }
+    [[nodiscard]] const std::string& user() const { return user_; }
 
 private:
+    /// A health check that connects and closes has not attempted a handshake.
+    void fail_handshake(error_code error) {
+        if (all_.options_.on_failed_handshake && BIO_number_read(SSL_get_rbio(stream_.tls())) > 0)
+            all_.options_.on_failed_handshake(address_, error.message());
+        hang_up();
+    }
+
     /// Moves the connection to the end of the list for this phase, and starts its timeout.
     void enter(Phase phase) {
         const auto list_of = [&](Phase one) -> List& { return one == Phase::handled ? all_.handled_ : all_.waiting_; };
         auto& list = list_of(std::exchange(phase_, phase));
-        if (phase != Phase::body) {
-            all_.body_bytes_ -= std::exchange(body_bytes_, 0);
-            header_bytes_ = 0;
+        if (!is_in_body()) {
+            all_.reserved_bytes_ -= std::exchange(reserved_bytes_, 0);
+            header_bytes_ = upload_steps_ = 0;
             parser_.reset();
             handler_ = {};
         }
@@ -103,7 +145,7 @@ private:
             return;
         }
         list_of(phase).splice(list_of(phase).end(), list, place_);
-        deadline_ = Clock::now() + all_.options_.timeout;
+        since_ = Clock::now();
         all_.watch_deadlines();
     }
     [[nodiscard]] bool is_in_request() const { return phase_ == Phase::headers || phase_ == Phase::body; }
@@ -166,14 +208,15 @@ private:
         auto query = view_of(headers.target());
         const auto path = take_until('?', query);
         auto route = all_.router_({address_, path, query, header, view_of(headers.method_string())});
-        if (const auto* ready = std::get_if<HttpAnswer>(&route))
+        user_ = std::move(route.user);
+        if (const auto* ready = std::get_if<HttpAnswer>(&route.action))
             return parser_->is_done() ? answer(*ready) : refuse(*ready);
         const auto coding = headers[http::field::transfer_encoding];
         if (!coding.empty() && !boost::beast::iequals(coding, "chunked"))
             return refuse(plain_answer(400, "the only Transfer-Encoding that is allowed is chunked"));
         if (parser_->content_length().value_or(0) > all_.options_.body_bytes_max) return refuse_large_body();
 
-        handler_ = std::get<HttpHandler>(std::move(route));
+        handler_ = std::get<HttpHandler>(std::move(route.action));
         enter(Phase::body);
         parser_->eager(true);
         if (headers.version() >= 11 && boost::beast::iequals(headers[http::field::expect], "100-continue"))
@@ -183,14 +226,21 @@ private:
     void take_body() {
         auto& body = parser_->get().body();
         if (body.size() > all_.options_.body_bytes_max) return refuse_large_body();
-        if (!parser_->is_done()) {
-            all_.body_bytes_ += body.size() - std::exchange(body_bytes_, body.size());
-            return all_.free_memory();
-        }
+        if (!parser_->is_done()) return track_upload(body.size());
         const auto handler = std::move(handler_);
         auto complete = std::move(body);
         enter(Phase::handled);
         handler(std::move(complete), shared_from_this());
+    }
+
+    void track_upload(std::size_t bytes) {
+        if (bytes > small_body_bytes && reserved_bytes_ == 0) {
+            enter(Phase::queued);
+            all_.admit_uploads();
+        } else if (bytes / upload_step_bytes > upload_steps_ && !all_.is_draining_) {
+            upload_steps_ = bytes / upload_step_bytes;
+            enter(Phase::body);  // restarts the timeout
+        }
     }
 
     void refuse_large_body() {
@@ -205,19 +255,18 @@ private:
         unsent_ += text;
         if (!sending_.empty()) return;
         sending_ = std::exchange(unsent_, {});
-        ++all_.writes_;
         stream_.write(sending_, [self = shared_from_this()](error_code error, std::size_t) { self->written(error); });
     }
 
     void written(error_code error) {
-        --all_.writes_;
         std::string{}.swap(sending_);
         if (error && phase_ != Phase::handled) return hang_up();
         if (!unsent_.empty()) return write({});
         if (phase_ != Phase::answering) return;
-        const bool goes_on = keep_alive_ && !all_.is_draining_;
-        if (!goes_on) stream_.socket().shutdown(Socket::shutdown_send, error);
-        enter(goes_on ? Phase::headers : Phase::lingering);
+        if (const auto part = rest_ ? rest_() : ""; !part.empty()) return write(part);
+        rest_ = {};
+        if (!keep_alive_) stream_.socket().shutdown(Socket::shutdown_send, error);
+        enter(keep_alive_ ? Phase::headers : Phase::lingering);
         advance();
     }
 
@@ -226,7 +275,7 @@ private:
     Stream stream_;
     Phase phase_ = Phase::headers;
     List::iterator place_;
-    Clock::time_point deadline_;
+    Clock::time_point since_;  ///< when its timeout started
 
     std::array<char, 16'384> received_{};
     std::string input_;  ///< received, and not parsed yet
@@ -237,16 +286,19 @@ private:
     std::optional<http::request_parser<http::string_body>> parser_;
     HttpHandler handler_;
     std::size_t header_bytes_ = 0;
-    std::size_t body_bytes_ = 0;
+    std::string user_;
+    std::size_t reserved_bytes_ = 0;
+    std::size_t upload_steps_ = 0;
     bool is_head_ = false;
     bool keep_alive_ = false;
 
     std::string sending_;
     std::string unsent_;
+    std::function<std::string()> rest_;  ///< of the answer
 };
 
 Connections::Connections(asio::io_context& io, HttpOptions options, HttpRouter router)
-    : options_{std::move(options)}, router_{std::move(router)}, timer_{io} {}
+    : options_{std::move(options)}, router_{std::move(router)}, timer_{io}, upload_timer_{io} {}
 
 /// If only a few connections wait for their peers, even the oldest of them may have had no time to send its request.
 bool Connections::can_add() const {
@@ -261,41 +313,54 @@ void Connections::add(Socket socket, asio::ssl::context* tls) {
 /// Only a request that the router has accepted gets as far as its body. Strangers must not be able to cut it by opening
 /// connections, so it is spared for as long as there are enough others.
 void Connections::cut_one() {
-    const auto is_other = [](const auto& one) { return one->phase() != Connection::Phase::body; };
+    const auto is_other = [](const auto& one) { return !one->is_in_body(); };
     const auto others = static_cast<std::size_t>(std::ranges::count_if(waiting_, is_other));
-    const auto oldest =
-        others > options_.connections_max / 10 ? std::ranges::find_if(waiting_, is_other) : waiting_.begin();
-    (*oldest)->hang_up();
+    const auto oldest = others > options_.connections_max / 10
+                            ? std::ranges::find_if(waiting_, is_other)
+                            : std::ranges::find_if_not(waiting_, &Connection::is_moving_upload);
+    if (oldest != waiting_.end()) (*oldest)->hang_up();
 }
 
 void Connections::drain() {
-    using enum Connection::Phase;
     is_draining_ = true;
     options_.timeout = std::min(options_.timeout, drain_timeout);
-    for (const auto& connection : List{waiting_}) {
-        if (connection->phase() == headers) connection->hang_up();
-        else if (connection->phase() == body) connection->refuse(retry_later("the server is shutting down"));
-        else connection->restart_timeout();
-    }
     timer_.cancel();  // its handler sets it again, for the new deadlines
+}
+
+bool Connections::is_drained() const {
+    const auto is_done = [](const auto& one) { return one->phase() == Connection::Phase::lingering; };
+    return is_draining_ && handled_.empty() && std::ranges::all_of(waiting_, is_done);
 }
 
 void Connections::watch_deadlines() {
     if (waiting_.empty() || std::exchange(is_timer_set_, true)) return;
     timer_.expires_at(waiting_.front()->deadline());
     timer_.async_wait([this](error_code) {
-        while (!waiting_.empty() && waiting_.front()->deadline() <= Clock::now()) waiting_.front()->hang_up();
+        while (!waiting_.empty() && waiting_.front()->deadline() <= Clock::now()) waiting_.front()->time_out();
         is_timer_set_ = false;
         watch_deadlines();
     });
 }
 
-void Connections::free_memory() {
-    while (body_bytes_ > options_.bodies_bytes_max) {
-        const auto oldest =
-            std::ranges::find_if(waiting_, [](const auto& one) { return one->body_bytes() > small_body_bytes; });
-        if (oldest == waiting_.end()) return;
-        (*oldest)->refuse(retry_later("too many large bodies are arriving at once"));
+/// The smallest upload goes first, so that ordinary batches do not queue behind a fleet that is catching up.
+void Connections::admit_uploads() {
+    std::multimap<std::size_t, Connection*> queued;
+    for (const auto& one : waiting_) {
+        if (one->phase() == Connection::Phase::queued) queued.emplace(one->upload_bytes(), one.get());
+    }
+    if (queued.empty()) return;
+    upload_timer_.expires_after(std::chrono::milliseconds{20});
+    upload_timer_.async_wait([this](error_code cancelled) {
+        if (!cancelled) admit_uploads();
+    });
+    for (const auto& [bytes, upload] : queued) {
+        if (!options_.accepts_upload(upload->user())) continue;
+        while (reserved_bytes_ + bytes > options_.uploads_bytes_max) {
+            const auto stalled = std::ranges::find_if(waiting_, &Connection::is_stalled_upload);
+            if (stalled == waiting_.end()) return;
+            (*stalled)->time_out();
+        }
+        upload->admit_upload();
     }
 }
 

@@ -18,9 +18,9 @@ public:
     void add(Socket socket, asio::ssl::context* tls);
     [[nodiscard]] std::size_t count() const { return waiting_.size() + handled_.size(); }
 
-    /// Turns away the requests that are not complete. Every other connection is closed after its answer.
+    /// Shortens the timeout, and closes each connection after its next answer.
     void drain();
-    [[nodiscard]] bool is_drained() const { return is_draining_ && handled_.empty() && writes_ == 0; }
+    [[nodiscard]] bool is_drained() const;
 
 private:
     class Connection;
@@ -28,17 +28,17 @@ private:
 
     void cut_one();
     void watch_deadlines();
-    void free_memory();
+    void admit_uploads();
 
     HttpOptions options_;
     HttpRouter router_;
     asio::steady_timer timer_;
     bool is_timer_set_ = false;
+    asio::steady_timer upload_timer_;  ///< runs while uploads wait
     bool is_draining_ = false;
-    List waiting_;                ///< for their peers; the first has waited longest
-    List handled_;                ///< their requests wait for the handler's answer
-    std::size_t body_bytes_ = 0;  ///< of all bodies that are being received
-    std::size_t writes_ = 0;      ///< that have begun and not ended
+    List waiting_;                    ///< for their peers; the first has waited longest
+    List handled_;                    ///< their requests wait for the handler's answer
+    std::size_t reserved_bytes_ = 0;  ///< for all uploads
 };
 
 }  // namespace anel::web

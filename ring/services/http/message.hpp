@@ -26,6 +26,9 @@ struct HttpAnswer {
     std::string content_type = "text/plain; charset=utf-8";
     std::string body{};
     HttpHeaders headers{};  ///< beside those that every answer has
+    /// Continues a body that is too long to keep in memory: each call returns the next part, and at the end an empty one.
+    /// A copy of the function must return the same parts.
+    std::function<std::string()> rest{};
 };
 
 inline constexpr const char* prometheus_content_type = "text/plain; version=0.0.4; charset=utf-8";

@@ -25,23 +25,22 @@ public:
         Acceptor acceptor{io_.get_executor(), at.protocol()};
         acceptor.set_option(Acceptor::reuse_address{true});
         if (at.protocol() == tcp::v6()) acceptor.set_option(asio::ip::v6_only{false});
-        // A client that connects and sends nothing waits in the kernel.
-        const int on = 1;
-        for (const int name : {TCP_DEFER_ACCEPT, TCP_NODELAY}) {
-            setsockopt(acceptor.native_handle(), IPPROTO_TCP, name, &on, sizeof on);
-        }
         acceptor.bind(at);
         acceptor.listen();
-        accept(acceptors_.emplace_back(std::move(acceptor)));
+        serve(std::move(acceptor));
         return {};
     } catch (const boost::system::system_error& error) {
         return error.code();
     }
 
+    /// Asio only records the protocol, so this also works for IPv4.
+    void take_over(int socket) { serve(Acceptor{io_.get_executor(), tcp::v6(), socket}); }
+
     void run() override {
         // A request may wait for a task from another thread while nothing else is going on.
         const auto keep_running = asio::make_work_guard(io_);
-        while (!connections_.is_drained() && io_.run_one() > 0) {
+        // A connection that was accepted just before drain() may still be in the queue of handlers.
+        while ((connections_.is_drained() ? io_.poll_one() : io_.run_one()) > 0) {
         }
     }
     void post(std::function<void()> task) override { asio::post(io_, std::move(task)); }
@@ -61,11 +60,19 @@ public:
 private:
     using Acceptor = asio::basic_socket_acceptor<tcp, Executor>;
 
+    void serve(Acceptor acceptor) {
+        // A client that connects and sends nothing waits in the kernel.
+        const int on = 1;
+        for (const int name : {TCP_DEFER_ACCEPT, TCP_NODELAY}) {
+            setsockopt(acceptor.native_handle(), IPPROTO_TCP, name, &on, sizeof on);
+        }
+        accept(acceptors_.emplace_back(std::move(acceptor)));
+    }
     void accept(Acceptor& acceptor) {
         if (!acceptor.is_open()) return;
         if (!connections_.can_add()) return accept_later(acceptor);
         acceptor.async_accept([this, &acceptor](error_code error, Socket socket) {
-            if (error || !acceptor.is_open()) return accept_later(acceptor);
+            if (error) return accept_later(acceptor);
             connections_.add(std::move(socket), certificate_ ? &certificate_->current() : nullptr);
             accept(acceptor);
         });
@@ -90,7 +97,10 @@ Result<std::unique_ptr<HttpServer>> HttpServer::listen(const std::vector<std::st
     std::optional<web::ServerCertificate> certificate;
     if (!options.certificate_file.empty())
         certificate.emplace(ANEL_TRY(web::ServerCertificate::load(options.certificate_file, options.private_key_file)));
+    const auto sockets = options.sockets;
     auto server = std::make_unique<web::Server>(std::move(options), std::move(router), std::move(certificate));
+    for (const int socket : sockets) server->take_over(socket);
+    if (!sockets.empty()) return server;
     for (const auto& host : hosts) {
         auto error = server->listen_at(host == "*" ? "::" : host, port);
         // The machine may have no IPv6.

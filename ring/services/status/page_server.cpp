@@ -16,7 +16,7 @@ constexpr std::string_view headers_of_all_answers =
     "img-src 'self' data:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'\r\n";
 
 HttpOptions page_options(RefusalLog& refusals) {
-    const auto count_malformed = [&refusals](const std::string& address, const HttpAnswer& answer) {
+    const auto count_malformed = [&refusals](const std::string& address, const std::string&, const HttpAnswer& answer) {
         if (answer.status != 400 && answer.status != 405 && answer.status != 413 && answer.status != 431) return;
         refusals.add(&RefusalCounters::http_malformed, address,
                      "the status page takes only GET and HEAD of plain HTTP");
@@ -34,12 +34,11 @@ Result<std::unique_ptr<PageServer>> PageServer::start(const std::vector<std::str
                                                       LocalAccess local) {
     auto started = std::make_unique<PageServer>();
     auto* page = started.get();
-    const auto route = [page, token = std::move(token), &refusals,
-                        local](const HttpRequest& request) -> std::variant<HttpAnswer, HttpHandler> {
+    const auto route = [page, token = std::move(token), &refusals, local](const HttpRequest& request) -> HttpRoute {
         if (request.method != "GET" && request.method != "HEAD")
-            return plain_answer(405, "GET only", {{"Allow", "GET, HEAD"}});
-        if (auto refusal = check_access(request, token, refusals, local)) return std::move(*refusal);
-        return page->queue_for_handler(std::string{request.path});
+            return {plain_answer(405, "GET only", {{"Allow", "GET, HEAD"}})};
+        if (auto refusal = check_access(request, token, refusals, local)) return {std::move(*refusal)};
+        return {page->queue_for_handler(std::string{request.path})};
     };
     page->server_ = ANEL_TRY(HttpServer::listen(hosts, port, page_options(refusals), route));
     page->worker_ = std::jthread{

@@ -7,28 +7,29 @@
 #include "common/plural.hpp"
 #include "common/try.hpp"
 #include "ring/tools/cli/json_scanner.hpp"
-#include "ring/tools/send/decompressor.hpp"
+#include "ring/tools/read/json_payload.hpp"
 
 namespace anel::command {
 namespace {
-
-using Views = std::vector<std::string_view>;
 
 /// An audit event must not be refused because of what its subject has put into it. So the rules are lenient: Go's
 /// encoding/json allows 10,000 levels, and JavaScript writes lone surrogates.
 constexpr JsonScanner::Rules element_rules{.depth_max = 10'100, .allows_lone_surrogates = true};
 
-Result<void> add_message(Views& messages, std::string_view message) {
-    if (messages.size() == request_messages_max)
-        return failure(ErrorCode::too_large, fmt::format("a request may have {} messages", request_messages_max));
-    messages.push_back(message);
-    return {};
-}
-
-Result<Views> lines_of_body(std::string_view text) {
-    Views lines;
-    while (!text.empty()) ANEL_TRY(add_message(lines, take_until('\n', text)));
-    return lines;
+/// Appends a valid JSON value as a line, without the whitespace between its tokens.
+void append_compact_line(std::string& lines, std::string_view value) {
+    bool is_in_string = false;
+    std::size_t begin = 0;
+    for (std::size_t at = 0; at < value.size(); ++at) {
+        const char byte = value[at];
+        if (!is_in_string && static_cast<unsigned char>(byte) <= ' ') {
+            lines.append(value, begin, at - begin);
+            begin = at + 1;
+        }
+        if (byte == '"') is_in_string = !is_in_string;
+        else if (byte == '\\') ++at;
+    }
+    lines.append(value, begin) += '\n';
 }
 
 tl::unexpected<Error> invalid_json(const JsonScanner& json) {
@@ -36,25 +37,26 @@ tl::unexpected<Error> invalid_json(const JsonScanner& json) {
                    fmt::format("the body is not valid JSON: error after {}", plural(json.offset(), "byte")));
 }
 
-Result<Views> take_array(JsonScanner& json, const std::string& what) {
+/// @return one line per element
+Result<std::string> take_array(JsonScanner& json, const std::string& what) {
     if (!json.take_mark('[')) return failure(ErrorCode::malformed, what + " is not a JSON array");
-    Views elements;
+    std::string elements;
     if (json.take_mark(']')) return elements;
     do {
         const auto element = json.take_value();
         if (!element) return invalid_json(json);
-        ANEL_TRY(add_message(elements, *element));
+        append_compact_line(elements, *element);
     } while (json.take_mark(','));
     if (!json.take_mark(']')) return invalid_json(json);
     return elements;
 }
 
-Result<Views> take_array_member(JsonScanner& json, const std::string& key) {
+Result<std::string> take_array_member(JsonScanner& json, const std::string& key) {
     const auto no_member =
         failure(ErrorCode::malformed, fmt::format("the body is not a JSON object with the key \"{}\"", key));
     if (!json.take_mark('{') || json.take_mark('}')) return no_member;
     const auto what = fmt::format("the key \"{}\"", key);
-    std::optional<Views> elements;
+    std::optional<std::string> elements;
     do {
         const auto name = json.take_key();
         if (name == key && elements) return failure(ErrorCode::malformed, "the body has " + what + " twice");
@@ -66,42 +68,68 @@ Result<Views> take_array_member(JsonScanner& json, const std::string& key) {
     return std::move(*elements);
 }
 
-/// Removes the whitespace between the tokens of a valid JSON value, in place. @return what is left
-std::string_view compact(std::span<char> value) {
-    std::size_t size = 0;
-    bool is_in_string = false;
-    for (std::size_t at = 0; at < value.size(); ++at) {
-        const char byte = value[at];
-        if (!is_in_string && static_cast<unsigned char>(byte) <= ' ') continue;
-        value[size++] = byte;
-        if (byte == '"') is_in_string = !is_in_string;
-        else if (byte == '\\') value[size++] = value[++at];
-    }
-    return {value.data(), size};
-}
-
-Result<Views> elements_of_body(std::string& text, const std::string& key) {
-    if (!is_utf8(text)) return failure(ErrorCode::malformed, "the body is not valid JSON: it is not UTF-8");
-    JsonScanner json{text, element_rules};
-    auto elements = ANEL_TRY(key.empty() ? take_array(json, "the body") : take_array_member(json, key));
-    if (!json.is_at_end()) return invalid_json(json);
-    for (auto& element : elements) element = compact({text.data() + (element.data() - text.data()), element.size()});
-    return elements;
+/// The members are named like those of `anel read --parse-json`, so each has one type in all messages.
+std::string with_headers(std::string_view headers, std::string_view event) {
+    auto json = fmt::format(R"({{"headers":{},)", headers);
+    if (is_json_object(event)) json.append(R"("body":)").append(event);
+    else append_json_member(json, is_utf8(event) ? "body_text" : "body", event);
+    return json + "}";
 }
 
 }  // namespace
 
-Result<BodyMessages> split_body(std::string body, const BodyFormat& format, std::size_t bytes_max) {
-    if (format.is_gzip && !body.empty()) body = ANEL_TRY(gunzip(body, bytes_max));
+Result<Body> Body::parse(std::string body, BodyFormat format, std::size_t bytes_max) {
+    if (format.compression && !body.empty()) body = ANEL_TRY(decompress(*format.compression, body, bytes_max));
     // curl --retry repeats an upload from a pipe with an empty body. A 200 for that would hide the loss.
     if (body.empty()) return failure(ErrorCode::malformed, "the body is empty");
-    BodyMessages split{std::make_unique<std::string>(std::move(body))};
-    switch (format.split) {
-        case BodyFormat::Split::message: split.messages = {*split.text}; break;
-        case BodyFormat::Split::lines: split.messages = ANEL_TRY(lines_of_body(*split.text)); break;
-        case BodyFormat::Split::array: split.messages = ANEL_TRY(elements_of_body(*split.text, format.key)); break;
+    Body parsed;
+    if (format.split == BodyFormat::Split::array) {
+        JsonScanner json{body, element_rules};
+        parsed.text_ =
+            ANEL_TRY(format.key.empty() ? take_array(json, "the body") : take_array_member(json, format.key));
+        if (!json.is_at_end()) return invalid_json(json);
+        parsed.json_hash_ = std::hash<std::string>{}(body);
+        for (std::string_view rest = parsed.text_; !rest.empty();) {
+            if (!is_utf8(take_until('\n', rest))) ++parsed.irregular_.invalid_utf8;
+        }
+    } else {
+        parsed.text_ = std::move(body);
     }
-    return split;
+    // Otherwise one small request could fill the disk with copies of its headers.
+    if (format.split != BodyFormat::Split::message && !format.headers.empty() &&
+        static_cast<std::size_t>(std::ranges::count(parsed.text_, '\n')) * format.headers.size() > 16 * bytes_max)
+        return failure(ErrorCode::too_large, fmt::format("the stored headers may add up to {} bytes", 16 * bytes_max));
+    parsed.format_ = std::move(format);
+    return parsed;
+}
+
+Result<Body::Batch> Body::take(std::size_t message_bytes) {
+    constexpr std::size_t events_max = 4096;
+    constexpr std::size_t bytes_max = 1 << 20;
+    const bool is_single = format_.split == BodyFormat::Split::message;
+    Batch batch;
+    auto& [messages, wrapped] = batch;
+    auto rest = std::string_view{text_}.substr(taken_);
+    for (std::size_t bytes = 0; !rest.empty() && messages.size() < events_max && bytes < bytes_max;) {
+        auto event = is_single ? std::exchange(rest, {}) : take_until('\n', rest);
+        if (!format_.headers.empty()) event = wrapped.emplace_front(with_headers(format_.headers, event));
+        bytes += event.size();
+        if (event.size() > message_bytes && is_single) {
+            return failure(ErrorCode::too_large, fmt::format("the message has {} bytes; the ring's limit is {}",
+                                                             event.size(), message_bytes));
+        }
+        if (event.size() > message_bytes) ++irregular_.oversized;
+        do {
+            messages.push_back(event.substr(0, message_bytes));
+            event.remove_prefix(messages.back().size());
+        } while (!event.empty());
+    }
+    taken_ = text_.size() - rest.size();
+    return batch;
+}
+
+bool Body::is_same(const Body& other) const {
+    return json_hash_ == other.json_hash_ && format_.headers == other.format_.headers && text_ == other.text_;
 }
 
 }  // namespace anel::command

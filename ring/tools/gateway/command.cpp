@@ -1,9 +1,11 @@
 // `anel gateway`: stores the bodies of HTTP requests as messages.
 #include <fmt/format.h>
+#include <netdb.h>
 
 #include <csignal>
 
 #include "client/src/key.hpp"
+#include "common/lines.hpp"
 #include "common/try.hpp"
 #include "ring/node/settings/quantity.hpp"
 #include "ring/os/log.hpp"
@@ -41,6 +43,29 @@ Result<std::string> client_id_prefix(const std::string& key_file) {
     return ids;
 }
 
+/// Replaces --bind and --port with the address of a socket from systemd. One that is open to the network has priority.
+Result<void> take_address_of(const std::vector<int>& sockets, GatewayArguments& given) {
+    for (const int socket : sockets) {
+        sockaddr_storage storage{};
+        socklen_t size = sizeof storage;
+        auto* address = reinterpret_cast<sockaddr*>(&storage);
+        int listens = 0;
+        socklen_t flag_size = sizeof listens;
+        std::array<char, NI_MAXHOST> host{};
+        std::array<char, NI_MAXSERV> port{};
+        if (::getsockopt(socket, SOL_SOCKET, SO_ACCEPTCONN, &listens, &flag_size) != 0 || listens == 0 ||
+            ::getsockname(socket, address, &size) != 0 || storage.ss_family == AF_UNIX ||
+            ::getnameinfo(address, size, host.data(), host.size(), port.data(), port.size(),
+                          NI_NUMERICHOST | NI_NUMERICSERV) != 0)
+            return gateway_usage("systemd passed a socket that is not a TCP listener",
+                                 "use ListenStream=PORT and Accept=no");
+        if (socket != sockets.front() && listens_on_network(given.bind)) continue;
+        given.bind = host.data();
+        given.port = parse_number<int>(port.data()).value_or(0);
+    }
+    return {};
+}
+
 Result<GatewayOptions> gateway_options(const GatewayArguments& given) {
     if (given.bind != "localhost" && given.bind != "*" && !is_numeric_host(given.bind))
         return gateway_usage(fmt::format("--bind {}: allowed: localhost, a numeric address, or *", given.bind));
@@ -52,7 +77,7 @@ Result<GatewayOptions> gateway_options(const GatewayArguments& given) {
     if (given.tls_cert.empty() != given.tls_key.empty())
         return gateway_usage("--tls-cert and --tls-key need each other");
     if (listens_on_network(given.bind) && given.tokens.empty() && !given.allow_anonymous)
-        return gateway_usage("with --bind " + given.bind + ", anybody on the network could write",
+        return gateway_usage("on the address " + given.bind + ", anybody on the network could write",
                              "add --tokens FILE, or --allow-anonymous");
 
     GatewayOptions options{.bind = given.bind,
@@ -68,17 +93,20 @@ Result<GatewayOptions> gateway_options(const GatewayArguments& given) {
     return options;
 }
 
-int run_gateway(const GatewayArguments& given) {
+int run_gateway(GatewayArguments given) {
     start_log("info");
     std::signal(SIGPIPE, SIG_IGN);  // a log that nobody reads any more must not end it
     catch_signals();
-    auto options = gateway_options(given);
+    const auto sockets = activated_sockets();
+    auto options = take_address_of(sockets, given).and_then([&] { return gateway_options(given); });
     if (!options) return fail("gateway", options.error());
+    options->sockets = sockets;
     const auto address = to_text(Endpoint{options->bind, options->port});
     Gateway gateway;
     if (const auto started = gateway.start(std::move(*options)); !started) return fail("gateway", started.error());
     const bool has_tls = !given.tls_cert.empty();
-    log_info("listening on {}://{}", has_tls ? "https" : "http", address);
+    log_info("listening on {}://{}{}", has_tls ? "https" : "http", address,
+             sockets.empty() ? "" : ", from systemd's socket unit; --bind and --port are ignored");
     if (!has_tls && !given.tokens.empty() && listens_on_network(given.bind))
         log_warning("tokens and messages cross the network unencrypted; add --tls-cert and --tls-key");
     notify_ready();
@@ -96,8 +124,8 @@ Command gateway_command() {
     command.add("--bind", &given->bind, "Address to listen on: localhost, an IP address, or * for all", "ADDRESS")
         .show_default = true;
     command.add("--port", &given->port, "Port to listen on", "PORT").show_default = true;
-    command.add("--tokens", &given->tokens, "Require a bearer token from this file (one NAME TOKEN pair per line)",
-                "FILE");
+    command.add("--tokens", &given->tokens,
+                "Require a bearer token or password from this file (one NAME TOKEN pair per line)", "FILE");
     command.add("--allow-anonymous", &given->allow_anonymous, "Accept requests from the network without a token")
         .excludes = {"--tokens"};
     command.add("--tls-cert", &given->tls_cert, "Serve HTTPS with this certificate chain (PEM)", "FILE");
@@ -109,7 +137,8 @@ Command gateway_command() {
     command.footer =
         "POST to /message for one message, to /lines for one per line, to /array for one per element of a\n"
         "JSON array, or to /array/KEY if that array is a member of an object. GET /healthz, /readyz and\n"
-        "/metrics report its state. Tokens and certificates are reloaded without a restart.\n\n"
+        "/metrics report its state. Add ?headers=NAME,NAME to store request headers with each message.\n"
+        "Tokens and certificates are reloaded without a restart. Supports systemd's socket activation.\n\n"
         "Delivery is at least once: a 200 means durable, and a retried request may be stored twice.\n\n"
         "Exit codes: 0 stopped by SIGTERM or Ctrl-C after answering pending requests, 1 port in use,\n"
         "2 usage error.\n\n"

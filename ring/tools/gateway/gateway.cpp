@@ -4,16 +4,17 @@
 #include <malloc.h>
 #include <prometheus/metric_family.h>
 #include <prometheus/text_serializer.h>
-#include <strings.h>
 #include <unistd.h>
 
 #include <csignal>
 
 #include "common/descriptor_limit.hpp"
 #include "common/lines.hpp"
+#include "common/plural.hpp"
 #include "common/try.hpp"
 #include "ring/os/log.hpp"
 #include "ring/tools/cli/commands.hpp"
+#include "ring/tools/gateway/request.hpp"
 #include "ring/transport/address.hpp"
 
 namespace anel::command {
@@ -23,23 +24,9 @@ namespace {
 /// on its way, and Go does not repeat a POST.
 constexpr std::chrono::seconds peer_timeout{120};
 constexpr std::size_t gateway_connections_max = 1280;
-/// The memory for the bodies that are being received, and as much again for those that are held.
-constexpr std::size_t bodies_bytes_min = std::size_t{128} << 20U;
-
-bool is_word(std::string_view text, std::string_view word) {
-    return text.size() == word.size() && ::strncasecmp(text.data(), word.data(), word.size()) == 0;
-}
-
-/// None: messages cannot be posted to this path.
-std::optional<BodyFormat> body_format_of(std::string_view path) {
-    using enum BodyFormat::Split;
-    if (path == "/message") return BodyFormat{message};
-    if (path == "/lines") return BodyFormat{lines};
-    if (path == "/array") return BodyFormat{array};
-    constexpr std::string_view with_key = "/array/";
-    if (!path.starts_with(with_key) || path == with_key) return std::nullopt;
-    return BodyFormat{array, printable(path.substr(with_key.size()))};
-}
+constexpr std::size_t uploads_bytes_min = std::size_t{128} << 20U;
+/// The sender of a POST without a valid token. No token can have this name.
+constexpr const char* unknown_sender = "(unknown)";
 
 }  // namespace
 
@@ -49,22 +36,26 @@ Result<void> Gateway::start(GatewayOptions options) {
     ::mallopt(M_MMAP_THRESHOLD, 128 * 1024);
     // The other half is for the clients, which must be able to reconnect.
     const auto connections = std::min(gateway_connections_max, static_cast<std::size_t>(::sysconf(_SC_OPEN_MAX)) / 2);
-    const auto bodies_bytes = std::max(bodies_bytes_min, 4 * options.body_bytes);
+    body_bytes_ = options.body_bytes;
+    uploads_bytes_ = std::max(uploads_bytes_min, 4 * body_bytes_);
     HttpOptions http{.connections_max = connections,
                      .timeout = peer_timeout,
                      .body_bytes_max = options.body_bytes,
-                     .bodies_bytes_max = bodies_bytes,
+                     .uploads_bytes_max = uploads_bytes_,
+                     .accepts_upload = std::bind_front(&Gateway::accepts_upload, this),
+                     .sockets = options.sockets,
                      .keep_alive = true,
                      .certificate_file = options.certificate_file,
                      .private_key_file = options.private_key_file,
-                     .on_answer = std::bind_front(&Gateway::count_answer, this)};
+                     .on_answer = std::bind_front(&Gateway::count_answer, this),
+                     .on_failed_handshake = std::bind_front(&Gateway::count_failed_handshake, this)};
     tokens_ = std::move(options.tokens);
     server_ = ANEL_TRY(HttpServer::listen(listening_hosts(options.bind), options.port, std::move(http),
                                           std::bind_front(&Gateway::route, this)));
     // The last fifth of the connections stays free for health checks and retries.
-    outbox_.emplace(
-        *server_, std::move(options.client),
-        Outbox::Limits{.body_bytes = options.body_bytes, .requests = connections * 4 / 5, .bytes = bodies_bytes});
+    outbox_.emplace(*server_, std::move(options.client),
+                    Outbox::Limits{.requests = connections * 4 / 5, .bytes = uploads_bytes_ * 7 / 4},
+                    std::bind_front(&Gateway::count_stored, this));
     return {};
 }
 
@@ -86,48 +77,55 @@ void Gateway::tick() {
     server_->post_after(std::chrono::milliseconds{100}, [this] { tick(); });
 }
 
-Gateway::Route Gateway::route(const HttpRequest& request) {
-    const auto format = body_format_of(request.path);
-    const bool is_page = request.path == "/healthz" || request.path == "/readyz" || request.path == "/metrics";
-    if (!format && !is_page) return plain_answer(404, "not found; post to /message, /lines, /array or /array/KEY");
-    if (format && request.method != "POST") return plain_answer(405, "this URL takes only POST", {{"Allow", "POST"}});
-    if (is_page && request.method != "GET" && request.method != "HEAD")
+HttpRoute Gateway::route(const HttpRequest& request) {
+    if (request.path == "/healthz" || request.path == "/readyz" || request.path == "/metrics") return {page(request)};
+    const auto sender = sender_of(request);
+    const auto name = request.method == "GET" || request.method == "HEAD" ? "" : sender.value_or(unknown_sender);
+    auto format = body_format_of(request);
+    if (!format) return {format.error(), name};
+    if (!sender) return {sender.error(), name};
+    if (parse_number(request.header("Content-Length").value_or("")) > small_body_bytes && !accepts_upload(name))
+        return {retry_later("too many requests are waiting for the ring"), name};
+    return {handler_of(request, std::move(*format), name), name};
+}
+
+HttpAnswer Gateway::page(const HttpRequest& request) {
+    if (request.method != "GET" && request.method != "HEAD")
         return plain_answer(405, "this URL takes only GET and HEAD", {{"Allow", "GET, HEAD"}});
     if (request.path == "/healthz") return plain_answer(200, "ok");
     if (request.path == "/readyz") return readiness();
-    auto sender = sender_of(request);
-    if (!sender) return sender.error();
-    if (!format) return metrics();
-    return route_post(request, *format, std::move(*sender));
+    const auto sender = sender_of(request);
+    return sender ? metrics() : sender.error();
 }
 
-Gateway::Route Gateway::route_post(const HttpRequest& request, BodyFormat format, std::string sender) {
-    // A browser adds these to every POST, also for a page whose host name was made to resolve to this machine.
-    if (request.header("Origin") || request.header("Sec-Fetch-Site"))
-        return plain_answer(403, "requests from web pages are refused");
-    const auto encoding = request.header("Content-Encoding").value_or("");
-    format.is_gzip = is_word(encoding, "gzip") || is_word(encoding, "x-gzip");
-    if (!format.is_gzip && !encoding.empty() && !is_word(encoding, "identity"))
-        return plain_answer(415, "the only Content-Encoding that is allowed is gzip", {{"Accept-Encoding", "gzip"}});
-    auto head = fmt::format("{}\n{}?{}\n{}", request.header("Authorization").value_or(""), request.path, request.query,
-                            encoding);
-    return [this, sender = std::move(sender), head = std::move(head), format = std::move(format)](
-               std::string body, std::shared_ptr<HttpExchange> exchange) {
-        outbox_->submit({sender, head, std::move(body), format, std::move(exchange)});
+HttpHandler Gateway::handler_of(const HttpRequest& request, BodyFormat format, std::string sender) {
+    return [this, sender = std::move(sender), format = std::move(format), wants_all = wants_all_sequences(request),
+            head = fmt::format("{}\n{}?{}", token_of(request), request.path, request.query)](
+               std::string text, std::shared_ptr<HttpExchange> exchange) {
+        auto body = Body::parse(std::move(text), format, body_bytes_);
+        if (body) return outbox_->submit({sender, head, std::move(*body), wants_all, std::move(exchange)});
+        exchange->answer(plain_answer(body.error().code == ErrorCode::too_large ? 413 : 400, body.error().message()));
     };
+}
+
+/// The rest of the outbox is for the uploads that are under way, and for small requests.
+bool Gateway::accepts_upload(const std::string& sender) const {
+    return outbox_->held_bytes() + body_bytes_ <= uploads_bytes_ / 2 || outbox_->expects_retry(sender);
 }
 
 /// @return the name of the request's token, or the refusal
 tl::expected<std::string, HttpAnswer> Gateway::sender_of(const HttpRequest& request) {
     if (!tokens_) return anonymous_sender;
-    auto token = request.header("Authorization").value_or("");
-    const bool is_bearer = is_word(take_until(' ', token), "Bearer");
-    const auto name = tokens_->name_of(trimmed(token));
+    const auto token = token_of(request);
+    const auto name = tokens_->name_of(token);
     // Some senders drop their events after a 401, so that would be the wrong answer to a mistake of the operator.
     if (!name) return tl::unexpected{retry_later("the gateway cannot read its tokens")};
-    if (is_bearer && *name) return **name;
-    const auto* why = is_bearer ? "this token is not known" : "a token is needed: send Authorization: Bearer TOKEN";
-    return tl::unexpected{plain_answer(401, why, {{"WWW-Authenticate", "Bearer"}})};
+    if (*name) return **name;
+    const auto* why = token.empty() ? "a token is needed: send Authorization: Bearer TOKEN, or use it as the password"
+                                    : "this token is not known";
+    // Some clients send the password in their URL only after a Basic challenge.
+    return tl::unexpected{
+        plain_answer(401, why, {{"WWW-Authenticate", R"(Basic realm="anel")"}, {"WWW-Authenticate", "Bearer"}})};
 }
 
 /// Anybody may ask, so the reason is only logged. It names nodes.
@@ -142,19 +140,32 @@ HttpAnswer Gateway::metrics() {
     const auto family = [&](const std::string& name, MetricType type, const char* help) {
         families.push_back({"anel_gateway_" + name, help, type, {}});
     };
-    const auto sample = [&](std::uint64_t value, const char* label = nullptr, const std::string& text = {}) {
+    const auto sample = [&](std::uint64_t value, std::vector<prometheus::ClientMetric::Label> labels = {}) {
         auto& metric = families.back().metric.emplace_back();
         metric.counter.value = metric.gauge.value = static_cast<double>(value);
-        if (label != nullptr) metric.label.push_back({label, text});
+        metric.label = std::move(labels);
     };
     family("responses_total", MetricType::Counter, "Responses, by HTTP status code");
-    for (const auto& [status, count] : answers_) sample(count, "code", std::to_string(status));
+    for (const auto& [status, count] : answers_) sample(count, {{"code", std::to_string(status)}});
     family("messages_total", MetricType::Counter, "Messages that became durable, by the name of their token");
-    for (const auto& [sender, count] : outbox_->counters().durable) sample(count, "sender", sender);
+    for (const auto& [sender, counters] : senders_) sample(counters.messages, {{"sender", sender}});
+    family("oversized_events_total", MetricType::Counter, "Lines and elements that were stored in pieces");
+    for (const auto& [sender, counters] : senders_) sample(counters.irregular.oversized, {{"sender", sender}});
+    family("invalid_utf8_events_total", MetricType::Counter, "Elements that were stored although they are not UTF-8");
+    for (const auto& [sender, counters] : senders_) sample(counters.irregular.invalid_utf8, {{"sender", sender}});
+    family("refused_requests_total", MetricType::Counter, "Requests to store messages that did not get a 200");
+    for (const auto& [sender, counters] : senders_) {
+        for (const auto& [status, count] : counters.refused)
+            sample(count, {{"sender", sender}, {"code", std::to_string(status)}});
+    }
+    family("failed_handshakes_total", MetricType::Counter, "TLS handshakes that failed");
+    sample(failed_handshakes_);
     family("joined_requests_total", MetricType::Counter, "Retries that joined a held request");
-    sample(outbox_->counters().joined);
+    sample(outbox_->joined_requests());
     family("held_requests", MetricType::Gauge, "Requests that are waiting for the ring");
     sample(outbox_->held_requests());
+    family("held_seconds", MetricType::Gauge, "How long the oldest of them has waited");
+    sample(static_cast<std::uint64_t>(outbox_->longest_wait().count()));
     family("held_bytes", MetricType::Gauge, "Memory that those requests use");
     sample(outbox_->held_bytes());
     family("connections", MetricType::Gauge, "Open HTTP connections");
@@ -165,15 +176,38 @@ HttpAnswer Gateway::metrics() {
 }
 
 /// Many senders drop a refused request without a word, so the operator has to learn of it here.
-void Gateway::count_answer(const std::string& address, const HttpAnswer& answer) {
+void Gateway::count_answer(const std::string& address, const std::string& sender, const HttpAnswer& answer) {
     ++answers_[answer.status];
     if (answer.status == 200) return;
+    if (!sender.empty()) ++senders_[sender].refused[answer.status];
+    const auto topic = fmt::format("answered {} to {}", answer.status, sender.empty() ? "" : sender + " at ");
+    warn(topic, fmt::format("{}{}: {}", topic, address, printable(answer.body.substr(0, answer.body.size() - 1))));
+}
+
+void Gateway::count_stored(const PostedRequest& request, std::uint64_t messages) {
+    const auto count = [&](std::uint64_t& total, std::uint64_t events, const char* what) {
+        total += events;
+        if (events > 0)
+            warn(request.sender + what, fmt::format("{} sent {} {}", request.sender, plural(events, "event"), what));
+    };
+    auto& counters = senders_[request.sender];
+    counters.messages += messages;
+    const auto& irregular = request.body.irregular();
+    count(counters.irregular.oversized, irregular.oversized, "longer than ANEL_MESSAGE_BYTES; stored in pieces");
+    count(counters.irregular.invalid_utf8, irregular.invalid_utf8, "with invalid UTF-8; stored unchanged");
+}
+
+void Gateway::count_failed_handshake(const std::string& address, const std::string& why) {
+    ++failed_handshakes_;
+    warn("TLS", fmt::format("the TLS handshake with {} failed: {}", address, why));
+}
+
+void Gateway::warn(const std::string& topic, const std::string& line) {
     const auto now = std::chrono::steady_clock::now();
-    const auto [last, is_first] = logged_at_.try_emplace(answer.status, now);
+    const auto [last, is_first] = logged_at_.try_emplace(topic, now);
     if (!is_first && now - last->second < std::chrono::seconds{10}) return;
     last->second = now;
-    log_warning("answered {} to {}: {}", answer.status, address,
-                printable(answer.body.substr(0, answer.body.size() - 1)));
+    log_warning("{}", line);
 }
 
 }  // namespace anel::command

@@ -17,16 +17,6 @@ constexpr std::size_t id_suffix_digits = 8;
 /// What Client::max_message_bytes() says until a node has answered.
 constexpr std::size_t unknown_limit = SIZE_MAX;
 
-HttpAnswer durable_answer(const std::vector<Sequence>& sequences) {
-    std::string json = R"({"sequences":[)";
-    for (const auto sequence : sequences) {
-        json += sequence.value == 0 ? "null" : std::to_string(sequence.value);
-        json += ',';
-    }
-    if (!sequences.empty()) json.pop_back();
-    return {200, "application/json", json + "]}\n"};
-}
-
 /// Empty for a durable message.
 std::string error_text_of(const client::Outcome& outcome) {
     if (const auto* refused = std::get_if<client::Refused>(&outcome)) return to_text(*refused);
@@ -36,8 +26,8 @@ std::string error_text_of(const client::Outcome& outcome) {
 
 }  // namespace
 
-Outbox::Outbox(HttpServer& server, client::Options client, Limits limits)
-    : server_{server}, client_options_{std::move(client)}, limits_{limits} {}
+Outbox::Outbox(HttpServer& server, client::Options client, Limits limits, OnStored on_stored)
+    : server_{server}, client_options_{std::move(client)}, limits_{limits}, on_stored_{std::move(on_stored)} {}
 
 std::size_t Outbox::name_bytes_max(const std::string& prefix) {
     const auto used = prefix.size() + 1 + id_suffix_digits;
@@ -49,9 +39,7 @@ client::Expected<Outbox::Sender*> Outbox::sender_named(const std::string& name) 
     if (found != senders_.end()) return &found->second;
     auto options = client_options_;
     options.client_id += fmt::format("{}/{:016x}", name, random_number()).substr(0, name.size() + 1 + id_suffix_digits);
-    // Only the ring limits a message, and only `limits_` what is held.
-    options.message_bytes = unknown_limit;
-    options.window_messages = options.window_bytes = SIZE_MAX;
+    options.message_bytes = unknown_limit;  // only the ring limits a message
     options.on_settled = [this, name](const client::Settled& run) {
         server_.post([this, name, run] { settle(name, run); });
     };
@@ -67,21 +55,13 @@ void Outbox::submit(PostedRequest request) {
     const auto sender = sender_named(request.sender);
     if (!sender) return request.exchange->answer(retry_later(to_text(sender.error())));
     if (join(**sender, request)) return;
-    auto split = split_body(request.body, request.format, limits_.body_bytes);
-    if (!split) {
-        const auto status = split.error().code == ErrorCode::too_large ? 413 : 400;
-        return request.exchange->answer(plain_answer(status, split.error().message()));
-    }
-    if (split->messages.empty()) return request.exchange->answer(durable_answer({}));
-
-    constexpr std::size_t bytes_per_message = 64;  // its view, its sequence, and its header in a batch
-    const auto bytes = request.head.size() + request.body.capacity() + split->text->capacity() +
-                       split->messages.size() * bytes_per_message;
+    if (request.body.is_taken()) return request.exchange->answer(Receipt{}.answer({}, false));
+    const auto bytes = request.head.size() + request.body.bytes();
     if (held_requests_ >= limits_.requests || (held_requests_ > 0 && held_bytes_ + bytes > limits_.bytes))
         return request.exchange->answer(retry_later("too many requests are waiting for the ring"));
     ++held_requests_;
     held_bytes_ += bytes;
-    (*sender)->waiting.push_back({std::move(request), std::move(*split), bytes});
+    (*sender)->waiting.push_back({std::move(request), bytes});
     push_waiting(**sender);
 }
 
@@ -91,41 +71,52 @@ bool Outbox::join(Sender& sender, PostedRequest& retry) {
     for (auto* list : {&sender.pushed, &sender.waiting}) {
         for (auto& held : *list) {
             auto& first = held.request;
-            if (!first.exchange->is_abandoned() || first.head != retry.head || first.body != retry.body) continue;
+            if (!first.exchange->is_abandoned() || first.head != retry.head || !first.body.is_same(retry.body))
+                continue;
             std::exchange(first.exchange, std::move(retry.exchange))->hang_up();
-            ++counters_.joined;
+            ++joined_requests_;
             return true;
         }
     }
     return false;
 }
 
-void Outbox::push_waiting(Sender& sender) {
-    while (!sender.waiting.empty()) {
-        if (sender.client->max_message_bytes() == unknown_limit && !sender.client->ended()) return poll_later();
-        const auto next = sender.waiting.begin();
-        if (const auto refusal = push(*sender.client, *next)) release(sender.waiting, next, *refusal);
-        else sender.pushed.splice(sender.pushed.end(), sender.waiting, next);
-    }
+bool Outbox::expects_retry(const std::string& sender) const {
+    const auto found = senders_.find(sender);
+    const auto is_abandoned = [](const Held& held) { return held.request.exchange->is_abandoned(); };
+    return found != senders_.end() && (std::ranges::any_of(found->second.pushed, is_abandoned) ||
+                                       std::ranges::any_of(found->second.waiting, is_abandoned));
 }
 
-/// @return the answer if nothing was pushed
-std::optional<HttpAnswer> Outbox::push(client::Client& client, Held& held) {
-    const auto& messages = held.unpushed.messages;
-    const auto limit = client.max_message_bytes();
-    const auto large = std::ranges::find_if(messages, [&](std::string_view one) { return one.size() > limit; });
-    if (large != messages.end()) {
-        return plain_answer(413, fmt::format("message {} has {} bytes; the ring's limit is {}",
-                                             large - messages.begin() + 1, large->size(), limit));
+void Outbox::push_waiting(Sender& sender) {
+    auto& client = *sender.client;
+    while (!sender.waiting.empty()) {
+        if (!client.ended() && (client.max_message_bytes() == unknown_limit || !client.wait_for_capacity({}))) {
+            poll_later();
+            break;
+        }
+        const auto next = sender.waiting.begin();
+        if (const auto refusal = push_batch(client, *next)) release(sender.waiting, next, *refusal);
+        else if (next->request.body.is_taken() || !next->error.empty())
+            sender.pushed.splice(sender.pushed.end(), sender.waiting, next);
     }
-    const auto taken = client.post(messages);
-    if (!taken) return retry_later(to_text(taken.error()));
-    held.taken = *taken;
-    held.unsettled = taken->count();
-    held.sequences.resize(taken->count());
-    if (taken->count() < messages.size())
+    answer_settled(sender);
+}
+
+/// @return the refusal if nothing of the request has been pushed, or will be
+std::optional<HttpAnswer> Outbox::push_batch(client::Client& client, Held& held) {
+    const auto batch = held.request.body.take(client.max_message_bytes());
+    if (!batch) return plain_answer(413, batch.error().message());
+    const auto taken = client.post(batch->messages);
+    if (!taken && held.pushed == 0) return retry_later(to_text(taken.error()));
+    if (!taken) {
+        held.error = to_text(taken.error());
+        return std::nullopt;
+    }
+    if (held.pushed == 0) held.first = taken->first;
+    held.pushed += taken->count();
+    if (taken->count() < batch->messages.size())
         held.error = "the client has just moved to a node with a lower limit for a message";
-    held.unpushed = {};
     return std::nullopt;
 }
 
@@ -139,23 +130,31 @@ void Outbox::poll_later() {
 }
 
 void Outbox::settle(const std::string& name, const client::Settled& run) {
-    auto& pushed = senders_.at(name).pushed;
+    auto& sender = senders_.at(name);
     const auto error = error_text_of(run.outcome);
-    if (error.empty()) counters_.durable[name] += run.last.value - run.first.value + 1;
-    for (auto next = pushed.begin(); next != pushed.end() && next->taken.first <= run.last;) {
-        const auto held = next++;
-        const auto last = std::min(run.last, held->taken.last);
-        for (auto one = std::max(run.first, held->taken.first); one <= last; one = one.next()) {
-            --held->unsettled;
-            if (!error.empty()) held->error = error;
-            if (run.sequences.empty()) continue;
-            held->sequences[one.value - held->taken.first.value] = run.sequences[one.value - run.first.value];
+    for (auto* list : {&sender.pushed, &sender.waiting}) {
+        for (auto& held : *list) {
+            if (held.pushed == 0 || held.first > run.last) break;
+            const auto end = std::min(run.last.value + 1, held.first.value + held.pushed);
+            for (auto one = std::max(run.first, held.first).value; one < end; ++one) {
+                held.receipt.add(run.sequences.empty() ? Sequence{} : run.sequences[one - run.first.value]);
+                if (!error.empty()) held.error = error;
+            }
         }
-        if (held->unsettled > 0) continue;
+    }
+    push_waiting(sender);
+}
+
+void Outbox::answer_settled(Sender& sender) {
+    auto& pushed = sender.pushed;
+    while (!pushed.empty() && pushed.front().receipt.count() == pushed.front().pushed) {
+        const auto& held = pushed.front();
+        if (held.error.empty()) on_stored_(held.request, held.pushed);
         // Not 503, which says that nothing was written, and not 500 or 504, after which some senders give up.
-        release(pushed, held,
-                held->error.empty() ? durable_answer(held->sequences)
-                                    : plain_answer(502, "the messages may or may not be stored: " + held->error));
+        release(pushed, pushed.begin(),
+                held.error.empty()
+                    ? held.receipt.answer(held.request.body.irregular(), held.request.wants_all_sequences)
+                    : plain_answer(502, "the messages may or may not be stored: " + held.error));
     }
 }
 
@@ -171,10 +170,21 @@ std::optional<std::string> Outbox::probe(const std::string& sender) {
     if (!own) return to_text(own.error());
     // An idle client is not told of a full disk, for example, so the others are asked, too.
     for (const auto& [name, other] : senders_) {
-        if (const auto error = other.client->last_error()) return to_text(*error);
+        const auto error = other.client->last_error();
+        if (error && error->code != client::Code::busy) return to_text(*error);  // a rate limit is not an outage
     }
     if ((*own)->client->max_message_bytes() == unknown_limit) return "no node has answered yet";
     return std::nullopt;
+}
+
+std::chrono::seconds Outbox::longest_wait() const {
+    const auto now = std::chrono::steady_clock::now();
+    auto oldest = now;
+    for (const auto& [name, sender] : senders_) {
+        const auto& list = sender.pushed.empty() ? sender.waiting : sender.pushed;
+        if (!list.empty()) oldest = std::min(oldest, list.front().since);
+    }
+    return std::chrono::floor<std::chrono::seconds>(now - oldest);
 }
 
 void Outbox::drop_senders(const std::function<bool(const std::string&)>& is_needed) {

@@ -47,7 +47,6 @@ public:
     Zstd() { ANEL_ASSERT(context_ != nullptr); }
     ~Zstd() override { ZSTD_freeDCtx(context_); }
 
-private:
     tl::expected<bool, std::string> step(std::span<char>& input, std::span<char>& text) override {
         ZSTD_inBuffer from{input.data(), input.size(), 0};
         ZSTD_outBuffer to{text.data(), text.size(), 0};
@@ -58,8 +57,27 @@ private:
         return status == 0;
     }
 
+private:
     ZSTD_DCtx* context_ = ZSTD_createDCtx();
 };
+
+Result<std::string> decompress_with(auto codec, const char* name, std::span<char> input, std::size_t bytes_max) {
+    std::string text;
+    std::array<char, 16'384> piece{};
+    while (true) {
+        std::span<char> left{piece};
+        const auto has_ended = codec.step(input, left);
+        if (!has_ended)
+            return failure(ErrorCode::malformed, fmt::format("invalid {} data: {}", name, has_ended.error()));
+        text.append(piece.data(), left.data());
+        if (text.size() > bytes_max)
+            return failure(ErrorCode::too_large,
+                           fmt::format("the {} data expands beyond the limit of {} bytes", name, bytes_max));
+        if (input.empty() && *has_ended) return text;
+        if (input.empty() && !left.empty())
+            return failure(ErrorCode::malformed, fmt::format("the {} data is cut off", name));
+    }
+}
 
 /// The magic numbers of formats that are not read. Their bytes must not be sent as lines.
 constexpr std::array<std::pair<std::string_view, std::string_view>, 5> other_formats{{{"\xfd\x37zXZ\0"sv, "xz"},
@@ -112,21 +130,9 @@ Result<std::size_t> Decompressor::read(std::span<char> text) {
     return text.size() - left.size();
 }
 
-Result<std::string> gunzip(std::span<char> input, std::size_t bytes_max) {
-    Gzip gzip;
-    std::string text;
-    std::array<char, 16'384> piece{};
-    while (true) {
-        std::span<char> left{piece};
-        const auto has_ended = gzip.step(input, left);
-        if (!has_ended) return failure(ErrorCode::malformed, "invalid gzip data: " + has_ended.error());
-        text.append(piece.data(), left.data());
-        if (text.size() > bytes_max)
-            return failure(ErrorCode::too_large,
-                           fmt::format("the gzip data expands beyond the limit of {} bytes", bytes_max));
-        if (input.empty() && *has_ended) return text;
-        if (input.empty() && !left.empty()) return failure(ErrorCode::malformed, "the gzip data is cut off");
-    }
+Result<std::string> decompress(Compression compression, std::span<char> input, std::size_t bytes_max) {
+    return compression == Compression::gzip ? decompress_with(Gzip{}, "gzip", input, bytes_max)
+                                            : decompress_with(Zstd{}, "zstd", input, bytes_max);
 }
 
 }  // namespace anel::command

@@ -43,7 +43,9 @@ private:
     bool is_complete_ = false;
 };
 
-/// The text of gzip data in memory. `malformed`: it is damaged or cut off. `too_large`: it has more than `bytes_max`.
-[[nodiscard]] Result<std::string> gunzip(std::span<char> input, std::size_t bytes_max);
+enum class Compression { gzip, zstd };
+
+/// Unpacks data in memory. `malformed`: it is damaged or cut off. `too_large`: it has more than `bytes_max`.
+[[nodiscard]] Result<std::string> decompress(Compression compression, std::span<char> input, std::size_t bytes_max);
 
 }  // namespace anel::command

@@ -77,6 +77,21 @@ fails as anel-gateway cat $data/output.txt
 systemctl stop anel-gateway
 fails systemctl is-failed anel-gateway
 
+echo "with its socket unit, the gateway refuses nothing during restarts"
+systemctl start anel-gateway.socket anel-gateway
+(for _ in 1 2 3; do systemctl restart anel-gateway; done) &
+while kill -0 $! 2>/dev/null; do [ "$(post fedcba9876543210)" = 200 ]; done
+wait $!
+systemctl stop anel-gateway.socket anel-gateway
+
+echo "a forwarder that is stopped delivers its batch again"
+echo 'trap "exit 0" TERM; [ -e begun ] || { touch begun; sleep 600 & wait; }; cat >>rows' >sink.sh
+sed -n '/^anel key new sink/,/^systemctl/p' /source/docs/guides/FORWARDING.md | sh -e
+eventually '[ -e /var/lib/anel-forward-sink/begun ]'
+systemctl restart anel-forward@sink
+eventually 'anel read --json --exec cat | cmp -s - /var/lib/anel-forward-sink/rows'
+systemctl disable --now anel-forward@sink
+
 echo "the signer signs"
 fails systemctl start anel-signer
 anel key new signer --rights read

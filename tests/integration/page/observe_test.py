@@ -105,6 +105,8 @@ class Observe(unittest.TestCase):
             wait_until(lambda: "anel_backup_age_seconds" in ring.metrics(), "the node knows the backup")
             # The names as they are asked for: a histogram is asked for by its parts.
             cls.names = {re.sub(r"\{.*", "", name) for name in ring.metrics()}
+        # process.gateway compares this page with a running gateway.
+        cls.names |= set(re.findall(r"anel_gateway_\w+", read("docs", "reference", "gateway.md")))
 
     def assert_known(self, query):
         asked = set(re.findall(r"\banel_\w+", query))
@@ -184,6 +186,9 @@ class Observe(unittest.TestCase):
             'anel_time_seconds{instance="a"}': "0+10x5 9000+10x60",
             'anel_views_total{instance="a"}': "1x5 9x60",
             'anel_rejects_total{instance="a"}': "0x5 1x60",
+            'anel_gateway_refused_requests_total{instance="a"}': "_x6 1x60",
+            'anel_gateway_failed_handshakes_total{instance="a"}': "0x5 9x60",
+            'anel_gateway_held_seconds{instance="a"}': "0x5 0+10x60",
             'anel_sequence{instance="a"}': "0+1x400",
             'anel_backup_age_seconds{instance="a"}': "0+10x400",
             'anel_reader_sequence{instance="a",reader="stuck"}': "0x400",
@@ -192,7 +197,7 @@ class Observe(unittest.TestCase):
         sounds = {"AnelRefusesClients": "80s", "AnelNodeGone": "130s", "AnelNotAnswering": "130s",
                   "AnelCopyMissing": "130s", "AnelWarning": "130s",
                   "AnelNotDurable": "100s", "AnelDiskFull": "70s", "AnelViewsChange": "70s", "AnelRejects": "70s",
-                  "AnelBackupTooOld": "62m",
+                  "AnelBackupTooOld": "62m", "AnelGatewayRefuses": "70s", "AnelGatewayHandshakesFail": "70s", "AnelGatewayHolds": "110s",
                   "AnelReaderBehind": "62m", "AnelDiskFilling": "130s", "AnelClockWrong": "130s"}
         named = re.findall(r"alert: (\w+)", read("compose", "observe", "alarms.yml"))
         self.assertEqual(set(named), set(sounds))

@@ -7,6 +7,7 @@
 #include <nlohmann/json.hpp>
 
 #include "common/descriptor.hpp"
+#include "common/escape.hpp"
 #include "ring/services/status/page_server.hpp"
 #include "ring/tools/gateway/body.hpp"
 #include "tests/verification/fuzz/target.hpp"
@@ -76,32 +77,47 @@ std::vector<Bytes> http_requests() {
     });
 }
 
+std::optional<std::vector<std::string>> messages_of_body(const std::string& text, command::BodyFormat format,
+                                                         std::size_t bytes_max) {
+    auto body = command::Body::parse(text, std::move(format), bytes_max);
+    if (!body) return std::nullopt;
+    std::vector<std::string> messages;
+    while (!body->is_taken()) {
+        const auto batch = body->take(SIZE_MAX);
+        for (const auto one : batch->messages) messages.emplace_back(one);
+    }
+    return messages;
+}
+
 /// Without its whitespace and brackets, a body that is accepted must be its messages. nlohmann's parser is the judge of
-/// what is valid, except where it refuses more than the grammar does: huge numbers and lone surrogates.
+/// what is valid, except where it refuses more than the grammar does: huge numbers, lone surrogates and invalid UTF-8.
 void read_body(BytesView input) {
     using Split = command::BodyFormat::Split;
     constexpr std::size_t bytes_max = 65'536;
     const std::string body{as_text(input)};
-    const auto expanded = command::split_body(body, {.is_gzip = true}, bytes_max);
-    require(!expanded || expanded->text->size() <= bytes_max, "gzip data stays within the limit");
-    if (const auto lines = command::split_body(body, {Split::lines}, bytes_max)) {
+    for (const auto compression : {command::Compression::gzip, command::Compression::zstd}) {
+        const auto expanded = command::Body::parse(body, {.compression = compression}, bytes_max);
+        require(!expanded || expanded->bytes() <= bytes_max, "compressed data stays within the limit");
+    }
+    if (const auto lines = messages_of_body(body, {Split::lines}, bytes_max)) {
         std::string joined;
-        for (const auto line : lines->messages) joined.append(line).push_back('\n');
+        for (const auto& line : *lines) joined.append(line).push_back('\n');
         require(joined == body || joined == body + "\n", "the lines are the body");
     }
     const auto parsed = nlohmann::json::parse(body, nullptr, false);
     const bool is_plain = body.find('\0') == body.npos && !body.starts_with('\xef');  // nlohmann skips these
     for (const std::string key : {"", "items"}) {
-        const auto split = command::split_body(body, {Split::array, key}, bytes_max);
+        const auto split = messages_of_body(body, {Split::array, key}, bytes_max);
         const auto* array = key.empty() ? &parsed : parsed.contains(key) ? &parsed.at(key) : nullptr;
         require(split || !key.empty() || !parsed.is_array() || !is_plain, "a valid array is accepted");
         if (!split) continue;
-        for (const auto one : split->messages) require(one.find('\n') == one.npos, "an element is one line");
+        for (const auto& one : *split) require(one.find('\n') == one.npos, "an element is one line");
         if (parsed.is_discarded()) {
-            require(body.find_first_of("eE\\") != body.npos || body.size() > 300, "invalid JSON is refused");
+            require(body.find_first_of("eE\\") != body.npos || body.size() > 300 || !is_utf8(body),
+                    "invalid JSON is refused");
         } else if (key.empty() || body.find('\\') == body.npos) {  // a key with escapes is another key to us
             auto elements = nlohmann::json::array();
-            for (const auto one : split->messages) elements.push_back(nlohmann::json::parse(one));
+            for (const auto& one : *split) elements.push_back(nlohmann::json::parse(one));
             require(array != nullptr && elements == *array, "the messages are the elements");
         }
     }

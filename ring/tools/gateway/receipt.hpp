@@ -1,0 +1,34 @@
+// The 200 response to a request whose messages are durable.
+#pragma once
+
+#include <vector>
+
+#include "anel/ids.hpp"
+#include "ring/services/http/message.hpp"
+#include "ring/tools/gateway/body.hpp"
+
+namespace anel::command {
+
+class Receipt {
+public:
+    /// Records the next message of the request. @param sequence  0 if it is not known
+    void add(Sequence sequence);
+    [[nodiscard]] std::uint64_t count() const { return count_; }
+    /// @param lists_all  list the sequences even if that makes the response long
+    [[nodiscard]] HttpAnswer answer(const Body::Irregular& irregular, bool lists_all) const;
+
+private:
+    /// Consecutive sequences, or unknown ones if `first` is 0.
+    struct Run {
+        std::uint64_t first = 0;
+        std::uint64_t count = 0;
+        [[nodiscard]] std::uint64_t at(std::uint64_t index) const { return first == 0 ? 0 : first + index; }
+    };
+    /// A generator of the text of the list and the end of the response, as HttpAnswer::rest takes it.
+    [[nodiscard]] std::function<std::string()> list() const;
+
+    std::vector<Run> runs_;
+    std::uint64_t count_ = 0;
+};
+
+}  // namespace anel::command

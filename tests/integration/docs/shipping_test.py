@@ -1,0 +1,201 @@
+"""The recipes of SHIPPERS.md and FORWARDING.md. The arguments name the classes to run."""
+
+import contextlib
+import gzip
+import json
+import os
+import pathlib
+import platform
+import re
+import shutil
+import signal
+import socket
+import sqlite3
+import subprocess
+import unittest
+
+from tests.integration.docs import player
+from tests.integration.docs.recipes_test import Recipe
+from tests.process.forward_test import Receiver
+from tests.support.gateway import Gateway, answer_on, make_certificate, request_bytes, rows_of
+from tests.support.harness import TIMEOUT, wait_until
+from tests.support.kubernetes import from_debian
+from tests.support.process import free_ports
+
+TOKEN = "0123456789abcdef"
+RELEASE = platform.freedesktop_os_release()["VERSION_CODENAME"]
+
+
+def recipe(guide, heading):
+    return next(text for title, _, text in player.blocks(guide) if title == heading).replace("TOKEN", TOKEN)
+
+
+def libraries_in(root):
+    return ":".join(map(str, [*root.glob("lib/*-linux-gnu"), *root.glob("usr/lib/*-linux-gnu")]))
+
+
+class Shipping(Recipe):
+    def start_gateway(self, *options, **more):
+        (self.folder / "tokens").write_text(f"shipper {TOKEN}\n")
+        return self.enterContext(Gateway(self.ring, "--tokens", self.folder / "tokens", *options, **more))
+
+    def messages(self):
+        return [row["message"] for row in rows_of(self.ring)]
+
+    def retry_during_an_outage(self, gateway, port, path, bodies, *headers):
+        """Abandons each attempt but the last, as a shipper does after its timeout."""
+        login = {"Authorization": f"Bearer {TOKEN}"}
+        for node in self.ring.nodes:
+            node.stop()
+        for attempt, body in enumerate(bodies):
+            with socket.create_connection(("127.0.0.1", port), TIMEOUT) as connection:
+                connection.sendall(request_bytes(path, body, "Host: example.org", f"Authorization: Bearer {TOKEN}", *headers))
+                gateway.wait_for_metric("held_requests", 1, login)
+                gateway.wait_for_metric("joined_requests_total", attempt, login)
+                if attempt == len(bodies) - 1:
+                    self.ring.start()
+                    self.assertEqual(answer_on(connection)[0], 200)
+
+
+class Fluents(Shipping):
+    """Debian and conda-forge have neither program, so this replays what Fluent Bit 5.1.1 and Fluentd 1.18.0 were seen to do."""
+
+    def test_fluent_bit_reads_only_4096_bytes_of_a_response(self):
+        settings = dict(line.split(None, 1) for line in recipe("SHIPPERS", "Fluent Bit").splitlines()[1:])
+        gateway, sizes = self.start_gateway(), [*range(600, 1000, 20), 5000]
+        for size in sizes:
+            body = json.dumps([{"date": 1.5, "log": "GET /"}] * size).encode()
+            with gateway.connect(request_bytes(settings["uri"], body, settings["header"].replace(" ", ": ", 1), "Connection: close")) as connection:
+                response = connection.recv(4095, socket.MSG_WAITALL)
+            self.assertEqual(json.loads(response.split(b"\r\n\r\n")[1])["count"], size)
+        self.assertEqual(len(self.messages()), sum(sizes))
+
+    def test_fluentd_sends_a_whole_chunk_and_compresses_each_retry_again(self):
+        path, mebibytes = re.search(r"(?s):8090(\S+).*chunk_limit_size (\d+)m", recipe("SHIPPERS", "Fluentd")).groups()
+        events = [f'{{"message":"event {number:011}"}}' for number in range(int(mebibytes) * 2**20 // 32)]
+        gateway = self.start_gateway()
+        attempts = [gzip.compress("\n".join(events).encode(), 1, mtime=second) for second in range(3)]
+        self.retry_during_an_outage(gateway, gateway.port, path, attempts, "Content-Encoding: gzip")
+        self.assertEqual(self.messages(), events)
+
+
+class Rsyslog(Shipping):
+    def test_omhttp_loses_no_line(self):
+        root = from_debian("omhttp", "sid", "--with-needs", "rsyslog-omhttp")
+        certificate, key = make_certificate(self.folder, "gateway")
+        gateway, entrance = self.start_gateway("--tls-cert", certificate, "--tls-key", key, trusted=certificate), self.folder / "socket"
+        action = recipe("SHIPPERS", "rsyslog").replace("example.org", "localhost").replace("8090", str(gateway.port))
+        (self.folder / "rsyslog.conf").write_text(
+            f'module(load="imuxsock" SysSock.Name="{entrance}")\n{action.replace("gateway.crt", str(certificate))}')
+        self.start(next(root.glob("usr/lib/*/ld-linux*")), "--library-path", libraries_in(root), root / "usr/sbin/rsyslogd", "-n",
+                   "-f", self.folder / "rsyslog.conf", "-iNONE", "-M", next(root.glob("usr/lib/*/rsyslog")))
+        wait_until(entrance.exists, "rsyslog listens")
+        for victim in [*self.ring.nodes, gateway]:
+            victim.kill()
+            subprocess.run(["logger", "--socket", entrance], input="\n".join(self.new_lines()), text=True, check=True)
+            victim.start()
+            wait_until(lambda: self.orders() == self.expected, "the ledger has each line once", step=0.1)
+
+
+class Proxies(Shipping):
+    def check(self, heading, frame, *command):
+        gateway, (port,) = self.start_gateway(), free_ports(1)
+        settings = self.folder / "proxy.conf"
+        settings.write_text(frame % (port, recipe("SHIPPERS", heading).replace("8090", str(gateway.port))))
+        self.start(*command, settings)
+
+        def listens():
+            with socket.socket() as probe:
+                return probe.connect_ex(("127.0.0.1", port)) == 0
+        wait_until(listens, "the proxy listens")
+        events = ["x" * 999_999] * 16
+        self.retry_during_an_outage(gateway, port, "/lines", ["\n".join(events).encode()] * 4)
+        self.assertTrue(self.messages() == events)
+
+    def test_nginx(self):
+        paths = "".join(f"{kind}_temp_path {kind};" for kind in ("client_body", "proxy", "fastcgi", "uwsgi", "scgi"))
+        self.check("nginx", "daemon off; master_process off; pid pid; events {} http { access_log off;" + paths +
+                   "server { listen 127.0.0.1:%d; %s } }",
+                   from_debian(f"nginx-{RELEASE}", RELEASE, "nginx") / "usr/sbin/nginx", "-p", self.folder, "-e", "stderr", "-c")
+
+    def test_haproxy(self):
+        root = from_debian(f"haproxy-{RELEASE}", RELEASE, "haproxy", "^liblua5.[34]-0$", "^libopentracing(-c-wrapper)?[0-9]", "libjemalloc2")
+        self.environment["LD_LIBRARY_PATH"] = libraries_in(root)
+        self.check("HAProxy", "frontend all\n mode http\n bind 127.0.0.1:%d\n timeout client 1m\n default_backend anel\n%s",
+                   root / "usr/sbin/haproxy", "-n", "100", "-f")
+
+
+class Sinks(Recipe):
+    AWKWARD = ['C:\\new "quoted" a|b,c', "\\.", "two\nlines\t\x01\x02\x1f", "José"]
+
+    def forward(self, options=""):
+        return self.start("sh", "-c", f"exec {next(player.blocks('FORWARDING'))[2].strip()} {self.ring.data} {options}", cwd=self.folder)
+
+    def send(self, messages):
+        subprocess.run(["anel", "send", "-z", "-"], input="\0".join(messages).encode(), env=self.environment, check=True, capture_output=True)
+
+    def check(self, heading, stored):
+        """Each message must arrive once, although a restore rewinds the reader and reuses sequences."""
+        (self.folder / "sink.sh").write_text(recipe("FORWARDING", heading))
+        self.expected += self.AWKWARD
+        self.send(self.AWKWARD)
+        self.ring.anel("backup", self.ring.data, self.folder / "backup").check_returncode()
+        for restores in False, True, False:
+            if restores:
+                self.ring.restore(self.folder / "backup")
+            watch = self.forward()
+            self.send(self.new_lines())
+            wait_until(lambda: sorted(stored()) == sorted(self.expected), "the sink has each message once", step=0.1)
+            self.kill(watch)
+
+    @staticmethod
+    def query(*command):
+        return [json.loads(row)["message"] for row in subprocess.run(command, capture_output=True, check=False).stdout.splitlines()]
+
+    def test_http(self):
+        receiver = self.enterContext(Receiver(lambda: 200))
+        self.addCleanup(receiver.shutdown)
+        self.environment.update(SIEM_URL=f"http://127.0.0.1:{receiver.server_port}/", no_proxy="*")
+        self.check("HTTP", lambda: [payload.decode() for payload in list(receiver.rows.values())])
+
+    def test_sqlite_also_while_another_program_reads(self):
+        def stored():
+            return self.query("sqlite3", self.folder / "events.db", "SELECT event FROM events")
+        self.check("SQLite", stored)
+        with contextlib.closing(sqlite3.connect(self.folder / "events.db")) as reader:
+            reader.executescript("BEGIN; SELECT * FROM events")
+            self.send(["while locked"])
+            self.forward()
+            wait_until(lambda: "not delivered" in self.errors.read_text(), "the command fails")
+        wait_until(lambda: "while locked" in stored(), "the retry succeeds")
+
+    def start_postgresql(self):
+        # It refuses to run as root, and another user may not reach this repository.
+        root = pathlib.Path(shutil.copytree(from_debian(f"postgresql-{RELEASE}", RELEASE, "^postgresql(-client)?-[0-9]+$"),
+                                            self.folder / "pg", symlinks=True))
+        user = ["setpriv", "--reuid=65534", "--regid=65534", "--clear-groups"] if os.getuid() == 0 else []
+        for folder in self.folder.parent, self.folder:
+            folder.chmod(folder.stat().st_mode | 0o011)
+        root.chmod(0o777)
+        programs, = root.glob("usr/lib/postgresql/*/bin")
+        self.environment.update(PATH=f"{programs}:{self.environment['PATH']}", PGHOST=str(root), PGUSER="anel", PGDATABASE="postgres")
+        subprocess.run([*user, programs / "initdb", "--no-sync", "-Uanel", "-Atrust", "-EUTF8", "data"], cwd=root, check=True,
+                       stdout=subprocess.DEVNULL)
+        server = self.start(*user, programs / "postgres", "-D", "data", "-h", "", "-k", root, cwd=root)
+        self.addCleanup(lambda: server.send_signal(signal.SIGQUIT) or server.wait())
+        return lambda: self.query(programs / "psql", "-Ath", root, "-c", "SELECT event FROM events", "postgres", "anel")
+
+    def test_postgresql_also_with_a_message_that_it_refuses(self):
+        stored = self.start_postgresql()
+        self.check("PostgreSQL", stored)
+        self.errors.write_text("")
+        self.enterContext(Gateway(self.ring)).post("/lines", b"before\nN\0L\nafter")
+        watch = self.forward()
+        wait_until(lambda: "--skip" in self.errors.read_text(), "the forwarder names the message")
+        self.kill(watch)
+        self.forward(re.search(r"--skip \S+", self.errors.read_text())[0])
+        wait_until(lambda: sorted(stored()) == sorted([*self.expected, "before", "after"]), "its neighbors arrive", step=0.1)
+
+
+if __name__ == "__main__":
+    unittest.main()
