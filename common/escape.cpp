@@ -9,35 +9,10 @@
 #include <utility>
 
 #include "common/base64.hpp"
+#include "common/text_scan.hpp"
 
 namespace anel {
 namespace {
-
-/// The length of the first UTF-8 character of `text`, or 0 if it is not well formed (table 3-7 of the Unicode
-/// standard).
-std::size_t utf8_length(std::string_view text) {
-    const auto at = [&](std::size_t index) -> unsigned {
-        return index < text.size() ? static_cast<unsigned char>(text[index]) : 0U;
-    };
-    const auto tail = [&](std::size_t index) { return (at(index) & 0xc0U) == 0x80U; };
-    const unsigned lead = at(0);
-    if (lead < 0x80) return text.empty() ? 0 : 1;
-    if (lead < 0xc2) return 0;
-    if (lead < 0xe0) return tail(1) ? 2 : 0;
-    if (lead < 0xf0) {
-        if (!tail(1) || !tail(2)) return 0;
-        if (lead == 0xe0 && at(1) < 0xa0) return 0;
-        if (lead == 0xed && at(1) > 0x9f) return 0;
-        return 3;
-    }
-    if (lead < 0xf5) {
-        if (!tail(1) || !tail(2) || !tail(3)) return 0;
-        if (lead == 0xf0 && at(1) < 0x90) return 0;
-        if (lead == 0xf4 && at(1) > 0x8f) return 0;
-        return 4;
-    }
-    return 0;
-}
 
 /// Like utf8_length, but also 0 for characters that should not appear unescaped in a text file: control characters (C0,
 /// DEL, and C1, U+0080..U+009F), the line and paragraph separators (U+2028, U+2029), and the backslash, which begins an
@@ -51,29 +26,10 @@ std::size_t printable_length(std::string_view text) {
     return length;
 }
 
-constexpr bool is_plain(char character) {
-    const auto byte = static_cast<unsigned char>(character);
-    return byte >= 0x20 && byte < 0x7f && byte != '\\';
-}
+std::size_t plain_length(std::string_view text) { return text_scan().plain_length(text); }
 
-/// How many characters at the start are plain ASCII that needs no escape. Checks sixteen bytes at a time.
-std::size_t plain_length(std::string_view text) {
-    using Vector = std::uint8_t __attribute__((vector_size(16)));  // GCC and Clang support this on every processor
-    constexpr std::uint8_t first = 0x20;
-    constexpr std::uint8_t last = 0x7e;
-    std::size_t length = 0;
-    while (length + sizeof(Vector) <= text.size()) {
-        Vector bytes;
-        std::memcpy(&bytes, text.data() + length, sizeof bytes);
-        const auto special = (bytes - first > last - first) | (bytes == '\\');
-        std::array<std::uint64_t, 2> halves{};
-        std::memcpy(halves.data(), &special, sizeof halves);
-        if ((halves[0] | halves[1]) != 0) break;
-        length += sizeof(Vector);
-    }
-    while (length < text.size() && is_plain(text[length])) ++length;
-    return length;
-}
+/// Quotation marks are converted in parts of this size, in a buffer on the stack.
+constexpr std::size_t quoted_part_bytes = 2048;
 
 constexpr std::string_view hex = "0123456789abcdef";
 
@@ -112,10 +68,11 @@ private:
 
 /// Appends plain ASCII to a JSON string, where only the quotation mark needs an escape.
 void append_json_plain(std::string& text, std::string_view plain) {
-    for (auto quote = plain.find('"'); quote != std::string_view::npos; quote = plain.find('"')) {
-        text.append(plain.substr(0, quote));
-        text += R"(\")";
-        plain.remove_prefix(quote + 1);
+    std::array<char, 2 * quoted_part_bytes + TextScan::slack_bytes> buffer;
+    while (plain.find('"') != plain.npos) {
+        const auto part = plain.substr(0, quoted_part_bytes);
+        text += std::string_view{buffer.data(), text_scan().escape_quotes(part, buffer.data())};
+        plain.remove_prefix(part.size());
     }
     text.append(plain);
 }
@@ -192,7 +149,41 @@ bool append_json_text(std::string& text, std::string_view raw) {
     return true;
 }
 
-/// Removes a number of that many hexadecimal digits from the start of `text`.
+/// Appends some bytes from the start of `text`, with `"` for each `\"`, and stops before any other escape.
+/// @return how many bytes of `text` it has used
+std::size_t append_unquoted(std::string& raw, std::string_view text) {
+    std::array<char, quoted_part_bytes + TextScan::slack_bytes> buffer;
+    auto rest = text.substr(0, quoted_part_bytes);
+    raw += std::string_view{buffer.data(), text_scan().unescape_quotes(rest, buffer.data())};
+    return static_cast<std::size_t>(rest.data() - text.data());
+}
+
+}  // namespace
+
+std::size_t utf8_length(std::string_view text) {
+    const auto at = [&](std::size_t index) -> unsigned {
+        return index < text.size() ? static_cast<unsigned char>(text[index]) : 0U;
+    };
+    const auto tail = [&](std::size_t index) { return (at(index) & 0xc0U) == 0x80U; };
+    const unsigned lead = at(0);
+    if (lead < 0x80) return text.empty() ? 0 : 1;
+    if (lead < 0xc2) return 0;
+    if (lead < 0xe0) return tail(1) ? 2 : 0;
+    if (lead < 0xf0) {
+        if (!tail(1) || !tail(2)) return 0;
+        if (lead == 0xe0 && at(1) < 0xa0) return 0;
+        if (lead == 0xed && at(1) > 0x9f) return 0;
+        return 3;
+    }
+    if (lead < 0xf5) {
+        if (!tail(1) || !tail(2) || !tail(3)) return 0;
+        if (lead == 0xf0 && at(1) < 0x90) return 0;
+        if (lead == 0xf4 && at(1) > 0x8f) return 0;
+        return 4;
+    }
+    return 0;
+}
+
 std::optional<unsigned> take_hex(std::string_view& text, std::size_t digits) {
     unsigned number = 0;
     if (text.size() < digits) return std::nullopt;
@@ -201,38 +192,12 @@ std::optional<unsigned> take_hex(std::string_view& text, std::size_t digits) {
     return number;
 }
 
-/// Appends a character below U+10000.
-void append_utf8(std::string& raw, unsigned point) {
-    const auto add = [&](unsigned byte) { raw += static_cast<char>(byte); };
-    if (point < 0x80) return add(point);
-    if (point < 0x800) {
-        add(0xc0U | point >> 6U);
-    } else {
-        add(0xe0U | point >> 12U);
-        add(0x80U | (point >> 6U & 0x3fU));
-    }
-    add(0x80U | (point & 0x3fU));
+void append_utf8(std::string& text, unsigned code_point) {
+    constexpr std::array lead{0U, 0xc0U, 0xe0U, 0xf0U};
+    unsigned tails = code_point < 0x80 ? 0 : code_point < 0x800 ? 1 : code_point < 0x10000 ? 2 : 3;
+    text += static_cast<char>(lead[tails] | code_point >> (6 * tails));
+    while (tails-- > 0) text += static_cast<char>(0x80U | (code_point >> (6 * tails) & 0x3fU));
 }
-
-/// Appends some bytes from the start of `text`, with `"` for each `\"`, and stops before any other escape. JSON in a
-/// JSON string has one in every seven bytes, so this loop does not branch on them.
-/// @return how many bytes of `text` it has used
-std::size_t append_unquoted(std::string& raw, std::string_view text) {
-    std::array<char, 256> buffer;
-    const std::size_t end = std::min(buffer.size(), text.size() - 1);
-    std::size_t used = 0;
-    std::size_t at = 0;
-    for (; at < end; ++at) {
-        const auto is_escape = static_cast<std::size_t>(text[at] == '\\');
-        if (is_escape > static_cast<std::size_t>(text[at + 1] == '"')) break;
-        buffer[used] = text[at];
-        used += 1 - is_escape;
-    }
-    raw.append(buffer.data(), used);
-    return at;
-}
-
-}  // namespace
 
 bool is_utf8(std::string_view text) {
     while (!text.empty()) {

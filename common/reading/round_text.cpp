@@ -1,6 +1,7 @@
 #include "common/reading/round_text.hpp"
 
 #include <charconv>
+#include <cstring>
 
 #include "common/base64.hpp"
 #include "common/escape.hpp"
@@ -18,8 +19,9 @@ void skip_message(std::string_view& text) {
 
 // Each of these removes what it reads from the start of `text`, and says whether it was there.
 
-bool take_word(std::string_view& text, std::string_view word) {
-    if (!text.starts_with(word)) return false;
+/// Inlined, so that the comparison has a constant length and needs no call.
+[[gnu::always_inline]] inline bool take_word(std::string_view& text, std::string_view word) {
+    if (text.size() < word.size() || std::memcmp(text.data(), word.data(), word.size()) != 0) return false;
     text.remove_prefix(word.size());
     return true;
 }

@@ -1,17 +1,46 @@
 #include "ring/tools/cli/json_scanner.hpp"
 
 #include <algorithm>
+#include <bit>
 #include <charconv>
+#include <cstdint>
+#include <cstring>
 
 namespace anel::command {
+namespace {
 
-bool JsonScanner::take(std::string_view word) {
+/// How many bytes precede the first control character, quotation mark or backslash. It tests eight bytes at a time
+/// (Hacker's Delight, section 6-1).
+inline std::size_t literal_length(std::string_view text) {
+    static_assert(std::endian::native == std::endian::little);
+    constexpr std::uint64_t each = 0x0101010101010101;
+    std::size_t length = 0;
+    for (std::uint64_t word = 0; length + sizeof word <= text.size(); length += sizeof word) {
+        std::memcpy(&word, text.data() + length, sizeof word);
+        const auto borrows = (word - each * ' ') | ((word ^ each * '"') - each) | ((word ^ each * '\\') - each);
+        if (const auto found = borrows & ~word & each * 0x80)
+            return length + static_cast<std::size_t>(std::countr_zero(found)) / 8;
+    }
+    const auto is_literal = [](unsigned char byte) { return byte >= ' ' && byte != '"' && byte != '\\'; };
+    while (length < text.size() && is_literal(static_cast<unsigned char>(text[length]))) ++length;
+    return length;
+}
+
+}  // namespace
+
+inline bool JsonScanner::take(char byte) {
+    if (!text_.starts_with(byte)) return false;
+    text_.remove_prefix(1);
+    return true;
+}
+
+inline bool JsonScanner::take(std::string_view word) {
     if (!text_.starts_with(word)) return false;
     text_.remove_prefix(word.size());
     return true;
 }
 
-bool JsonScanner::take_one_of(std::string_view bytes) {
+inline bool JsonScanner::take_one_of(std::string_view bytes) {
     if (text_.empty() || bytes.find(text_.front()) == bytes.npos) return false;
     text_.remove_prefix(1);
     return true;
@@ -23,13 +52,14 @@ bool JsonScanner::take_while(const auto& fits) {
     return size > 0;
 }
 
-void JsonScanner::skip_whitespace() {
+inline void JsonScanner::skip_whitespace() {
+    if (text_.empty() || text_.front() > ' ') return;
     take_while([](char byte) { return byte == ' ' || byte == '\t' || byte == '\n' || byte == '\r'; });
 }
 
 bool JsonScanner::take_mark(char mark) {
     skip_whitespace();
-    return take({&mark, 1});
+    return take(mark);
 }
 
 bool JsonScanner::is_at_end() {
@@ -42,16 +72,16 @@ bool JsonScanner::take_digits() {
 }
 
 bool JsonScanner::take_number() {
-    take("-");
-    if (!take("0") && !take_digits()) return false;
-    if (take(".") && !take_digits()) return false;
+    take('-');
+    if (!take('0') && !take_digits()) return false;
+    if (take('.') && !take_digits()) return false;
     if (!take_one_of("eE")) return true;
     take_one_of("+-");
     return take_digits();
 }
 
 bool JsonScanner::take_code_unit(unsigned& unit) {
-    if (!take("u") || text_.size() < 4) return false;
+    if (!take('u') || text_.size() < 4) return false;
     if (std::from_chars(text_.data(), text_.data() + 4, unit, 16).ptr != text_.data() + 4) return false;
     text_.remove_prefix(4);
     return true;
@@ -65,15 +95,15 @@ bool JsonScanner::take_escape() {
     if (rules_.allows_lone_surrogates) return true;
     const auto is_surrogate_from = [&](unsigned first) { return unit >= first && unit < first + 0x400; };
     if (is_surrogate_from(0xdc00)) return false;
-    return !is_surrogate_from(0xd800) || (take("\\") && take_code_unit(unit) && is_surrogate_from(0xdc00));
+    return !is_surrogate_from(0xd800) || (take('\\') && take_code_unit(unit) && is_surrogate_from(0xdc00));
 }
 
-bool JsonScanner::take_string() {
-    if (!take("\"")) return false;
+inline bool JsonScanner::take_string() {
+    if (!take('"')) return false;
     while (true) {
-        take_while([](char byte) { return static_cast<unsigned char>(byte) >= ' ' && byte != '"' && byte != '\\'; });
-        if (take("\"")) return true;
-        if (!take("\\") || !take_escape()) return false;
+        text_.remove_prefix(literal_length(text_));
+        if (take('"')) return true;
+        if (!take('\\') || !take_escape()) return false;
     }
 }
 
@@ -86,7 +116,7 @@ std::optional<std::string_view> JsonScanner::take_key() {
 }
 
 /// The rest of an object or an array, after its opening bracket.
-bool JsonScanner::take_members(char closing, int depth) {
+[[gnu::flatten]] bool JsonScanner::take_members(char closing, int depth) {
     if (depth > rules_.depth_max) return false;
     if (take_mark(closing)) return true;
     do {
@@ -95,11 +125,11 @@ bool JsonScanner::take_members(char closing, int depth) {
     return take_mark(closing);
 }
 
-bool JsonScanner::take_nested(int depth) {
+inline bool JsonScanner::take_nested(int depth) {
     skip_whitespace();
     if (text_.starts_with('"')) return take_string();
-    if (take("{")) return take_members('}', depth + 1);
-    if (take("[")) return take_members(']', depth + 1);
+    if (take('{')) return take_members('}', depth + 1);
+    if (take('[')) return take_members(']', depth + 1);
     return take("true") || take("false") || take("null") || take_number();
 }
 

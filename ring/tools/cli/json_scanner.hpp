@@ -29,6 +29,7 @@ public:
 
 private:
     bool take(std::string_view word);
+    bool take(char byte);
     bool take_one_of(std::string_view bytes);
     bool take_while(const auto& fits);
     void skip_whitespace();

@@ -6,18 +6,11 @@
 #include "common/base64.hpp"
 #include "common/escape.hpp"
 #include "common/lines.hpp"
+#include "common/text_scan.hpp"
 #include "ring/tools/cli/commands.hpp"
 
 namespace anel::command {
 namespace {
-
-std::string ascii_lower(std::string_view text) {
-    std::string lower{text};
-    for (char& byte : lower) {
-        if (byte >= 'A' && byte <= 'Z') byte = static_cast<char>(byte - 'A' + 'a');
-    }
-    return lower;
-}
 
 /// The comma-separated values of all query parameters with this name, in lower case.
 std::set<std::string> query_values(const HttpRequest& request, std::string_view name) {

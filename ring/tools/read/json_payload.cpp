@@ -2,9 +2,8 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
-
 #include "common/escape.hpp"
+#include "common/text_scan.hpp"
 #include "ring/tools/cli/json_scanner.hpp"
 
 namespace anel::command {
@@ -16,9 +15,8 @@ bool is_json_object(std::string_view payload) {
 }
 
 void append_json_object(std::string& row, std::string_view object) {
-    const auto is_usual = [](char byte) { return byte >= ' ' && byte <= '~'; };
     while (true) {
-        const auto usual = static_cast<std::size_t>(std::ranges::find_if_not(object, is_usual) - object.begin());
+        const auto usual = text_scan().plain_length(object);
         row.append(object.substr(0, usual));
         object.remove_prefix(usual);
         if (object.empty()) return;

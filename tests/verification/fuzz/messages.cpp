@@ -4,6 +4,7 @@
 #include "common/client_protocol.hpp"
 #include "common/escape.hpp"
 #include "common/feed_protocol.hpp"
+#include "common/text_scan.hpp"
 #include "ring/services/replicated/engine_address.hpp"
 #include "ring/services/replicated/nats/nats_text.hpp"
 #include "ring/services/replicated/round_parts.hpp"
@@ -54,6 +55,34 @@ void read_payload(BytesView input) {
     require(read.is_object() && (is_utf8(payload) ? read.at("message") == payload : read.contains("message_base64")),
             "a JSON object has the payload if that is UTF-8, and else its base64");
 }
+
+/// The first two bytes choose the needle among the others.
+void compare_text_scans(BytesView input) {
+    if (input.size() < 3) return;
+    const auto text = as_text(input).substr(2);
+    const auto needle =
+        text.substr(std::to_integer<std::size_t>(input[0]) % text.size(), std::to_integer<std::size_t>(input[1]) % 40);
+    const auto results_of = [&](const TextScan& scan) {
+        std::vector<char> longer(2 * text.size() + TextScan::slack_bytes);
+        std::vector<char> shorter(text.size() + TextScan::slack_bytes);
+        auto rest = text;
+        const std::string unescaped{shorter.data(), scan.unescape_quotes(rest, shorter.data())};
+        return std::tuple{scan.plain_length(text),
+                          std::string{longer.data(), scan.escape_quotes(text, longer.data())},
+                          unescaped,
+                          rest,
+                          scan.find(text, Needle{needle}),
+                          scan.find(text, Needle{needle, true}),
+                          scan.find(text, Needle{ascii_lower(needle)})};
+    };
+    require(results_of(text_scan()) == results_of(portable_text_scan), "vector code and portable code agree");
+}
+std::vector<Bytes> scanned_texts() {
+    return inputs(
+        {R"(P-{"user":"Alice","outcome":"denied","path":"/api/v1/orders/17","also":["alice","ALICE","@`[{"]})",
+         R"(Z+{\"user\":\"Alice\",\"outcome\":\"denied\",\"empty\":\"\",\"name\":\"Jos\\u00e9\",\"alice\":\"\\\"\"})"});
+}
+
 std::vector<Bytes> payloads() { return inputs({"a \"word\"\n\t\\ \u00e9 \u2028 \U0001f375 \xff"}); }
 
 void read_reply(BytesView input) {
@@ -178,10 +207,15 @@ std::vector<Bytes> nats_texts() {
 }  // namespace
 
 std::vector<Target> message_targets() {
-    return {{"client_request", read_request, requests},  {"payload", read_payload, payloads},
-            {"client_reply", read_reply, replies},       {"feed", read_feed, feed_messages},
-            {"control", read_control, control_messages}, {"link", read_link, link_messages},
-            {"log_entry", read_log_entry, log_entries},  {"engine_address", read_engine_address, engine_addresses},
+    return {{"client_request", read_request, requests},
+            {"payload", read_payload, payloads},
+            {"text_scan", compare_text_scans, scanned_texts},
+            {"client_reply", read_reply, replies},
+            {"feed", read_feed, feed_messages},
+            {"control", read_control, control_messages},
+            {"link", read_link, link_messages},
+            {"log_entry", read_log_entry, log_entries},
+            {"engine_address", read_engine_address, engine_addresses},
             {"nats", read_nats_text, nats_texts}};
 }
 

@@ -1,0 +1,222 @@
+#include "common/text_scan.hpp"
+
+#include <algorithm>
+#include <bit>
+#include <cstdint>
+#include <cstring>
+
+#if defined(__x86_64__)
+#include <immintrin.h>
+#endif
+
+namespace anel {
+namespace {
+
+namespace portable {
+
+std::size_t plain_length(std::string_view text) {
+    using Vector = std::uint8_t __attribute__((vector_size(16)));  // GCC and Clang support this on every processor
+    constexpr std::uint8_t first = ' ';
+    constexpr std::uint8_t last = '~';
+    std::size_t length = 0;
+    for (; length + sizeof(Vector) <= text.size(); length += sizeof(Vector)) {
+        Vector bytes;
+        std::memcpy(&bytes, text.data() + length, sizeof bytes);
+        const auto special = (bytes - first > last - first) | (bytes == '\\');
+        std::array<std::uint64_t, 2> halves{};
+        std::memcpy(halves.data(), &special, sizeof halves);
+        if ((halves[0] | halves[1]) != 0) break;
+    }
+    while (length < text.size() && is_plain(text[length])) ++length;
+    return length;
+}
+
+// In JSON, about every seventh byte is a quotation mark, so these two loops do not branch on it.
+
+char* escape_quotes(std::string_view text, char* output) {
+    for (const char byte : text) {
+        *output = '\\';
+        output += static_cast<int>(byte == '"');
+        *output++ = byte;
+    }
+    return output;
+}
+
+char* unescape_quotes(std::string_view& text, char* output) {
+    const auto input = text;
+    std::size_t at = 0;
+    for (; at < input.size(); ++at) {
+        const auto is_escape = static_cast<int>(input[at] == '\\');
+        if (is_escape > static_cast<int>(at + 1 < input.size() && input[at + 1] == '"')) break;
+        *output = input[at];
+        output += 1 - is_escape;
+    }
+    text.remove_prefix(at);
+    return output;
+}
+
+std::size_t find(std::string_view text, const Needle& needle) {
+    if (needle.text.empty()) return 0;
+    if (text.size() < needle.text.size()) return text.npos;
+    const auto lower = needle.ignores_case ? ascii_lower(text) : std::string{};
+    if (needle.ignores_case) text = lower;
+    const void* found = ::memmem(text.data(), text.size(), needle.text.data(), needle.text.size());
+    return found == nullptr ? text.npos : static_cast<std::size_t>(static_cast<const char*>(found) - text.data());
+}
+
+}  // namespace portable
+
+#if defined(__x86_64__)
+namespace avx2 {
+
+#define ANEL_AVX2 __attribute__((target("avx2,popcnt")))
+
+/// For each set of eight bytes that a mask marks, the shuffle that drops them, or that puts byte 8 before each of them.
+using Shuffles = std::array<std::array<char, 16>, 256>;
+constexpr Shuffles make_shuffles(bool inserts) {
+    Shuffles shuffles{};
+    for (unsigned mask = 0; mask < shuffles.size(); ++mask) {
+        std::size_t size = 0;
+        for (unsigned at = 0; at < 8; ++at) {
+            const bool is_marked = (mask >> at & 1U) != 0;
+            if (is_marked && inserts) shuffles[mask][size++] = 8;
+            if (!is_marked || inserts) shuffles[mask][size++] = static_cast<char>(at);
+        }
+    }
+    return shuffles;
+}
+constexpr Shuffles inserting = make_shuffles(true);
+constexpr Shuffles dropping = make_shuffles(false);
+
+ANEL_AVX2 inline __m256i load(const char* at) { return _mm256_loadu_si256(reinterpret_cast<const __m256i*>(at)); }
+
+/// A bit for each byte that equals `byte`.
+ANEL_AVX2 inline unsigned mask_of(__m256i bytes, char byte) {
+    return static_cast<unsigned>(_mm256_movemask_epi8(_mm256_cmpeq_epi8(bytes, _mm256_set1_epi8(byte))));
+}
+
+/// Copies 32 bytes. It puts a backslash before each marked byte if `growth` is 1, and drops that byte if it is -1.
+template <int growth>
+ANEL_AVX2 inline char* copy_marked(const char* input, unsigned marks, char* output) {
+#pragma GCC unroll 4
+    for (unsigned at = 0; at < 32; at += 8) {
+        const unsigned mask = marks >> at & 0xffU;
+        const auto* shuffle = reinterpret_cast<const __m128i*>(&(growth > 0 ? inserting : dropping)[mask]);
+        const auto bytes = _mm_or_si128(_mm_loadu_si64(input + at), _mm_set_epi64x('\\', 0));
+        _mm_storeu_si128(reinterpret_cast<__m128i*>(output), _mm_shuffle_epi8(bytes, _mm_loadu_si128(shuffle)));
+        output += 8 + growth * __builtin_popcount(mask);
+    }
+    return output;
+}
+
+ANEL_AVX2 std::size_t plain_length(std::string_view text) {
+    std::size_t length = 0;
+    for (; length + 32 <= text.size(); length += 32) {
+        const auto bytes = load(text.data() + length);
+        const auto below_space = _mm256_movemask_epi8(_mm256_cmpgt_epi8(_mm256_set1_epi8(' '), bytes));  // signed
+        const unsigned special = static_cast<unsigned>(below_space) | mask_of(bytes, '\\') | mask_of(bytes, '\x7f');
+        if (special != 0) return length + static_cast<std::size_t>(std::countr_zero(special));
+    }
+    return length + portable::plain_length(text.substr(length));
+}
+
+ANEL_AVX2 char* escape_quotes(std::string_view text, char* output) {
+    for (; text.size() >= 32; text.remove_prefix(32))
+        output = copy_marked<1>(text.data(), mask_of(load(text.data()), '"'), output);
+    return portable::escape_quotes(text, output);
+}
+
+ANEL_AVX2 char* unescape_quotes(std::string_view& text, char* output) {
+    auto rest = text;
+    for (; rest.size() > 32; rest.remove_prefix(32)) {
+        const unsigned backslashes = mask_of(load(rest.data()), '\\');
+        if ((backslashes & ~mask_of(load(rest.data() + 1), '"')) != 0) break;
+        output = copy_marked<-1>(rest.data(), backslashes, output);
+    }
+    text = rest;
+    return portable::unescape_quotes(text, output);
+}
+
+/// One byte of a needle, ready to be tested at 32 positions of a text.
+struct Probe {
+    const char* text;
+    __m256i case_bit;
+    __m256i wanted;
+
+    ANEL_AVX2 Probe(std::string_view haystack, const Needle& needle, std::size_t offset)
+        : text{haystack.data() + offset},
+          case_bit{_mm256_set1_epi8(needle.ignores_case ? 'a' - 'A' : 0)},
+          wanted{_mm256_set1_epi8(needle.text[offset]) | case_bit} {}
+    [[nodiscard]] ANEL_AVX2 __m256i test(std::size_t at) const {
+        return _mm256_cmpeq_epi8(load(text + at) | case_bit, wanted);
+    }
+};
+
+/// Tests the probes at 32 positions at once, and compares the whole needle only where all match (Wojciech Muła,
+/// "SIMD-friendly algorithms for substring searching", 2016).
+ANEL_AVX2 std::size_t find(std::string_view text, const Needle& needle) {
+    const std::string_view wanted = needle.text;
+    if (wanted.empty() || text.size() < wanted.size() + 31) return portable::find(text, needle);
+    const Probe first{text, needle, needle.probes[0]};
+    const Probe second{text, needle, needle.probes[1]};
+    const Probe third{text, needle, needle.probes[2]};
+    const auto is_same = [&](char own, char found) {
+        return own == (needle.ignores_case ? ascii_lower(found) : found);
+    };
+    const auto last = text.size() - wanted.size() - 31;
+    const auto test = [&](std::size_t at) ANEL_AVX2 { return first.test(at) & second.test(at) & third.test(at); };
+    for (std::size_t at = 0;; at = std::min(at + 32, last)) {
+        while (at + 64 <= last && _mm256_movemask_epi8(test(at) | test(at + 32)) == 0) at += 64;
+        auto candidates = static_cast<unsigned>(_mm256_movemask_epi8(test(at)));
+        for (; candidates != 0; candidates &= candidates - 1) {
+            const auto found = at + static_cast<std::size_t>(std::countr_zero(candidates));
+            if (std::equal(wanted.begin(), wanted.end(), text.data() + found, is_same)) return found;
+        }
+        if (at == last) return text.npos;
+    }
+}
+
+#undef ANEL_AVX2
+
+constexpr TextScan scan{plain_length, escape_quotes, unescape_quotes, find};
+
+}  // namespace avx2
+#endif
+
+}  // namespace
+
+const TextScan portable_text_scan{portable::plain_length, portable::escape_quotes, portable::unescape_quotes,
+                                  portable::find};
+
+const TextScan& text_scan() {
+#if defined(__x86_64__)
+    if (__builtin_cpu_supports("avx2") != 0) return avx2::scan;
+#endif
+    return portable_text_scan;
+}
+
+std::string ascii_lower(std::string_view text) {
+    std::string lower{text};
+    for (char& byte : lower) byte = ascii_lower(byte);
+    return lower;
+}
+
+Needle::Needle(std::string_view wanted, bool any_case)
+    : text{any_case ? ascii_lower(wanted) : std::string{wanted}}, ignores_case{any_case} {
+    if (text.empty()) return;
+    constexpr std::string_view commonest_first = R"("\ e:t0a,on1i2srdcl.-u3456789mfp)";
+    // Each third gets one probe, because neighboring bytes often belong to one common word, such as a JSON key.
+    for (std::size_t third = 0; third < probes.size(); ++third) {
+        auto& probe = probes[third] = third * text.size() / 3;
+        for (auto at = probe; at < (third + 1) * text.size() / 3; ++at) {
+            if (commonest_first.find(text[at]) > commonest_first.find(text[probe])) probe = at;
+        }
+    }
+}
+
+std::size_t Needle::find_in(std::string_view haystack, std::size_t from) const {
+    const auto found = text_scan().find(haystack.substr(from), *this);
+    return found == haystack.npos ? found : from + found;
+}
+
+}  // namespace anel

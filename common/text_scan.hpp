@@ -1,0 +1,49 @@
+// The inner loops of escaping and searching. Each has a portable version, and one for AVX2 that gives the same results.
+#pragma once
+
+#include <array>
+#include <string>
+#include <string_view>
+
+namespace anel {
+
+[[nodiscard]] constexpr char ascii_lower(char byte) {
+    return byte >= 'A' && byte <= 'Z' ? static_cast<char>(byte - 'A' + 'a') : byte;
+}
+[[nodiscard]] std::string ascii_lower(std::string_view text);
+
+/// Printable ASCII other than the backslash.
+[[nodiscard]] constexpr bool is_plain(char byte) { return byte >= ' ' && byte <= '~' && byte != '\\'; }
+
+/// A fixed text to search for.
+struct Needle {
+    /// @param any_case  ASCII letters match in either case
+    explicit Needle(std::string_view wanted, bool any_case = false);
+    /// As `haystack.find(text, from)`. `from` must not be beyond the end.
+    [[nodiscard]] std::size_t find_in(std::string_view haystack, std::size_t from = 0) const;
+    [[nodiscard]] bool is_in(std::string_view haystack) const { return find_in(haystack) != haystack.npos; }
+
+    std::string text;  ///< in lower case if `ignores_case`
+    bool ignores_case;
+    std::array<std::size_t, 3> probes{};  ///< the positions of the bytes that are probably rarest
+};
+
+struct TextScan {
+    /// These loops may overwrite this many bytes after their output.
+    static constexpr std::size_t slack_bytes = 16;
+
+    /// How many bytes at the start are plain.
+    std::size_t (*plain_length)(std::string_view text);
+    /// Copies `text`, with `\"` for each `"`. @return the end of the output
+    char* (*escape_quotes)(std::string_view text, char* output);
+    /// The reverse. It consumes `text` up to the first backslash that no `"` follows. @return the end of the output
+    char* (*unescape_quotes)(std::string_view& text, char* output);
+    /// The first position of the needle, or npos.
+    std::size_t (*find)(std::string_view text, const Needle& needle);
+};
+
+extern const TextScan portable_text_scan;
+/// The fastest version that this processor supports.
+[[nodiscard]] const TextScan& text_scan();
+
+}  // namespace anel
