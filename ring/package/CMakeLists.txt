@@ -19,7 +19,7 @@ install_for_debian(FILES ${debian}/aneld@.service ${debian}/anel-signer.service 
 install_for_debian(PROGRAMS ${debian}/check-mount DESTINATION libexec/anel)
 install_for_debian(FILES ${debian}/aneld.env ${debian}/aneld-0.env ${debian}/aneld-1.env ${debian}/aneld-2.env
                    ${debian}/backup.env ${debian}/gateway.env DESTINATION /etc/anel)
-install_for_debian(FILES ${PROJECT_SOURCE_DIR}/compose/observe/alarms.yml ${debian}/prometheus.yml
+install_for_debian(FILES ${PROJECT_SOURCE_DIR}/compose/observe/alarms.yml ${debian}/prometheus.yml ${debian}/output.env
                    DESTINATION ${CMAKE_INSTALL_DATADIR}/anel)
 install_for_debian(FILES ${debian}/copyright DESTINATION ${documents})
 install_folder_for_debian(client/python/anel lib/python3/dist-packages)

@@ -17,6 +17,7 @@ echo "a new installation is closed to other users"
 [[ $(dpkg -i /test/anel.deb) == *"systemctl enable --now"* ]]
 start
 as nobody anel send one
+[[ $(anel settings) == *"every 1d"*zstd* ]]
 fails as nobody cat $data/output.txt
 [[ $(anel read 127.0.0.1:7000 2>&1 || true) == *"needs a key"* ]]
 [ "$(http_status /picture) $(http_status /metrics)" = "401 200" ]
@@ -132,6 +133,7 @@ for node in "${nodes[@]}"; do
     eventually 'anel status --healthy >/dev/null'
     anel send "after $node"
 done
+[[ ! -e /etc/anel/output.env && $(anel settings) == *"no rotation"* ]]
 [ "$(as nobody anel read $data --raw | wc -l)" = 4 ]
 [ "$(as nobody anel read 127.0.0.1:7000 --raw | head -n 1)" = "by 1.0" ]
 
