@@ -1,9 +1,12 @@
 """`anel send --resume` writes each line of its source once, and refuses where it would have to guess."""
 
+import gzip
 import json
+import lzma
 import os
 import re
 import shutil
+import subprocess
 
 from tests.support.process import end_session, main, try_until, wait_until
 from tests.support.resuming import Sending, numbered, text_of
@@ -96,9 +99,21 @@ class Resume(Sending):
         self.log.write_bytes(b"one\nhalf and rest\nend")
         self.send(code=1)
         self.assertEqual(self.ring.output().messages, [b"one", b"half and rest"])
-        self.send("--finished")
+        self.send("--finished", "--json")
+        self.assertEqual(json.loads(self.printed)["last_line"], 3)
         self.send()
         self.assertEqual(self.ring.output().messages, [b"one", b"half and rest", b"end"])
+
+    def test_an_archive_is_unpacked_and_a_truncated_one_gives_no_half_line(self):
+        whole = gzip.compress(b"one\ntwo\nthree\n", 0)
+        for content, code, stored in ((whole[:-11], 1, [b"one", b"two"] * 2), (whole, 0, [b"three", b"one", b"two", b"three"]),
+                                      (subprocess.check_output(["zstd"], input=b"one\ntwo\nthree\n"), 0, [b"one", b"two", b"three"]),
+                                      (lzma.compress(b"one\n"), 2, [])):
+            self.log.write_bytes(content)
+            self.send("--finished", code=code)
+            self.assertEqual(self.ring.anel("send", "--file", self.log).returncode != 0, code != 0)
+            self.expected += stored
+            self.assertEqual(self.ring.output().messages, self.expected)
 
     def test_with_z_lines_end_at_nul_and_the_state_says_so(self):
         self.send("-z", mode=STREAM, given=b"a\nb\0")

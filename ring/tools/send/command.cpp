@@ -81,7 +81,8 @@ Command send_command() {
     auto options = std::make_shared<SendOptions>();
     Command command{"send", "Send messages and wait until they are durable", [options] { return run_send(*options); }};
     command.add("messages", &options->messages, "Messages to send; - reads lines from standard input", "TEXT");
-    command.add("--file", &options->file, "Send each line of this file", "FILE");
+    command.add("--file", &options->file, "Send each line of this file, which may be compressed with gzip or zstd",
+                "FILE");
     command.add("-z", &options->split_at_nul, "Split the input at NUL instead of newline, to allow multiline messages");
     command.add("--repeat", &options->repeat, "Send the input N times (not with - or a pipe)", "N");
     command.add("--id", &options->id, "Client id, 1 to 64 bytes (default: random)", "ID");

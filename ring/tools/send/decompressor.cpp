@@ -1,6 +1,7 @@
 #include "ring/tools/send/decompressor.hpp"
 
 #include <fmt/format.h>
+#include <unistd.h>
 #include <zlib.h>
 #include <zstd.h>
 
@@ -106,6 +107,19 @@ Result<std::unique_ptr<Decompressor>> Decompressor::open(int file, const std::st
     opened->file_ = file;
     opened->name_ = name;
     return opened;
+}
+
+Result<std::unique_ptr<Decompressor>> Decompressor::of_input(int file, const std::string& name) {
+    // Files in /proc have the size 0, and reading some of them consumes their text.
+    const auto status = status_at(file, "").value_or(FileStatus{});
+    if (!status.is_regular || status.bytes == 0 || ::lseek(file, 0, SEEK_CUR) != 0) return nullptr;
+    auto opened = open(file, name);
+    if (opened || opened.error().code != ErrorCode::unsupported) return opened;
+    return failure(ErrorCode::bad_configuration, opened.error().cause, "unpack it, and pipe the text into anel send -");
+}
+
+tl::unexpected<Error> truncated_archive(const std::string& name) {
+    return failure(ErrorCode::malformed, name + " is truncated; only its complete lines were sent");
 }
 
 Result<std::size_t> Decompressor::read(std::span<char> text) {

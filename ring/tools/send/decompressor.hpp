@@ -16,6 +16,8 @@ public:
     /// Goes by the first bytes of the file, not by its name. @param file  must stay open as long as the result lives
     /// @return null if the file is plain. `unsupported`: it is compressed in another way, such as xz.
     [[nodiscard]] static Result<std::unique_ptr<Decompressor>> open(int file, const std::string& name);
+    /// The same for the input of `anel send`. A pipe, or a file that is not at its start, counts as plain.
+    [[nodiscard]] static Result<std::unique_ptr<Decompressor>> of_input(int file, const std::string& name);
     Decompressor(const Decompressor&) = delete;
     Decompressor& operator=(const Decompressor&) = delete;
     virtual ~Decompressor() = default;
@@ -42,6 +44,9 @@ private:
     bool has_more_text_ = false;  ///< the library may hold text that did not fit
     bool is_complete_ = false;
 };
+
+/// The error for an input that ends before its compressed data does.
+[[nodiscard]] tl::unexpected<Error> truncated_archive(const std::string& name);
 
 enum class Compression { gzip, zstd };
 

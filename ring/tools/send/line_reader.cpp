@@ -84,8 +84,11 @@ void print_send_notice(const std::string& text) {
     std::fputs(fmt::format("anel send: {}\n", printable(text)).c_str(), stderr);
 }
 
-LineReader::LineReader(std::shared_ptr<Descriptor> file, Wanted wanted)
-    : file_{std::move(file)}, wanted_{std::move(wanted)}, hash_{XXH3_createState(), free_hash} {
+LineReader::LineReader(std::shared_ptr<Descriptor> file, Wanted wanted, std::unique_ptr<Decompressor> archive)
+    : file_{std::move(file)},
+      wanted_{std::move(wanted)},
+      archive_{std::move(archive)},
+      hash_{XXH3_createState(), free_hash} {
     ANEL_ASSERT(hash_ != nullptr);
     XXH3_64bits_reset(hash_.get());
     is_file_ = status_at(file_->get(), "").value_or(FileStatus{}).is_regular;

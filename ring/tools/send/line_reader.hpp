@@ -37,7 +37,7 @@ public:
         double silence_s = 0;  ///< a stream that is silent for this long, while it repeats old lines, lacks them
     };
     /// For `--resume`. It begins where the descriptor stands.
-    LineReader(std::shared_ptr<Descriptor> file, Wanted wanted);
+    LineReader(std::shared_ptr<Descriptor> file, Wanted wanted, std::unique_ptr<Decompressor> archive = {});
     /// For a file of a log. It begins at the start, and decompresses an archive.
     [[nodiscard]] static Result<LineReader> of_log(std::shared_ptr<Descriptor> file, Wanted wanted);
     /// A plain file counts as ending here.
@@ -84,6 +84,8 @@ public:
     [[nodiscard]] bool changed() const { return changed_; }
     /// At its end: it is an archive whose last part is missing.
     [[nodiscard]] bool is_partial_archive() const { return archive_ && !archive_->is_complete(); }
+    /// Whether the position follows a part of a line.
+    [[nodiscard]] bool is_inside_line() const { return !tail_.empty() && tail_.back() != wanted_.separator; }
     [[nodiscard]] bool is_archive() const { return archive_ != nullptr; }
     [[nodiscard]] const std::string& name() const { return wanted_.name; }
     void rename(std::string name) { wanted_.name = std::move(name); }

@@ -32,6 +32,8 @@ public:
     virtual void stop() {}
     /// Nothing more will come. An error says what is left behind.
     [[nodiscard]] virtual Result<bool> has_ended() const { return false; }
+    /// Whether its last message was a line without a separator, which positions do not count.
+    [[nodiscard]] virtual bool has_given_unterminated_line() const { return false; }
     /// How many possible losses it has reported.
     [[nodiscard]] virtual std::uint64_t possible_losses() const { return 0; }
 };

@@ -31,17 +31,23 @@ public:
         if (reader_.changed()) return differs(reader_.position().lines);
         lines = ANEL_TRY(reader_.take(piece_bytes));
         if (!lines.messages.empty() || !reader_.at_end()) return lines;
-        if (is_finished_ && !reader_.rest().empty()) return reader_.take_rest(piece_bytes);
+        if (is_finished_ && !reader_.rest().empty() && !reader_.is_partial_archive())
+            return reader_.take_rest(piece_bytes);
         has_ended_ = true;
         return lines;
     }
 
     [[nodiscard]] Result<bool> has_ended() const override {
+        if (has_ended_ && reader_.is_partial_archive()) return truncated_archive(reader_.name());
         if (!has_ended_ || reader_.rest().empty()) return has_ended_;
         return failure(ErrorCode::io_failed,
                        fmt::format("{}: line {} has no end yet, and was not sent. Run the command again when it has "
                                    "one, or with --finished if the source will not grow",
                                    reader_.name(), reader_.position().lines + 1));
+    }
+
+    [[nodiscard]] bool has_given_unterminated_line() const override {
+        return has_ended_ && reader_.rest().empty() && reader_.is_inside_line();
     }
 
 private:
@@ -71,7 +77,10 @@ Result<std::unique_ptr<LineSource>> open_one_source(const SendOptions& options, 
     if (!file.valid()) {
         return failure(ErrorCode::bad_configuration, fmt::format("{}: cannot be read: {}", name, std::strerror(errno)));
     }
-    LineReader reader{std::make_shared<Descriptor>(std::move(file)), {name, options.separator(), options.timeout_s}};
+    auto archive = ANEL_TRY(Decompressor::of_input(file.get(), name));
+    LineReader reader{std::make_shared<Descriptor>(std::move(file)),
+                      {name, options.separator(), options.timeout_s},
+                      std::move(archive)};
     return std::make_unique<OneSource>(std::move(reader), options, state);
 }
 

@@ -15,6 +15,7 @@
 #include "common/try.hpp"
 #include "ring/os/clock.hpp"
 #include "ring/tools/cli/commands.hpp"
+#include "ring/tools/send/decompressor.hpp"
 #include "ring/tools/send/options.hpp"
 #include "ring/tools/send/sequence_lines.hpp"
 #include "ring/tools/send/summary.hpp"
@@ -142,7 +143,8 @@ private:
 /// Pushes lines as they come: all that one read brings, so that no line waits for the next.
 /// @param separator  ends a line. Every other byte is part of the message
 /// @return false: nothing more can be pushed. An error: the file could not be read to its end.
-Result<bool> push_lines(int file, std::string_view name, char separator, PlainSender& sender) {
+Result<bool> push_lines(int file, const std::string& name, char separator, PlainSender& sender) {
+    const auto archive = ANEL_TRY(Decompressor::of_input(file, name));
     constexpr std::size_t read_bytes_max = 64 * 1024;
     std::vector<char> chunk(read_bytes_max);
     std::string text;  // read, and not pushed yet
@@ -154,12 +156,14 @@ Result<bool> push_lines(int file, std::string_view name, char separator, PlainSe
         const int ready = ::poll(&readable, 1, sender.poll_ms());
         sender.print_sequences();
         if (ready <= 0) continue;
-        const auto got = ::read(file, chunk.data(), chunk.size());
+        const auto got =
+            archive ? static_cast<ssize_t>(ANEL_TRY(archive->read(chunk))) : ::read(file, chunk.data(), chunk.size());
         if (got < 0 && (errno == EINTR || errno == EAGAIN)) continue;
         if (got < 0) {
             return failure(ErrorCode::io_failed,
                            fmt::format("{}: cannot be read to its end: {}", name, std::strerror(errno)));
         }
+        if (got == 0 && archive && !archive->is_complete()) return truncated_archive(name);
         if (got == 0 && text.empty()) return !sender.has_ended();
         // The end of the file also ends its last line.
         auto fresh =

@@ -258,6 +258,7 @@ private:
             lines = state_.durable_lines(key);
             newest_ns = file.started_ns;
         }
+        if (state_.batches.empty() && source_.has_given_unterminated_line()) ++lines;
         if (options_.json) {
             Tally::Result result;
             result.durable = durable;
