@@ -30,6 +30,10 @@ std::string choices_of(const Option& option) {
 /// Assigns each argument to its option.
 Result<GivenValues> split_arguments(std::span<const Option> options, std::span<const std::string> arguments) {
     GivenValues given;
+    const auto is_short_flag = [&](char letter) {
+        const auto option = std::ranges::find(options, std::string{'-', letter}, &Option::name);
+        return option != options.end() && is_flag(*option);
+    };
     bool after_dashes = false;
     for (auto argument = arguments.begin(); argument != arguments.end(); ++argument) {
         const std::string& word = *argument;
@@ -43,6 +47,8 @@ Result<GivenValues> split_arguments(std::span<const Option> options, std::span<c
             after_dashes = true;
         } else if (word == "-h" || word == "--help") {
             given["--help"];
+        } else if (std::all_of(word.begin() + 1, word.end(), is_short_flag)) {  // -iw
+            for (const char letter : word.substr(1)) given[{'-', letter}] = {""};
         } else {
             const bool is_long = word[1] == '-';
             const auto name = word.substr(0, is_long ? word.find('=') : 2);  // --id=a, or -n10

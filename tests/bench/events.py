@@ -9,6 +9,7 @@ import os
 import re
 import shlex
 import shutil
+import statistics
 import subprocess
 import time
 
@@ -28,8 +29,11 @@ def events_of(place, day, count=EVENTS_OF_A_DAY):
 
 
 def send(place, ring, lines, client):
+    """@return the seconds that it took"""
+    begun = time.monotonic()
     subprocess.run([place.program("anel"), "send", "--quiet", "--nodes", ring.addresses(), "--id", client, "-"],
-                   input=lines, check=True, timeout=reading.TIMEOUT)
+                   input=lines, check=True)  # waiting with a timeout would poll
+    return time.monotonic() - begun
 
 
 def rotate(place, ring):
@@ -37,7 +41,7 @@ def rotate(place, ring):
 
 
 def word_indexes(ring):
-    return glob.glob(os.path.join(ring.data, ".anel", "words", "*"))
+    return glob.glob(os.path.join(ring.data, ".anel", "words2", "*"))
 
 
 def wait_for_indexes(ring, files):
@@ -63,8 +67,12 @@ def disk_bytes(folder):
     return int(measure.run(["du", "--summarize", "--block-size=1", folder], reading.TIMEOUT).split()[0])
 
 
-def shell(command):
-    return lambda: reading.seconds_of(["sh", "-c", command])
+def command(*words):
+    return lambda: reading.seconds_of(words)
+
+
+def shell(line):
+    return command("sh", "-c", line)
 
 
 def searches(place, ring, user, events):
@@ -72,18 +80,21 @@ def searches(place, ring, user, events):
     found = measure.run([*read, user, "-w"], reading.TIMEOUT)
     if found.count("\n") != events:
         raise measure.Failed(f"{user} has {events} events, and the search found others")
+    address, archives = re.search(r"10(\.\d+){3}", found)[0], f"zstdcat {shlex.quote(ring.data)}/*.zst"
     seconds = reading.in_turn(1, {"word": lambda: reading.seconds_of([*read, user, "-w"], len(found.encode())),
                                   "part": lambda: reading.seconds_of([*read, user], len(found.encode())),
-                                  "zstdcat": shell(f"zstdcat {shlex.quote(ring.data)}/*.zst | grep -F {user}")})
-    return {"word_ms": 1000 * seconds["word"], "word": seconds["word"] / seconds["zstdcat"],
-            "part": seconds["part"] / seconds["zstdcat"]}
+                                  "address": command(*read, address, "-w"), "bare_address": command(*read, address),
+                                  "verify": command(place.program("anel"), "verify", ring.data), "unpack": shell(archives),
+                                  "zstdcat": shell(f"{archives} | grep -F {user}")})
+    return {"word_ms": 1000 * seconds["word"], "verify": seconds["verify"] / seconds["unpack"],
+            **{name: seconds[name] / seconds["zstdcat"] for name in ("word", "part", "address", "bare_address")}}
 
 
 def ack_beside_indexing(place, ring, days):
     """The median ack of a lone message while the node makes all indexes again, against that afterwards."""
     def ack():
         return measure.load(place, "library", 1, ports_of(ring), clients=1, rate=200, warm_up=0.2)["latency"]["p50_us"]
-    shutil.rmtree(os.path.join(ring.data, ".anel", "words"))
+    shutil.rmtree(os.path.join(ring.data, ".anel", "words2"))
     wait_until(lambda: word_indexes(ring), "the node makes indexes")
     beside = ack()
     wait_for_indexes(ring, days)
@@ -99,7 +110,7 @@ def year(place, days, count):
 
 
 def measure_year(place, ring, days, count, user, events):
-    words = disk_bytes(os.path.join(ring.data, ".anel", "words"))
+    words = disk_bytes(os.path.join(ring.data, ".anel", "words2"))
     archives = sum(map(os.path.getsize, glob.glob(os.path.join(ring.data, "*.zst"))))
     return [{**searches(place, ring, user, events), "disk": 1 + words / archives,
              "ack": ack_beside_indexing(place, ring, days)} for _ in range(count)]
@@ -120,17 +131,25 @@ def plain(place, days, count):
     with place.folder() as one, place.folder() as other, \
             Ring(place.binaries, nodes=1, folder=one, settings=SETTINGS) as ring, \
             Ring(place.binaries, nodes=1, folder=other, settings=SETTINGS) as unquoted:
-        for each, quote in ((ring, b'"'), (unquoted, b"''")):
+        writes = []
+        for each in ring, unquoted:
             each.wait_healthy()
-            for day in range(days):
-                send(place, each, events_of(place, day).replace(b'"', quote), f"service-{day % 5}")
-            send(place, each, events_of(place, days, 10).replace(b'"', quote), "rare-sender")
-        runs = [reading.in_turn(reading.TURNS, {
-            "client": lambda: reading.seconds_of([place.program("anel"), "read", ring.data, "--client", "rare-sender"]),
-            "grep": lambda: reading.seconds_of(["grep", "-F", '"client":"rare-sender"', f"{ring.data}/output.txt"]),
-            "sign": lambda: signing_seconds(place, ring),
-            "unquoted": lambda: signing_seconds(place, unquoted)}) for _ in range(count)]
-        return [{"client": run["client"] / run["grep"], "sign": run["sign"] / run["unquoted"]} for run in runs]
+        for day in range(days + 1):
+            events = events_of(place, day, EVENTS_OF_A_DAY if day < days else 10)
+            client = f"service-{day % 5}" if day < days else "rare-sender"
+            writes.append(send(place, ring, events, client) / send(place, unquoted, events.replace(b'"', b"''"), client))
+        read, output, user = (place.program("anel"), "read"), f"{ring.data}/output.txt", re.search(r"u\d{7}", events.decode())[0]
+        pairs = {
+            "client": (command(*read, ring.data, "--client", "rare-sender"), command("grep", "-F", '"client":"rare-sender"', output)),
+            "field": (command(*read, ring.data, "--grep", '"outcome":"denied"'), command("rg", "-F", r'\"outcome\":\"denied\"', output)),
+            "part": (command(*read, ring.data, "--grep", user), command("rg", "-F", user, output)),
+            "any_case": (command(*read, ring.data, "-i", "--grep", user), command("rg", "-iF", user, output)),
+            "parse_json": (command(*read, ring.data, "--parse-json"), command("cat", output)),
+            "raw": (command(*read, ring.data, "--raw"), command(*read, unquoted.data, "--raw")),
+            "sign": (lambda: signing_seconds(place, ring), lambda: signing_seconds(place, unquoted))}
+        return [{"write": statistics.median(writes)} |
+                {name: statistics.median(ours() / theirs() for _ in range(reading.TURNS)) for name, (ours, theirs) in pairs.items()}
+                for _ in range(count)]
 
 
 def python(bench, days, count):
@@ -180,7 +199,7 @@ def rows(quick):
     return [Row("events-year", "anel", "searching a year of JSON events",
                 lambda bench, count, _: year(bench.place, few(365), count)),
             Row("events-plain", "anel", "filtering and signing JSON events in a plain file",
-                lambda bench, count, _: plain(bench.place, few(50), count)),
+                lambda bench, count, _: plain(bench.place, few(90), count)),
             Row("events-python", "anel", "Python's reader with JSON events, beside redis-py",
                 lambda bench, count, _: python(bench, few(10), count)),
             Row("events-idle", "anel", "an idle ring with limits and seven years of files",

@@ -79,10 +79,12 @@ class Gaps(ReadingTest):
         for number in 1, 2:
             ring.file(number).unlink()
         self.assert_gap(ring, 1, 12, 20, "output.000001.txt to output.000002.txt are not there")
-        for place in (["--cursor", third["cursor"]], ["--since", third["time"]], ["--until", third["time"]],
+        for place in (["--cursor", third["cursor"]], ["--until", third["time"]],
                       ["--until", third["time"], "-n", 1], ["--offset", 0], ["--offset", 30]):
             self.assert_fails(self.everywhere(ring, *place), 1, r"to 12 cannot be read.*--sequence 13\.\.")
-        for options in [], ["-n", 100], ["--cursor", cursor.read_text().strip()]:
+        for more in [], ["-n", 9], ["--grep", "message", "-B", 3]:
+            self.assert_fails(self.everywhere(ring, "--raw", "--since", third["time"], *more), 1, "starts at sequence 13", numbered(13, 20))
+        for options in [], ["-n", 100], ["--since", third["time"], "-n", 8], ["--cursor", cursor.read_text().strip()]:
             self.assert_reads(ring, options, numbered(13, 20))
         self.assertEqual(self.everywhere(ring, "--position")[1].split()[:2], [b"13", b"20"])
         self.assertIn("files were removed: sequences 1 to 12", run("export", ring.data, ring.rows)[2])

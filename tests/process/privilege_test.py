@@ -148,7 +148,7 @@ class DataFolder(AsRoot):
         os.chown(self.data, OWNER, OWNER)
         self.must("repair data --adopt")
         shutil.rmtree(self.data / ".anel.old-1")
-        self.must("aneld", until=(self.data / ".anel/words/1").exists)
+        self.must("aneld", until=(self.data / ".anel/words2/1").exists)
         self.run_command("status data --page --timeout 0.01")  # makes the token
         (self.data / ".anel/lock").touch()
         os.chown(self.data / ".anel/lock", OWNER, OWNER)

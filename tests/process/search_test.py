@@ -1,22 +1,26 @@
-"""`--grep`, `-w` and `--client` give what a full scan gives, whatever state the word indexes are in."""
+"""The filters of `anel read` give what a full scan gives, whatever state the word indexes are in."""
 
+import contextlib
 import ctypes
+import fnmatch
 import json
 import os
 import pathlib
 import random
 import re
 import select
-import shutil
 import subprocess
 
 from tests.support.harness import SEED, crc32c
 from tests.support.process import TIMEOUT, main, wait_until
-from tests.support.reading import FORMATS, KnownRing, ReadingTest, json_rows, lines, run
+from tests.support.readers import ANEL
+from tests.support.reading import FORMATS, KnownRing, ReadingTest, json_rows, lines, numbered, run
 
 ASCII = os.environ | {"LC_ALL": "C"}
 CLIENTS = ("orders/1", "orders/22", "orders", "billing-eu", 'a"b')
-PIECES = (b" ", b" ", b'"', b'":"', b"\\", b"\n", b"-", b"_", b"\t", b"\\n", "ã".encode(), "\u2028".encode(), b"a", b"u000a")
+PIECES = (b" ", b" ", b'"', b'":"', b"\\", b"\n", b"-", b"_", b"\t", b"\\n", "ã".encode(), "\u2028".encode(), b"a", b"u000a",
+          "Ã".encode(), rb"\u00e3", rb"\u0057", rb"\/", rb"\ud83d\ude00", b".", b"7", b"10.0.0.7", b"192.0.2.17")
+ESCAPE = rb'\\ud[89ab][0-9a-f]{2}\\ud[c-f][0-9a-f]{2}|\\u(?!d[89a-f])[0-9a-f]{4}|\\["\\/bfnrt]'
 
 
 def archive(ring, number):
@@ -24,7 +28,7 @@ def archive(ring, number):
 
 
 def words(ring, number):
-    return pathlib.Path(ring.data, ".anel", "words", str(number))
+    return pathlib.Path(ring.data, ".anel", "words2", str(number))
 
 
 def wait_for_indexes(ring, *numbers):
@@ -37,18 +41,36 @@ def flip(path, at):
     path.write_bytes(content)
 
 
-def has(payload, text, whole_words):
-    edges = (rb"(?<!\w)", rb"(?!\w)") if whole_words else (b"", b"")
-    return re.search(re.escape(text).join(edges), payload) is not None
+def unescaped(payload):
+    before, quote, after = payload.partition(b'"')
+    return before + quote + re.sub(ESCAPE, lambda found: json.loads(b'"%s"' % found[0]).encode(), after)
+
+
+def has(payload, text, flags):
+    def fold(data):
+        return data.lower().replace("Ã".encode(), "ã".encode()) if "-i" in flags else data
+    edges = (rb"(?<!\w)", rb"(?!\w)") if "-w" in flags else (b"", b"")
+    return any(re.search(re.escape(fold(text)).join(edges), fold(form)) for form in (payload, unescaped(payload)))
+
+
+def on_a_terminal(*arguments):
+    screen, terminal = os.openpty()
+    subprocess.run([ANEL, *arguments], stdout=terminal, stderr=terminal, env={"TZ": "BRT3"}, check=True, timeout=TIMEOUT)
+    os.close(terminal)
+    shown = b""
+    with open(screen, "rb", buffering=0) as file, contextlib.suppress(OSError):  # EIO marks the end
+        while part := file.read(4096):
+            shown += part
+    return shown.decode().splitlines()
 
 
 class Searching(ReadingTest):
     def indexed(self):
-        """Three archives of three blocks each. Message N is alone in its round, and has the word userNNNN."""
+        """Three archives of three blocks each. Message N is alone in its round, and has the word userNNNN and the address 10.0.0.N."""
         ring = self.enterContext(KnownRing("jsonl", ANEL_COMPRESS="zstd"))
         noise = random.Random(1)
         for sequence in range(1, 10):
-            ring.write([b"user%04d %s" % (sequence, noise.randbytes(140_000).hex().encode())], f"sender/{sequence}")
+            ring.write([b"user%04d 10.0.0.%d %s" % (sequence, sequence, noise.randbytes(140_000).hex().encode())], f"sender/{sequence}")
             if sequence % 3 == 0:
                 ring.rotate()
         wait_for_indexes(ring, 1, 2, 3)
@@ -81,20 +103,74 @@ class Matches(Searching):
         wait_for_indexes(ring, 1, 2, 3, 4)
         ring.stop()
         words(ring, 2).unlink()
-        for _ in range(150):
-            source = dice.choice([message for _, message in sent if 0 < len(message) < 1000])
+        for _ in range(200):
+            self.check_one_search(ring, sent, (*CLIENTS, "orders/*", "ord*", "*2") * (output_format == "jsonl"), dice)
+
+    def check_one_search(self, ring, sent, globs, dice):
+        def part_of(source):
+            source = dice.choice((source, unescaped(source)))
             edges = [edge.start() for edge in re.finditer(rb"\b|^|\Z", source)] if dice.random() < 0.7 else range(len(source) + 1)
-            text, whole_words = source[slice(*sorted(dice.sample(edges, 2)))], dice.random() < 0.6
-            first, last = sorted(dice.sample(range(1, len(sent) + 1), 2)) if dice.random() < 0.5 else (1, len(sent))
-            options = ["--sequence", f"{first}..{last}", "--grep", os.fsdecode(text), *["-w"] * whole_words]
-            client = dice.choice((*CLIENTS, "orders/*", "ord*", "*", "*", "*")) if output_format == "jsonl" else "*"
-            options += ["--client", client] * (client != "*")
-            wanted = [message for sender, message in sent[first - 1:last]
-                      if has(message, text, whole_words) and re.fullmatch(client.replace("*", ".*"), sender)]
-            limit = dice.choice((None, None, "-n", "--count"))
-            wanted = {None: wanted, "-n": wanted[-2:], "--count": wanted[:2]}[limit]
-            self.assertEqual(self.must("read", ring.data, "--raw", *options, *[limit, 2] * bool(limit), env=ASCII),
-                             lines(wanted), (options, limit))
+            text = source[slice(*sorted(dice.sample(edges, 2)))]
+            return text.swapcase() if "-i" in flags else text
+
+        def some(choices):
+            return dice.sample(choices, min(len(choices), dice.choice((0, 0, 0, 1, 2))))
+
+        def passes(sender, message):
+            message = message[:2000]  # a longer one has only dots
+            return (all(has(message, text, flags) for text in texts) and not any(has(message, text, flags) for text in excluded) and
+                    any(fnmatch.fnmatch(sender, glob) for glob in clients or "*") and not any(fnmatch.fnmatch(sender, glob) for glob in others))
+        flags = [flag for flag in ("-w", "-i") if dice.random() < 0.5]
+        short = [message for _, message in sent if 0 < len(message) < 1000]
+        texts, excluded = [*map(part_of, [dice.choice(short)] * dice.choice((1, 1, 2)))], [*map(part_of, some(short))]
+        clients, others = some(globs), some(globs)
+        first, last = sorted(dice.sample(range(1, len(sent) + 1), 2)) if dice.random() < 0.5 else (1, len(sent))
+        limit, before, after = dice.choice((None, None, "-n", "--count")), *dice.choices((0, 0, 0, 1, 4), k=2)
+        options = ["--sequence", f"{first}..{last}", *flags, *[limit, 2] * bool(limit)]
+        for name, values in ("--grep", texts), ("--exclude", excluded), ("--client", clients), ("--exclude-client", others):
+            options += [f"{name}={os.fsdecode(value)}" for value in values]
+        matches = [at for at in range(first - 1, last) if passes(*sent[at])]
+        matches = {None: matches, "-n": matches[-2:], "--count": matches[:2]}[limit]
+        if dice.random() < 0.1:
+            self.assertEqual(run("read", ring.data, "-c", *options, env=ASCII), (int(not matches), b"%d\n" % len(matches), ""), options)
+        wanted = [message for at, (_, message) in enumerate(sent) if any(-before <= at - match <= after for match in matches)]
+        self.assertEqual(self.must("read", ring.data, "--raw", "-B", before, "-A", after, *options, env=ASCII), lines(wanted),
+                         (options, before, after))
+
+    def test_context_works_on_a_feed_and_in_a_watch(self):
+        ring = self.filled(1)
+        self.assert_reads(ring, ["--sequence", 6, "-C", 2], numbered(4, 8))
+        watches = [self.start("watch", where, "--from", "start", "--grep", "e 8", "-C", 1, "--raw") for where in ring.places()]
+        for watch in watches:
+            self.assertEqual(watch.stdout.readline() + watch.stdout.readline(), lines(numbered(7, 8)))
+        ring.write([b"after", b"not shown", b"before", b"e 8"])
+        for watch in watches:
+            self.assertEqual([watch.stdout.readline() for _ in range(3)], [b"after\n", b"before\n", b"e 8\n"])
+
+    def test_the_last_message_is_one_message_while_a_client_writes(self):
+        ring = self.filled(0)
+        source = self.enterContext(subprocess.Popen(["sh", "-c", "while echo message; do sleep 0.001; done"], stdout=subprocess.PIPE))
+        self.enterContext(subprocess.Popen([ANEL, "send", "--quiet", "--nodes", ring.addresses(), "-"], stdin=source.stdout))
+        self.addCleanup(source.kill)
+        self.assertEqual({len(self.found(ring, "--grep", "message", "-n", 1)) for _ in range(40)}, {1})
+
+    def test_a_terminal_gets_highlights_no_control_characters_and_a_note_about_removed_messages(self):
+        ring = self.enterContext(KnownRing("jsonl"))
+        ring.write([b"removed"])
+        ring.rotate()
+        ring.file(1).unlink()
+        ring.write([b'\a\xc2\x85\n"Jos\\u00e9"', b"after", b"not shown", "JOSÉ".encode()], "a\bb")
+        shown = on_a_terminal("read", ring.data, "--short", "-iw", "--grep", "josé", "-A1")
+        self.assertEqual([re.sub(r"^[-\d]{10} [:\d]{8} ", "", line) for line in shown], [
+            '2 a\\x08b: \\x07\\xc2\\x85\\n"\x1b[1;31mJos\\u00e9\x1b[m"', "3 a\\x08b: after", "--", "5 a\\x08b: \x1b[1;31mJOSÉ\x1b[m",
+            "anel read: the log starts at sequence 2; older messages were removed"])
+        self.assertEqual(int(shown[0][11:13]), (int(json_rows(self.must("read", ring.data, "--json"))[0]["time"][11:13]) - 3) % 24)
+        self.assertNotIn(b"\x1b", self.must("read", ring.data, "--short", "--grep", "after"))
+
+    def test_the_spellings_of_other_programs_lead_to_ours(self):
+        for words, ours in (["read", "-v"], "--exclude"), (["read", "--context=2"], "-C N"), (["read", "-f"], "anel watch"), (["tail"], "anel watch"):
+            code, _, said = run(*words)
+            self.assertEqual((code, ours in said), (2, True), said)
 
     def test_words_are_those_of_grep_in_each_locale_and_a_feed_gives_the_same(self):
         ring = self.enterContext(KnownRing())
@@ -132,7 +208,9 @@ class Indexes(Searching):
         ring = self.indexed()
         ring.stop()
         flip(archive(ring, 2), 1000)
-        self.assertEqual(self.found(ring, "--grep", "user0006", "-w"), [6])
+        for options in ["user0006", "-w"], ["USER0006", "-iw"], ["10.0.0.6", "-w"], ["0.0.0.6"]:
+            self.assertEqual(self.found(ring, "--grep", *options), [6])
+        self.assertEqual(self.found(ring, "--client", "sender/1", "--client", "sender/8", "-A", 1), [1, 2, 8, 9])
         self.assertEqual(self.found(ring, "--client", "sender/9"), [9])
         for options in (["--grep", "user0004", "-w"], ["--grep", "user0006"], ["--client", "sender/4"], ["--client", "*9"]):
             self.assert_fails(run("read", ring.data, *options), 1, "sequence 4 cannot be read")
@@ -155,7 +233,10 @@ class Indexes(Searching):
         ring.stop()
         forged = good[4:56] + bytes(8) + good[64:]
         index.write_bytes(crc32c(forged).to_bytes(4, "little") + forged)
-        self.assertIn(".anel/words/2 is not the word index", run("verify", ring.data)[2])
+        key, heads = f"{ring.folder}/signing.key", f"{ring.folder}/heads"
+        self.must("sign", "--new-key", "example.com/log", "--signing-key", key)
+        self.must("sign", ring.data, "--signing-key", key, "--heads", heads, "--until-end")
+        self.assertIn(".anel/words2/2 is not the word index", run("verify", ring.data, "--heads", heads, "--public-key", f"{key}.pub")[2])
         self.assertIn(b"repaired", self.must("repair", ring.data))
         self.assertFalse(index.exists())
         self.must("verify", ring.data)
@@ -168,11 +249,12 @@ class Indexes(Searching):
         self.must("verify", ring.data)
         self.must("prune", ring.data, "--retention-bytes", "1100K")
         self.assertEqual(sorted(os.listdir(words(ring, 1).parent)), ["2", "3"])
-        shutil.rmtree(words(ring, 1).parent)  # as release 1.0 leaves its archives
+        of_1_1 = words(ring, 1).parent.rename(pathlib.Path(ring.data, ".anel", "words"))
         self.must("settings", ring.data, "--compress", "off")
         archive(ring, 2).chmod(0o640)
         ring.start()
         wait_for_indexes(ring, 2, 3)
+        wait_until(lambda: not any(of_1_1.iterdir()), "the indexes of release 1.1 are removed")
         self.assertEqual(words(ring, 2).stat().st_mode & 0o777, 0o640)
         archive(ring, 2).unlink()
         wait_until(lambda: not words(ring, 2).exists(), "the index of a removed archive is removed")

@@ -36,7 +36,7 @@ public:
         if (scope_ == AuditScope::journal) return {};
         if (report_.is_backup) ANEL_TRY(audit_contents(view_, output_, report_));
         ANEL_TRY(audit_older_text(view_, output_, untrimmed_.mark, from_, journal_begin_, progress, report_));
-        audit_word_indexes(view_, progress, report_);
+        audit_word_indexes(view_, scope_, progress, report_);
         return {};
     }
 

@@ -103,6 +103,7 @@ struct AuditReport {
 enum class AuditScope {
     all,
     all_of_any_copy,  ///< the same, but it is no fault that the folder is a copy, on which no node would start
+    checksums,        ///< like `all`, but it does not rebuild intact word indexes, which only a forgery would call for
     journal,          ///< only the text that the journal still has; older text may be gone
 };
 /// Audits the ledger of a folder. An error means that there is nothing to audit: no folder, no ledger, or no right to

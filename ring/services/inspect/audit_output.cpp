@@ -176,14 +176,14 @@ Result<void> audit_older_text(const LedgerView& view, const OutputReader& output
     return {};
 }
 
-void audit_word_indexes(const LedgerView& view, const Progress& progress, AuditReport& report) {
+void audit_word_indexes(const LedgerView& view, AuditScope scope, const Progress& progress, AuditReport& report) {
     // Indexes that cannot be listed or read mislead no search of this user either.
     const auto files = list_word_indexes(view.files, view.folders).value_or(std::vector<std::uint64_t>{});
     FolderReader reader{view.folders.path};
     for (std::size_t done = 0; const auto file : files) {
         progress("checking word indexes", done++, files.size());
-        if (reader.refresh() && has_wrong_word_index(reader, file))
-            report.add({.kind = FindingKind::word_index, .file = file});
+        if (!reader.refresh() || (scope == AuditScope::checksums && WordIndex::load(reader, file))) continue;
+        if (has_wrong_word_index(reader, file)) report.add({.kind = FindingKind::word_index, .file = file});
     }
 }
 

@@ -17,7 +17,7 @@ namespace anel {
                                             AuditReport& report);
 
 /// Compares each word index with the messages of its archive. A missing one is no finding.
-void audit_word_indexes(const LedgerView& view, const Progress& progress, AuditReport& report);
+void audit_word_indexes(const LedgerView& view, AuditScope scope, const Progress& progress, AuditReport& report);
 
 /// Fills in the message and hint of findings about text and index, and drops those about an index that retention has
 /// removed.

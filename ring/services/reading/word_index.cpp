@@ -9,9 +9,11 @@
 #include <cerrno>
 #include <cstring>
 
+#include "common/text_scan.hpp"
 #include "ring/core/xxh3.hpp"
 #include "ring/os/bytes.hpp"
 #include "ring/os/crc32c.hpp"
+#include "ring/services/reading/search_text.hpp"
 
 namespace anel {
 namespace {
@@ -23,7 +25,7 @@ constexpr std::size_t word_block_bytes = 256 * 1024;
 constexpr std::size_t filter_bits_per_key = 12;
 constexpr int filter_probes = 8;
 
-constexpr std::array<char, 8> words_magic{'A', 'N', 'E', 'L', 'W', 'R', 'D', '1'};
+constexpr std::array<char, 8> words_magic{'A', 'N', 'E', 'L', 'W', 'R', 'D', '2'};
 
 struct WordsHeader {
     std::uint32_t crc = 0;          ///< of all bytes after it
@@ -103,11 +105,67 @@ private:
     std::vector<WordKey> slots_;  ///< a hash table with linear probing; 0: free
 };
 
+enum class KeyKind { word, client, address_core };
+WordKey key_of(std::string_view text, KeyKind kind) {
+    return XXH3_64bits_withSeed(text.data(), text.size(), static_cast<std::uint64_t>(kind)) | 1U;
+}
+
+std::string_view without_last_word(std::string_view text) {
+    while (!text.empty() && is_word_byte(text.back())) text.remove_suffix(1);
+    return text;
+}
+
+/// Short words have no key, because they would double the size of the index.
+void append_word_keys(std::vector<WordKey>& keys, std::string_view text) {
+    std::size_t begin = 0;
+    std::uint64_t carry = 0;  // whether the byte before these 64 is a word byte
+    for (std::size_t at = 0; at <= text.size(); at += 64) {
+        std::array<char, 64> part{};
+        text.copy(part.data(), part.size(), at);
+        const std::uint64_t mask = word_mask(part.data());
+        const std::uint64_t before = mask << 1U | carry;
+        const std::uint64_t begins = mask & ~before;
+        for (auto ends = ~mask & before; ends != 0; ends &= ends - 1) {
+            const auto earlier = begins & ((ends & -ends) - 1);
+            if (earlier != 0) begin = at + std::bit_width(earlier) - 1;
+            const std::size_t size = at + static_cast<std::size_t>(std::countr_zero(ends)) - begin;
+            if (size >= word_bytes_min) keys.push_back(key_of(text.substr(begin, size), KeyKind::word));
+        }
+        if (begins != 0) begin = at + std::bit_width(begins) - 1;
+        carry = mask >> 63U;
+    }
+}
+
+/// Calls `each(address, core)` for every four numbers joined by dots. The core of `192.0.2.17` is `2.0.2.1`, which is
+/// all that a search knows without `-w`, because more digits may precede or follow its text.
+void for_each_address(std::string_view text, const auto& each) {
+    const auto is_digit_at = [&](std::size_t at) { return at < text.size() && text[at] >= '0' && text[at] <= '9'; };
+    for (auto dot = text.find('.', 1); dot != text.npos; dot = text.find('.', dot + 1)) {
+        auto begin = dot;
+        while (begin > 0 && is_digit_at(begin - 1)) --begin;
+        for (std::size_t end = dot, dots = 1; begin < dot && dots <= 3 && is_digit_at(end + 1) && text[end] == '.';
+             ++dots) {
+            const auto digit = ++end;
+            while (is_digit_at(end)) ++end;
+            if (dots == 3) each(text.substr(begin, end - begin), text.substr(dot - 1, digit - dot + 2));
+        }
+    }
+}
+
+void append_text_keys(std::vector<WordKey>& keys, std::string_view text) {
+    append_word_keys(keys, ascii_lower(text));
+    for_each_address(text, [&](std::string_view address, std::string_view core) {
+        keys.push_back(key_of(address, KeyKind::word));
+        keys.push_back(key_of(core, KeyKind::address_core));
+    });
+}
+
+/// The whole id has a key, and so has each beginning of it that does not end with a word byte, such as `orders/`.
 void append_client_keys(std::vector<WordKey>& keys, std::string_view id) {
     for (std::size_t size = 1; size < id.size(); ++size) {
-        if (!is_word_byte(id[size - 1])) keys.push_back(client_key(id.substr(0, size)));
+        if (!is_word_byte(id[size - 1])) keys.push_back(key_of(id.substr(0, size), KeyKind::client));
     }
-    keys.push_back(client_key(id));
+    keys.push_back(key_of(id, KeyKind::client));
 }
 
 ReadResult<void> add_round(FilterBuilder& filter, const RoundText& round) {
@@ -116,7 +174,9 @@ ReadResult<void> add_round(FilterBuilder& filter, const RoundText& round) {
     MessageParser parser{round};
     while (const auto* message = parser.next()) {
         keys.clear();
-        append_word_keys(keys, message->payload().value_or(""));
+        const auto payload = message->payload().value_or("");
+        append_text_keys(keys, payload);
+        if (const auto decoded = without_json_escapes(payload)) append_text_keys(keys, *decoded);
         if (message->client && message->client->client_id != client)
             append_client_keys(keys, client.emplace(message->client->client_id));
         for (const auto key : keys) filter.add(key);
@@ -161,43 +221,43 @@ bool is_intact(BytesView index) {
 }
 
 /// Invalid: there is none yet.
-Result<Descriptor> open_words_folder(FileSystem& files, const Folders& folders) {
-    return open_existing(files, folders.anel.get(), words_folder, O_RDONLY | O_DIRECTORY);
+Result<Descriptor> open_words_folder(FileSystem& files, const Folders& folders, const char* name = words_folder) {
+    return open_existing(files, folders.anel.get(), name, O_RDONLY | O_DIRECTORY);
 }
 
 }  // namespace
 
-WordKey client_key(std::string_view id) { return XXH3_64bits_withSeed(id.data(), id.size(), 1) | 1U; }
+void WordQuery::require_text(std::string_view text, bool whole_words) {
+    if (!whole_words) {
+        for_each_address(text, [&](std::string_view, std::string_view core) {
+            all_of.push_back(key_of(core, KeyKind::address_core));
+        });
+        // The words at both ends may be parts of longer ones.
+        text = without_last_word(text);
+        while (!text.empty() && is_word_byte(text.front())) text.remove_prefix(1);
+    }
+    append_text_keys(all_of, text);
+}
 
-void append_word_keys(std::vector<WordKey>& keys, std::string_view text) {
-    std::size_t begin = 0;
-    std::uint64_t carry = 0;  // whether the byte before these 64 is a word byte
-    for (std::size_t at = 0; at <= text.size(); at += 64) {
-        std::array<char, 64> part{};
-        text.copy(part.data(), part.size(), at);
-        const std::uint64_t mask = word_mask(part.data());
-        const std::uint64_t before = mask << 1U | carry;
-        const std::uint64_t begins = mask & ~before;
-        for (auto ends = ~mask & before; ends != 0; ends &= ends - 1) {
-            const auto earlier = begins & ((ends & -ends) - 1);
-            if (earlier != 0) begin = at + std::bit_width(earlier) - 1;
-            const std::size_t size = at + static_cast<std::size_t>(std::countr_zero(ends)) - begin;
-            if (size >= word_bytes_min) keys.push_back(XXH3_64bits(text.data() + begin, size) | 1U);
-        }
-        if (begins != 0) begin = at + std::bit_width(begins) - 1;
-        carry = mask >> 63U;
+void WordQuery::require_one_client(std::span<const std::string> globs) {
+    for (const std::string_view glob : globs) {
+        const auto wildcard = glob.find_first_of("*?[\\");
+        const auto known = wildcard == glob.npos ? glob : without_last_word(glob.substr(0, wildcard));
+        if (known.empty()) return any_of.clear();
+        any_of.push_back(key_of(known, KeyKind::client));
     }
 }
 
 std::string word_index_name(std::uint64_t file) { return fmt::format("{}/{}/{}", ledger_folder, words_folder, file); }
 
-bool WordIndex::Block::may_have(std::span<const WordKey> keys) const {
-    bool has_all = true;
-    for (const auto key : keys) {
+bool WordIndex::Block::may_have(const WordQuery& query) const {
+    const auto has = [&](WordKey key) {
+        bool has_all = true;
         for_each_probe(key, filter.size(),
                        [&](std::size_t at, std::byte bit) { has_all = has_all && (filter[at] & bit) == bit; });
-    }
-    return has_all;
+        return has_all;
+    };
+    return std::ranges::all_of(query.all_of, has) && (query.any_of.empty() || std::ranges::any_of(query.any_of, has));
 }
 
 std::optional<WordIndex> WordIndex::load(FolderReader& reader, std::uint64_t file) {
@@ -264,13 +324,17 @@ bool has_wrong_word_index(FolderReader& reader, std::uint64_t file) {
 
 Result<std::vector<std::uint64_t>> list_word_indexes(FileSystem& files, const Folders& folders) {
     const auto folder = ANEL_TRY(open_words_folder(files, folders));
-    return folder.valid() ? list_numbers(folder.get(), ".anel/words") : std::vector<std::uint64_t>{};
+    return folder.valid() ? list_numbers(folder.get(), ".anel/words2") : std::vector<std::uint64_t>{};
 }
 
-Result<void> remove_word_index(FileSystem& files, const Folders& folders, std::uint64_t file) {
-    const auto folder = ANEL_TRY(open_words_folder(files, folders));
-    if (!folder.valid() || files.unlink(folder.get(), std::to_string(file).c_str()) == 0 || errno == ENOENT) return {};
-    return io_failure("remove " + word_index_name(file), errno);
+Result<void> remove_word_index(FileSystem& files, const Folders& folders, std::uint64_t file,
+                               std::initializer_list<const char*> kinds) {
+    for (const char* kind : kinds) {
+        const auto folder = ANEL_TRY(open_words_folder(files, folders, kind));
+        if (folder.valid() && files.unlink(folder.get(), std::to_string(file).c_str()) != 0 && errno != ENOENT)
+            return io_failure(fmt::format("remove {}/{}/{}", ledger_folder, kind, file), errno);
+    }
+    return {};
 }
 
 }  // namespace anel

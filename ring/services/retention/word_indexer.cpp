@@ -98,6 +98,7 @@ ReadResult<bool> WordIndexer::index_one(FolderReader& reader, std::uint64_t file
         NewFile::create_like(archive.get(), files_, words.get(), {.kind = "words", .what = word_index_name(file)}));
     ANEL_TRY(made.append({index}));
     ANEL_TRY(made.replace(std::to_string(file)));
+    ANEL_TRY(remove_word_index(files_, folders(), file, {old_words_folder}));
     return true;
 }
 

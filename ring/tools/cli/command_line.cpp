@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "common/lines.hpp"
 #include "ring/core/version.hpp"
 #include "ring/node/settings/variables.hpp"
 #include "ring/os/edit_distance.hpp"
@@ -27,13 +28,26 @@ int report_usage(const std::string& program, const std::string& why) {
 /// Suggests the command that begins with `name`, or else one that a typo or two would explain.
 int report_unknown_command(const std::vector<Command>& commands, const std::string& name) {
     const auto distance = [&](const Command& command) {
-        return name.size() >= 3 && command.name.starts_with(name) ? 0 : edit_distance(name, command.name);
+        const bool is_meant =
+            std::ranges::count(command.synonyms, name) > 0 || (name.size() >= 3 && command.name.starts_with(name));
+        return is_meant ? 0 : edit_distance(name, command.name);
     };
     const auto& nearest = *std::ranges::min_element(commands, {}, distance);
     const auto what = printable(name) + " is not a command";
     if (distance(nearest) > std::min<std::size_t>(2, name.size() / 2)) return report_usage("anel", what);
     fmt::print(stderr, "anel: {}; did you mean anel {}?\n", what, nearest.name);
     return exit_usage;
+}
+
+/// The parser's error, or the command's hint if that error is about an option of another program.
+std::string explain_usage(const Command& command, const std::string& error) {
+    const auto word = error.substr(0, error.find_first_of("= "));
+    for (auto [names, hint] : command.hints) {
+        while (!names.empty()) {
+            if (take_until(' ', names) == word) return fmt::format("{} is not an option: use {}", word, hint);
+        }
+    }
+    return error;
 }
 
 std::vector<Option> program_options(bool& version) { return {{"--version", &version, "Print the version and exit"}}; }
@@ -81,7 +95,7 @@ int run_command_line(const std::vector<Command>& commands, int argc, char** argv
     if (command == commands.end()) return report_unknown_command(commands, arguments[0]);
     const auto program = "anel " + command->name;
     const auto request = parse_arguments(command->options, std::span{arguments}.subspan(1));
-    if (!request) return report_usage(program, request.error().message());
+    if (!request) return report_usage(program, explain_usage(*command, request.error().message()));
     if (*request == Request::help) return print_help(commands, command->name);
     for (const auto& line : unknown_variables(own_variables(), true)) fmt::print(stderr, "{}: {}\n", program, line);
     return command->run();

@@ -17,6 +17,9 @@ struct Command {
     std::vector<Option> options{};
     std::string footer{};  ///< the end of --help: exit codes and examples
     std::string group{};   ///< `anel --help` lists it under "GROUP commands:"
+    /// What to use instead of options that similar programs have. Each row lists such options, separated by spaces.
+    std::vector<std::pair<std::string_view, std::string_view>> hints{};
+    std::vector<std::string_view> synonyms{};  ///< names that people may try for this command
 
     /// @return the new option, valid until the next call
     Option& add(const std::string& option, const Destination& destination, const std::string& help,

@@ -66,7 +66,7 @@ void drop_hints(AuditReport& report) {
 int verify_folder(const VerifyFlags& flags, const std::optional<signing::PublicKey>& key) {
     const auto folder = flags.folder.empty() ? default_data_folder() : flags.folder;
     if (const auto entered = enter_data_folder(folder); !entered) return fail("verify", entered.error());
-    const auto scope = flags.journal ? AuditScope::journal : key ? AuditScope::all_of_any_copy : AuditScope::all;
+    const auto scope = flags.journal ? AuditScope::journal : key ? AuditScope::all_of_any_copy : AuditScope::checksums;
     auto report = audit(folder, scope, ProgressLine{"verify"}.callback());
     // The heads say that there was a ledger, so a folder without one has lost all that they cover.
     if (std::error_code ignored; key && !report && report.error().code == ErrorCode::folder_unusable &&

@@ -13,13 +13,20 @@ constexpr unsigned scan_threads_max = 16;
 /// After passing over this many archives, the caller gets to save its cursor and to check for signals.
 constexpr int skipped_files_max = 64;
 
-/// Also true if the text cannot be parsed, so that the caller finds that out and reports it.
-bool has_match(MessageFilter& filter, const RoundText& round) {
+/// The runs of messages that pass. It is the whole round if that cannot be parsed, so that the caller reports it.
+std::vector<RoundText> matching_parts(MessageFilter& filter, const RoundText& round) {
+    std::vector<RoundText> parts;
     MessageParser parser{round};
     while (const auto* message = parser.next()) {
-        if (filter.passes(*message)) return true;
+        if (!filter.passes(*message)) continue;
+        if (parts.empty() || parts.back().last().next() != message->sequence)
+            parts.push_back({round.round, round.wall_us, round.hash, message->sequence, 0, message->text});
+        auto& part = parts.back();
+        ++part.count;
+        part.text = {part.text.data(), message->text.data() + message->text.size()};
     }
-    return !parser.is_whole();
+    if (!parser.is_whole()) return {round};
+    return parts;
 }
 
 }  // namespace
@@ -88,14 +95,14 @@ ReadResult<FilteredSource::Chunk> FilteredSource::plan_chunk(const Cursor& begin
 }
 
 Sequence FilteredSource::skip_blocks(Cursor& cursor) {
-    if (keys_.empty()) return last_;
+    if (!query_.is_selective()) return last_;
     for (int files = 0; files < skipped_files_max && cursor.sequence < last_; ++files) {
         const auto file = planner_->manifest().with_sequence(cursor.sequence.next()).number;
         if (std::exchange(indexed_file_, file) != file) index_ = WordIndex::load(*planner_, file);
         if (!index_) return last_;
         const auto& blocks = index_->blocks();
         const auto must_read = [&](const WordIndex::Block& one) {
-            return one.end.sequence > last_ || one.may_have(keys_);
+            return one.end.sequence > last_ || one.may_have(query_);
         };
         const auto next =
             std::ranges::partition_point(blocks, [&](const auto& one) { return one.end.sequence <= cursor.sequence; });
@@ -111,26 +118,32 @@ Sequence FilteredSource::skip_blocks(Cursor& cursor) {
 FilteredSource::Answers FilteredSource::scan(FolderReader& reader, MessageFilter filter, const Chunk& chunk,
                                              Sequence last) {
     Answers answers{chunk.begin};
-    // Rounds in a row share a batch if all of them match, or none does.
-    const auto add = [&](const Cursor& next, std::optional<RoundText> match) {
-        auto& batches = answers.batches;
-        if (batches.empty() || batches.back().rounds.empty() == match.has_value()) batches.emplace_back();
-        batches.back().next = next;
-        if (!match) return;
-        match->text = answers.texts.emplace_back(match->text);
-        batches.back().rounds.push_back(*match);
+    auto& batches = answers.batches;
+    const auto add = [&](RoundText part) {
+        if (batches.empty() || batches.back().rounds.empty()) batches.emplace_back();
+        part.text = answers.texts.emplace_back(part.text);
+        batches.back().rounds.push_back(part);
+        batches.back().next = {chunk.begin.ledger, part.last(), part.hash};
     };
-    if (chunk.scan_from != chunk.begin) add(chunk.scan_from, std::nullopt);
-    for (Cursor cursor = chunk.scan_from; cursor.sequence < chunk.end.sequence;) {
+    const auto pass_to = [&](const Cursor& next) {
+        if (next != (batches.empty() ? chunk.begin : batches.back().next)) batches.emplace_back().next = next;
+    };
+    Cursor cursor = chunk.scan_from;
+    while (cursor.sequence < chunk.end.sequence) {
         const auto batch = reader.read(cursor, scan_bytes);
         if (!batch || batch->rounds.empty()) break;
         for (const auto& round : batch->rounds) {
             if (round.first > chunk.end.sequence) break;
+            if (round.last() > last) {  // the caller has to stop inside this round
+                pass_to(cursor);
+                add(round);
+            } else if (filter.may_pass(round)) {
+                std::ranges::for_each(matching_parts(filter, round), add);
+            }
             cursor = {cursor.ledger, round.last(), round.hash};
-            // The caller has to stop inside a round that goes beyond the last message.
-            add(cursor, round.last() > last || has_match(filter, round) ? std::optional{round} : std::nullopt);
         }
     }
+    pass_to(cursor);
     return answers;
 }
 

@@ -1,7 +1,7 @@
-// Speeds up a filtered read of a data folder: it passes over rounds in which no message matches (docs/decisions/0060).
+// Speeds up a filtered read of a data folder: it passes over the messages that do not match (docs/decisions/0060).
 //
 // The word indexes rule out most rounds of archives. The others are read, checked and searched on all cores, a few
-// chunks ahead of the caller. A batch without rounds moves the cursor over what was passed over.
+// chunks ahead of the caller. Its batches have gaps, and one without rounds moves the cursor over what was passed over.
 //
 // It reports no error itself. Where anything fails, it asks the plain source, so the caller gets the same messages and
 // errors in the same order as without it, except for damage in rounds that an index has ruled out.
@@ -62,7 +62,7 @@ private:
 
     MessageSource& source_;
     MessageFilter filter_;
-    std::vector<WordKey> keys_ = filter_.keys();
+    WordQuery query_ = filter_.query();
     Sequence last_;
     std::optional<FolderReader> planner_;  ///< of the caller's thread
     Sequence planner_end_;                 ///< the last durable message, as that reader knows it

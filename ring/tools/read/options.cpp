@@ -22,11 +22,12 @@ struct ReadFlags {
     std::optional<std::string> cursor;
     std::optional<std::string> cursor_file;
     std::optional<std::string> reader;
-    std::optional<std::string> client;
-    std::optional<std::string> grep;
     std::optional<std::string> exec;
     std::optional<std::uint64_t> offset;
-    std::string skip;
+    std::optional<std::uint64_t> before;
+    std::optional<std::uint64_t> after;
+    std::uint64_t around = 0;
+    std::vector<std::string> skip;
     std::string from;
     std::string key_file;
     bool until_end = false;
@@ -87,11 +88,17 @@ Result<void> choose_messages(const ReadFlags& flags, ReadOptions& options) {
     return {};
 }
 
-Result<void> choose_filter(const ReadFlags& flags, FilterOptions& filter) {
-    if (flags.client == "") return misuse("--client '': allowed: a client id, or a pattern such as 'orders/*'");
-    if (flags.grep == "") return misuse("--grep '': allowed: a text of one byte or more");
-    filter.client = flags.client.value_or("");
-    filter.text = flags.grep.value_or("");
+Result<void> check_filter(const FilterOptions& filter) {
+    constexpr const char* client = "a client id, or a pattern such as 'orders/*'";
+    constexpr const char* text = "a text of one byte or more";
+    for (const auto& [name, values, allowed] : {std::tuple{"--client", &filter.clients, client},
+                                                {"--exclude-client", &filter.excluded_clients, client},
+                                                {"--grep", &filter.texts, text},
+                                                {"--exclude", &filter.excluded_texts, text}}) {
+        if (std::ranges::any_of(*values, &std::string::empty)) return misuse("{} '': allowed: {}", name, allowed);
+    }
+    if ((filter.whole_words || filter.ignores_case) && filter.texts.empty() && filter.excluded_texts.empty())
+        return misuse("{} requires --grep or --exclude", filter.whole_words ? "-w" : "-i");
     return {};
 }
 
@@ -107,11 +114,11 @@ Result<void> choose_output(const ReadFlags& flags, ReadOptions& options) {
         return misuse("--exec '': allowed: a shell command");
     auto& forward = options.forward;
     forward.command = flags.exec.value_or("");
-    for (std::string_view keys = flags.skip; !keys.empty();) {
-        const auto after = parse_cursor(fmt::format(":{}", take_until(',', keys)));
+    for (const auto& key : flags.skip) {
+        const auto after = parse_cursor(fmt::format(":{}", key));
         if (!after || after->hash == 0)
             return misuse("--skip '{}': allowed: keys such as 42:9be0c4d17a3f5e68, as --json --show-cursor prints them",
-                          flags.skip);
+                          key);
         forward.skipped.push_back(*after);
     }
     if (forward.messages_max == 0) return misuse("--batch-messages 0: allowed: 1 or more");
@@ -125,13 +132,17 @@ Result<void> choose_source(const ReadFlags& flags, ReadOptions& options) {
     auto chosen = ANEL_TRY(open_source(flags.where, flags.key_file));
     options.source = std::move(chosen.source);
     options.folder = std::move(chosen.folder);
+    const auto before = flags.before.value_or(flags.around);
+    const auto after = flags.after.value_or(flags.around);
+    if (before > 0 || after > 0)
+        options.context.emplace(ANEL_TRY(open_source(flags.where, flags.key_file)).source, before, after);
     return {};
 }
 
 int run(ReadFlags& flags) {
     auto options = std::move(flags.options);
     const auto chosen = choose_output(flags, options)
-                            .and_then([&] { return choose_filter(flags, options.filter); })
+                            .and_then([&] { return check_filter(options.filter); })
                             .and_then([&] { return choose_messages(flags, options); })
                             .and_then([&] { return choose_source(flags, options); });
     return chosen ? read_messages(std::move(options)) : fail(options.command, chosen.error());
@@ -142,7 +153,45 @@ std::function<void(const std::string&)> into(std::optional<std::string>& value) 
     return [&value](const std::string& text) { value = text; };
 }
 
+void add_filter_options(Command& command, ReadFlags& flags) {
+    auto& filter = flags.options.filter;
+    command.add("--client", &filter.clients,
+                "Only messages from these client ids, such as 'orders/*'; repeat it to allow more (jsonl format only)",
+                "PATTERN");
+    command.add("--exclude-client", &filter.excluded_clients, "Omit messages from these client ids; repeatable",
+                "PATTERN");
+    command.add("--grep", &filter.texts,
+                "Only messages whose payload contains this literal string; if repeated, all must match", "TEXT");
+    command.add("--exclude", &filter.excluded_texts, "Omit messages whose payload contains this string; repeatable",
+                "TEXT");
+    command.add("-i", &filter.ignores_case, "Ignore case in --grep and --exclude");
+    command.add("-w", &filter.whole_words, "Match whole words, like grep -w; uses the index of archives");
+    const std::vector<std::string> no_context{"--exec", "-c"};
+    command.add("-A", &flags.after, "Also print N messages after each match", "N").excludes = no_context;
+    command.add("-B", &flags.before, "Also print N messages before each match", "N").excludes = no_context;
+    command.add("-C", &flags.around, "Also print N messages before and after each match", "N").excludes = no_context;
+    command.hints = {{"-v -iv -vi --invert-match", "--exclude TEXT or --exclude-client PATTERN"},
+                     {"-e -g -F --fixed-strings", "--grep TEXT"},
+                     {"-E -P --regexp", "--grep TEXT, and pipe --raw into grep for a regular expression"},
+                     {"--ignore-case --case-sensitive", "-i to ignore case"},
+                     {"--word-regexp", "-w"},
+                     {"--context --after-context --before-context", "-C N, -A N or -B N"},
+                     {"-m --max-count", "--count N"},
+                     {"-q --quiet", "-c --count 1"},
+                     {"-r --reverse --lines --tail", "-n N for the newest messages"},
+                     {"-f --follow", "anel watch"},
+                     {"-u -t --unit --identifier", "--client PATTERN"},
+                     {"-S -U", "--since TIME or --until TIME"},
+                     {"-o --output --color", "--short, --raw or --json"}};
+}
+
 void add_output_options(Command& command, ReadFlags& flags) {
+    command.add("-c", &flags.options.only_counts, "Print only the number of matches; like grep, exit with 1 if it is 0")
+        .excludes = {"--exec", "--position"};
+    command
+        .add("--short", &flags.options.is_short,
+             "Print one readable line per message: local time, sequence, sender and text")
+        .excludes = {"--raw", "-z", "--json", "--parse-json", "--exec"};
     command.add("--raw", &flags.raw, "Print raw payloads, each followed by a newline");
     command.add("-z", &flags.nul, "Print raw payloads, each followed by NUL, as anel send -z expects");
     command
@@ -162,7 +211,7 @@ void add_output_options(Command& command, ReadFlags& flags) {
              "ANEL_BATCH_FIRST, ANEL_BATCH_LAST and ANEL_BATCH_COUNT. JSON rows get a key for deduplication",
              "COMMAND")
         .excludes = {"--position"};
-    command.add("--skip", &flags.skip, "Do not forward the messages with these keys", "KEY,...").needs = "--exec";
+    command.add("--skip", &flags.skip, "Do not forward the message with this key; repeatable", "KEY").needs = "--exec";
     const auto add_limit = [&](const char* name, std::uint64_t& limit, const char* help) {
         auto& option = command.add(name, &limit, help, "N");
         option.show_default = true;
@@ -187,11 +236,7 @@ Command reading_command(const char* name, const char* summary, bool follow) {
                 "TIME");
     command.add("--until", into(flags->until), "Stop after this time, by the ring's clock", "TIME");
     command.add("-n", &options.last_messages, "Start with the last N matching messages", "N");
-    command.add("--client", into(flags->client),
-                "Only messages from these client ids, such as 'orders/*' (jsonl format only)", "PATTERN");
-    command.add("--grep", into(flags->grep), "Only messages whose payload contains this literal string", "TEXT");
-    command.add("-w", &options.filter.whole_words, "Match whole words, like grep -w; uses the index of archives")
-        .needs = "--grep";
+    add_filter_options(command, *flags);
     command.add("--offset", &flags->offset, "Start at the first message at or after this byte offset", "BYTES");
     auto& from = command.add(
         "--from", &flags->from,
@@ -215,7 +260,7 @@ Command reading_command(const char* name, const char* summary, bool follow) {
         .excludes = {"--reader"};
     add_key_option(command, flags->key_file);
     command.footer =
-        "Only durable messages are shown. Without --raw, -z or --json, they appear as in output.txt.\n"
+        "Only durable messages are shown. Without --short, --raw, -z or --json, they appear as in output.txt.\n"
         "Exit codes: 0 all messages shown, or Ctrl-C while waiting for more, 1 a message is deleted, damaged or\n"
         "missing, the cursor is from another history, the reader name was refused, --exec failed, or interrupted,\n"
         "2 usage error or no ledger, 4 no feed responded. anel watch retries feeds and --exec.\n\n";
@@ -226,17 +271,19 @@ Command reading_command(const char* name, const char* summary, bool follow) {
 
 Command read_command() {
     auto command = reading_command("read", "Print messages, filtered by sequence, time, client or text", false);
+    command.synonyms = {"cat", "grep", "search", "log", "logs"};
     command.footer +=
         "Examples: one message; the last ten minutes from two nodes; new messages since the last run; one user\n"
         "  anel read shared_data --sequence 42 --raw\n"
         "  anel read 127.0.0.1:7000..7001 --since -10m --json\n"
         "  anel read shared_data --cursor-file billing.cursor --raw\n"
-        "  anel read shared_data --grep u0012345 -w --parse-json";
+        "  anel read shared_data --grep u0012345 -w -C 2 --short";
     return command;
 }
 
 Command watch_command() {
     auto command = reading_command("watch", "Print messages as they become durable", true);
+    command.synonyms = {"tail", "follow"};
     command.footer +=
         "Examples: tail from the last ten messages; the same from two nodes; forward all messages\n"
         "  anel watch shared_data -n 10 --raw\n"

@@ -6,6 +6,7 @@
 #include <optional>
 
 #include "common/reading/tailer.hpp"
+#include "ring/tools/read/context.hpp"
 #include "ring/tools/read/cursor_file.hpp"
 #include "ring/tools/read/forwarder.hpp"
 #include "ring/tools/read/message_filter.hpp"
@@ -22,9 +23,12 @@ struct ReadOptions {
     std::optional<std::uint64_t> messages_max;
     std::optional<std::uint64_t> rounds_max;
     FilterOptions filter;
+    std::optional<MatchContext> context;
     ForwardOptions forward;
     bool retries_command = false;  ///< a command of `forward` that fails is run again
     RowFormat format = RowFormat::text;
+    bool is_short = false;     ///< print ShortRows instead of `format`
+    bool only_counts = false;  ///< print only the number of messages
     bool show_cursor = false;
     bool position = false;  ///< only print which messages there are
     std::optional<CursorFile> cursor_file;

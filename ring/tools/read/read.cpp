@@ -14,6 +14,7 @@
 #include "ring/tools/cli/progress_line.hpp"
 #include "ring/tools/read/filtered_source.hpp"
 #include "ring/tools/read/options.hpp"
+#include "ring/tools/read/short_rows.hpp"
 #include "ring/tools/read/standard_output.hpp"
 
 namespace anel::command {
@@ -36,6 +37,7 @@ public:
     explicit Reading(ReadOptions options)
         : options_{std::move(options)}, selection_{options_.selection}, filter_{options_.filter} {
         if (!options_.forward.command.empty()) forwarder_.emplace(options_.forward);
+        if (options_.is_short) short_rows_.emplace(filter_, options_.context.has_value());
         if (!options_.reader.empty()) named_.emplace(*options_.source, options_.reader);
     }
 
@@ -43,6 +45,11 @@ public:
         catch_signals();
         auto read = options_.position ? print_position() : read_all();
         progress_.clear();
+        if (options_.only_counts && shown_) {
+            write(fmt::format("{}\n", messages_));
+            if (is_cut_) shown_ = saved_;
+            if (messages_ == 0) exit_code_ = exit_incomplete;
+        }
         if (const auto saved = save_cursor().and_then([this] { return leave_name(); }); read && !saved) read = saved;
         if (!read) return report_read_error(options_, read.error(), shown_.has_value());
         if (!undelivered_.empty()) return fail(options_.command, undelivered_, exit_incomplete);
@@ -53,7 +60,7 @@ public:
             return fail(options_.command, "standard output cannot be written", exit_incomplete);
         const bool had_no_end = selection_.follow && !selection_.last && !options_.messages_max && !options_.rounds_max;
         return had_no_end && !options_.position && !is_cut_
-                   ? exit_success
+                   ? exit_code_
                    : fail(options_.command, "stopped before the end", exit_incomplete);
     }
 
@@ -132,22 +139,22 @@ private:
     }
 
     ReadResult<void> read_all() {
+        const Sequence needed = named_sequence();
         auto bounds = ANEL_TRY(find({}));
         for (const auto until = steady_now() + copy_timeout;
-             bounds && bounds->is_copy && bounds->end < named_sequence() && steady_now() < until;) {
+             bounds && bounds->is_copy && bounds->end < needed && steady_now() < until;) {
             sleep_for(20ms);
             bounds = ANEL_TRY(find({}));
         }
         if (!bounds) return {};
-        if (!options_.filter.client.empty() && bounds->format == OutputFormat::classic) {
+        if (options_.filter.names_clients() && bounds->format == OutputFormat::classic) {
             return read_failure(ReadFault::malformed,
                                 "--client: this output has the format classic, whose lines do not name their clients; "
                                 "the format jsonl does");
         }
         if (named_ && !ANEL_TRY(retry([&] { return named_->fetch(read_slice); }))) return {};
         if (named_) selection_.resume(named_->committed());
-        if (options_.last_messages && !std::holds_alternative<Cursor>(selection_.start))
-            ANEL_TRY(go_back(*options_.last_messages));
+        const auto missed = ANEL_TRY(choose_start());
         FilteredSource source{*options_.source, filter_};
         Tailer tailer{source, selection_};
         if (!ANEL_TRY(start(tailer, source, selection_.last))) return {};
@@ -161,8 +168,10 @@ private:
                              plural(found.unnumbered_bytes, "byte")));
         }
         if (selection_.follow && shown_->hash != 0 && shown_->sequence > found.end) warn(not_there(found));
+        if (missed && selection_.follow) report_removed(found.oldest);
         ANEL_TRY(print_all(tailer));
-        if (is_complete_ && !selection_.follow && !has_enough() && named_sequence() > found.end) {
+        if (missed && !selection_.follow) report_removed(found.oldest);
+        if (is_complete_ && !selection_.follow && !has_enough() && needed > found.end) {
             exit_code_ = fail(options_.command, not_there(found), exit_incomplete);
         }
         return {};
@@ -173,11 +182,36 @@ private:
                            bounds.is_copy ? "; this is one machine's copy, and others may have more" : "");
     }
 
+    /// Applies `-n`, and moves the start of a time window up to the oldest retained message.
+    /// @return whether messages that are gone might have been part of the answer
+    ReadResult<bool> choose_start() {
+        if (std::holds_alternative<Cursor>(selection_.start)) return false;
+        bool is_cut_off = false;
+        if (std::holds_alternative<Selection::Oldest>(selection_.start) && selection_.search.offset == 0) {
+            const auto bounds = ANEL_TRY(find(selection_.search));
+            is_cut_off = bounds && bounds->first < bounds->oldest &&
+                         (bounds->oldest <= bounds->last || selection_.search.until == 0);
+            if (is_cut_off && selection_.search.since != 0) selection_.start = bounds->oldest;
+        }
+        const bool has_all = options_.last_messages && ANEL_TRY(go_back(*options_.last_messages));
+        return is_cut_off && !has_all;
+    }
+
+    /// An error if the user asked for that time, and otherwise a note for people who search.
+    void report_removed(Sequence oldest) {
+        progress_.clear();
+        const auto text = fmt::format("the log starts at sequence {}; older messages were removed", oldest.value);
+        if (selection_.search.since != 0) exit_code_ = fail(options_.command, "--since: " + text, exit_incomplete);
+        else if (!filter_.passes_all() && isatty(STDERR_FILENO) == 1) warn(text);
+    }
+
     /// Lets the selection begin with the last `count` of its messages. If some messages do not pass, it reads ever
-    /// larger ranges before the end, until those have enough.
-    ReadResult<void> go_back(std::uint64_t count) {
+    /// larger ranges before the end, until those have enough. @return whether there are that many
+    ReadResult<bool> go_back(std::uint64_t count) {
         const auto bounds = ANEL_TRY(find(selection_.search));
-        if (!bounds) return {};
+        if (!bounds) return false;
+        // Messages that arrive from now on would be too many.
+        if (!selection_.follow) selection_.last = std::min(bounds->last, selection_.last.value_or(bounds->last));
         const auto* named = std::get_if<Sequence>(&selection_.start);
         const auto& search = selection_.search;
         const bool is_removed = search.until != 0 && bounds->last < bounds->oldest;
@@ -194,7 +228,7 @@ private:
             begin = count == 0 && !all_pass ? passing.front() : first;
         }
         selection_.start = begin;
-        return {};
+        return count == 0;
     }
 
     /// The last `count` messages from `first` to `last` that would be shown.
@@ -235,10 +269,12 @@ private:
             const auto took_all = print(writer, *rounds);
             if (is_cut_) return {};
             if (took_all == true) examined_ = tailer.cursor();
+            if (took_all) ANEL_TRY(print_context_up_to(writer, examined_.sequence));
+            if (is_cut_) return {};
             if (!ANEL_TRY(deliver(took_all ? Batches::due : Batches::all))) return {};
             // The ledger ends with a whole round, and so does each batch of a folder.
             if (!ANEL_TRY(took_all) || tailer.has_caught_up() || options_.folder) is_inside_round_ = false;
-            if (steady_now() >= save_at_) ANEL_TRY(save_cursor());
+            if (steady_now() >= save_at_ && !options_.only_counts) ANEL_TRY(save_cursor());
             if (shows_progress)
                 progress_.show("reading", shown_->sequence.value - begin, tailer.bounds().last.value - begin);
             // The end that the source has named may be from before a slow consumer held us up, so we read once more.
@@ -250,6 +286,7 @@ private:
                 break;
             }
         }
+        ANEL_TRY(print_context_up_to(writer, tailer.bounds().end));
         is_complete_ = ANEL_TRY(deliver(Batches::all));
         return {};
     }
@@ -315,7 +352,7 @@ private:
             examined_ = {examined_.ledger, last, whole.hash};
             return last == whole.last();
         };
-        if (filter_.passes_all() && !forwarder_) {
+        if (filter_.passes_all() && !forwarder_ && !short_rows_ && !options_.context && !options_.only_counts) {
             const auto round = whole.front(options_.messages_max.value_or(UINT64_MAX) - messages_);
             constexpr std::size_t copied_bytes_max = 16 * 1024;
             if (writer.is_verbatim(round) && round.text.size() > copied_bytes_max) {
@@ -331,7 +368,10 @@ private:
         MessageParser parser{whole};
         while (const auto* message = parser.next()) {
             if (!filter_.passes(*message)) continue;
-            if (!writer.append(rows_, whole, *message)) break;
+            if (options_.context)
+                ANEL_TRY(options_.context->lead_to({examined_.ledger, message->sequence, whole.hash},
+                                                   context_printer(writer)));
+            if (!options_.only_counts && !append_row(writer, whole, *message)) break;
             const bool is_last = examine(message->sequence);
             if (forwarder_) {
                 if (!forwarder_->add(rows_, examined_, steady_now()))
@@ -342,6 +382,24 @@ private:
         }
         if (!parser.is_whole()) return tl::unexpected{not_messages(whole)};
         return examine(whole.last());
+    }
+
+    bool append_row(RowWriter& writer, const RoundText& round, const ParsedMessage& message) {
+        return short_rows_ ? short_rows_->append(rows_, round, message) : writer.append(rows_, round, message);
+    }
+
+    MatchContext::Print context_printer(RowWriter& writer) {
+        return [this, &writer](const RoundText& round) -> ReadResult<bool> {
+            MessageParser parser{round};
+            while (const auto* message = parser.next()) append_row(writer, round, *message);
+            write(std::exchange(rows_, {}));
+            if (!parser.is_whole()) return tl::unexpected{not_messages(round)};
+            is_cut_ = is_cut_ || signalled();
+            return !is_cut_;
+        };
+    }
+    ReadResult<void> print_context_up_to(RowWriter& writer, Sequence last) {
+        return options_.context ? options_.context->follow_up_to(last, context_printer(writer)) : ReadResult<void>{};
     }
 
     void write(std::string_view text) { is_cut_ = is_cut_ || !write_out(text); }
@@ -399,6 +457,7 @@ private:
     ReadOptions options_;
     Selection& selection_;
     MessageFilter filter_;
+    std::optional<ShortRows> short_rows_;
     std::optional<Forwarder> forwarder_;
     std::string undelivered_;  ///< why the last command failed; empty: it did not
     std::optional<NamedReader> named_;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 #include <ctime>
+#include <string>
 
 #include "common/lines.hpp"
 
@@ -11,14 +12,30 @@ namespace {
 
 constexpr WallTime second_us = 1'000'000;
 
+/// -10m, 10m, 10min or "10 minutes ago".
 std::optional<WallTime> parse_ago(std::string_view text, WallTime now) {
-    constexpr std::string_view units = "smhdw";
-    constexpr std::array<WallTime, 5> seconds{1, 60, 3600, 86'400, 604'800};
-    const auto unit = text.empty() ? units.npos : units.find(text.back());
-    if (unit == units.npos) return std::nullopt;
-    const auto count = parse_number<std::uint32_t>(text.substr(0, text.size() - 1));
-    if (!count) return std::nullopt;
-    return now - std::min(WallTime{*count} * seconds[unit], now / second_us) * second_us;
+    constexpr std::array<std::pair<std::string_view, WallTime>, 5> units{
+        {{"seconds", 1}, {"minutes", 60}, {"hours", 3600}, {"days", 86'400}, {"weeks", 604'800}}};
+    if (text.starts_with('-')) text.remove_prefix(1);
+    else if (text.ends_with(" ago")) text.remove_suffix(4);
+    const auto digits = text.substr(0, text.find_first_not_of("0123456789"));
+    const auto count = parse_number<std::uint32_t>(digits);
+    const auto unit = trimmed(text.substr(digits.size()));
+    for (const auto& [name, seconds] : units) {
+        if (count && !unit.empty() && name.starts_with(unit))
+            return now - std::min(WallTime{*count} * seconds, now / second_us) * second_us;
+    }
+    return std::nullopt;
+}
+
+std::string local_date(WallTime now, int days_ago) {
+    const std::time_t seconds = now / second_us;
+    std::tm fields{};
+    ::localtime_r(&seconds, &fields);
+    fields.tm_mday -= days_ago;
+    ::timegm(&fields);  // only to normalize the date
+    std::array<char, 16> text{};
+    return {text.data(), std::strftime(text.data(), text.size(), "%F", &fields)};
 }
 
 /// Removes the start of `text` if it has this shape, in which a 0 stands for any digit. @return what was removed
@@ -77,7 +94,10 @@ std::optional<WallTime> parse_date(std::string_view text) {
 
 std::optional<WallTime> parse_time(std::string_view text, WallTime now) {
     if (text == "now") return now;
-    const auto time = text.starts_with('-') ? parse_ago(text.substr(1), now) : parse_date(text);
+    if (text == "today" || text == "yesterday") return parse_time(local_date(now, text == "today" ? 0 : 1), now);
+    if (text.find(':') == 2) return parse_time((local_date(now, 0) + ' ').append(text), now);
+    auto time = parse_ago(text, now);
+    if (!time) time = parse_date(text);
     return time ? std::optional{std::max<WallTime>(*time, 1)} : std::nullopt;
 }
 

@@ -65,7 +65,7 @@ class Upgrade:
         self.assertEqual(ring.stop(), [0, 0, 0])
         self.assertEqual(audited + anel(BINARIES, "read", ring.data, "--reader", "auditor", "--raw"), everything)
         for folder in folders:
-            self.assertTrue(any(pathlib.Path(folder, ".anel", "words").iterdir()), "some archives have a word index")
+            self.assertTrue(any(pathlib.Path(folder, ".anel", "words2").iterdir()), "some archives have a word index")
             self.assertEqual(anel(BINARIES, "read", folder, "--raw", "-w", "--grep", "python").splitlines(),
                              [line for line in users.read if line.startswith(b"python")])
             for release in (PREVIOUS, BINARIES):

@@ -46,7 +46,7 @@ def fill(workplace, output_format):
                 workplace.follow(ring, *(f"early entry {number}" for number in range(11)), "log 1")
             archive = workplace.path / "data" / f"output.00000{life + 1}.txt"
             wait_until(lambda: archive.with_suffix(".txt.zst").exists() and not archive.exists(), "it is compressed")
-            wait_until(lambda: len(list(workplace.path.glob("data/.anel/words/[0-9]*"))) > life, "it has a word index")
+            wait_until(lambda: len(list(workplace.path.glob("data/.anel/words2/[0-9]*"))) > life, "it has a word index")
             if life == 0:
                 ring.stop()
                 run("backup --update data backup")

@@ -51,7 +51,7 @@ class RingPlayer(Player):
 
 class Guides(unittest.TestCase):
     def setUp(self):
-        self.ring = Ring(BINARIES, nodes=3, settings=package_settings("aneld.env"))
+        self.ring = Ring(BINARIES, nodes=3, settings=package_settings("aneld.env") | package_settings("output.env"))
         feeds, pages = free_ports(3), free_ports(3)
         for node, feed, http in zip(self.ring.nodes, feeds, pages):
             node.environment.update(ANEL_FEED_PORT=str(feed), ANEL_HTTP_PORT=str(http))
@@ -100,6 +100,9 @@ class Guides(unittest.TestCase):
 
     def test_recipes(self):
         self.play(*sessions("RECIPES"), "$ anel read --raw\none\ntwo\nthree\n")
+
+    def test_search(self):
+        self.play(*sessions("SEARCH"))
 
     def test_http(self):
         self.places["http://localhost:8090"] = self.enterContext(Gateway(self.ring)).url

@@ -81,7 +81,7 @@ class Fluents(Shipping):
 
 class Rsyslog(Shipping):
     def test_omhttp_loses_no_line(self):
-        root = from_debian("omhttp", "sid", "--with-needs", "rsyslog-omhttp")
+        root = from_debian("omhttp", "sid", "--with-needs", "^rsyslog(-.*http.*)?$", "^libcurl4(t64)?$")
         certificate, key = make_certificate(self.folder, "gateway")
         gateway, entrance = self.start_gateway("--tls-cert", certificate, "--tls-key", key, trusted=certificate), self.folder / "socket"
         action = recipe("SHIPPERS", "rsyslog").replace("example.org", "localhost").replace("8090", str(gateway.port))

@@ -70,10 +70,15 @@ BOOST_AUTO_TEST_CASE(times_are_read_with_their_zone_or_back_from_now) {
         BOOST_TEST((parse_time(text, 0) == noon), text);
     }
     BOOST_TEST((parse_time(utc_text(noon + 250), 0) == noon + 250));
-    BOOST_TEST((parse_time("-10m", noon) == noon - 600'000'000));
+    for (const auto* text : {"-10m", "10m", "600sec", "10 minutes ago"})
+        BOOST_TEST((parse_time(text, noon) == noon - 600'000'000), text);
+    const auto new_year = parse_time("2027-01-01 09:00", 0).value();
+    BOOST_TEST((parse_time("today", new_year) == parse_time("2027-01-01", 0)));
+    BOOST_TEST((parse_time("yesterday", new_year) == parse_time("2026-12-31", 0)));
+    BOOST_TEST((parse_time("08:30", new_year) == parse_time("2027-01-01 08:30", 0)));
     BOOST_TEST((parse_time("-99999w", noon) == 1));
-    for (const auto* text :
-         {"", "-", "10m", "-10", "2026-02-30", "2026-12-26 24:00", "2026-12-26 12:00+99:99", "14:00", "yesterday"}) {
+    for (const auto* text : {"", "-", "10ms", "1 month ago", "-10", "2026-02-30", "2026-12-26 24:00",
+                             "2026-12-26 12:00+99:99", "24:00", "tomorrow"}) {
         BOOST_TEST(!parse_time(text, noon), text);
     }
 }

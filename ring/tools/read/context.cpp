@@ -1,0 +1,42 @@
+#include "ring/tools/read/context.hpp"
+
+#include "common/try.hpp"
+
+namespace anel::command {
+
+ReadResult<void> MatchContext::lead_to(const Cursor& match, const Print& print) {
+    const Sequence previous{match.sequence.value - 1};
+    ANEL_TRY(follow_up_to(previous, print));
+    if (previous.value - printed_.sequence.value > before_) printed_ = {match.ledger, {previous.value - before_}};
+    printed_.ledger = match.ledger;
+    ANEL_TRY(print_up_to(previous, print));
+    printed_ = match;
+    owed_ = {match.sequence.value + std::min<std::uint64_t>(after_, INT64_MAX)};
+    return {};
+}
+
+ReadResult<void> MatchContext::follow_up_to(Sequence last, const Print& print) {
+    return print_up_to(std::min(last, owed_), print);
+}
+
+ReadResult<void> MatchContext::print_up_to(Sequence last, const Print& print) {
+    constexpr std::size_t batch_bytes = 16 * 1024;
+    while (printed_.sequence < last && ANEL_TRY(print({}))) {
+        auto read = source_->read(printed_, batch_bytes, std::chrono::milliseconds{200});
+        // Context may reach back beyond the start of the log. The search itself reports gaps in its range.
+        if (!read && read.error().fault == ReadFault::removed && read.error().resume > printed_.sequence.next()) {
+            printed_ = {printed_.ledger, std::min(last, Sequence{read.error().resume.value - 1})};
+            continue;
+        }
+        const auto batch = ANEL_TRY(std::move(read)).value_or(ReadBatch{});
+        for (const auto& whole : batch.rounds) {
+            const auto round = whole.front(last.value - printed_.sequence.value);
+            if (round.count == 0) break;
+            ANEL_TRY(print(round));
+            printed_ = {printed_.ledger, round.last(), round.hash};
+        }
+    }
+    return {};
+}
+
+}  // namespace anel::command

@@ -1,0 +1,53 @@
+#include "ring/tools/read/short_rows.hpp"
+
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <ctime>
+
+#include "ring/tools/cli/commands.hpp"
+
+namespace anel::command {
+namespace {
+
+bool output_has_colors() {
+    const char* no_color = std::getenv("NO_COLOR");
+    const char* terminal = std::getenv("TERM");
+    return ::isatty(STDOUT_FILENO) == 1 && (no_color == nullptr || *no_color == '\0') &&
+           (terminal == nullptr || std::string_view{terminal} != "dumb");
+}
+
+std::string local_time_text(WallTime time_us) {
+    const std::time_t seconds = time_us / 1'000'000;
+    std::tm fields{};
+    ::localtime_r(&seconds, &fields);
+    std::array<char, 32> text{};
+    return {text.data(), std::strftime(text.data(), text.size(), "%F %T", &fields)};
+}
+
+}  // namespace
+
+ShortRows::ShortRows(const MessageFilter& filter, bool marks_gaps)
+    : filter_{filter}, marks_gaps_{marks_gaps}, highlights_{output_has_colors()} {}
+
+bool ShortRows::append(std::string& rows, const RoundText& round, const ParsedMessage& message) {
+    const auto payload = message.payload();
+    if (!payload) return false;
+    if (marks_gaps_ && last_ != Sequence{} && last_.next() != message.sequence) rows += "--\n";
+    last_ = message.sequence;
+    rows +=
+        fmt::format("{} {} {}: ", local_time_text(round.wall_us), message.sequence.value,
+                    message.client ? printable(message.client->client_id) : fmt::format("node {}", message.node.value));
+    const auto is_match = highlights_ ? filter_.matches_in(*payload) : std::vector<bool>{};
+    std::size_t begin = 0;
+    for (std::size_t end = 1; end <= is_match.size(); ++end) {
+        if (end < is_match.size() && is_match[end] == is_match[begin]) continue;
+        const auto part = printable(payload->substr(begin, end - begin));
+        rows += is_match[begin] ? fmt::format("\x1b[1;31m{}\x1b[m", part) : part;
+        begin = end;
+    }
+    rows.append(printable(payload->substr(begin))) += '\n';
+    return true;
+}
+
+}  // namespace anel::command
