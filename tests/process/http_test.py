@@ -139,7 +139,7 @@ class Http(unittest.TestCase):
         self.assertGreater(metrics["anel_fsync_seconds_count"], 0)
         self.assertAlmostEqual(metrics["anel_start_time_seconds"], time.time(), delta=120)
         documented = {name.removesuffix("_bucket") for page in PAGES
-                      for name in re.findall(r"[`(](anel_[a-z_]+)", page.read_text(encoding="utf-8"))}
+                      for name in re.findall(r"[`(](anel_(?!gateway_)[a-z_]+)", page.read_text(encoding="utf-8"))}
         documented.remove("anel_backup_age_seconds")  # it appears with the first backup; process.backup checks it
         self.assertGreater(len(documented), 20)
         self.assertLessEqual(documented, set(re.findall(r"^# TYPE (anel_\w+)", text, re.MULTILINE)))

@@ -105,7 +105,7 @@ std::vector<std::string> describe(const AuditReport& report) {
     if (report.is_of_replica) {
         say("backup: a node with ANEL_LEDGER starts on this folder as it is; a standalone ring needs anel restore");
     } else if (report.is_backup) {
-        say("backup: use anel restore to turn it into a data folder");
+        say("backup: anel restore makes a data folder from it; anel repair --adopt converts it in place");
     }
     say("clean: output and ledger agree");
     return lines;

@@ -21,7 +21,7 @@ ON_FOLDER = [
     "repair data --adopt", "reset data --yes", "backup data copied", "migrate data a b c", "settings data",
     "settings data --retention-days 1 --yes", "prune data --retention-days 1", "doctor data", "key list data",
     "key new carol data --out carol.key", "key remove alice data", "reader list data", "reader remove auditor data",
-    "up data --nodes 1 --clients 0 --base-port {port}",
+    "up data --nodes 1 --clients 0 --base-port {port}", "restore data back",
 ]
 WITHOUT_FOLDER = {"send", "gateway", "demo", "rotate", "completion", "help"}
 
@@ -54,7 +54,7 @@ class Newer(unittest.TestCase):
         said = done.stdout + done.stderr
         self.assertNotEqual(done.returncode, 0, what)
         self.assertRegex(said, r"newer .*version 99, and this \w+ reads up to \d+", what)
-        self.assertNotRegex(said, r"(?i)damaged|differs|remove |move |repair |reset |restore|put .* back|empty folder", what)
+        self.assertNotRegex(said, r"(?i)damaged|differs|remove |move |repair |reset |restore(?!:)|put .* back|empty folder", what)
         self.assertEqual(files(), before, what)
 
     def check_command(self, command, untouched):

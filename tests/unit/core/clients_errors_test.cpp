@@ -105,6 +105,7 @@ BOOST_AUTO_TEST_CASE(an_instance_with_a_new_session_while_a_batch_of_its_first_o
     BOOST_REQUIRE(bid);
     desk.decide({bid_of(1, {{desk.session_epoch("id"), hello("id", 8)}})});
     desk.decide({bid_of(1, {{desk.session_epoch("id"), hello("id", 7)}})});
+    desk.closed = Desk::line("c");
     desk.arrive("d", hello("id", 7));
     desk.durable();
     desk.words();

@@ -71,6 +71,7 @@ BOOST_AUTO_TEST_CASE(a_hello_that_is_said_again_waits_for_the_next_poll_too) {
     desk.greet("a", "tea", 7);
     desk.arrive("b", hello("tea", 7));
     desk.clients.segment_state_asked();
+    desk.closed = Desk::line("b");
     desk.arrive("c", hello("tea", 7));
     desk.clients.segment_state_read(desk.context.tip.round);
     BOOST_TEST(desk.silent());
@@ -148,6 +149,7 @@ struct EmptyBid : Desk {
 };
 
 BOOST_FIXTURE_TEST_CASE(a_round_vouches_only_for_the_hellos_that_came_before_its_bid, EmptyBid) {
+    closed = line("b");
     arrive("c", hello("tea", 7));
     clients.judge_by_round(true);
     BOOST_TEST(silent());

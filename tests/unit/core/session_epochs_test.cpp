@@ -86,6 +86,7 @@ BOOST_AUTO_TEST_CASE(a_client_that_comes_while_its_old_hello_is_decided_is_not_w
     desk.arrive("old", hello("id", 7));
     desk.words();
     BOOST_REQUIRE(desk.clients.has_work());
+    desk.closed = Desk::line("old");
     desk.arrive("new", hello("id", 7, 1, session_epoch));
     desk.run();
     BOOST_TEST((desk.only<Reject>().code == RejectCode::session_retired));

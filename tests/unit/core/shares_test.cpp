@@ -290,6 +290,7 @@ BOOST_AUTO_TEST_CASE(a_client_that_moves_to_another_connection_keeps_the_order_o
     desk.greet("old", "id", 1);
     const std::string payload(100'000, 'x');
     for (std::uint64_t first = 1; first <= 10; ++first) desk.arrive("old", push("id", 1, first, {payload}));
+    desk.closed = Desk::line("old");
     desk.arrive("new", hello("id", 1, 10, desk.session_epoch("id")));
     desk.words();
     desk.arrive("new", push("id", 1, 11, {"small"}));

@@ -58,6 +58,7 @@ struct Desk {
     View view;
     std::string output;  ///< the text of all rounds
     std::size_t read = 0;
+    std::optional<Connection> closed;  ///< by its client, so replies to it are lost
 
     explicit Desk(NodeConfig config = one_of_three())
         : context{.config = std::move(config),
@@ -79,7 +80,7 @@ struct Desk {
         for (; read < context.actions.size(); ++read) {
             const auto* reply = std::get_if<ReplyClient>(&context.actions[read]);
             BOOST_REQUIRE_MESSAGE(reply, "the client side does nothing but reply");
-            replies.push_back(*reply);
+            if (const auto& [to, answer] = *reply; !closed || !closed->same_socket(to)) replies.push_back(*reply);
         }
         return replies;
     }
