@@ -140,12 +140,14 @@ class Matches(Searching):
     def test_context_works_on_a_feed_and_in_a_watch(self):
         ring = self.filled(1)
         self.assert_reads(ring, ["--sequence", 6, "-C", 2], numbered(4, 8))
-        watches = [self.start("watch", where, "--from", "start", "--grep", "e 8", "-C", 1, "--raw") for where in ring.places()]
+        watches = [self.start("watch", where, "--from", "start", "--grep", "e 8", "-C", 1, "--count", 2, "--raw") for where in ring.places()]
         for watch in watches:
             self.assertEqual(watch.stdout.readline() + watch.stdout.readline(), lines(numbered(7, 8)))
         ring.write([b"after", b"not shown", b"before", b"e 8"])
         for watch in watches:
             self.assertEqual([watch.stdout.readline() for _ in range(3)], [b"after\n", b"before\n", b"e 8\n"])
+        ring.write([b"the last", b"too late"])
+        self.assertEqual({(watch.stdout.read(), watch.wait()) for watch in watches}, {(b"the last\n", 0)})
 
     def test_the_last_message_is_one_message_while_a_client_writes(self):
         ring = self.filled(0)
@@ -212,7 +214,7 @@ class Indexes(Searching):
             self.assertEqual(self.found(ring, "--grep", *options), [6])
         self.assertEqual(self.found(ring, "--client", "sender/1", "--client", "sender/8", "-A", 1), [1, 2, 8, 9])
         self.assertEqual(self.found(ring, "--client", "sender/9"), [9])
-        for options in (["--grep", "user0004", "-w"], ["--grep", "user0006"], ["--client", "sender/4"], ["--client", "*9"]):
+        for options in (["--grep", "user0004", "-w"], ["--grep", "user0006"], ["--client", "sender/4"], ["--client", "*9"], ["-c"]):
             self.assert_fails(run("read", ring.data, *options), 1, "sequence 4 cannot be read")
         os.truncate(archive(ring, 2), 1000)
         self.assert_fails(run("read", ring.data, "--grep", "user0009", "-w"), 1, "sequences 4 to 6 cannot be read")

@@ -103,6 +103,10 @@ bool signalled() { return signal_seen != 0; }
 
 void catch_signals() { set_handler(0); }
 
+void catch_hangup() {
+    if (std::signal(SIGHUP, remember) == SIG_IGN) std::signal(SIGHUP, SIG_IGN);
+}
+
 void catch_signals_while_printing() { set_handler(::isatty(STDOUT_FILENO) == 1 ? SA_RESTART : 0); }
 
 void sleep_for(std::chrono::duration<double> time) {

@@ -71,6 +71,8 @@ int fail(const char* command, const Error& error);
 [[nodiscard]] bool signalled();
 /// A signal also ends a blocked call with EINTR, such as a write to a pipe that nobody reads.
 void catch_signals();
+/// Makes SIGHUP count for signalled(), unless it is ignored, as under nohup.
+void catch_hangup();
 /// For a command that prints until Ctrl-C. If its output is a terminal, interrupted calls are restarted: a write to a
 /// terminal fails on a signal even if it would not block.
 void catch_signals_while_printing();

@@ -1,6 +1,7 @@
 #include "ring/tools/read/context.hpp"
 
 #include "common/try.hpp"
+#include "ring/tools/cli/commands.hpp"
 
 namespace anel::command {
 
@@ -23,6 +24,10 @@ ReadResult<void> MatchContext::print_up_to(Sequence last, const Print& print) {
     constexpr std::size_t batch_bytes = 16 * 1024;
     while (printed_.sequence < last && ANEL_TRY(print({}))) {
         auto read = source_->read(printed_, batch_bytes, std::chrono::milliseconds{200});
+        if (!read && read.error().fault == ReadFault::unreachable && waits_) {
+            sleep_for(std::chrono::milliseconds{50});
+            continue;
+        }
         // Context may reach back beyond the start of the log. The search itself reports gaps in its range.
         if (!read && read.error().fault == ReadFault::removed && read.error().resume > printed_.sequence.next()) {
             printed_ = {printed_.ledger, std::min(last, Sequence{read.error().resume.value - 1})};

@@ -135,7 +135,8 @@ Result<void> choose_source(const ReadFlags& flags, ReadOptions& options) {
     const auto before = flags.before.value_or(flags.around);
     const auto after = flags.after.value_or(flags.around);
     if (before > 0 || after > 0)
-        options.context.emplace(ANEL_TRY(open_source(flags.where, flags.key_file)).source, before, after);
+        options.context.emplace(ANEL_TRY(open_source(flags.where, flags.key_file)).source, before, after,
+                                options.selection.follow);
     return {};
 }
 

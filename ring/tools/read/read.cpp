@@ -43,11 +43,13 @@ public:
 
     int run() {
         catch_signals();
+        if (forwarder_) catch_hangup();  // the command has its own session, so a closed terminal does not reach it
         auto read = options_.position ? print_position() : read_all();
         progress_.clear();
         if (options_.only_counts && shown_) {
-            write(fmt::format("{}\n", messages_));
-            if (is_cut_) shown_ = saved_;
+            const bool is_total = read && (is_complete_ || selection_.follow);
+            if (is_total) write(fmt::format("{}\n", messages_));
+            if (!is_total || is_cut_) shown_ = saved_;
             if (messages_ == 0) exit_code_ = exit_incomplete;
         }
         if (const auto saved = save_cursor().and_then([this] { return leave_name(); }); read && !saved) read = saved;
@@ -286,7 +288,8 @@ private:
                 break;
             }
         }
-        ANEL_TRY(print_context_up_to(writer, tailer.bounds().end));
+        ANEL_TRY(print_context_up_to(writer,
+                                     selection_.follow && has_enough() ? Sequence{UINT64_MAX} : tailer.bounds().end));
         is_complete_ = ANEL_TRY(deliver(Batches::all));
         return {};
     }
@@ -394,7 +397,7 @@ private:
             while (const auto* message = parser.next()) append_row(writer, round, *message);
             write(std::exchange(rows_, {}));
             if (!parser.is_whole()) return tl::unexpected{not_messages(round)};
-            is_cut_ = is_cut_ || signalled();
+            is_cut_ = must_stop();
             return !is_cut_;
         };
     }
