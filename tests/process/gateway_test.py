@@ -64,7 +64,8 @@ class Bodies(GatewayTest):
     def test_the_url_says_how_a_body_is_split(self):
         gateway = self.start()
         deep = "[" * 10_000 + "]" * 10_000
-        elements = ['{"a":"x \\" \\\\","b":[1.50,1e999,12345678901234567890123]}', '"\\u00e3 ã \\ud800"', "-0", "null", deep]
+        elements = ['{"a":"x \\" \\\\","b":[1.50,1e999,12345678901234567890123]}', '"\\u00e3 ã \\ud800"', "-0", "null", deep,
+                    '[NaN,-Infinity,"\t"]']
         indented = json.dumps({"kind": {"items": 1}, "items": [{"a": [1, 2]}, {}], "more": []}, indent=2)
         written, complete_answers = 0, 0
         for path, body, wanted in [("/message", "one\ntwo\n", ["one\ntwo\n"]),
@@ -142,7 +143,7 @@ class Bodies(GatewayTest):
         check_memory("memory of a gateway after a million events, MiB", gateway.memory_mib("VmHWM"), 40)
 
     def test_a_webhook_stores_its_headers_but_no_credential(self):
-        gateway, secrets = self.start("--tokens", self.tokens), {"Cookie": "c", "X-Gitlab-Token": "t", "X-Url": f"//a:{ALICE}@b"} | basic(ALICE)
+        gateway, secrets = self.start("--tokens", self.tokens), {"Cookie": "c", "X-Gitlab-Token": "t", "X-Access_Key": "k", "X-Url": f"//a:{ALICE}@b"} | basic(ALICE)
         gateway.post(f"/message?headers=X-Event-Key%2CAbsent&headers={','.join(secrets)}", b'{\n "a": 1.0\n}', secrets | {"X-Event-Key": 'p"'})
         gateway.post("/lines?headers=A", b'{},"headers":1\n\xff', basic(ALICE) | {"A": "1"})
         self.assertEqual(list(map(json.loads, self.messages())), [
@@ -243,6 +244,12 @@ class Holding(GatewayTest):
         self.assert_refused(gateway.request("POST", "/lines", None, {"Content-Length": len(body)}), 503, "waiting for the ring")
         self.hold(gateway, "/message", b"a small request still fits")
         check_memory("most memory of a gateway, MiB", gateway.memory_mib("VmHWM"), 400)
+
+    def test_silent_peers_in_the_queue_do_not_each_get_a_turn_of_their_own(self):
+        gateway = self.start()
+        for _ in range(300):  # with 4 s for each turn, the last upload would get a 503
+            self.enterContext(gateway.connect(b"POST /lines HTTP/1.1\r\nContent-Length: 16000000\r\n\r\n" + b"x" * 70_000))
+        self.assertEqual(gateway.post("/lines", iter([b"x" * 200_000])), [1])
 
     def test_more_uploads_than_fit_into_memory_all_finish(self):
         gateway, request = self.start(), request_bytes("/array", b"[1]".ljust(12_000_000))

@@ -106,17 +106,20 @@ public:
     void admit_upload() {
         reserved_bytes_ = upload_bytes();
         all_.reserved_bytes_ += reserved_bytes_;
+        // The time in the queue counts against a peer that has not even filled our read-ahead.
+        const auto due = std::max(step_due_, Clock::now() + std::chrono::milliseconds{100});
         enter(Phase::body);
+        if (is_reading_) step_due_ = due;
         asio::post(stream_.socket().get_executor(), [self = shared_from_this()] { self->advance(); });
     }
     /// Unread input means that the server is the slow side.
     [[nodiscard]] bool is_stalled_upload() {
         error_code ignored;
-        return reserved_bytes_ > 0 && Clock::now() - since_ > upload_step_timeout &&
-               stream_.socket().available(ignored) == 0;
+        return reserved_bytes_ > 0 && Clock::now() > step_due_ && stream_.socket().available(ignored) == 0;
     }
     [[nodiscard]] bool is_moving_upload() { return reserved_bytes_ > 0 && !is_stalled_upload(); }
 
+    [[nodiscard]] std::size_t reserved_bytes() const { return reserved_bytes_; }
     [[nodiscard]] Phase phase() const { return phase_; }
     [[nodiscard]] bool is_in_body() const { return phase_ == Phase::body || phase_ == Phase::queued; }
     [[nodiscard]] Clock::time_point deadline() const { return since_ + all_.options_.timeout; }
@@ -146,6 +149,7 @@ private:
         }
         list_of(phase).splice(list_of(phase).end(), list, place_);
         since_ = Clock::now();
+        step_due_ = since_ + upload_step_timeout;
         all_.watch_deadlines();
     }
     [[nodiscard]] bool is_in_request() const { return phase_ == Phase::headers || phase_ == Phase::body; }
@@ -289,6 +293,7 @@ private:
     std::string user_;
     std::size_t reserved_bytes_ = 0;
     std::size_t upload_steps_ = 0;
+    Clock::time_point step_due_;
     bool is_head_ = false;
     bool keep_alive_ = false;
 
@@ -342,20 +347,23 @@ void Connections::watch_deadlines() {
     });
 }
 
-/// The smallest upload goes first, so that ordinary batches do not queue behind a fleet that is catching up.
+/// The user with the least memory goes first, and then the smallest upload, so that ordinary batches do not queue behind a fleet that is catching up.
 void Connections::admit_uploads() {
-    std::multimap<std::size_t, Connection*> queued;
+    std::map<std::string, std::size_t> reserved;
+    for (const auto& one : waiting_) reserved[one->user()] += one->reserved_bytes();
+    std::multimap<std::pair<std::size_t, std::size_t>, Connection*> queued;
     for (const auto& one : waiting_) {
-        if (one->phase() == Connection::Phase::queued) queued.emplace(one->upload_bytes(), one.get());
+        if (one->phase() == Connection::Phase::queued)
+            queued.emplace(std::pair{reserved[one->user()], one->upload_bytes()}, one.get());
     }
     if (queued.empty()) return;
     upload_timer_.expires_after(std::chrono::milliseconds{20});
     upload_timer_.async_wait([this](error_code cancelled) {
         if (!cancelled) admit_uploads();
     });
-    for (const auto& [bytes, upload] : queued) {
+    for (const auto& [rank, upload] : queued) {
         if (!options_.accepts_upload(upload->user())) continue;
-        while (reserved_bytes_ + bytes > options_.uploads_bytes_max) {
+        while (reserved_bytes_ + upload->upload_bytes() > options_.uploads_bytes_max) {
             const auto stalled = std::ranges::find_if(waiting_, &Connection::is_stalled_upload);
             if (stalled == waiting_.end()) return;
             (*stalled)->time_out();

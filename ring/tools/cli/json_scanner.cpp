@@ -73,6 +73,7 @@ bool JsonScanner::take_digits() {
 
 bool JsonScanner::take_number() {
     take('-');
+    if (rules_.is_lenient && (take("NaN") || take("Infinity"))) return true;
     if (!take('0') && !take_digits()) return false;
     if (take('.') && !take_digits()) return false;
     if (!take_one_of("eE")) return true;
@@ -92,7 +93,7 @@ bool JsonScanner::take_escape() {
     if (take_one_of(R"("\/bfnrt)")) return true;
     unsigned unit = 0;
     if (!take_code_unit(unit)) return false;
-    if (rules_.allows_lone_surrogates) return true;
+    if (rules_.is_lenient) return true;
     const auto is_surrogate_from = [&](unsigned first) { return unit >= first && unit < first + 0x400; };
     if (is_surrogate_from(0xdc00)) return false;
     return !is_surrogate_from(0xd800) || (take('\\') && take_code_unit(unit) && is_surrogate_from(0xdc00));
@@ -103,7 +104,12 @@ inline bool JsonScanner::take_string() {
     while (true) {
         text_.remove_prefix(literal_length(text_));
         if (take('"')) return true;
-        if (!take('\\') || !take_escape()) return false;
+        if (take('\\')) {
+            if (!take_escape()) return false;
+        } else {
+            if (!rules_.is_lenient || text_.empty() || text_.front() == '\n') return false;
+            text_.remove_prefix(1);
+        }
     }
 }
 

@@ -11,8 +11,9 @@ namespace anel::command {
 class JsonScanner {
 public:
     struct Rules {
-        int depth_max = 0;                    ///< of nested objects and arrays; each level takes a stack frame
-        bool allows_lone_surrogates = false;  ///< such as "\ud800", which the grammar allows and many tools refuse
+        int depth_max = 0;  ///< of nested objects and arrays; each level takes a stack frame
+        /// Allows lone surrogates, NaN, Infinity, and control characters other than a line feed in strings.
+        bool is_lenient = false;
     };
     JsonScanner(std::string_view text, Rules rules) : all_{text}, text_{text}, rules_{rules} {}
 

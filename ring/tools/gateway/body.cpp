@@ -13,8 +13,8 @@ namespace anel::command {
 namespace {
 
 /// An audit event must not be refused because of what its subject has put into it. So the rules are lenient: Go's
-/// encoding/json allows 10,000 levels, and JavaScript writes lone surrogates.
-constexpr JsonScanner::Rules element_rules{.depth_max = 10'100, .allows_lone_surrogates = true};
+/// encoding/json allows 10,000 levels, JavaScript writes lone surrogates, and Python writes NaN.
+constexpr JsonScanner::Rules element_rules{.depth_max = 10'100, .is_lenient = true};
 
 /// Appends a valid JSON value as a line, without the whitespace between its tokens.
 void append_compact_line(std::string& lines, std::string_view value) {

@@ -53,9 +53,11 @@ Result<void> Gateway::start(GatewayOptions options) {
     server_ = ANEL_TRY(HttpServer::listen(listening_hosts(options.bind), options.port, std::move(http),
                                           std::bind_front(&Gateway::route, this)));
     // The last fifth of the connections stays free for health checks and retries.
-    outbox_.emplace(*server_, std::move(options.client),
-                    Outbox::Limits{.requests = connections * 4 / 5, .bytes = uploads_bytes_ * 7 / 4},
-                    std::bind_front(&Gateway::count_stored, this));
+    outbox_.emplace(
+        *server_, std::move(options.client),
+        Outbox::Limits{
+            .requests = connections * 4 / 5, .bytes = uploads_bytes_ * 3 / 2, .small_bytes = uploads_bytes_ / 4},
+        std::bind_front(&Gateway::count_stored, this));
     return {};
 }
 

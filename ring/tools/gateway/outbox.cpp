@@ -57,7 +57,8 @@ void Outbox::submit(PostedRequest request) {
     if (join(**sender, request)) return;
     if (request.body.is_taken()) return request.exchange->answer(Receipt{}.answer({}, false));
     const auto bytes = request.head.size() + request.body.bytes();
-    if (held_requests_ >= limits_.requests || (held_requests_ > 0 && held_bytes_ + bytes > limits_.bytes))
+    const auto limit = limits_.bytes + (bytes <= small_body_bytes ? limits_.small_bytes : 0);
+    if (held_requests_ >= limits_.requests || (held_requests_ > 0 && held_bytes_ + bytes > limit))
         return request.exchange->answer(retry_later("too many requests are waiting for the ring"));
     ++held_requests_;
     held_bytes_ += bytes;

@@ -26,8 +26,9 @@ struct PostedRequest {
 class Outbox {
 public:
     struct Limits {
-        std::size_t requests = 0;  ///< that are held at once
-        std::size_t bytes = 0;     ///< of their bodies
+        std::size_t requests = 0;     ///< that are held at once
+        std::size_t bytes = 0;        ///< of their bodies
+        std::size_t small_bytes = 0;  ///< in addition, which uploads cannot take
     };
     /// Gets each request that has become durable, with the number of its messages.
     using OnStored = std::function<void(const PostedRequest&, std::uint64_t messages)>;

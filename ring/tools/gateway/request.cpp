@@ -25,10 +25,9 @@ std::set<std::string> query_values(const HttpRequest& request, std::string_view 
     return values;
 }
 
-/// Not "key" alone: Bitbucket names the kind of an event in X-Event-Key.
 bool names_credential(std::string_view header) {
-    constexpr std::array words{"authoriz", "authentic",  "cookie", "token",   "secret",
-                               "password", "credential", "jwt",    "api-key", "apikey"};
+    if (header == "x-event-key" || header.ends_with("idempotency-key")) return false;  // they identify the event
+    constexpr std::array words{"auth", "cookie", "token", "secret", "passw", "credential", "jwt", "key"};
     return std::ranges::any_of(words, [&](const char* word) { return header.find(word) != header.npos; });
 }
 

@@ -9,7 +9,7 @@
 namespace anel::command {
 
 bool is_json_object(std::string_view payload) {
-    JsonScanner json{payload, {.depth_max = 100, .allows_lone_surrogates = false}};
+    JsonScanner json{payload, {.depth_max = 100, .is_lenient = false}};
     const auto value = json.take_value();
     return value && value->starts_with('{') && json.is_at_end() && is_utf8(payload);
 }

@@ -113,7 +113,9 @@ void read_body(BytesView input) {
         if (!split) continue;
         for (const auto& one : *split) require(one.find('\n') == one.npos, "an element is one line");
         if (parsed.is_discarded()) {
-            require(body.find_first_of("eE\\") != body.npos || body.size() > 300 || !is_utf8(body),
+            const bool has_control =
+                std::ranges::any_of(body, [](char byte) { return (byte & 0xe0) == 0 && byte != '\n'; });
+            require(has_control || body.find_first_of("NIeE\\") != body.npos || body.size() > 300 || !is_utf8(body),
                     "invalid JSON is refused");
         } else if (key.empty() || body.find('\\') == body.npos) {  // a key with escapes is another key to us
             auto elements = nlohmann::json::array();
