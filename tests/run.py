@@ -46,7 +46,7 @@ PARTS = {
     "images": ["compose.from_sources", "compose.first.from_sources"],
     "kubernetes": ["kubernetes"],
     "engine": ["engine"],
-    "power": ["kernels.power_campaign", "kernels.power_nats", "kernels.io_errors"],
+    "power": ["kernels.power_campaign", "kernels.power_nats", "kernels.io_errors", "kernels.shares"],
     "arm64": ["kernels.arm64"],
     "chaos": ["chaos", "unit", "process", "simulation.many_large_rings", "simulation.more_months_of_one_epoch"],
     **{f"simulation-{number}": [f"simulation.campaign.{number}"] for number in (1, 2)},
