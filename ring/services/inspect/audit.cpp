@@ -219,7 +219,7 @@ private:
             env().sleep(std::chrono::milliseconds{10});
             found = ANEL_TRY(difference(record.text, header.output_offset));
         }
-        if (found && last && ANEL_TRY(view_.open_segment(segment.number().next(), Access::read))) {
+        if (found && last && ANEL_TRY(find_untrimmed_journal(view_)).newest != segment.number()) {
             return try_again("a grant has decided meanwhile whether the last record counts");
         }
         const bool is_foreign = found && ANEL_TRY(contradicts(record.text, header.output_offset));

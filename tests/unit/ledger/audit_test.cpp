@@ -2,7 +2,9 @@
 #include <boost/test/unit_test.hpp>
 #include <fstream>
 
+#include "ring/os/env.hpp"
 #include "ring/services/inspect/audit.hpp"
+#include "tests/support/fail_points/fail_points.hpp"
 #include "tests/unit/ledger/world/world.hpp"
 #include "tests/unit/why.hpp"
 
@@ -159,6 +161,37 @@ BOOST_AUTO_TEST_CASE(a_message_that_somebody_appended_is_a_difference_whether_th
     ledger.reset();
     BOOST_TEST(must_audit(folder).difference.value_or("").starts_with(
         "the output has 82 bytes after the last round, and no record"));
+}
+
+BOOST_AUTO_TEST_CASE(an_undecided_record_is_no_difference_even_if_the_next_segment_is_already_trimmed) {
+    const Folder folder;
+    static_cast<void>(wait_process(start_process([&] {
+        auto holder = must_open(options_for(folder));
+        const auto segment = must_grant(*holder, 0).segment;
+        static_cast<void>(fail_points::arm("decide.before=exit"));
+        must_append(*holder, segment, make_round(1, "late", 20'000));
+        return 0;
+    })));
+    struct WhileItWaits : Env {
+        std::function<void()> act;
+        WhileItWaits() { set_env(this); }
+        ~WhileItWaits() override { set_env(nullptr); }
+        void sleep(std::chrono::nanoseconds) override {
+            if (act) std::exchange(act, {})();
+        }
+    } waiting;
+    waiting.act = [&] {
+        put(folder.path() / ".anel/journal/1", 20'000, '!');  // as if the grant had come before the record
+        auto ledger = must_open(options_for(folder));
+        auto segment = must_grant(*ledger, 1).segment;
+        for (std::uint64_t round = 1; round <= 3; ++round) {
+            must_append(*ledger, segment, make_round(round));
+            segment = ledger->rotate(segment, {round}, std::nullopt).value();
+            must_checkpoint(*ledger, round);
+        }
+    };
+    BOOST_TEST(must_audit(folder).difference.value_or("") == "");
+    BOOST_TEST((!waiting.act && !std::filesystem::exists(folder.path() / ".anel/journal/2")));
 }
 
 BOOST_AUTO_TEST_CASE(an_audit_of_the_journal_alone_minds_what_the_journal_has_and_nothing_before) {
