@@ -89,7 +89,8 @@ void Host::end(const Error& error) {
     kernel_.check_alive();
     // A ring on a shared disk waits for free space. A node that starts, or has a disk of its own, steps aside.
     const bool lacks_space = program_->met_full_disk && (!alive() || site_.has_log());
-    if (!program_->met_error && !lacks_space) site_.complain(*station_, error);
+    const bool found_by_reading_back = program_->outlived_failed_write && error.code == ErrorCode::sync_failed;
+    if (!program_->met_error && !lacks_space && !found_by_reading_back) site_.complain(*station_, error);
     kernel_.exit(error.message());
 }
 

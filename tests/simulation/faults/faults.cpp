@@ -164,6 +164,7 @@ void Simulation::lose_pages(Station& station) {
     if (random.chance(0.5)) disk.write_back(station.data(), some_pages(random.between(1, 3)));
     if (disk.fail_write_back(station.data(), some_pages(random.below(4)))) {
         world_.strike(Fault::write_back_failed);
+        for (auto* program : site_.kernel.programs_on(station)) program->outlived_failed_write = true;
         world_.tell([&] { return "the disk of " + station.path + " refuses a write-back"; });
     }
     // Also those of a sync that has failed, and perhaps only after other nodes have started and read them.

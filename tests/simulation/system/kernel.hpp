@@ -60,7 +60,8 @@ struct Program {
     std::deque<SimThread> threads{};
     bool is_frozen = false;
     bool is_dead = false;
-    bool met_error = false;  ///< its disk has failed it
+    bool met_error = false;              ///< its disk has failed it
+    bool outlived_failed_write = false;  ///< of its disk, although another program may have received the error
     bool met_full_disk = false;
     bool knows_lost_rounds = false;  ///< the log was put back while it ran
     std::uint64_t freezes = 0;

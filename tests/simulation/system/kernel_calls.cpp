@@ -111,6 +111,7 @@ int Kernel::error_for(const FileCall& what) {
     if (is_sync(what)) {
         if (!world_.fault(world_.plan.sync_failure, Fault::sync_failed)) return 0;
         disk.fail_sync(what);
+        for (auto* program : programs_on(machine)) program->outlived_failed_write = true;
         return EIO;
     }
     const bool may_fail = what.word == nullptr && what.kind != FileCall::lock && what.kind != FileCall::drop_cache;
