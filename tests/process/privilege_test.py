@@ -29,11 +29,11 @@ COMMANDS = [
     "export data out/rows --reader rows", "mirror data out/mirror",
     "sign data --signing-key signing.key --heads out/heads --until-end",
     "prove 1 data --heads out/heads --timeout 0", "verify data --heads out/heads --public-key signing.key.pub",
-    "backup data out/backup", "backup --update data out/backup", "restore out/backup data",
+    "backup data out/backup", "backup --update data out/backup",
     "key list data", "key new bob data --out out/bob", "key remove alice data",
     "reader list data", "reader remove old data", "settings data --retention-days 30 --yes",
     "prune data --retention-bytes 64K", "repair data", "up data --nodes 1 --clients 0 --feed-base-port 0", "aneld",
-    "repair data --adopt", "migrate data out/a out/b", "reset data --yes"]
+    "repair data --adopt", "migrate data out/a out/b", "reset data --yes", "restore out/backup data"]
 NEED_NODES = ("send", "gateway", "rotate", "demo", "status", "doctor")
 ENDLESS = ("demo", "mirror", "up", "aneld")
 
