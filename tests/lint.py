@@ -84,7 +84,9 @@ def commands_for(change):
                 compilers.setdefault(source, [source if word == str(unit) else word for word in compilers[unit]])
         lost_includes = {file for file in changed
                          if file.suffix == ".hpp" and "\n-#include" in changes.git("diff", change.base, "--", file)}
-        compiled = units_to_compile(compilers, changed, lost_includes) | cover(compilers, changed)
+        compiled = cover(compilers, changed)
+        if len(changed) <= changes.WIDE_FILES:
+            compiled |= units_to_compile(compilers, changed, lost_includes)
         if ".clang-tidy" not in change.paths:
             tidied = cover(tidied, changed)
     print(f"== files to compile: {len(compiled)}, for clang-tidy: {len(tidied)}", flush=True)

@@ -59,6 +59,17 @@ class Finding(unittest.TestCase):
         (self.root / "not added").touch()
         self.assertEqual(self.paths(), ["first", "moved", "not added", "old", "second"])
 
+    def test_only_a_wide_change_leaves_out_tests_with_their_own_build_and_it_says_so(self):
+        self.clone()
+        tests = {*TESTS, "tsan:unit.feed"}
+        for number in range(changes.WIDE_FILES):
+            (self.root / str(number)).touch()
+        self.assertEqual(changes.select(tests, self.root)[0], tests)
+        (self.root / "one more").touch()
+        selected, why = changes.select(tests, self.root)
+        self.assertEqual(selected, set(TESTS))
+        self.assertIn("also run ./dev test full tsan:", why)
+
     def test_a_given_base_has_priority(self):
         os.environ["ANEL_BASE"] = "HEAD~"
         self.assertEqual(self.paths(), ["pushed"])
