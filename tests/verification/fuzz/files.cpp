@@ -76,22 +76,25 @@ void read_record(BytesView input) {
     const auto record = decode_record(header, bytes);
     if (!record) return;
     Bytes packed;
-    encode_record({.changes = record->changes}, {}, packed);
+    encode_record({.round = {}, .first = {}, .text = {}, .changes = record->changes}, {}, packed);
     packed.resize(record_header_bytes + input.size());
     require(std::equal(input.begin(), input.end(), packed.begin() + record_header_bytes),
             "session changes are the same bytes after packing them again");
 }
 std::vector<Bytes> records() {
     Bytes packed;
-    const auto header =
-        encode_record({.changes = {{"alice", SessionEntry{}, {{{3}, 4}}}, {"bob", std::nullopt, {}}}}, {}, packed);
+    const auto header = encode_record({.round = {},
+                                       .first = {},
+                                       .text = {},
+                                       .changes = {{"alice", SessionEntry{}, {{{3}, 4}}}, {"bob", std::nullopt, {}}}},
+                                      {}, packed);
     const auto begin = packed.begin() + record_header_bytes;
     return {Bytes{begin, begin + header.changes_bytes}};
 }
 
 /// The input is what follows the header of a segment from an earlier start of the machine: which records count?
 void read_segment(BytesView input) {
-    auto bytes = Segment::first_pages({.ledger = ledger.value, .number = 1, .boot = {'a'}});
+    auto bytes = Segment::first_pages({.ledger = ledger.value, .number = 1, .boot = {'a'}, .output = {}});
     bytes.insert(bytes.end(), input.begin(), input.end());
     data().write(".anel/journal/1", bytes);
     auto segment = Segment::open(data().files, data().folders.journal.get(), {1}, ledger, {'b'}, Access::read);
@@ -115,13 +118,13 @@ std::vector<Bytes> segments() {
     for (std::uint64_t round = 1; round < 4; ++round) {
         const auto start = all.size();
         const RoundRecord record{
-            .round = {round}, .first = {round}, .count = 1, .changes = {{"alice", SessionEntry{}, {}}}};
+            .round = {round}, .first = {round}, .count = 1, .text = {}, .changes = {{"alice", SessionEntry{}, {}}}};
         const auto header = encode_record(record, before, all);
         all.resize(start + header.length);
         before = position_after(header, before);
     }
     Bytes torn;
-    auto header = encode_record({.round = {1}, .first = {1}}, {}, torn);
+    auto header = encode_record({.round = {1}, .first = {1}, .text = {}, .changes = {}}, {}, torn);
     header.length += 1U << 30U;  // a gigabyte that the file does not have, and that no reader may allocate
     header.text_bytes += 1U << 30U;
     std::memcpy(torn.data(), &header, sizeof header);
@@ -133,7 +136,8 @@ void read_checkpoint(BytesView input) {
     static_cast<void>(newest_checkpoint(data().files, data().folders, ledger));
 }
 std::vector<Bytes> checkpoints() {
-    Checkpoint checkpoint{{}, {.round = {7}, .sessions = {{"alice", SessionEntry{}}, {"bob", SessionEntry{}}}}};
+    Checkpoint checkpoint{
+        {}, {.round = {7}, .sequence = {}, .sessions = {{"alice", SessionEntry{}}, {"bob", SessionEntry{}}}}};
     checkpoint.mark.round = {7};
     checkpoint.mark.gaps = {{{10, 20}}};
     require(write_checkpoint(data().files, data().folders, ledger, checkpoint).has_value(),

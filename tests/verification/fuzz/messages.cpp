@@ -161,7 +161,8 @@ std::vector<Bytes> log_entries() {
     std::vector<Bytes> all;
     for (const auto letters : {10U, 5000U}) {  // the second is compressed
         LoggedRound round{{}, {{1}, {1}, 1, 0, std::string(letters, 'a'), {}}};
-        const auto packed = RoundParts{round, {}, {.kind = LogEntry::Kind::part}, 1 << 20}.entry(0, {});
+        const auto packed =
+            RoundParts{round, {}, {.kind = LogEntry::Kind::part, .epoch = {}, .round = {}}, 1 << 20}.entry(0, {});
         all.emplace_back(packed.bytes().begin(), packed.bytes().end());
     }
     return all;
