@@ -5,6 +5,7 @@
 #include <charconv>
 #include <cstdint>
 #include <cstring>
+#include <string>
 
 namespace anel::command {
 namespace {
@@ -121,28 +122,34 @@ std::optional<std::string_view> JsonScanner::take_key() {
     return take_mark(':') ? std::optional{name} : std::nullopt;
 }
 
-/// The rest of an object or an array, after its opening bracket.
-[[gnu::flatten]] bool JsonScanner::take_members(char closing, int depth) {
-    if (depth > rules_.depth_max) return false;
-    if (take_mark(closing)) return true;
-    do {
-        if ((closing == '}' && !take_key()) || !take_nested(depth)) return false;
-    } while (take_mark(','));
-    return take_mark(closing);
+inline bool JsonScanner::take_scalar() {
+    if (text_.starts_with('"')) return take_string();
+    return take("true") || take("false") || take("null") || take_number();
 }
 
-inline bool JsonScanner::take_nested(int depth) {
-    skip_whitespace();
-    if (text_.starts_with('"')) return take_string();
-    if (take('{')) return take_members('}', depth + 1);
-    if (take('[')) return take_members(']', depth + 1);
-    return take("true") || take("false") || take("null") || take_number();
+/// A loop and not recursion, because the sender chooses the depth.
+[[gnu::flatten]] bool JsonScanner::take_nested() {
+    std::string unclosed;  // the brackets that are still expected
+    do {
+        if (unclosed.ends_with('}') && !take_key()) return false;
+        skip_whitespace();
+        const char closing = take('{') ? '}' : take('[') ? ']' : '\0';
+        if (closing == '\0' ? !take_scalar() : std::ssize(unclosed) >= rules_.depth_max) return false;
+        if (closing != '\0' && !take_mark(closing)) {
+            unclosed += closing;
+            continue;
+        }
+        for (; !unclosed.empty() && !take_mark(','); unclosed.pop_back()) {
+            if (!take_mark(unclosed.back())) return false;
+        }
+    } while (!unclosed.empty());
+    return true;
 }
 
 std::optional<std::string_view> JsonScanner::take_value() {
     skip_whitespace();
     const auto begin = offset();
-    if (!take_nested(0)) return std::nullopt;
+    if (!take_nested()) return std::nullopt;
     return all_.substr(begin, offset() - begin);
 }
 

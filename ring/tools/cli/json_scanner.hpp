@@ -11,7 +11,7 @@ namespace anel::command {
 class JsonScanner {
 public:
     struct Rules {
-        int depth_max = 0;  ///< of nested objects and arrays; each level takes a stack frame
+        int depth_max = 0;  ///< of nested objects and arrays
         /// Allows lone surrogates, NaN, Infinity, and control characters other than a line feed in strings.
         bool is_lenient = false;
     };
@@ -39,8 +39,8 @@ private:
     bool take_code_unit(unsigned& unit);
     bool take_escape();
     bool take_string();
-    bool take_members(char closing, int depth);
-    bool take_nested(int depth);
+    bool take_scalar();
+    bool take_nested();
 
     std::string_view all_;
     std::string_view text_;  ///< what is left
