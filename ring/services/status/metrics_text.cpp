@@ -82,40 +82,38 @@ private:
 
 void put_state(Families& out, const Report& report, const ProcessInfo& process) {
     const auto& node = report.node;
-    out.labelled("build_info", "The version of this program; the value is always 1.", "version", this_build().version);
-    out.gauge("start_time_seconds", "When this process started, in seconds since 1970.",
+    out.labelled("build_info", "The Anel version, as a label; the value is always 1.", "version", this_build().version);
+    out.gauge("start_time_seconds", "Start time of this process, in Unix seconds.",
               static_cast<double>(process.started.wall_us) * seconds_per_us);
-    out.gauge("time_seconds", "The clock of this node, in seconds since 1970.",
+    out.gauge("time_seconds", "Current time on this node, in Unix seconds.",
               static_cast<double>(moment_now().wall_us) * seconds_per_us);
-    out.labelled("state", "The phase of this node, as a label; the value is always 1.", "state", state_of(node));
+    out.labelled("state", "The state of this node, as a label; the value is always 1.", "state", state_of(node));
     out.gauge("taking_pushes", "1 while this node accepts messages from clients.",
               std::uint64_t{node.readiness == Readiness::ready});
-    out.gauge("epoch", "The epoch of the present view.", node.view ? node.view->epoch.value : node.tip.epoch.value);
-    out.gauge("members", "Nodes of the present view.", node.view ? node.view->members.size() : 0);
-    out.gauge("nodes_expected", "How many nodes the ring should have; 0: any number.", process.settings.nodes_expected);
+    out.gauge("epoch", "The current epoch.", node.view ? node.view->epoch.value : node.tip.epoch.value);
+    out.gauge("members", "Number of nodes currently in the ring.", node.view ? node.view->members.size() : 0);
+    out.gauge("nodes_expected", "Expected number of nodes, or 0 if not set.", process.settings.nodes_expected);
     out.gauge("holder", "1 while this node holds the token.", std::uint64_t{node.holder});
-    out.gauge("round", "The last decided round that this node knows.", node.tip.round.value);
-    out.gauge("durable_round", "Every round up to this one is known to be durable.", node.durable.value);
-    out.gauge("sequence", "The ledger sequence of the last decided message.", node.tip.sequence.value);
-    out.gauge("pending_messages", "Messages that this node has accepted and that are not yet written.",
-              node.pending_messages);
-    out.gauge("pending_bytes", "Size of the messages that this node has accepted and that are not yet written.",
+    out.gauge("round", "The latest written round known to this node.", node.tip.round.value);
+    out.gauge("durable_round", "The highest round known to be durable.", node.durable.value);
+    out.gauge("sequence", "Sequence number of the last message written.", node.tip.sequence.value);
+    out.gauge("pending_messages", "Messages accepted by this node but not yet written.", node.pending_messages);
+    out.gauge("pending_bytes", "Total size of the messages accepted by this node but not yet written.",
               node.pending_bytes);
-    out.gauge("sessions", "Sessions of the ledger.", node.sessions);
-    out.gauge("clients", "Client ids that this node remembers.", node.clients);
-    out.gauge("connections", "Open connections of clients.", report.transport.connections);
+    out.gauge("sessions", "Number of client sessions in the ledger.", node.sessions);
+    out.gauge("clients", "Number of client ids tracked by this node.", node.clients);
+    out.gauge("connections", "Open client connections.", report.transport.connections);
     out.gauge("memory_bytes", "Resident memory of this process.", resident_bytes());
-    out.gauge("memory_bytes_max", "Most memory that this process uses: the setting memory_bytes.",
+    out.gauge("memory_bytes_max", "Memory limit of this process (the memory_bytes setting).",
               process.settings.memory_bytes);
 }
 
 void put_warnings(Families& out, const Report& report, const ProcessInfo& process) {
     const auto health = process.health.now();
-    out.gauge("warnings", "How many things this node knows to be wrong; anel status names them.",
+    out.gauge("warnings", "Number of active warnings; run anel status to list them.",
               warnings_of(report, process).size());
-    out.gauge("log_copies", "Servers whose copy of the replicated log is up to date; 0: this node does not know.",
-              health.copies());
-    out.gauge("log_copies_wanted", "How many copies the replicated log should have; 0 on one folder.",
+    out.gauge("log_copies", "Number of up-to-date replicas of the NATS stream, or 0 if unknown.", health.copies());
+    out.gauge("log_copies_wanted", "Configured number of replicas of the NATS stream, or 0 without NATS.",
               health.copies_wanted());
 }
 
@@ -123,18 +121,17 @@ void put_folder(Families& out, const RetentionThread::Seen& seen, const NodeConf
     out.labelled("output_format", "The format of the output, as a label; the value is always 1.", "format",
                  name_of(config.format));
     const auto rotation = config.remote_ledger ? config.rotation : seen.settings.rotation_in_force();
-    out.gauge("rotation_bytes", "Size at which this node begins a new file of the output; 0: none.", rotation.bytes);
-    out.gauge("rotation_seconds", "Period after which this node begins a new file; 0: none.", rotation.seconds);
-    out.gauge("retention_bytes", "Most output that this node's folder retains; 0: no limit.",
-              seen.settings.retention.bytes);
-    out.gauge("retention_seconds", "How long this node's folder retains output; 0: no limit.",
+    out.gauge("rotation_bytes", "Size at which output.txt is rotated, or 0 if disabled.", rotation.bytes);
+    out.gauge("rotation_seconds", "Interval at which output.txt is rotated, or 0 if disabled.", rotation.seconds);
+    out.gauge("retention_bytes", "Retention size limit, or 0 if unlimited.", seen.settings.retention.bytes);
+    out.gauge("retention_seconds", "Retention period, or 0 if unlimited.",
               seen.settings.retention.days * seconds_of_day);
-    out.gauge("compress", "1 if rotated files become archives.",
-              std::uint64_t{seen.settings.compress != Compress::off});
-    out.gauge("disk_size_bytes", "Size of the file system with the data folder; 0: it does not tell.", seen.disk.size);
-    out.gauge("disk_available_bytes", "Free space of that file system.", seen.disk.available);
+    out.gauge("compress", "1 if rotated files are compressed.", std::uint64_t{seen.settings.compress != Compress::off});
+    out.gauge("disk_size_bytes", "Size of the data folder's file system, or 0 if unknown.", seen.disk.size);
+    out.gauge("disk_available_bytes", "Free space on the data folder's file system.", seen.disk.available);
     if (seen.backup_age) {
-        out.gauge("backup_age_seconds", "Time since the last successful anel backup --update of this folder began.",
+        out.gauge("backup_age_seconds",
+                  "Time since the start of the last successful anel backup --update of this folder.",
                   static_cast<double>(seen.backup_age->count()));
     }
 }
@@ -142,87 +139,88 @@ void put_folder(Families& out, const RetentionThread::Seen& seen, const NodeConf
 void put_histograms(Families& out, const Report& report, const ProcessInfo& process) {
     const auto& seen = report.histograms;
     out.durations("ack_latency_seconds",
-                  "From the arrival of a push to its ack; one push of each client is timed at a time.", seen.ack_us);
-    out.durations("lap_seconds", "From sending the token on with an open round to its return.", seen.lap_us);
-    out.durations("fsync_seconds", "One fdatasync of the journal by this node.", process.sync_us.now());
-    out.sizes("round_messages", "Messages in a round that this node decided.", seen.round_messages);
-    out.sizes("batch_messages", "Messages in a push that came to this node.", seen.batch_messages);
+                  "Time from receiving a push to acknowledging it, sampled one push per client at a time.",
+                  seen.ack_us);
+    out.durations("lap_seconds", "Time for the token to travel around the ring while collecting messages.",
+                  seen.lap_us);
+    out.durations("fsync_seconds", "Duration of fdatasync calls on the journal.", process.sync_us.now());
+    out.sizes("round_messages", "Number of messages per round written by this node.", seen.round_messages);
+    out.sizes("batch_messages", "Number of messages per push received.", seen.batch_messages);
 }
 
 void put_ring_counters(Families& out, const RingCounters& ring) {
-    out.counter("views_total", "Views that this node entered.", ring.views);
-    out.counter("tokens_received_total", "How often the token came to this node.", ring.tokens_received);
-    out.counter("rounds_decided_total", "Rounds that this node decided.", ring.rounds_decided);
-    out.counter("messages_decided_total", "Messages of rounds that this node decided.", ring.messages_decided);
-    out.counter("output_bytes_total", "Size of the text in output.txt of the rounds that this node decided.",
-                ring.output_bytes);
+    out.counter("views_total", "Number of times this node has joined a newly formed ring.", ring.views);
+    out.counter("tokens_received_total", "Number of times this node has received the token.", ring.tokens_received);
+    out.counter("rounds_decided_total", "Rounds written by this node.", ring.rounds_decided);
+    out.counter("messages_decided_total", "Messages written by this node.", ring.messages_decided);
+    out.counter("output_bytes_total", "Bytes of output written by this node.", ring.output_bytes);
     out.counter("rounds_fenced_total",
-                "Rounds of this node that were refused because the ring had continued without it.", ring.rounds_fenced);
-    out.counter("rounds_disk_full_total", "Rounds of this node that were refused because the disk was full.",
+                "Rounds that this node could not write because the ring had continued without it.", ring.rounds_fenced);
+    out.counter("rounds_disk_full_total", "Rounds that this node could not write because the disk was full.",
                 ring.rounds_disk_full);
-    out.counter("grants_total", "Epochs that this node was granted.", ring.grants);
-    out.counter("grants_refused_total", "Epochs that this node asked for and was not granted.", ring.grants_refused);
-    out.counter("checkpoints_total", "Checkpoints that this node began.", ring.checkpoints);
-    out.counter("client_frames_total", "Frames that clients sent to this node.", ring.client_frames);
-    out.counter("acks_total", "Acks sent to clients of the msgpack protocol.", ring.acks);
-    out.counter("rejects_total", "Rejects sent to clients.", ring.rejects);
-    out.counter("client_unusable_total", "Requests from clients that were malformed or too large.", ring.unusable);
-    out.counter("busys_total", "Busy answers sent to clients.", ring.busys);
+    out.counter("grants_total", "New epochs started by this node.", ring.grants);
+    out.counter("grants_refused_total", "Failed attempts by this node to start a new epoch.", ring.grants_refused);
+    out.counter("checkpoints_total", "Checkpoints started by this node.", ring.checkpoints);
+    out.counter("client_frames_total", "Frames received from clients.", ring.client_frames);
+    out.counter("acks_total", "Acks sent to clients, excluding plain text clients.", ring.acks);
+    out.counter("rejects_total", "Reject responses sent to clients.", ring.rejects);
+    out.counter("client_unusable_total", "Client requests that were malformed or too large.", ring.unusable);
+    out.counter("busys_total", "Busy responses sent to clients.", ring.busys);
 }
 
 void put_transport_counters(Families& out, const TransportCounters& counters) {
     const auto& [links, control, clients, guard, connections] = counters;
-    out.counter("connections_refused_total", "Connections that were closed because there were too many.",
+    out.counter("connections_refused_total", "Connections closed because the connection limit was reached.",
                 guard.refused);
-    out.counter("connections_cut_total", "Connections that were closed because memory was at its limit.", guard.cut);
-    out.counter("client_answers_dropped_total", "Answers to clients that were gone or did not read.", clients.dropped);
-    out.counter("client_malformed_total", "Messages from clients that were dropped because they were not requests.",
+    out.counter("connections_cut_total", "Connections closed because the memory limit was reached.", guard.cut);
+    out.counter("client_answers_dropped_total",
+                "Responses dropped because the client had disconnected or was not reading.", clients.dropped);
+    out.counter("client_malformed_total", "Client messages dropped because they were not valid requests.",
                 clients.malformed);
-    out.counter("control_received_total", "Control messages from other nodes.", control.received);
-    out.counter("control_malformed_total", "Control messages that could not be read.", control.malformed);
-    out.counter("link_received_total", "Messages that came over links.", links.received);
-    out.counter("link_sent_total", "Messages sent over links.", links.sent);
-    out.counter("link_refused_total", "Messages that a link had no capacity for.", links.refused);
-    out.counter("link_malformed_total", "Messages received over links that could not be read.", links.malformed);
-    out.counter("link_dropped_total", "Links whose connection was lost.", links.dropped);
+    out.counter("control_received_total", "Control messages received from other nodes.", control.received);
+    out.counter("control_malformed_total", "Control messages that could not be parsed.", control.malformed);
+    out.counter("link_received_total", "Messages received from neighbouring nodes.", links.received);
+    out.counter("link_sent_total", "Messages sent to neighbouring nodes.", links.sent);
+    out.counter("link_refused_total", "Messages that could not be queued for a neighbouring node.", links.refused);
+    out.counter("link_malformed_total", "Messages from neighbouring nodes that could not be parsed.", links.malformed);
+    out.counter("link_dropped_total", "Lost connections to neighbouring nodes.", links.dropped);
 }
 
 void put_refusals(Families& out, const RefusalCounters& refusals) {
     out.counter("bad_handshakes_total",
-                "Connections without a key that is needed, with one that is not, or with that of another ring.",
+                "Handshakes that failed because the key was missing, unexpected, or for another ring.",
                 refusals.bad_handshakes);
-    out.counter("control_refused_total", "Connections that were refused because no living node has their key.",
+    out.counter("control_refused_total", "Peer connections rejected because the key does not belong to a running node.",
                 refusals.no_node);
-    out.counter("client_unknown_key_total",
-                "Connections that were refused because their key is unknown or lacks the right.", refusals.unknown_key);
-    out.counter("client_wrong_name_total", "Requests that were refused because the key is for other client ids.",
+    out.counter("client_unknown_key_total", "Connections rejected because the key is unknown or lacks permission.",
+                refusals.unknown_key);
+    out.counter("client_wrong_name_total", "Requests rejected because the key does not allow the client id.",
                 refusals.wrong_name);
-    out.counter("http_without_token_total", "HTTP requests that were refused because they need the page's token.",
+    out.counter("http_without_token_total", "HTTP requests rejected because they lacked a valid status page token.",
                 refusals.http_without_token);
-    out.counter("http_other_site_total", "HTTP requests that were refused because a page of another site made them.",
-                refusals.http_other_site);
-    out.counter("http_malformed_total",
-                "HTTP requests that were too long, could not be read, or were neither GET nor HEAD.",
+    out.counter("http_other_site_total", "Cross-site HTTP requests rejected.", refusals.http_other_site);
+    out.counter("http_malformed_total", "HTTP requests that were too long, malformed, or neither GET nor HEAD.",
                 refusals.http_malformed);
 }
 
 void put_output_feed(Families& out, const FeedMetrics& feed) {
-    out.gauge("feed_connections", "Open connections of readers of the output feed.", feed.connections.load());
-    out.gauge("feed_waiting", "Readers that wait for new output at this node.", feed.waiting.load());
-    out.gauge("feed_round", "The last round that readers could get from this node at their last request.",
+    out.gauge("feed_connections", "Open connections to the feed.", feed.connections.load());
+    out.gauge("feed_waiting", "Readers waiting for new messages on this node.", feed.waiting.load());
+    out.gauge("feed_round", "The newest round available from the feed, as of the most recent request.",
               feed.round.load());
-    out.counter("feed_answers_total", "Answers with output that were sent to readers.", feed.answers.load());
-    out.counter("feed_bytes_total", "Bytes of output that were sent to readers.", feed.bytes.load());
-    out.counter("feed_refused_total", "Requests from readers that were refused.", feed.refused.load());
-    out.counter("feed_malformed_total", "Messages from readers that were dropped because they were not requests.",
+    out.counter("feed_answers_total", "Batches of output sent to readers.", feed.answers.load());
+    out.counter("feed_bytes_total", "Bytes of output sent to readers.", feed.bytes.load());
+    out.counter("feed_refused_total", "Feed requests rejected.", feed.refused.load());
+    out.counter("feed_malformed_total", "Reader messages dropped because they were not valid requests.",
                 feed.malformed.load());
-    out.counter("feed_dropped_total", "Answers to readers that were gone or did not read.", feed.dropped.load());
+    out.counter("feed_dropped_total", "Responses dropped because the reader had disconnected or was not reading.",
+                feed.dropped.load());
 }
 
 void put_readers(Families& out, const std::vector<ReaderName>& readers, Sequence end) {
-    out.of_readers("reader_sequence", "The last message that a named reader of this node's folder has handled.",
-                   readers, [](const ReaderName& reader) { return reader.committed_to.value; });
-    out.of_readers("reader_behind_messages", "Messages that a named reader has not handled yet.", readers,
+    out.of_readers("reader_sequence", "Sequence number of the last message that a named reader has processed.", readers,
+                   [](const ReaderName& reader) { return reader.committed_to.value; });
+    out.of_readers("reader_behind_messages", "Messages that a named reader has not yet processed.", readers,
                    [end](const ReaderName& reader) { return reader.behind(end); });
 }
 

@@ -240,8 +240,8 @@ Command export_command() {
     command.footer =
         "Each rotated file (output.NNNNNN.txt, or its archive) becomes one file in TARGET, with the same rows as\n"
         "anel read --json. A file appears only once it is complete and durable. Existing files are never changed.\n"
-        "Exit codes: 0 success, 1 deleted or damaged messages, TARGET has rows from another history, or\n"
-        "interrupted without --follow, 2 usage error or no ledger.\n\n"
+        "Exit codes: 0 success, 1 messages were deleted or damaged, TARGET contains rows from a different\n"
+        "history, or the export was interrupted (without --follow), 2 usage error or no ledger.\n\n"
         "Example:\n"
         "  anel export shared_data /srv/rows --format csv --follow";
     return command;

@@ -306,8 +306,8 @@ Command key_command() {
         "Once a key exists, the nodes accept only clients with a key. No restart is needed.\n"
         "`new` writes NAME.key_secret to the current folder; that file is all the client needs.\n"
         "On several machines, run it on any machine with a running node. It waits until all nodes have the change.\n"
-        "Exit codes: 0 success, 1 still pending, a file cannot be used, or a copy of the removed key remains,\n"
-        "2 usage error (nothing was changed).\n\n"
+        "Exit codes: 0 success, 1 the change has not reached all nodes yet, a file cannot be read or written, or\n"
+        "another file still contains the removed key, 2 usage error (nothing was changed).\n\n"
         "Example:\n"
         "  anel key new alice shared_data\n"
         "  anel send --key alice.key_secret \"hello, ring\"";

@@ -168,12 +168,12 @@ Command backup_command() {
     command.add("target", &flags->target, "A new or empty folder, or an existing backup with --update", "TARGET")
         .required = true;
     command.add("--update", &flags->update, "Incremental backup: copy and verify only what TARGET lacks");
-    command.add("--verify", &flags->verify, "Also verify all that TARGET has, and replace damaged files").needs = {
-        "--update"};
+    command.add("--verify", &flags->verify, "Also verify the existing files in TARGET, and replace damaged files")
+        .needs = {"--update"};
     command.add("--json", &flags->json, "Print the report as JSON");
     command.footer =
         "The backup contains every message acked before the command started, and is verified after copying.\n"
-        "For a replica, that holds only if its node is up to date; the command warns otherwise.\n"
+        "A backup of a replica may be behind if its node is not up to date; the command then prints a warning.\n"
         "An interrupted update still leaves a restorable backup. Files that retention deletes stay in the backup.\n"
         "Exit codes: 0 success, 1 the backup is incomplete or the update failed, 2 usage error, no ledger, or TARGET\n"
         "is not empty (with --update: is in use, or is not a backup of this ledger and history).\n\n"

@@ -140,9 +140,8 @@ Command prune_command() {
         "Safe while the ring runs. Deletes only whole rotated files that all named readers have read.\n"
         "Without a limit option, the ledger's own limits apply (see anel settings).\n"
         "This is also the way to drop old files from a backup.\n"
-        "Exit codes: 0 the folder is within the limits, 1 it is not (for example, a reader is behind), or a file "
-        "cannot\n"
-        "be deleted, 2 usage error or no ledger.\n\n"
+        "Exit codes: 0 the folder is within the limits, 1 the folder still exceeds a limit (for example, because\n"
+        "a reader is behind) or a file cannot be deleted, 2 usage error or no ledger.\n\n"
         "Example:\n"
         "  anel prune shared_data --retention-days 30 --dry-run";
     return command;

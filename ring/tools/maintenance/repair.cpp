@@ -96,8 +96,8 @@ Command repair_command() {
     command.footer =
         "Rewrites the parts of output.txt that differ from the journal. Stop all nodes first.\n"
         "If there is no ledger, --adopt creates one, in the format given by ANEL_FORMAT or found in the text.\n"
-        "Exit codes: 0 repaired, adopted or nothing to do, 1 something cannot be restored,\n"
-        "2 nothing to repair in this folder, a node is running, or --adopt was used on a replica.\n\n"
+        "Exit codes: 0 repaired, adopted or nothing to do, 1 some damage cannot be repaired, 2 the folder has no\n"
+        "ledger to repair, a node is running, or --adopt was used on a replica.\n\n"
         "Examples:\n"
         "  anel repair --dry-run shared_data\n"
         "  anel repair --adopt shared_data    # after copying the folder";

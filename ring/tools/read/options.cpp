@@ -262,9 +262,10 @@ Command reading_command(const char* name, const char* summary, bool follow) {
     add_key_option(command, flags->key_file);
     command.footer =
         "Only durable messages are shown. Without --short, --raw, -z or --json, they appear as in output.txt.\n"
-        "Exit codes: 0 all messages shown, or Ctrl-C while waiting for more, 1 a message is deleted, damaged or\n"
-        "missing, the cursor is from another history, the reader name was refused, --exec failed, or interrupted,\n"
-        "2 usage error or no ledger, 4 no feed responded. anel watch retries feeds and --exec.\n\n";
+        "Exit codes: 0 all messages were printed, or Ctrl-C was pressed while waiting for more, 1 reading failed\n"
+        "or was interrupted (causes include missing or damaged messages, a cursor from a different history, a\n"
+        "rejected reader name and a failed --exec), 2 usage error or no ledger, 4 no feed responded. anel watch\n"
+        "retries feeds and --exec.\n\n";
     return command;
 }
 

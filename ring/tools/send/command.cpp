@@ -102,10 +102,9 @@ Command send_command() {
         .excludes = {"--json", "--quiet"};
     add_resume_options(command, *options);
     command.footer =
-        "Exit codes: 0 all messages stored, 1 some were refused, or the input was cut short (as by Ctrl-C),\n"
-        "2 usage error, or --resume or --follow cannot tell where to resume, 3 some outcomes are unknown\n"
-        "(they are listed), --follow reported a possible loss, or acked messages were lost\n"
-        "because a backup or snapshot was restored.\n\n"
+        "Exit codes: 0 all messages stored, 1 some messages were rejected, or the input was interrupted, 2 usage\n"
+        "error, or the position to resume from is unknown, 3 some messages may not have been stored, --follow may\n"
+        "have missed lines, or acked messages were lost when a backup or snapshot was restored.\n\n"
         "Without --resume or --follow, running the command again sends duplicates. With them, a line that exceeds\n"
         "the ring's message size limit is split into several messages.\n\n"
         "A name such as app.log also covers app.log.1, app.1.log, app.log-DATE and app-DATE.log, with or without\n"

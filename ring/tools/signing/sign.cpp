@@ -282,9 +282,9 @@ Command sign_command() {
     command.footer =
         "Run it on a separate machine, or as a separate user. It is safe to kill, and resumes from its newest head.\n"
         "Use anel verify to check a folder against the heads, and anel prove to prove a single message.\n"
-        "Exit codes: 0 success, or Ctrl-C while waiting for messages, 1 deleted or damaged messages, the ledger\n"
-        "lacks what was signed, a file cannot be written, or interrupted, 2 usage error or no ledger,\n"
-        "4 no feed responded (without --until-end it keeps retrying).\n\n"
+        "Exit codes: 0 success, or stopped while waiting for messages, 1 messages were deleted or damaged, signed\n"
+        "messages are missing from the ledger, a file cannot be written, or signing was interrupted, 2 usage\n"
+        "error or no ledger, 4 no feed responded (only with --until-end).\n\n"
         "Examples:\n"
         "  anel sign --new-key example.com/orders --signing-key signing.key\n"
         "  anel sign 127.0.0.1:7000..7002 --signing-key signing.key --heads heads";

@@ -252,9 +252,9 @@ Command status_command() {
     add_timeout_option(command, options->timeout_s, "How long to wait for each node to respond");
     command.footer =
         "Without --nodes, shows every node of the ring that uses the data folder.\n"
-        "If the ring has keys, you need read access to its data folder, or a key with the push right.\n"
+        "If the ring has keys, you need read access to its data folder, or a key with push permission.\n"
         "Exit codes: 0 healthy, 1 degraded or two rings, 2 usage error, 3 no ring, 4 no node responded.\n"
-        "With --watch it is 0. Set NO_COLOR=1 to turn off colours.\n\n"
+        "With --watch, the exit code is 0. Set NO_COLOR=1 to turn off colours.\n\n"
         "Examples:\n"
         "  anel status --nodes 127.0.0.1:5000,127.0.0.1:5001\n"
         "  anel status --watch";

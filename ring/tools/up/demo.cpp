@@ -148,7 +148,8 @@ Command demo_command() {
     command.add("--together", &options->together,
                 "Run in lockstep with N clients in total; the nodes need a linger of 0.8 intervals", "N");
     command.footer =
-        "Exit codes: 0 all messages stored, or stopped, 1 a message was refused, 2 usage error, 3 unknown outcome.\n\n"
+        "Exit codes: 0 all messages were stored, or the client was stopped, 1 a message was rejected, 2 usage\n"
+        "error, 3 the outcome of a message is unknown.\n\n"
         "Example:\n"
         "  anel demo --client 2 --nodes 127.0.0.1:5000..5004 --count 10";
     return command;
