@@ -21,7 +21,7 @@ anel verify --proof 1.tlog-proof --public-key signing.key.pub
 
 class Audit(unittest.TestCase):
     def test_the_commands_work_and_print_what_the_page_shows(self):
-        since = re.search(r"^```sh\n(.*?)^```", PAGE.split("## Notice a second history")[1], re.MULTILINE | re.DOTALL)[1]
+        since = re.search(r"^```sh\n(.*?)^```", PAGE.split("## Detect a fork")[1], re.MULTILINE | re.DOTALL)[1]
         ring = self.enterContext(Ring(BINARIES, nodes=1))
         ring.wait_healthy()
         pathlib.Path(ring.folder, "shared_data").symlink_to(ring.data)
