@@ -24,13 +24,13 @@ TEXT_BYTES = 124  # what a message of 100 bytes takes in output.txt
 TEXT = "x" * 512 * 1024  # for the engine alone; bench_ring sends the same letter
 PINGS = (0.2, 2, 20)  # ms, there and back
 TIMED = {
-    "engine_leader": "engine, an append of 1 KiB at the leader, ms",
-    "engine_other": "engine, the same elsewhere, ms",
-    "ring_leader": "ring, a lone message at the leader, ms",
-    "ring_other": "ring, the same elsewhere, ms",
-    "engine_rate": "engine, appends of 512 KiB, MB/s",
-    "ring_rate": "ring, MB/s of text",
-    "ring_messages": "ring, messages of 100 bytes a second",
+    "engine_leader": "NATS, 1 KiB append at the leader, ms",
+    "engine_other": "NATS, 1 KiB append at a follower, ms",
+    "ring_leader": "Anel, one message at the leader, ms",
+    "ring_other": "Anel, one message at a follower, ms",
+    "engine_rate": "NATS, 512 KiB appends, MB/s",
+    "ring_rate": "Anel, MB/s of text",
+    "ring_messages": "Anel, 100-byte messages per second",
 }
 PLOTS = (
     ("delay-latency", "Ack of a lone message", "ms", {"at the leader": "ring_leader", "elsewhere": "ring_other"}),
@@ -70,7 +70,7 @@ def measure(ring, turn):
 
 def write(results):
     rows = [(what, *(spread(results, f"delay-{ping}", key) for ping in PINGS)) for key, what in TIMED.items()]
-    table = markdown(("there and back", *(f"{ping} ms" for ping in PINGS)), rows)
+    table = markdown(("round-trip time", *(f"{ping} ms" for ping in PINGS)), rows)
     print(table)
     page.rewrite(os.path.join(ROOT, "docs", "reference", "machines.md"), {"delays": table})
     for name, title, unit, series in PLOTS:
