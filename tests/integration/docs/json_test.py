@@ -31,7 +31,7 @@ def linked(text):
 
 def fields_of(section):
     """The fields of a section by their paths, with those that it takes from another section."""
-    taken = re.search(r"It prints the fields of .*", SECTIONS[section])
+    taken = re.search(r"The output contains .*, plus these fields", SECTIONS[section])
     fields = fields_of(linked(taken[0])) if taken else {}
     for names, kind, meaning in re.findall(r"^\| (`.*`) \| (.*) \| (.*) \|$", SECTIONS[section], re.MULTILINE):
         fields |= {path: Field(section, path, kind, meaning) for path in re.findall(r"`(.*?)`", names)}

@@ -126,7 +126,7 @@ class Reference(unittest.TestCase):
         self.assertEqual(["0", "2", *told], [code for code, _ in codes_of(printed("aneld", "--help"))])
 
     def test_systemd_starts_a_node_again_whose_servers_were_late(self):
-        code = re.search(r"\| (\d+) \| the servers of `ANEL_LEDGER`", read(REFERENCE / "exit-codes.md")).group(1)
+        code = re.search(r"\| (\d+) \| The NATS servers in `ANEL_LEDGER`", read(REFERENCE / "exit-codes.md")).group(1)
         final = re.search(r"RestartPreventExitStatus=(.*)", read("ring", "package", "debian", "aneld@.service")).group(1)
         self.assertNotIn(code, final.split())
 
