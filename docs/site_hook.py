@@ -4,6 +4,7 @@ The site has the README as its front page, the pages of docs/, and every file or
 """
 
 import html
+import json
 import logging
 import os
 import pathlib
@@ -44,7 +45,7 @@ def session(source, *_, **__):
 def on_config(config):
     """Makes the menu from the headings and links of docs/index.md, and styles the blocks that show output."""
     def entry(title, link):
-        return {title: from_root("docs/index.md", link + "index.md" if link.endswith("/") else link)}
+        return {title: from_root("docs/index.md", link)}
     _, *parts = (ROOT / "docs/index.md").read_text(encoding="utf-8").split("\n## ")
     config["nav"] = [{"Home": "README.md"}, {"All pages": "docs/index.md"}]
     for part in parts:
@@ -94,13 +95,16 @@ def on_files(files, config):
     return files
 
 
-def on_page_markdown(markdown, **_):
-    """The decisions begin lists directly below a bold word, but mkdocs needs an empty line there."""
-    return re.sub(r"(?m)^(\*\*.*\*\*)\n- ", r"\1\n\n- ", markdown)
-
-
 def on_page_content(content, **_):
     """Lets a long word in a table, such as a URL, wrap after its punctuation. Otherwise it squeezes the other columns."""
     def breakable(word):
         return re.sub(r"(?<=[/,.=|_])(?=\w)", "<wbr>", word[0])
     return re.sub(r"(?s)<td.*?</td>", lambda cell: re.sub(r"[^\s<>]{24,}(?![^<]*>)", breakable, cell[0]), content)
+
+
+def on_post_build(config):
+    """Removes the design decisions from the search index. Material 8.2 has no setting for excluding pages."""
+    path = pathlib.Path(config["site_dir"], "search", "search_index.json")
+    index = json.loads(path.read_text(encoding="utf-8"))
+    index["docs"] = [entry for entry in index["docs"] if not entry["location"].startswith("docs/decisions/")]
+    path.write_text(json.dumps(index), encoding="utf-8")

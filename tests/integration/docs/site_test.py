@@ -39,6 +39,16 @@ class Site(unittest.TestCase):
         index = json.loads((SITE / "search" / "search_index.json").read_text(encoding="utf-8"))
         self.assertIn("docs/start/FIRST-LOG.html#restore", [entry["location"] for entry in index["docs"]])
 
+    def test_the_decisions_are_published_but_excluded_from_the_search(self):
+        self.assertTrue(list(SITE.glob("docs/decisions/0*.html")))
+        index = json.loads((SITE / "search" / "search_index.json").read_text(encoding="utf-8"))
+        self.assertEqual([entry["location"] for entry in index["docs"] if "decisions/" in entry["location"]], [])
+
+    def test_each_decision_is_in_the_list_of_decisions(self):
+        folder = REPOSITORY / "docs" / "decisions"
+        listed = re.findall(r"\]\((\d.+?)\)", (folder / "index.md").read_text(encoding="utf-8"))
+        self.assertCountEqual(listed, [page.name for page in folder.glob("0*.md")])
+
     def test_each_page_is_in_the_menu(self):
         docs = REPOSITORY / "docs"
         pages = {str(page.relative_to(docs)) for page in docs.rglob("*.md") if page.parent.name != "decisions"}

@@ -47,7 +47,7 @@ void FolderWatch::saw(const Program& program, const FileCall& call, const Shared
         const bool decides = offset_of_word(call) == 0 && *call.word >> 63U == 0 && read_segment_head(file->bytes);
         if (decides) decided(program, file, *call.word);
     } else if (call.kind == FileCall::write) {
-        // Not every file system can sync or recover such a file (docs/decisions/0049).
+        // Not every file system can sync or recover such a file.
         if (file->name == SimFile::no_name)
             throw Violation{"S2: " + program.name + " writes a file that never had a name"};
         if (is_copy_ && file != segment_ && file == newest_segment()) named(program, file);  // by an adoption
