@@ -39,7 +39,7 @@ AFFECTED = {
     "ring/services/status/*": "asan:* page.* engine.probes tsan:unit.status",
     "ring/services/*": "asan:* tsan:* unit.* simulation.* process.* engine.* chaos.operator page.proxy interop.reader",
     "ring/tools/*": "asan:* process.* docs.recipe_* chaos.* install.manual compose.demo",
-    "client/python/*": f"{CLIENTS} docs.recipe_logging",
+    "client/python/*": f"{CLIENTS} docs.recipe_logging docs.outbox_*",
     "client/example/*": "interop.* install.client",
     "client/*": f"asan:* {CLIENTS} tsan:unit.client",
     "compose/kubernetes/*": "kubernetes.*",

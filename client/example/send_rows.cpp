@@ -1,6 +1,7 @@
 // Sends the rows of a SQLite table to a ring, each exactly once, however often this program is killed.
 // Usage: send_rows 127.0.0.1:5001,127.0.0.1:5002 CLIENT_ID DATABASE
-// The table is `events(id INTEGER PRIMARY KEY, body TEXT)`. Rows are only appended, so their ids are 1, 2, 3, ...
+// The table is `events(id INTEGER PRIMARY KEY, body TEXT)`. Its ids must be 1, 2, 3, ... without gaps, and
+// the newest row must never be deleted. docs/guides/OUTBOX.md has a relay without these restrictions.
 #include <sqlite3.h>
 #include <anel/producer.hpp>
 
@@ -51,7 +52,8 @@ int main(int argc, char** argv) {
 
     ProducerOptions stored{.save_state = save};
     execute("SELECT state FROM anel WHERE name = ?", {name}, [&](const Row& row) { stored.state = row[0]; });
-    execute("SELECT count(*) FROM events", {}, [&](const Row& row) { stored.max_count = std::stoull(row[0]); });
+    execute("SELECT coalesce(max(id), 0) FROM events", {},
+            [&](const Row& row) { stored.max_count = std::stoull(row[0]); });
     Producer producer{{.nodes = parse_nodes(argv[1]).value(), .client_id = name}, stored};
     const auto count = producer.resume(hours{1});
     if (!count) fail(to_text(count.error()));

@@ -1,7 +1,8 @@
 """Sends the rows of a SQLite table to a ring, each exactly once, however often this program is killed.
 
 Usage: PYTHONPATH=../python python3 send_rows.py 127.0.0.1:5001,127.0.0.1:5002 CLIENT_ID DATABASE
-The table is `events(id INTEGER PRIMARY KEY, body TEXT)`. Rows are only appended, so their ids are 1, 2, 3, ...
+The table is `events(id INTEGER PRIMARY KEY, body TEXT)`. Its ids must be 1, 2, 3, ... without gaps, and
+the newest row must never be deleted. docs/guides/OUTBOX.md has a relay without these restrictions.
 """
 
 import sqlite3
@@ -19,7 +20,7 @@ def save(state):
     database.execute("REPLACE INTO anel VALUES (?, ?)", (client_id, state))
 
 
-state, rows = database.execute("SELECT (SELECT state FROM anel WHERE name = ?), (SELECT count(*) FROM events)",
+state, rows = database.execute("SELECT (SELECT state FROM anel WHERE name = ?), (SELECT coalesce(max(id), 0) FROM events)",
                                (client_id,)).fetchone()
 with anel.Producer(nodes, client_id, state=state, save_state=save, max_count=rows) as producer:
     count = producer.resume()  # raises if the ring cannot tell

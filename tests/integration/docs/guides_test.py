@@ -112,8 +112,6 @@ class Guides(unittest.TestCase):
         client = REPOSITORY / "client"
         self.play(f"$ printf 'one\\ntwo\\n' | PYTHONPATH={client}/python /usr/bin/python3 -B {client}/example/push.py "
                   f"{self.ring.addresses()} tea\n", *sessions("CLIENTS"))
-        producer = re.search(r"```python\n(.*?)```", page("CLIENTS"), re.DOTALL)[1]
-        self.assertIn(producer, (client / "example" / "send_rows.py").read_text(encoding="utf-8"))
 
     def test_scale(self):
         self.send()

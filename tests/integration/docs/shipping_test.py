@@ -125,7 +125,25 @@ class Proxies(Shipping):
                    root / "usr/sbin/haproxy", "-n", "100", "-f")
 
 
-class Sinks(Recipe):
+class WithPostgreSQL(Recipe):
+    def start_postgresql(self):
+        # It refuses to run as root, and another user may not reach this repository.
+        root = pathlib.Path(shutil.copytree(from_debian(f"postgresql-{RELEASE}", RELEASE, "^postgresql(-client)?-[0-9]+$"),
+                                            self.folder / "pg", symlinks=True))
+        user = ["setpriv", "--reuid=65534", "--regid=65534", "--clear-groups"] if os.getuid() == 0 else []
+        for folder in self.folder.parent, self.folder:
+            folder.chmod(folder.stat().st_mode | 0o011)
+        root.chmod(0o777)
+        programs, = root.glob("usr/lib/postgresql/*/bin")
+        self.environment.update(PATH=f"{programs}:{self.environment['PATH']}", PGHOST=str(root), PGUSER="anel", PGDATABASE="postgres")
+        subprocess.run([*user, programs / "initdb", "--no-sync", "-Uanel", "-Atrust", "-EUTF8", "data"], cwd=root, check=True,
+                       stdout=subprocess.DEVNULL)
+        server = self.start(*user, programs / "postgres", "-D", "data", "-h", "", "-k", root, cwd=root)
+        self.addCleanup(lambda: server.send_signal(signal.SIGQUIT) or server.wait())
+        return programs
+
+
+class Sinks(WithPostgreSQL):
     AWKWARD = ['C:\\new "quoted" a|b,c', "\\.", "two\nlines\t\x01\x02\x1f", "José"]
 
     def forward(self, options=""):
@@ -169,24 +187,11 @@ class Sinks(Recipe):
             wait_until(lambda: "not delivered" in self.errors.read_text(), "the command fails")
         wait_until(lambda: "while locked" in stored(), "the retry succeeds")
 
-    def start_postgresql(self):
-        # It refuses to run as root, and another user may not reach this repository.
-        root = pathlib.Path(shutil.copytree(from_debian(f"postgresql-{RELEASE}", RELEASE, "^postgresql(-client)?-[0-9]+$"),
-                                            self.folder / "pg", symlinks=True))
-        user = ["setpriv", "--reuid=65534", "--regid=65534", "--clear-groups"] if os.getuid() == 0 else []
-        for folder in self.folder.parent, self.folder:
-            folder.chmod(folder.stat().st_mode | 0o011)
-        root.chmod(0o777)
-        programs, = root.glob("usr/lib/postgresql/*/bin")
-        self.environment.update(PATH=f"{programs}:{self.environment['PATH']}", PGHOST=str(root), PGUSER="anel", PGDATABASE="postgres")
-        subprocess.run([*user, programs / "initdb", "--no-sync", "-Uanel", "-Atrust", "-EUTF8", "data"], cwd=root, check=True,
-                       stdout=subprocess.DEVNULL)
-        server = self.start(*user, programs / "postgres", "-D", "data", "-h", "", "-k", root, cwd=root)
-        self.addCleanup(lambda: server.send_signal(signal.SIGQUIT) or server.wait())
-        return lambda: self.query(programs / "psql", "-Ath", root, "-c", "SELECT event FROM events", "postgres", "anel")
-
     def test_postgresql_also_with_a_message_that_it_refuses(self):
-        stored = self.start_postgresql()
+        psql = self.start_postgresql() / "psql"
+
+        def stored():
+            return self.query(psql, "-Ath", self.environment["PGHOST"], "-c", "SELECT event FROM events", "postgres", "anel")
         self.check("PostgreSQL", stored)
         self.errors.write_text("")
         self.enterContext(Gateway(self.ring)).post("/lines", b"before\nN\0L\nafter")
