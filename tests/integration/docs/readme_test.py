@@ -113,6 +113,12 @@ class Readme(unittest.TestCase):
     def test_both_languages_have_the_same_commands_and_links(self):
         self.assertEqual(list(commands("README.md")), list(commands("README.pt-BR.md")))
         english, portuguese = (re.findall(r"\]\((?!README)(.*?)\)", text(name)) for name in ("README.md", "README.pt-BR.md"))
+        self.assertEqual(english, [link.replace(".pt-BR", "") for link in portuguese])
+
+    def test_the_translated_assignment_has_the_same_commands_output_and_links(self):
+        english, portuguese = (re.findall(r"(?ms)^```.*?^```|\]\(\.\..*?\)", re.sub(r"  # .*", "", text(f"docs/start/{name}.md")))
+                               for name in ("ASSIGNMENT", "ASSIGNMENT.pt-BR"))
+        self.assertGreater(len(english), 20)
         self.assertEqual(english, portuguese)
 
 
