@@ -72,20 +72,31 @@ def tidy_commands(units, compilers):
         yield ["clang-tidy-19", "--quiet", joined, "--", *words[1:words.index("-o")]]
 
 
+def code_in(text):
+    """The words of a C++ file without its comments, except those that are meant for clang-tidy."""
+    return re.sub(r"(?m)(?:^ *//|  ///<)(?!.*NOLINT).*", "", text).split()
+
+
+def has_new_code(path, base):
+    file = ROOT / path
+    return (file.suffix in (".cpp", ".hpp") and file.exists()
+            and code_in(file.read_text(encoding="utf-8")) != code_in(changes.git("show", f"{base}:{path}") or ""))
+
+
 def commands_for(change):
     """@param change  None: check every file"""
     entries = json.loads((BUILD / "compile_commands.json").read_text(encoding="utf-8"))
     compilers = {pathlib.Path(one["file"]): shlex.split(one["command"]) for one in reversed(entries) if os.path.exists(one["file"])}
     compiled, tidied = set(compilers), set(filter(is_product, compilers))
     if change:
-        changed = {ROOT / path for path in change.paths}
+        changed = {ROOT / path for path in change.paths if has_new_code(path, change.base)}
         for unit in list(compilers):  # a changed test is also compiled without its group
             for source in sources_of(unit) & changed:
                 compilers.setdefault(source, [source if word == str(unit) else word for word in compilers[unit]])
         lost_includes = {file for file in changed
                          if file.suffix == ".hpp" and "\n-#include" in changes.git("diff", change.base, "--", file)}
         compiled = cover(compilers, changed)
-        if len(changed) <= changes.WIDE_FILES:
+        if len(change.paths) <= changes.WIDE_FILES:
             compiled |= units_to_compile(compilers, changed, lost_includes)
         if ".clang-tidy" not in change.paths:
             tidied = cover(tidied, changed)

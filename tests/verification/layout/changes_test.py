@@ -103,6 +103,12 @@ class Selecting(unittest.TestCase):
             for pattern in f"{row} {changes.ALWAYS}".split():
                 self.assertTrue(fnmatch.filter(tests, pattern.rpartition(":")[2]), pattern)
 
+    def test_lint_skips_a_change_only_if_it_is_limited_to_comments(self):
+        old = lint.code_in('/// Old.\nint a;  ///< old\n// NOLINTNEXTLINE\nf("tcp://a");\n')
+        self.assertEqual(lint.code_in('int a;  ///< new\n// NOLINTNEXTLINE\nf("tcp://a");\n'), old)
+        self.assertNotEqual(lint.code_in('int a;\nf("tcp://a");\n'), old)
+        self.assertNotEqual(lint.code_in('int a;\n// NOLINTNEXTLINE\nf("tcp://b");\n'), old)
+
     def test_lint_reaches_a_header_that_no_source_file_includes_directly(self):
         header, user, other = ROOT / "common/include/anel/strong.hpp", ROOT / "ring/core/node.cpp", ROOT / "ring/os/systemd.cpp"
         self.assertEqual(lint.cover([other, user], {header}), {user})
