@@ -148,7 +148,9 @@ class DataFolder(AsRoot):
         os.chown(self.data, OWNER, OWNER)
         self.must("repair data --adopt")
         shutil.rmtree(self.data / ".anel.old-1")
-        self.must("aneld", until=(self.data / ".anel/words2/1").exists)
+        segments = set(self.data.glob(".anel/journal/[0-9]*"))
+        self.must("aneld", until=lambda: (self.data / ".anel/words2/1").exists()
+                  and {path for path in self.data.glob(".anel/journal/*") if path.name.isdigit()} - segments)
         self.run_command("status data --page --timeout 0.01")  # makes the token
         (self.data / ".anel/lock").touch()
         os.chown(self.data / ".anel/lock", OWNER, OWNER)
@@ -157,12 +159,13 @@ class DataFolder(AsRoot):
         """One path of each kind; a number makes no other kind."""
         paths = {re.sub(r"\d+", "", str(path)): path.relative_to(self.data) for path in sorted(self.data.rglob("*"))}
         self.assertGreater(len(paths), 20)
-        return paths.values()
+        return paths
 
     def attack(self, plant, is_suited=lambda path: True):
         """Moves each kind of path out of the folder, makes it root's, and runs all commands with `plant` in its place."""
-        for name in [name for name in self.kinds_of_path() if is_suited(self.data / name)]:
-            self.restore()
+        for kind in [kind for kind, name in self.kinds_of_path().items() if is_suited(self.data / name)]:
+            # The files and their numbers depend on how far the node got before it was stopped.
+            name = wait_until(lambda: self.restore() or self.kinds_of_path().get(kind), f"the folder has {kind}")
             outside = self.top / "outside" / "file"
             outside.parent.mkdir()
             (self.data / name).rename(outside)
