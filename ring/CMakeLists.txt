@@ -1,6 +1,6 @@
 # The programs aneld and anel. README.md has a map of these folders.
 find_package(PkgConfig REQUIRED)
-find_package(Boost CONFIG REQUIRED)  # for Beast, which has headers only
+find_package(Boost CONFIG REQUIRED)  # for Beast, which is header-only
 find_package(OpenSSL 3 REQUIRED)  # TLS, SHA-256 and Ed25519
 find_package(prometheus-cpp CONFIG REQUIRED COMPONENTS core)
 pkg_check_modules(xxhash REQUIRED IMPORTED_TARGET GLOBAL libxxhash)
@@ -21,5 +21,5 @@ add_subdirectory(services)
 add_subdirectory(tools)
 
 anel_compile(hot ring_core ring_transport ring_daemon ring_reading anel_streams)
-anel_compile(cold ring_version ring_os ring_ledger ring_settings aneld anel anel_tools
+anel_compile(cold ring_version ring_os ring_ledger ring_settings aneld anel anel_tools ring_backup
              ring_engines ring_feed ring_http ring_inspect ring_keys ring_replicated ring_retention ring_signing ring_status)

@@ -1,5 +1,6 @@
-# How the programs' targets are compiled. Most of that time goes into headers and the optimiser, so the common headers
-# are precompiled, and only `hot` code gets -O2. `cold` code runs rarely, or spends its time in system calls and libraries.
+# Compiler profiles for the programs. Most of the build time is spent on headers and the optimiser, so the common
+# headers are precompiled, and only `hot` code gets -O2. `cold` code runs rarely, or spends its time in system calls and
+# libraries.
 
 file(CONFIGURE OUTPUT ${PROJECT_BINARY_DIR}/empty.cpp CONTENT "")
 
@@ -12,7 +13,7 @@ function(anel_profile name flags)
   set_target_properties(profile_${name} PROPERTIES UNITY_BUILD OFF)
   target_link_libraries(profile_${name} PRIVATE anel_flags fmt::fmt tl::expected nlohmann_json::nlohmann_json)
   target_precompile_headers(profile_${name} PRIVATE ${common_headers} ${ARGN})
-  # The presets with sanitizers and for debugging optimise little anyway.
+  # The sanitizer and debug presets already use little optimisation.
   if(NOT ANEL_SANITIZE AND NOT CMAKE_BUILD_TYPE STREQUAL Debug)
     target_compile_options(profile_${name} PRIVATE ${flags})
     set_target_properties(profile_${name} PROPERTIES ANEL_OPTIMISATION "${flags}")

@@ -1,6 +1,6 @@
-# Settings, and the loop that wires core, ledger and sockets.
-# The settings are a library of their own, because `anel doctor` reads them, too, and needs no other part of a node.
-# Some builds of toml++ have only a file for pkg-config, and others only a CMake package.
+# The settings, and the main loop that connects the core, the ledger and the sockets. The settings are a separate
+# library because `anel doctor` needs them without the rest of the node.
+# Some builds of toml++ ship only a pkg-config file, and others only a CMake package.
 pkg_check_modules(toml IMPORTED_TARGET tomlplusplus)
 set(toml_library PkgConfig::toml)
 if(NOT toml_FOUND)
@@ -10,7 +10,8 @@ endif()
 add_library(ring_settings STATIC
   settings/command_line.cpp settings/ledger_settings.cpp settings/memory.cpp settings/own_address.cpp settings/quantity.cpp
   settings/setting_table.cpp settings/settings.cpp settings/variables.cpp)
-target_link_libraries(ring_settings PUBLIC anel_common ring_core ring_ledger ring_transport PRIVATE ring_engines fmt::fmt ${toml_library})
+target_link_libraries(ring_settings PUBLIC anel_common ring_core ring_keys ring_ledger ring_transport
+                      PRIVATE ring_engines fmt::fmt ${toml_library})
 
 add_library(ring_daemon STATIC ack_timer.cpp daemon.cpp ledger_calls.cpp ledger_queue.cpp observer.cpp
                                cursor_checks.cpp space_check.cpp)

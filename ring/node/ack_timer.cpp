@@ -7,7 +7,7 @@
 namespace anel {
 namespace {
 
-/// After this time another client can use the entry in the table: the client that had it has probably gone.
+/// After this time, we assume that the client has disconnected and let another client reuse its table entry.
 constexpr Duration sample_age_max = std::chrono::seconds{10};
 
 std::uint64_t hash_of(std::string_view name) {
@@ -23,7 +23,7 @@ void AckTimer::arrived(const ClientArrived& arrived, Instant now, Histogram& bat
         begin(hash_of(arrived.connection.routing_id), 0, now);
         return;
     }
-    // Only the head of the frame is read here. The core will check the rest.
+    // Decode only the frame's header here. The core validates the rest.
     const auto request = decode_taken(frame);
     if (const auto* push = request ? std::get_if<PushRequest>(&*request) : nullptr) {
         batches.observe(push->count);
@@ -35,7 +35,7 @@ void AckTimer::replied(const ReplyClient& reply, Instant now, Histogram& latenci
     std::visit(Overloaded{
                    [&](const Ack& ack) { end(hash_of(ack.client_id), ack.last.value, now, latencies); },
                    [&](const TextOk&) { end(hash_of(reply.connection.routing_id), 0, now, latencies); },
-                   // After these answers the client sends the push again, which is not timed as the same one.
+                   // The client resends the push after these replies, and the retry is timed separately.
                    [&](const Welcome& welcome) { forget(hash_of(welcome.client_id)); },
                    [&](const Busy& busy) { forget(hash_of(busy.client_id)); },
                    [&](const Reject& reject) { forget(hash_of(reject.client_id)); },

@@ -1,8 +1,7 @@
-// How long clients wait: from the moment a push is taken until its ack is sent, and how large the pushes are.
+// Measures the size of each push, and the latency from accepting a push to sending its ack.
 //
-// Only one push of each client is timed at a time. For example, if a client sends pushes 1, 2 and 3 at once, only 1 is
-// timed, and the next is the first one after its ack. So a table of fixed size is enough, however many pushes there
-// are.
+// Only one push per client is timed at a time, so a fixed-size table is enough. For example, if a client sends pushes
+// 1, 2 and 3 at once, only push 1 is timed. The next sample is the first push that arrives after its ack.
 #pragma once
 
 #include <array>
@@ -16,9 +15,9 @@ namespace anel {
 
 class AckTimer {
 public:
-    /// @param batches  gets the number of messages of each push.
+    /// @param batches  records the number of messages in each push
     void arrived(const ClientArrived& arrived, Instant now, Histogram& batches);
-    /// @param latencies  gets the time of each ack, in microseconds.
+    /// @param latencies  records the latency of each ack, in microseconds
     void replied(const ReplyClient& reply, Instant now, Histogram& latencies);
 
 private:

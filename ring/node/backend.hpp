@@ -1,7 +1,7 @@
-// Where the nodes of a ring keep what they share: the ledger, the registry of living nodes, and the keys of clients.
+// Stores the state that the nodes of a ring share: the ledger, the registry of live nodes, and the client keys.
 //
-// There are two implementations, in backend/. On one machine it is all in the data folder. On several it is in a
-// replicated log, and each data folder is a replica. make_backend() is the only place that chooses between them.
+// There are two implementations in backend/. On one machine, the state is in the data folder. On several machines, it
+// is in a replicated log, and each data folder is a replica. Only make_backend() chooses between the two.
 #pragma once
 
 #include <memory>
@@ -15,35 +15,36 @@
 #include "ring/ledger/file_ledger.hpp"
 #include "ring/node/signals.hpp"
 #include "ring/node/space_check.hpp"
-#include "ring/services/keys/client_keys.hpp"
+#include "ring/transport/client_keys.hpp"
 
 namespace anel {
 
 struct MonitorParts;
 
-/// Call open() first, except for space_check(). Unless a function says otherwise, only the main thread may call it.
+/// Call open() before any function other than space_check(). Unless noted otherwise, call only from the main thread.
 class Backend {
 public:
-    /// What the node learns when it opens the backend.
+    /// The result of open().
     struct Opened {
-        NodeId self;          ///< the id that this node has taken
-        OutputFormat format;  ///< the ledger's, whatever this node was given
+        NodeId self;          ///< the id that this node has claimed
+        OutputFormat format;  ///< the ledger's format, which overrides the configured one
         OutputRotation rotation;
     };
-    /// The threads that a backend needs beside the main loop. Destroying this stops them.
+    /// The backend's background threads. The destructor stops them.
     struct Threads {
         virtual ~Threads() = default;
     };
 
     virtual ~Backend() = default;
 
-    /// Opens the ledger and the registry, and takes an id. It may wait for minutes; a signal then ends the process.
+    /// Opens the ledger and the registry, and claims a node id. This may block for minutes, during which a signal
+    /// terminates the process.
     [[nodiscard]] virtual Result<Opened> open(const LedgerOptions& options, Signals& signals) = 0;
     /// Records where this node listens, so that commands on this machine find it.
     [[nodiscard]] virtual Result<void> record_address(const std::string& /*bind_host*/, const Registration&) {
         return {};
     }
-    /// Ends the start: from now on the main loop handles signals.
+    /// Completes startup. From now on, the main loop handles signals.
     [[nodiscard]] virtual std::unique_ptr<Threads> start_threads(const MonitorParts& monitor) = 0;
 
     [[nodiscard]] virtual Ledger& ledger() = 0;
@@ -51,27 +52,28 @@ public:
 
     /// Fails if the data folder is no longer where the node found it.
     [[nodiscard]] virtual Result<void> check_path() = 0;
-    /// Makes the ledger use the rotation that applies now, and returns it.
+    /// Applies the current rotation policy to the ledger, and returns that policy.
     [[nodiscard]] virtual OutputRotation reload_rotation() = 0;
-    /// The rotation that this node goes by if the ledger has these settings. Any thread may call.
+    /// Returns the rotation policy that this node would use with these ledger settings. Thread-safe.
     [[nodiscard]] virtual OutputRotation rotation_for(const OutputSettings& stored) const = 0;
 
-    /// Which clients have keys now.
+    /// Returns the current client keys.
     [[nodiscard]] virtual ClientKeys read_keys() = 0;
-    /// Becomes readable when they may have changed.
+    /// Becomes readable when the keys may have changed.
     [[nodiscard]] virtual int keys_descriptor() const = 0;
 
-    /// Checks that this node's folder may store the cursor of a named reader. Only the feed's thread may call.
+    /// Checks that this node's folder may store the cursor of a named reader. Call only from the feed's thread.
     /// @return a lock to hold until the cursor is stored
     [[nodiscard]] virtual ReadResult<std::unique_lock<std::mutex>> admit_reader(const CommitCursor&) { return {}; }
 
-    /// What a node whose disk is full waits for, outside the ring. None: the ring shares the disk, and waits as a whole.
+    /// Returns the check that tells a node with a full disk when to rejoin the ring. Returns nullopt if the nodes share
+    /// a disk, in which case the whole ring waits.
     [[nodiscard]] virtual std::optional<SpaceCheck> space_check() const { return std::nullopt; }
-    /// For the status. Any thread may call.
+    /// Returns the warnings for the status report. Thread-safe.
     [[nodiscard]] virtual std::vector<std::string> warnings() const { return {}; }
 };
 
-/// Opens nothing yet.
+/// Creates the backend without opening it.
 [[nodiscard]] std::unique_ptr<Backend> make_backend(const Settings& settings);
 
 }  // namespace anel

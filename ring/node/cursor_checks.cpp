@@ -14,13 +14,13 @@ namespace {
 
 constexpr std::size_t shown_hellos_max = 4096;
 constexpr std::uint64_t show_again_after_ms = 100;
-/// The folder stays open for this long after a check. An open file keeps its space after the ring has deleted it.
+/// How long the folder stays open after a check. This is short because a deleted file uses disk space while it is open.
 constexpr std::chrono::seconds folder_open_for{1};
-/// After this time without an answer the client is sent to another node. That says nothing about its cursor.
+/// After this timeout, the client is redirected to another node. Its cursor may still be valid.
 constexpr std::chrono::seconds catch_up_timeout{1};
 constexpr std::chrono::milliseconds catch_up_pause{1};
 
-/// @return whether the condition came true before the deadline
+/// @return whether the condition became true before the deadline
 bool refresh_until(FolderReader& reader, const auto& condition, std::chrono::steady_clock::time_point deadline) {
     for (; reader.refresh(); std::this_thread::sleep_for(catch_up_pause)) {
         if (condition()) return true;
@@ -33,11 +33,12 @@ Reject unchecked(const HelloRequest& hello, const ReadError& error) {
     return {hello.client_id, {}, RejectCode::no_ring, "this node cannot read its folder: " + error.text};
 }
 
-/// None: the ledger contains the cursor of this hello.
-/// @param reader  has every round that was decided when the hello came
+/// Returns nullopt if the ledger contains the hello's cursor.
+/// @param reader  must contain every round that was decided before the hello arrived
 std::optional<Reject> refusal_of_cursor(const HelloRequest& hello, FolderReader& reader) {
     const auto& cursor = hello.cursor;
-    // A ledger has no record of its successors. But if it is a ring's first, every related ledger is one.
+    // A ledger does not record its successors. However, any ledger related to a ring's first ledger must be a
+    // successor.
     if (const auto& own = reader.identity(); cursor.ledger != own.id && own.ancestors.front().id == LedgerId{}) {
         return Reject{hello.client_id,
                       {},
@@ -56,7 +57,7 @@ std::optional<Reject> refusal_of_cursor(const HelloRequest& hello, FolderReader&
     if (cursor.sequence <= reader.end()) {
         // The hash chain continues across an adoption, so the id of a related ledger does not matter.
         const auto found = reader.read({{}, cursor.sequence, cursor.hash}, 0);
-        // If the index has lost this entry, no node will ever know more. The client still compares its session.
+        // If the index has lost this entry, no node can verify the cursor. The client still checks its session state.
         if (found || found.error().fault == ReadFault::damaged) return std::nullopt;
         if (found.error().fault != ReadFault::other_history) return unchecked(hello, found.error());
     }
@@ -85,7 +86,7 @@ bool CursorChecks::takes(const ClientArrived& arrived) {
     auto hello = decode_hello_with_cursor(arrived.frame.bytes());
     if (!hello) return false;
     if (!are_related(hello->cursor.ledger, ledger_)) {
-        auto text = fmt::format("this node is of another ring: it has ledger {:016x}, and the client {:016x}",
+        auto text = fmt::format("this node belongs to another ring: it has ledger {:016x}, and the client {:016x}",
                                 ledger_.value, hello->cursor.ledger.value);
         verdicts_.put(
             ReplyClient{arrived.connection, Reject{hello->client_id, {}, RejectCode::other_ledger, std::move(text)}});
@@ -110,7 +111,7 @@ void CursorChecks::run(const std::stop_token& stop) {
             judge(*reader, std::move(hellos));
             lock.lock();
         } while (came_.wait_for(lock, stop, folder_open_for, any_waits) && !stop.stop_requested());
-        lock.unlock();  // closing a deleted file may take long
+        lock.unlock();  // closing a deleted file can be slow
         reader.reset();
         lock.lock();
     }
@@ -118,7 +119,8 @@ void CursorChecks::run(const std::stop_token& stop) {
 
 void CursorChecks::judge(FolderReader& reader, std::vector<Shown> hellos) {
     const auto is_beyond = [&](const Shown& one) { return one.hello.cursor.sequence > reader.end(); };
-    // A replica is usually just about to get the round. Asking the log takes a barrier, which delays the holder.
+    // Wait first, since the round usually reaches the replica soon. Querying the log needs a barrier, which delays the
+    // holder.
     const auto has_all = [&] { return std::ranges::none_of(hellos, is_beyond); };
     const bool may_be_behind =
         remote_ != nullptr && !refresh_until(reader, has_all, std::chrono::steady_clock::now() + catch_up_timeout / 2);
@@ -134,7 +136,7 @@ void CursorChecks::judge(FolderReader& reader, std::vector<Shown> hellos) {
             refusal = Reject{one.hello.client_id,
                              {},
                              RejectCode::ledger_away,
-                             "this node cannot find out now where the ledger ends; try another one"};
+                             "this node cannot currently determine where the ledger ends; try another one"};
         } else {
             refusal = refusal_of_cursor(one.hello, reader);
         }
@@ -145,7 +147,7 @@ void CursorChecks::judge(FolderReader& reader, std::vector<Shown> hellos) {
 
 bool CursorChecks::catch_up(FolderReader& reader) {
     const auto until = std::chrono::steady_clock::now() + catch_up_timeout;
-    // The answer to an earlier question may be older than these hellos, so we wait for it and discard it.
+    // The response to an earlier query may predate these hellos, so wait for it and discard it.
     if (last_round_.valid() && last_round_.wait_until(until) != std::future_status::ready) return false;
     asked_ = std::make_shared<std::promise<Round>>();
     last_round_ = asked_->get_future();

@@ -1,8 +1,9 @@
-// A client that resumes a session sends the cursor after its last ack. The core gets its hello only if the ledger
-// contains that cursor (docs/DESIGN.md, promise S7). FolderReader does the comparison, as it does for readers.
+// A client that resumes a session sends the cursor after its last ack. Its hello is passed to the core only if the
+// ledger contains that cursor (docs/DESIGN.md, promise S7). FolderReader does the comparison, as it does for readers.
 //
-// For example, "tea" was acked sequence 50. Then a snapshot that ends with 30 is restored, and others write 31 to 60.
-// The round of 50 has another hash now, so the next hello of "tea" is refused with `other_history`.
+// For example, client "tea" receives an ack for sequence 50. Then a snapshot that ends at sequence 30 is restored, and
+// other clients write 31 to 60. The round that contains sequence 50 now has a different hash, so the next hello from
+// "tea" is rejected with `other_history`.
 #pragma once
 
 #include <condition_variable>
@@ -23,16 +24,16 @@ namespace anel {
 
 class FolderReader;
 
-/// Reads the folder on a thread of its own, so that the token does not wait while clients connect.
+/// Reads the folder on a separate thread, so that connecting clients do not delay the token.
 class CursorChecks {
 public:
-    /// The hello, for the core, or its refusal.
+    /// Either the hello to pass to the core, or the rejection to send.
     using Verdict = std::variant<ClientArrived, ReplyClient>;
 
-    /// @param remote  null if the folder is the ledger itself. Otherwise it is a replica, which may be behind
+    /// @param remote  the remote ledger if the folder is a replica, which may lag behind; otherwise null
     CursorChecks(std::filesystem::path folder, LedgerId ledger, LedgerQueue* remote);
 
-    /// @return false: the request is no hello with a cursor that has to be checked. Otherwise a verdict follows.
+    /// Returns true if the request is a hello whose cursor needs checking. The verdict is then delivered later.
     [[nodiscard]] bool takes(const ClientArrived& arrived);
     [[nodiscard]] Mailbox<Verdict>& verdicts() { return verdicts_; }
 
@@ -43,7 +44,7 @@ private:
     };
     void run(const std::stop_token& stop);
     void judge(FolderReader& reader, std::vector<Shown> hellos);
-    /// Waits until the replica has every round that is decided now. @return false: that took too long
+    /// Waits until the replica contains every round decided so far. Returns false on timeout.
     [[nodiscard]] bool catch_up(FolderReader& reader);
 
     std::filesystem::path folder_;
@@ -51,12 +52,12 @@ private:
     LedgerQueue* remote_;
     /// We hold the promise too, so that a request that the ledger drops times out instead of throwing.
     std::shared_ptr<std::promise<Round>> asked_;
-    std::future<Round> last_round_;  ///< valid while the remote ledger owes an answer
+    std::future<Round> last_round_;  ///< valid while a query to the remote ledger is pending
     Mailbox<Verdict> verdicts_;
     std::mutex mutex_;  ///< guards `waiting_`
     std::condition_variable_any came_;
     std::vector<Shown> waiting_;
-    std::jthread thread_;  ///< last, because it uses the other members
+    std::jthread thread_;  ///< declared last because it uses the other members
 };
 
 }  // namespace anel

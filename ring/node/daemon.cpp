@@ -9,9 +9,9 @@
 namespace anel {
 namespace {
 
-/// A cycle reads this much from clients at most. Then it reads from the other nodes again.
+/// The maximum number of bytes to read from clients before polling the other nodes again.
 constexpr std::size_t client_bytes_per_cycle = 4 * 1024 * 1024;
-/// A `status` or `nodes` request is never longer, however it is packed. Longer frames are not decoded twice.
+/// The maximum size of a `status` or `nodes` request in any encoding. This avoids decoding larger frames twice.
 constexpr std::size_t question_bytes_max = 32;
 constexpr std::chrono::milliseconds close_linger{200};
 constexpr std::chrono::seconds check_folder_every{1};
@@ -32,7 +32,7 @@ ExitStatus Daemon::run() {
     step(Ticked{});
     while (!exit_) run_cycle();
     if (exit_->exit_code == 0) {
-        read_register();  // so that nothing lingers for nodes that have already ended
+        read_register();  // avoids lingering on messages to nodes that have exited
         parts_.transport.finish(close_linger);
     }
     return *exit_;
@@ -51,7 +51,7 @@ void Daemon::run_cycle() {
                                                  {parts_.backend.keys_descriptor(), &ready_.keys},
                                                  {parts_.transport.refusals().descriptor(), &ready_.refusals}});
     observer_.awake(steady_now());
-    if (check_folder_at_ <= steady_now()) check_folder();  // first, because the node may have slept
+    if (check_folder_at_ <= steady_now()) check_folder();  // first, because the node may have been suspended
     if (exit_) return;
     if (ready_.keys || (reload_keys_at_ && *reload_keys_at_ <= steady_now())) reload_keys();
     if (const auto signal = ready_.signals ? parts_.signals.take() : ""; !signal.empty()) stop_asked(signal);
@@ -67,12 +67,12 @@ void Daemon::run_cycle() {
     }
     if (ready_.cursor_checks) take_verdicts();
     take_clients();
-    // Only now, because one of the inputs above may be what the timeout waited for.
+    // Check timeouts last, because one of the inputs above may have cancelled them.
     if (const auto wakeup = parts_.node.next_wakeup(); wakeup && *wakeup <= steady_now()) step(Ticked{});
     if (unsynced_) {
         sync(true);
-        take_answers();  // if this thread has synced, the acks leave at once
-        sync(false);     // rounds that the core decided in response
+        take_answers();  // sends the acks immediately if the sync ran on this thread
+        sync(false);     // covers rounds that the core decided in response
     }
     observer_.saw(parts_.transport.counters(), steady_now());
     if (ready_.refusals) {
@@ -80,7 +80,7 @@ void Daemon::run_cycle() {
     }
     if (parts_.transport.metrics_asked()) parts_.transport.send_metrics(texts_.metrics(report()));
     if (ready_.report_requests) {
-        read_register();  // nothing announces that a node has died
+        read_register();  // there is no notification when a node dies
         const auto for_all = report();
         for (auto& request : parts_.report_requests.take()) request.set_value(for_all);
     }
@@ -133,7 +133,7 @@ void Daemon::notify_listeners() {
     listeners_max_ = 2 * listeners_.size() + 1024;
 }
 
-/// Registers this node, which is how other nodes first see a node that starts, and then reads the register.
+/// Registers this node so that the other nodes can discover it, and then reads the registry.
 LivingNodes Daemon::register_and_read() {
     if (const auto registered = nodes_.register_node(parts_.transport.registration()); !registered)
         end(registered.error());
@@ -146,7 +146,7 @@ LivingNodes Daemon::register_and_read() {
 bool Daemon::is_from_stranger(const Input& input) {
     const auto* arrived = std::get_if<ControlArrived>(&input);
     if (arrived == nullptr) return false;
-    // A node that leaves is no longer in the register. The core checks that it was a member.
+    // A leaving node has already deregistered. The core checks that it was a member.
     const auto* suspect = std::get_if<Suspect>(&arrived->message);
     if (suspect != nullptr && suspect->reason == SuspectReason::leave) return false;
     const auto is_known = [&] {
@@ -154,7 +154,7 @@ bool Daemon::is_from_stranger(const Input& input) {
         return node != nodes_.known().end() && node->second.incarnation == arrived->incarnation;
     };
     if (is_known()) return false;
-    read_register();  // it may have started since
+    read_register();  // the sender may have started since the last read
     return !is_known();
 }
 
@@ -177,7 +177,7 @@ void Daemon::take_clients() {
         if (pause_) refuse_while_paused(*arrived);
         else if (!parts_.cursor_checks.takes(*arrived)) step(std::move(*arrived));
     }
-    // All clients that asked in this cycle get one text: writing it takes as long as accepting a batch of messages.
+    // Build the status once for all clients in this cycle, because it costs as much as accepting a batch of messages.
     if (status_asked_.empty()) return;
     const auto text = texts_.status(report());
     for (const auto& client : std::exchange(status_asked_, {})) {
@@ -204,7 +204,7 @@ bool Daemon::answer_question(const ClientArrived& arrived) {
     } else if (std::holds_alternative<NodesRequest>(*request)) {
         (void)send_node_list(arrived.connection);
         if (arrived.connection.takes_news()) listeners_.insert(arrived.connection);
-        if (listeners_.size() > listeners_max_) notify_listeners();  // which forgets those that are gone
+        if (listeners_.size() > listeners_max_) notify_listeners();  // drops disconnected listeners
     } else {
         return false;
     }
@@ -263,7 +263,7 @@ void Daemon::end(const Error& error) {
     if (error.code == ErrorCode::disk_full && space_check_ && !is_stopping_) return pause(error);
     exit_ = exit_status_of(error);
     if (error.code == ErrorCode::id_taken && parts_.may_change_id && !is_stopping_) {
-        log_warning("another node has this id, too, so this one takes another id");
+        log_warning("another node has the same id, so this node is choosing a new one");
         exit_ = ExitStatus{exit_code_restart, {}};
     }
 }
@@ -278,7 +278,7 @@ void Daemon::pause(const Error& cause) {
     pause_ = Pause{space_check_->warning(cause), steady_now() + SpaceCheck::poll_interval};
     log_error("{}", pause_->why);
     parts_.on_pause();
-    step(LeaveForced{});  // without its ledger the core cannot finish what it has accepted
+    step(LeaveForced{});  // without a ledger, the core cannot write the accepted messages
 }
 
 void Daemon::check_free_space() {
@@ -317,7 +317,7 @@ void Daemon::perform(SendLink& action) {
     if (action.spill_bid) spill_bid(std::get<Token>(action.message), self_, parts_.bids);
     parts_.transport.perform(action);
 }
-/// Only a client that listens for the living nodes is told of the holder, which is named as in that list.
+/// The holder hint refers to the node list, so only clients that subscribe to that list receive it.
 void Daemon::perform(ReplyClient& action) {
     auto* ack = std::get_if<Ack>(&action.reply);
     const auto holder = ack != nullptr ? parts_.node.holder_hint() : std::nullopt;
@@ -343,8 +343,8 @@ void Daemon::perform(const SendHeartbeat&) { nodes_.heartbeat(); }
 void Daemon::perform(const Deregister&) { nodes_.deregister(); }
 
 void Daemon::ask_ledger(LedgerAction action) {
-    if (is_one_of<AskGrant, CatchUp, RotateSegment>(action)) sync(false);  // so that no ack waits for this slow call
-    // No node takes part in an epoch without one of these two.
+    if (is_slow_call(action)) sync(false);  // so that no ack waits for this slow call
+    // Every node performs one of these two actions before it takes part in an epoch.
     if (std::holds_alternative<AskGrant>(action) || std::holds_alternative<CatchUp>(action)) {
         check_folder();
         if (!exit_) ask_ledger(CheckContains{parts_.node.status().tip});

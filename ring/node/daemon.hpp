@@ -1,5 +1,5 @@
-// The main loop of a node: wait for something, give it to the core, and perform the actions that the core returns, in
-// their order. The loop itself decides nothing.
+// A node's main loop waits for an input, passes it to the core, and performs the returned actions in order. The loop
+// makes no decisions itself.
 #pragma once
 
 #include <deque>
@@ -16,6 +16,7 @@
 #include "ring/node/cursor_checks.hpp"
 #include "ring/node/ledger_queue.hpp"
 #include "ring/node/observer.hpp"
+#include "ring/node/report.hpp"
 #include "ring/node/signals.hpp"
 #include "ring/node/space_check.hpp"
 #include "ring/transport/mailbox.hpp"
@@ -23,25 +24,7 @@
 
 namespace anel {
 
-/// The state of a running node for people and other programs, taken between two steps.
-struct Report {
-    NodeStatus node;
-    LedgerId ledger;
-    RingCounters ring;
-    RingHistograms histograms;
-    TokenSeen token;
-    std::deque<ViewSeen> views;
-    TransportCounters transport;
-    RefusalCounters refusals;
-    Registrations living;                 ///< this node included
-    bool keys_needed = false;             ///< clients without a key are refused
-    bool open = false;                    ///< see Transport::is_open()
-    std::vector<std::string> warnings{};  ///< that the loop knows of, each with its hint
-};
-/// Another thread waits for a report.
-using ReportRequest = std::promise<Report>;
-
-/// Used instead of an exit code: the process does not end, but starts the node again.
+/// A pseudo exit code that restarts the node within the same process.
 inline constexpr int exit_code_restart = -1;
 
 class Daemon {
@@ -55,20 +38,20 @@ public:
         std::function<void(const ClientKeys&)> set_feed_keys;
         BidStore& bids;
         Signals& signals;
-        Mailbox<Result<Input>>& answers;  ///< of the ledger that come later, for example that rounds are durable
+        Mailbox<Result<Input>>& answers;  ///< asynchronous ledger results, such as BecameDurable
         Mailbox<ReportRequest>& report_requests;
         bool may_change_id;  ///< the id was not configured
         std::function<void()> on_pause;
-        std::function<std::string()> space_held;  ///< says why old files are retained; empty: they are not
+        std::function<std::string()> space_held;  ///< explains why old files are retained, if any are
     };
-    /// How a report is written, for each audience.
+    /// Formats a report for each audience.
     struct Texts {
         std::function<std::string(const Report&)> status;   ///< for a client's `status`
         std::function<std::string(const Report&)> metrics;  ///< for another node that shows the ring on its status page
     };
     Daemon(Parts parts, NodeId self, limits::ClientLimits limits, Texts texts);
 
-    /// Runs until the node has left the ring, or must end because of an error, or has to restart.
+    /// Runs until the node leaves the ring, fails, or needs to restart.
     [[nodiscard]] ExitStatus run();
 
 private:
@@ -81,32 +64,32 @@ private:
         bool keys = false;
         bool refusals = false;
     };
-    /// One cycle of the loop: waits, takes inputs from the ledger, the ring and the clients, and then starts the sync.
+    /// Waits for events, handles inputs from the ledger, the ring and the clients, and then starts the sync.
     void run_cycle();
-    /// Ends the node if somebody has moved its folder. Otherwise it would ack what no reader of that path sees.
-    /// Also takes up a new rotation.
+    /// Stops the node if its folder was moved, since readers of the old path would not see the messages that it acks.
+    /// Also reloads the rotation policy.
     void check_folder();
-    /// Gives the core the ledger's answers, such as that rounds are durable.
+    /// Passes the ledger's results, such as BecameDurable, to the core.
     void take_answers();
     void take_clients();
-    /// Gives the core the hellos whose cursors the ledger contains, and refuses the others.
+    /// Passes hellos with valid cursors to the core, and rejects the others.
     void take_verdicts();
-    /// Whether a message comes from anything but a living node of this folder.
+    /// Returns true unless the message comes from a live node of this ring.
     [[nodiscard]] bool is_from_stranger(const Input& input);
     void read_register();
-    /// Reads which clients have keys, and tells the ports.
+    /// Reloads the client keys and applies them to the ports.
     void reload_keys();
     [[nodiscard]] LivingNodes register_and_read();
-    /// @return false: the client is gone, or does not read
+    /// Returns false if the client has disconnected or is not reading.
     bool send_node_list(const Connection& client);
-    /// Sends the list of living nodes to the clients that asked for it, so that they survive the loss of this node.
+    /// Sends the list of live nodes to subscribed clients, so that they can fail over if this node dies.
     void notify_listeners();
-    /// Answers requests about the node rather than the ledger. `status` is answered at the end of the cycle.
-    /// @return false: it is another request
+    /// Answers requests about the node rather than the ledger. `status` is answered at the end of the cycle. Returns
+    /// false for any other request.
     [[nodiscard]] bool answer_question(const ClientArrived& arrived);
     [[nodiscard]] Report report() const;
 
-    /// Gives one input to the core, and then the outcomes that its actions have at once.
+    /// Passes one input to the core, followed by any immediate results of its actions.
     void step(Input input);
     void perform(const ReadRegister& action);
     void perform(const SendHeartbeat& action);
@@ -123,40 +106,40 @@ private:
     void perform(const BindLink& action);
     void perform(SendLink& action);
     void perform(ReplyClient& action);
-    /// The text of a refusal for a full disk, with the reader that may be its cause.
+    /// Extends a disk-full message with the slow reader that may be the cause.
     [[nodiscard]] std::string with_slow_reader(std::string text) const;
     void perform(const auto& action) { parts_.transport.perform(action); }
     /// Starts the sync that MakeDurable asked for. BecameDurable comes back through `Parts::answers`.
-    /// @param is_idle  the cycle is over and nothing waits to be sent, so this thread may do a short sync itself
+    /// @param is_idle  the cycle is over and there is nothing left to send, so this thread may do a short sync itself
     void sync(bool is_idle);
     void ask_ledger(LedgerAction action);
     void end(const Error& error);
     void stop_asked(const std::string& signal);
-    /// Leaves the ring at once. The ports stay open, so that clients, readers and operators are told why.
+    /// Leaves the ring immediately. The ports stay open to report the reason to clients, readers and operators.
     void pause(const Error& cause);
     void check_free_space();
     void refuse_while_paused(const ClientArrived& arrived);
 
     Parts parts_;
     NodeRegister& nodes_;
-    std::optional<SpaceCheck> space_check_;  ///< ends a pause; none: this node never pauses
+    std::optional<SpaceCheck> space_check_;  ///< decides when a pause ends; unset if the node never pauses
     NodeId self_;
     limits::ClientLimits limits_;
     Texts texts_;
     Observer observer_;
     std::optional<Instant> reload_keys_at_;  ///< when to read the keys again, after an error or without a watch
-    std::string keys_error_;                 ///< why the port for clients is closed; empty: it is open
-    bool serves_keys_ = true;                ///< that port is open, and some client may use it
-    bool was_open_ = false;                  ///< when the keys were last read
-    std::vector<std::string> mismatches_;    ///< a warning for each living node that speaks another protocol
+    std::string keys_error_;                 ///< why the client port is closed; empty if it is open
+    bool serves_keys_ = true;                ///< the client port is open, and at least one client may use it
+    bool was_open_ = false;                  ///< as of the last key reload
+    std::vector<std::string> mismatches_;    ///< a warning for each live node with a different protocol
     Instant check_folder_at_{};
     std::vector<Connection> status_asked_;
-    std::set<Connection> listeners_;  ///< clients that are told when the list of living nodes changes
+    std::set<Connection> listeners_;  ///< clients that subscribe to the list of live nodes
     std::size_t listeners_max_ = 1024;
     Ready ready_;
     std::vector<Input> arrived_;
-    std::deque<Input> pending_;            ///< inputs that step() still has to give to the core
-    std::optional<MakeDurable> unsynced_;  ///< the last round of this cycle; one sync serves all before it
+    std::deque<Input> pending_;            ///< inputs that step() has yet to pass to the core
+    std::optional<MakeDurable> unsynced_;  ///< the last round of this cycle; its sync also covers earlier rounds
     std::optional<ExitStatus> exit_;
     bool is_stopping_ = false;
     struct Pause {

@@ -1,7 +1,7 @@
-// Counts whole numbers in buckets, four for each power of two. For example, 8 and 9 share a bucket, and so do 80 to 95.
+// Counts integers in buckets, four for each power of two. For example, 8 and 9 share a bucket, and so do 80 to 95.
 //
-// Counting takes an index and an addition, so it can be done for each message. Prometheus gets the powers of two, and
-// the status page computes quantiles of what came between two refreshes.
+// Recording a value is cheap enough to do for every message. Prometheus gets the powers of two, and the status page
+// computes quantiles of the values recorded between two refreshes.
 #pragma once
 
 #include <array>
@@ -14,7 +14,7 @@ namespace anel {
 
 class Histogram {
 public:
-    static constexpr std::size_t bucket_count = 104;  ///< the last one has all values from 7 * 2^24 on
+    static constexpr std::size_t bucket_count = 104;  ///< the last bucket holds all values from 7 * 2^24 up
 
     void observe(std::uint64_t value) {
         ++counts_[bucket_of(value)];
@@ -24,21 +24,21 @@ public:
     [[nodiscard]] std::uint64_t count() const { return count_; }
     [[nodiscard]] std::uint64_t sum() const { return sum_; }
     [[nodiscard]] std::uint64_t in_bucket(std::size_t bucket) const { return counts_[bucket]; }
-    /// How many values were below 2^`power`, exactly; `power` is 2 to 26.
+    /// Returns the exact number of values below 2^`power`. `power` must be between 2 and 26.
     [[nodiscard]] std::uint64_t below_power(unsigned power) const {
         std::uint64_t below = 0;
         for (std::size_t bucket = 0; bucket < bucket_of(std::uint64_t{1} << power); ++bucket) below += counts_[bucket];
         return below;
     }
 
-    /// Values below 4 have a bucket each. From 4 on, the range from one power of two to the next has four buckets.
+    /// Each value below 4 has its own bucket. Above that, there are four buckets per power of two.
     [[nodiscard]] static constexpr std::size_t bucket_of(std::uint64_t value) {
         if (value < 4) return static_cast<std::size_t>(value);
         const auto octave = static_cast<unsigned>(std::bit_width(value)) - 1;
         const auto bucket = 4 * (octave - 1) + ((value >> (octave - 2)) & 3U);
         return bucket < bucket_count ? static_cast<std::size_t>(bucket) : bucket_count - 1;
     }
-    /// The least value of a bucket.
+    /// Returns the lower bound of a bucket.
     [[nodiscard]] static constexpr std::uint64_t least_of(std::size_t bucket) {
         return bucket < 4 ? bucket : (4 + bucket % 4) << (bucket / 4 - 1);
     }

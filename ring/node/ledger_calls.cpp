@@ -7,8 +7,10 @@
 namespace anel {
 namespace {
 
-/// The call had no effect, and this node decides nothing more in its epoch.
-bool ends_epoch(const Error& error) { return error.code == ErrorCode::fenced || error.code == ErrorCode::cancelled; }
+/// Whether the error means that the call had no effect and this node must stop deciding rounds in its epoch.
+bool ends_epoch(const Error& error) {
+    return error.code == ErrorCode::epoch_must_end || error.code == ErrorCode::cancelled;
+}
 
 }  // namespace
 
@@ -22,7 +24,7 @@ LedgerCalls::Outcome LedgerCalls::perform(LedgerAction action) {
                           },
                           [&](RotateSegment& rotate) -> Outcome {
                               const auto rotated = ledger_.rotate(rotate.current, rotate.last, rotate.new_output);
-                              if (!rotated) return refuse_round("no new segment can be made", rotated.error());
+                              if (!rotated) return refuse_round("cannot create a new segment", rotated.error());
                               return Rotated{*rotated};
                           },
                           [&](ReadSegmentState& poll) -> Outcome {
@@ -68,7 +70,7 @@ LedgerCalls::Outcome LedgerCalls::grant(const AskGrant& action) {
     } else if (!granted && granted.error().code != ErrorCode::newer_epoch && !ends_epoch(granted.error())) {
         return tl::unexpected{granted.error()};
     }
-    // Only a refusal that needs the operator has a hint.
+    // An error has a hint only if the operator needs to act.
     if (!granted && !disk_full && !granted.error().hint.text.empty()) {
         log_refusal("no epoch can be granted", granted.error());
     }
@@ -92,7 +94,7 @@ LedgerCalls::Outcome LedgerCalls::decide(DecideRound& action) {
 }
 
 LedgerCalls::Outcome LedgerCalls::refuse_round(std::string_view what, const Error& error) {
-    if (ends_epoch(error)) return RoundRefused{DecideRefusal::fenced};
+    if (ends_epoch(error)) return RoundRefused{DecideRefusal::epoch_must_end};
     if (error.code != ErrorCode::disk_full) return tl::unexpected{error};
     log_refusal(what, error);
     return RoundRefused{DecideRefusal::disk_full};

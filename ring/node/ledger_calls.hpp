@@ -1,4 +1,4 @@
-// Turns the core's actions into calls of the ledger, and their results into inputs for the core.
+// Turns the core's actions into ledger calls, and their results into inputs for the core.
 #pragma once
 
 #include <future>
@@ -24,19 +24,24 @@ struct CheckContains {
 };
 /// Ledger::refresh.
 struct RefreshLedger {};
-/// Asks a remote ledger for its last round, for a thread that is not the loop.
+/// Queries a remote ledger for its last round, on behalf of another thread.
 struct FindLastRound {
     std::shared_ptr<std::promise<Round>> found;
 };
-/// What the ledger is asked for: an action of the core, one of the above, or a checkpoint.
+/// A request to the ledger: a core action, one of the types above, or a checkpoint.
 using LedgerAction = std::variant<AskGrant, CatchUp, DecideRound, RotateSegment, ReadSegmentState, CheckFreeSpace,
                                   SyncRounds, CheckContains, RefreshLedger, FindLastRound, Snapshot>;
+
+/// Whether this action of the core may take several syncs, or read much of the journal.
+[[nodiscard]] inline bool is_slow_call(const LedgerAction& action) {
+    return is_one_of<AskGrant, CatchUp, RotateSegment>(action);
+}
 
 class LedgerCalls {
 public:
     explicit LedgerCalls(Ledger& ledger) : ledger_{ledger} {}
 
-    /// None: this action has no outcome. An error ends the node.
+    /// Contains nullopt if the action has no result. An error is fatal to the node.
     using Outcome = Result<std::optional<Input>>;
     [[nodiscard]] Outcome perform(LedgerAction action);
 
@@ -44,14 +49,15 @@ private:
     [[nodiscard]] Outcome grant(const AskGrant& action);
     [[nodiscard]] Outcome decide(DecideRound& action);
     [[nodiscard]] Result<History> read(Round applied, Epoch epoch);
-    /// Tells the core why a round or a new segment was refused, if it can continue after this error.
+    /// If the error is recoverable, reports to the core why a round or a new segment was rejected.
     [[nodiscard]] Outcome refuse_round(std::string_view what, const Error& error);
     void log_refusal(std::string_view what, const Error& error);
 
     Ledger& ledger_;
-    /// The end of the last history that was read for the core. The core may have applied it after it made the next call.
+    /// The tip of the last history returned to the core. The core may have issued its next call before applying that
+    /// history.
     Tip reported_;
-    LogLimit refusal_log_;  ///< limits the log: on a full disk every round would add a line, perhaps to the same disk
+    LogLimit refusal_log_;  ///< on a full disk, every round would otherwise log a line
 };
 
 }  // namespace anel

@@ -16,9 +16,9 @@ LedgerQueue::~LedgerQueue() {
 }
 
 LedgerCalls::Outcome LedgerQueue::call(LedgerAction action) {
-    const bool is_slow = is_one_of<AskGrant, CatchUp, CheckContains, RotateSegment>(action);
+    const bool is_slow = is_slow_call(action) || is_one_of<CheckContains>(action);
     if (!is_slow && is_idle() && !ledger_.may_block()) return calls_.perform(std::move(action));
-    if (is_one_of<RefreshLedger>(action) && !is_idle()) return std::nullopt;  // these must not pile up
+    if (is_one_of<RefreshLedger>(action) && !is_idle()) return std::nullopt;  // avoid a backlog of refreshes
     if (asks_ledger(action)) ++unanswered_;
     submit(std::move(action));
     return std::nullopt;
@@ -47,8 +47,8 @@ void LedgerQueue::run() {
         is_calling_ = true;
         lock.unlock();
         auto outcome = calls_.perform(std::move(action));
-        if (!outcome) return deliver_(tl::unexpected{std::move(outcome.error())});  // and the queue is never idle again
-        // The queue is idle before the answer is delivered, so that the next call can be made at once.
+        if (!outcome) return deliver_(tl::unexpected{std::move(outcome.error())});  // the queue stays busy forever
+        // Mark the queue idle before delivering the result, so that the next call can run immediately.
         lock.lock();
         is_calling_ = false;
         lock.unlock();

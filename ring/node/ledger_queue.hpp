@@ -1,4 +1,4 @@
-// The main loop's way to call the ledger without waiting for a disk or a server.
+// Lets the main loop call the ledger without blocking on a disk or a server.
 #pragma once
 
 #include <deque>
@@ -9,20 +9,20 @@
 
 namespace anel {
 
-/// Makes the calls one at a time, and answers them in order. A call that may block runs on the queue's thread. After a
-/// call has failed there, no other one is made.
+/// Runs calls one at a time and delivers their results in order. Calls that may block run on the queue's thread. If one
+/// of those fails, no further calls are made.
 class LedgerQueue {
 public:
-    /// Receives an answer or an error. It is called on other threads than the main loop's.
+    /// Receives a result or an error. It is called from background threads.
     using Deliver = std::function<void(Result<Input>)>;
     LedgerQueue(Ledger& ledger, Deliver deliver);
-    ~LedgerQueue();  ///< stops the ledger, and drops the calls that have not begun
+    ~LedgerQueue();  ///< stops the ledger and drops the queued calls
 
-    /// Only the main loop may use this. @return the outcome if the call was made at once. Otherwise it is delivered
+    /// Returns the result if the call ran immediately, and otherwise delivers it later. Call only from the main loop.
     [[nodiscard]] LedgerCalls::Outcome call(LedgerAction action);
-    /// The main loop is about to give this delivered input to the core. Until then, no later answer may overtake it.
+    /// Call this just before passing a delivered input to the core. Until then, later results must not overtake it.
     void taken(const Input& input) { unanswered_ -= is_ledger_answer(input) ? 1 : 0; }
-    /// Queues a call that has no outcome for the core. Any thread may use this, if the ledger's may_block() is always true.
+    /// Queues a call that has no result for the core. Thread-safe if the ledger's may_block() is always true.
     void submit(LedgerAction action);
 
 private:
@@ -32,13 +32,13 @@ private:
     Ledger& ledger_;
     LedgerCalls calls_;
     Deliver deliver_;
-    int unanswered_ = 0;  ///< queued calls whose answers the main loop has not taken
-    Mutex mutex_;         ///< guards the next three
+    int unanswered_ = 0;  ///< queued calls whose results the main loop has not consumed
+    Mutex mutex_;         ///< guards the next three members
     std::deque<LedgerAction> queue_;
     bool is_calling_ = false;
     bool stop_ = false;
     Condition changed_;
-    Thread thread_;  ///< last, because it uses the other members
+    Thread thread_;  ///< declared last because it uses the other members
 };
 
 }  // namespace anel

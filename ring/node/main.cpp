@@ -1,4 +1,4 @@
-// The program of a node: reads the settings, puts the parts together, and runs until the node has left the ring.
+// The entry point of aneld. It reads the settings, assembles the node, and runs until the node leaves the ring.
 #include <fmt/format.h>
 #include <malloc.h>
 
@@ -35,14 +35,14 @@ namespace {
 
 constexpr std::chrono::seconds own_name_timeout{10};
 
-/// The name or address by which others know this node; empty: use the address of its machine.
+/// Returns the name or address to advertise, or an empty string to use the machine's address.
 std::string own_name_of(const Settings& settings) {
     if (!settings.advertise.empty()) return settings.advertise;
     return is_numeric_host(settings.bind) && !is_any_host(settings.bind) ? settings.bind : std::string{};
 }
 
-/// The numeric address at which others reach this node. In a container its name may become known only a moment after
-/// the start, so this keeps trying for ten seconds.
+/// Returns the numeric address to advertise. Retries for ten seconds, because a container's name may not resolve
+/// immediately after startup.
 /// @param landmark  see landmark_of()
 Result<std::string> find_own_host(const Settings& settings, const std::string& landmark, Signals& signals) {
     const auto name = own_name_of(settings);
@@ -59,7 +59,7 @@ Result<std::string> find_own_host(const Settings& settings, const std::string& l
 TransportOptions transport_options(const Settings& settings, Incarnation incarnation, const KeyPair& key,
                                    const std::string& own_host) {
     const auto& node = settings.node;
-    // A token has bids of token_bytes in all, or one push of any size. Twice that leaves room for their framing.
+    // A token carries up to token_bytes of bids, or a single push of any size. Doubling leaves room for framing.
     const auto link_frame_bytes_max = 2 * (node.token_bytes + node.client_limits.batch_bytes);
     return {
         .self = node.self,
@@ -70,7 +70,7 @@ TransportOptions transport_options(const Settings& settings, Incarnation incarna
         .client_port = settings.port,
         .control_port = settings.cluster_port,
         .link_ports = settings.link_ports,
-        // A push above batch_bytes is received all the same, so that its client can be told why it is refused.
+        // Receive pushes larger than batch_bytes too, so that we can tell the client why they are rejected.
         .client_frame_bytes_max = settings.unread_bytes,
         .client_bounds = {.connections = settings.connections,
                           .connections_after_cut = settings.unread_bytes / node.client_limits.window_bytes,
@@ -81,7 +81,7 @@ TransportOptions transport_options(const Settings& settings, Incarnation incarna
                       .timeout = std::chrono::duration_cast<std::chrono::milliseconds>(node.timing.heartbeat_timeout)}};
 }
 
-/// Lowers the number of connections to what the limit of open files allows.
+/// Caps the number of connections to fit the open file limit.
 Result<void> fit_connections(Settings& settings) {
     auto most = connections_that_fit();
     if (!most) return tl::unexpected{most.error()};
@@ -96,10 +96,10 @@ Result<void> fit_connections(Settings& settings) {
     return {};
 }
 
-/// Batches and bids of several megabytes come and go all the time. glibc would give each back to the system, which then
-/// has to clear new pages for the next one. The guard gives them back when memory is short.
+/// Multi-megabyte batches and bids are allocated and freed constantly. By default, glibc returns each one to the
+/// kernel, which must then zero new pages for the next. Instead, the guard releases the memory when it runs low.
 void keep_freed_memory() {
-    mallopt(M_MMAP_THRESHOLD, 32 * 1024 * 1024);  // the largest that glibc accepts
+    mallopt(M_MMAP_THRESHOLD, 32 * 1024 * 1024);  // the maximum that glibc accepts
     mallopt(M_TRIM_THRESHOLD, 64 * 1024 * 1024);
 }
 
@@ -119,7 +119,7 @@ LedgerOptions ledger_options_of(const Settings& settings, FileSystem& files, Sha
     return options;
 }
 
-/// The address at which the other nodes reach this one, and the landmark by which it was found.
+/// This node's advertised address, and the server address that was used to determine it.
 struct OwnAddress {
     std::string host;
     std::string landmark;
@@ -138,12 +138,12 @@ Result<OwnAddress> find_own_address(const Settings& settings, Signals& signals) 
     return OwnAddress{*host, landmark};
 }
 
-/// The parts of a node, from its start until it exits or restarts. They stop in the reverse order of the members.
+/// Owns a node's components until it exits or restarts. They stop in reverse declaration order.
 class RunningNode {
 public:
     explicit RunningNode(Settings settings) : settings_{std::move(settings)}, backend_{make_backend(settings_)} {}
 
-    /// A start after a crash or a power cut takes the same path (docs/internals/RECOVERY.md).
+    /// Recovery from a crash or power loss uses this same startup path (docs/internals/RECOVERY.md).
     /// @return an error if the node could not start
     Result<ExitStatus> run() {
         ANEL_TRY(open_backend());
@@ -258,7 +258,7 @@ private:
     }
 
     Settings settings_;
-    Signals signals_;  ///< before any thread
+    Signals signals_;  ///< must run before any thread starts
     SharedHistogram sync_us_;
     Mailbox<Result<Input>> answers_;
     TimedFiles files_{[this](Duration took) { answers_.put(Input{SyncEnded{took}}); }};
@@ -280,19 +280,20 @@ private:
     std::unique_ptr<OutputFeed> feed_;
 };
 
-/// Waits until a node that could not start for lack of space can try again.
+/// Waits for free disk space after a startup that failed on a full disk.
 void wait_for_space(const Settings& settings, const SpaceCheck& space_check) {
     Signals signals;
     const ExitOnSignal meanwhile{signals};
     do {
-        // The retention limit may be new, or a reader that blocked it may be gone. The next start reports errors.
+        // Pruning may succeed now if the limit changed or a blocking reader was removed. The next startup reports any
+        // error.
         FileSystem files;
         (void)prune(files, settings.data, {.now_us = moment_now().wall_us});
         std::this_thread::sleep_for(SpaceCheck::poll_interval);
     } while (!space_check.has_space());
 }
 
-/// Runs the node, and restarts it when it asks for that.
+/// Runs the node, and restarts it on request.
 ExitStatus run_with_restarts(const Settings& settings) {
     keep_freed_memory();
     const auto space_check = make_backend(settings)->space_check();
@@ -323,7 +324,7 @@ int main(int argc, char** argv) {
         return 0;
     }
     const anel::PrivilegeGuard guard;
-    const auto entered = anel::enter_data_folder(asked->settings.data);  // before any thread
+    const auto entered = anel::enter_data_folder(asked->settings.data);  // must run before any thread starts
     const auto status = entered ? anel::run_with_restarts(asked->settings) : anel::exit_status_of(entered.error());
     return anel::report_exit(status);
 }

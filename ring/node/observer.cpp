@@ -13,7 +13,7 @@ constexpr std::chrono::seconds log_interval{5};
 
 double seconds_in(Duration time) { return std::chrono::duration<double>{time}.count(); }
 
-/// "0 2 3"
+/// Formats the member ids, for example "0 2 3".
 std::string names_of(const std::vector<Member>& members) {
     std::string names;
     for (const auto& member : members) names += fmt::format("{}{}", names.empty() ? "" : " ", member.id.value);
@@ -28,7 +28,7 @@ std::string text_of(NodeId reporter, const Suspect& suspect) {
         case SuspectReason::token_overdue: return fmt::format("the token is overdue at node {}", about);
         case SuspectReason::join: return fmt::format("node {} asked to join", about);
         case SuspectReason::leave: return fmt::format("node {} is leaving", about);
-        case SuspectReason::fenced: return fmt::format("node {} cannot continue in its epoch", about);
+        case SuspectReason::epoch_must_end: return fmt::format("node {} cannot continue in its epoch", about);
         case SuspectReason::link_failed: return fmt::format("the link to node {} did not come up", about);
         case SuspectReason::bid_lost: return fmt::format("node {}'s bid cannot be read from the volume", about);
         case SuspectReason::start_overdue: return fmt::format("the first token is overdue at node {}", about);
@@ -36,7 +36,7 @@ std::string text_of(NodeId reporter, const Suspect& suspect) {
     return "?";
 }
 
-/// Why a node is missing from a new view. Unless a report about it says more, it did not answer the coordinator's call.
+/// Explains why a node is missing from a new view. The default reason is that it did not respond to the coordinator.
 std::string_view why_gone(std::optional<SuspectReason> reported) {
     if (reported == SuspectReason::leave) return "left gracefully";
     if (reported == SuspectReason::link_dropped) return "was dropped because its connection was lost";
@@ -60,7 +60,7 @@ void Observer::find_leavers() {
     }
 }
 
-/// Both a leave and a pause of this node also close links, so they take priority over what was reported.
+/// Leaving and pausing also close links, so these causes take priority over reported link failures.
 std::string Observer::why_ended(Instant now) const {
     for (const auto& [node, reason] : reported_) {
         if (reason == SuspectReason::leave) return text_of(node, {{}, reason, node});
@@ -98,6 +98,12 @@ std::string Observer::why_changed_to(const std::vector<NodeId>& members) const {
     return text.empty() ? reason_ : text;
 }
 
+void Observer::extend_written_range() {
+    if (deciding_.messages == 0) return;
+    if (deciding_.first != counters_.written_last.next()) counters_.written_first = deciding_.first;
+    counters_.written_last = {deciding_.first.value + deciding_.messages - 1};
+}
+
 void Observer::saw(const Input& input, Moment now) {
     std::visit(Overloaded{
                    [&](const ControlArrived& arrived) {
@@ -127,7 +133,7 @@ void Observer::saw(const Input& input, Moment now) {
                        log_debug("grant refused, the ledger has epoch {}", refused.newest.value);
                    },
                    [&](const RoundRefused& refused) {
-                       const bool fenced = refused.why == DecideRefusal::fenced;
+                       const bool fenced = refused.why == DecideRefusal::epoch_must_end;
                        ++(fenced ? counters_.rounds_fenced : counters_.rounds_disk_full);
                        if (fenced) reason_ = fmt::format("node {} was fenced while writing a round", self_.value);
                    },
@@ -138,6 +144,7 @@ void Observer::saw(const Input& input, Moment now) {
                        counters_.messages_decided += deciding_.messages;
                        histograms_.round_messages.observe(deciding_.messages);
                        counters_.output_bytes += deciding_.bytes;
+                       extend_written_range();
                    },
                    [](const auto&) {},
                },
@@ -167,7 +174,7 @@ void Observer::saw(const Action& action, Moment now) {
                        if (std::holds_alternative<Busy>(reply.reply)) ++counters_.busys;
                    },
                    [&](const DecideRound& decide) {
-                       deciding_ = {decide.record.count, decide.record.text.size(), now.steady};
+                       deciding_ = {decide.record.first, decide.record.count, decide.record.text.size(), now.steady};
                    },
                    [&](const WriteCheckpoint&) { ++counters_.checkpoints; },
                    [](const auto&) {},
@@ -175,7 +182,7 @@ void Observer::saw(const Action& action, Moment now) {
                action);
 }
 
-/// Logs a request that no node will ever accept. The programmer of the client should know, and the client may not say.
+/// Logs a request that no node will ever accept, because the client may not report the error to its developer.
 void Observer::client_refused(RejectCode code, const std::string& text, Instant now) {
     if (code != RejectCode::malformed && code != RejectCode::too_large) return;
     ++counters_.unusable;
@@ -197,8 +204,8 @@ void Observer::token_came(const Token& token, Instant now) {
 void Observer::token_goes(const Token& token, Instant now) {
     const bool is_resent = token.epoch == token_.epoch && token.hop == token_.hop;
     if (is_resent) return;
-    // A lap is timed only if the token is sure to return at once: this node opened the round and will close it, or the
-    // round has a bid, so its result will go round. Any other token may be parked on its way.
+    // Time a lap only if the token is certain to return immediately. That is the case if this node opened the round, or
+    // if the round contains a bid whose result must circulate. Any other token may be parked on the way.
     if (token.open && (token.open->opener == self_ || !token.open->bids.empty())) lap_began_ = now;
     token_.observe(token);
 }
@@ -267,7 +274,7 @@ void Observer::after(const NodeStatus& status, Moment now) {
         members_ = status.view->members;
         reported_.clear();
         resumed_at_.reset();
-        reason_ = "a node asked for a new epoch";  // if this one ends and no other reason was seen
+        reason_ = "a node asked for a new epoch";  // the default reason for the next view change
     }
     if (status.phase != phase_) log_debug("{}", name_of(status.phase));
     const bool without_ring = status.refuses_all && !status.leaving;

@@ -33,29 +33,33 @@ struct RingCounters {
     std::uint64_t unusable = 0;  ///< requests that were malformed or too large
     std::uint64_t busys = 0;
     std::uint64_t checkpoints = 0;
+    /// The latest range of consecutive messages that this node wrote. The status page uses it to identify the writer of
+    /// a round, which the output does not record.
+    Sequence written_first{1};
+    Sequence written_last{0};
 };
 
 struct RingHistograms {
     Histogram ack_us;          ///< from the arrival of a push to its ack
     Histogram lap_us;          ///< from sending the token with an open round to its return
-    Histogram round_messages;  ///< in each round that this node decided
-    Histogram batch_messages;  ///< in each push that came to this node
+    Histogram round_messages;  ///< messages per round decided by this node
+    Histogram batch_messages;  ///< messages per push received by this node
 };
 
-/// A view that this node entered, and how it came about.
+/// A view that this node entered, with the reason for the change.
 struct ViewSeen {
     Epoch epoch;
     NodeId coordinator;
     std::vector<NodeId> members;
-    std::string why;  ///< for people, such as "node 2 was dropped because it stopped responding"
+    std::string why;  ///< for example, "node 2 was dropped because it stopped responding"
     std::int64_t wall_us = 0;
 };
 
-/// Limits a kind of log line to one every few seconds.
+/// Rate-limits a log message to one line every few seconds.
 class LogLimit {
 public:
-    /// Asks whether a line may be logged now. @return the number of lines left out since the last one, or none if this
-    /// one must be left out, too.
+    /// Returns the number of lines suppressed since the last one was logged, or nullopt if this line must be suppressed
+    /// too.
     [[nodiscard]] std::optional<std::uint64_t> may_log(Instant now);
 
 private:
@@ -68,32 +72,34 @@ public:
     /// A sync or a pause is logged if it lasts this long, which is the default token timeout.
     static constexpr std::chrono::milliseconds stall{300};
 
-    /// @param has_left  tells whether a member has left gracefully. Its own message may be late or lost
+    /// @param has_left  returns whether a member left gracefully, since its leave message may be late or lost
     explicit Observer(NodeId self, std::function<bool(const Member&)> has_left = {})
         : self_{self}, has_left_{std::move(has_left)} {}
-    /// The main loop is running. It must call this at least twice within `stall`, so that a longer gap is a pause.
+    /// The main loop must call this at least twice per `stall` interval. A longer gap is treated as a pause.
     void awake(Instant now);
     void saw(const Input& input, Moment now);
     void saw(const Action& action, Moment now);
-    /// Logs the connections that were cut and the messages that were dropped since the last such line.
+    /// Logs how many connections were closed and how many messages were dropped since the last report.
     void saw(const TransportCounters& counters, Instant now);
-    /// Call this after a step for whose input may_change_view() was true.
+    /// Call this after a step if may_change_view() returned true for its input.
     void after(const NodeStatus& status, Moment now);
-    /// Whether this input can change the view. Most inputs cannot, and for them the status need not be checked.
+    /// Whether this input can change the view. Most cannot, which saves checking the status after every step.
     [[nodiscard]] bool may_change_view(const Input& input) const;
     [[nodiscard]] const RingCounters& counters() const { return counters_; }
     [[nodiscard]] const RingHistograms& histograms() const { return histograms_; }
     /// The token as it was when this node last received or sent it.
     [[nodiscard]] const TokenSeen& token() const { return token_; }
-    /// The latest views, the newest last.
+    /// The most recent views, oldest first.
     [[nodiscard]] const std::deque<ViewSeen>& views() const { return views_; }
 
 private:
     void suspected(NodeId reporter, const Suspect& suspect);
     void find_leavers();
+    void extend_written_range();
     [[nodiscard]] std::string why_ended(Instant now) const;
     void log_if_slow(std::string_view what, Duration took, Instant now);
-    /// Says which nodes have left or joined since the last view, and why. If none has, says what ended that view.
+    /// Describes which nodes left or joined since the last view, and why. If the members are unchanged, describes what
+    /// ended that view.
     [[nodiscard]] std::string why_changed_to(const std::vector<NodeId>& members) const;
     void token_came(const Token& token, Instant now);
     void token_goes(const Token& token, Instant now);
@@ -101,6 +107,7 @@ private:
 
     /// The round that the ledger was asked to decide.
     struct Deciding {
+        Sequence first;
         std::uint64_t messages = 0;
         std::uint64_t bytes = 0;
         Instant since;
@@ -108,9 +115,9 @@ private:
 
     NodeId self_;
     std::function<bool(const Member&)> has_left_;
-    std::vector<Member> members_;  ///< of the last view
+    std::vector<Member> members_;  ///< the members of the last view
     std::optional<Instant> awake_at_;
-    std::optional<Instant> resumed_at_;  ///< after the last pause in this view
+    std::optional<Instant> resumed_at_;  ///< when the last pause in this view ended
     RingCounters counters_;
     Deciding deciding_;
     RingHistograms histograms_;
@@ -118,13 +125,13 @@ private:
     TokenSeen token_;
     std::optional<Instant> lap_began_;
     std::deque<ViewSeen> views_;
-    TransportCounters logged_;  ///< each counter as it was at the last log line about it
+    TransportCounters logged_;  ///< the value of each counter when it was last logged
     LogLimit guard_log_;
     LogLimit dropped_log_;
     LogLimit refused_log_;
     LogLimit slow_log_;
     std::string reason_;                        ///< the event that ended the last view, or may end it
-    std::map<NodeId, SuspectReason> reported_;  ///< what was reported about the members of the last view
+    std::map<NodeId, SuspectReason> reported_;  ///< suspicions reported about members of the last view
     std::optional<Epoch> epoch_;
     Phase phase_ = Phase::seeking;
     bool without_ring_ = false;  ///< clients were told to go to another node

@@ -24,7 +24,7 @@ namespace anel {
 
 class Signals {
 public:
-    /// Make this before the first thread, because threads inherit the blocked signals.
+    /// Construct this before starting any thread, because threads inherit the signal mask.
     Signals() {
         sigset_t wanted;
         sigemptyset(&wanted);
@@ -41,7 +41,7 @@ public:
     }
 
     [[nodiscard]] int descriptor() const { return descriptor_.get(); }
-    /// @return the name of a signal that came since the last call, for example "SIGTERM"; empty: none came.
+    /// Returns the name of a signal received since the last call, such as "SIGTERM", or an empty string.
     [[nodiscard]] std::string take() {
         signalfd_siginfo info{};
         std::string name;
@@ -54,8 +54,7 @@ private:
     Descriptor descriptor_;
 };
 
-/// Ends this process on a signal while the main loop is not yet running. A node that has not joined a ring has
-/// nothing to finish.
+/// Exits on a signal while the main loop is not yet running. A node that has not joined a ring has nothing to finish.
 class ExitOnSignal {
 public:
     explicit ExitOnSignal(Signals& signals)

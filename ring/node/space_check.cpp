@@ -20,7 +20,8 @@ bool SpaceCheck::has_space() const {
 }
 
 bool SpaceCheck::is_free() const {
-    // A failed trial allocation holds the last free blocks for a moment, and a server on the same disk may need them.
+    // Check statvfs first. A failed test allocation briefly holds the last free blocks, which a server on this disk may
+    // need.
     struct statvfs mount{};
     if (::statvfs(reachable(folder_).c_str(), &mount) == 0 && mount.f_bavail * mount.f_frsize < bytes_) return false;
     FileSystem files;

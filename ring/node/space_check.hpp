@@ -1,8 +1,7 @@
-// The free space that a node on a machine of its own waits for after its disk was full.
+// Decides when a node with its own disk can rejoin the ring after that disk has filled up.
 //
-// Such a node is of no use to the ring, and the others do not need its disk. So it leaves, and restarts in the same
-// process when there is free space. That start repairs the folder as it does after a crash, and reads the rest from the
-// log.
+// The other nodes do not need this disk, so the node leaves the ring and restarts in-process once space is available.
+// Startup then recovers the folder as it would after a crash, and catches up from the log.
 #pragma once
 
 #include <chrono>
@@ -17,13 +16,14 @@ class SpaceCheck {
 public:
     static constexpr std::chrono::seconds poll_interval{1};
 
-    /// The journal and the output both need a full token, and both reserve some space ahead.
+    /// The journal and the output each need room for a full token, and both preallocate space.
     explicit SpaceCheck(const Settings& settings) : folder_{settings.data}, bytes_{4 * settings.node.token_bytes} {}
 
-    /// False if space, inodes or the quota are used up, even without the ledger's spares, which this removes then.
-    /// Other errors are left to the start, which explains them.
+    /// Returns false if space, inodes or quota are exhausted even after deleting the ledger's spare files. Other errors
+    /// are left for startup to report.
     [[nodiscard]] bool has_space() const;
-    /// The warning for operators. @param cause  what could not be written
+    /// Returns the warning for operators.
+    /// @param cause  the failed write
     [[nodiscard]] std::string warning(const Error& cause) const;
 
 private:

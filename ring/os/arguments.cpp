@@ -14,7 +14,7 @@
 namespace anel {
 namespace {
 
-using GivenValues = std::map<std::string, std::vector<std::string>>;  // by the name of the option
+using GivenValues = std::map<std::string, std::vector<std::string>>;  // keyed by option name
 
 bool is_positional(const Option& option) { return !option.name.starts_with('-'); }
 bool is_flag(const Option& option) { return std::holds_alternative<bool*>(option.destination); }
@@ -67,7 +67,7 @@ Result<GivenValues> split_arguments(std::span<const Option> options, std::span<c
     return given;
 }
 
-/// @return why the value is not allowed; empty: it was stored
+/// Returns an error message, or an empty string if the value was stored.
 std::string store_value(const Option& option, const std::string& text) {
     if (!option.one_of.empty() && std::ranges::count(option.one_of, text) == 0)
         return text + " not in " + choices_of(option);
@@ -120,22 +120,27 @@ std::string default_of(const Option& option) {
 }
 
 /// The left column of an option's row.
-std::string synopsis_of(const Option& option, std::span<const Option> all) {
+std::string synopsis_of(const Option& option) {
     auto text = option.name;
-    // A setting of aneld is described by its help alone.
-    if (!is_flag(option) && option.heading == "Options") text += " " + value_name_of(option);
-    if (!option.one_of.empty()) text += ":" + choices_of(option);
-    if (option.show_default && !default_of(option).empty()) text += "=" + default_of(option);
-    if (is_list(option)) text += " ...";
-    if (option.required) text += " REQUIRED";
-    if (!option.variable.empty()) text += " (Env:" + option.variable + ")";
-    if (!option.needs.empty()) text += " Needs: " + option.needs;
+    // The help text of an aneld setting already describes its value.
+    if (!option.one_of.empty()) text += " " + choices_of(option);
+    else if (!is_flag(option) && option.heading == "Options") text += " " + value_name_of(option);
+    return is_list(option) ? text + " ..." : text;
+}
+
+/// The right column: the help text, followed by the option's default and constraints.
+std::string description_of(const Option& option, std::span<const Option> all) {
+    auto text = option.help;
+    if (option.required) text += " [required]";
+    if (option.show_default && !default_of(option).empty()) text += " [default: " + default_of(option) + "]";
+    if (!option.variable.empty()) text += " [env: " + option.variable + "]";
+    if (!option.needs.empty()) text += " [requires: " + option.needs + "]";
     std::string excluded;
     for (const auto& other : all) {
         if (std::ranges::count(option.excludes, other.name) + std::ranges::count(other.excludes, option.name) > 0)
             excluded += " " + other.name;
     }
-    return excluded.empty() ? text : text + " Excludes:" + excluded;
+    return excluded.empty() ? text : text + " [conflicts with:" + excluded + "]";
 }
 
 }  // namespace
@@ -170,7 +175,7 @@ std::string options_help(const std::string& program, std::span<const Option> opt
     std::map<std::string, std::string> rows{{"Options", help_row("-h,--help", "Print this help message and exit")}};
     for (const auto& option : options) {
         (is_positional(option) ? positionals : rows[option.heading]) +=
-            help_row(synopsis_of(option, options), option.help);
+            help_row(synopsis_of(option), description_of(option, options));
         const auto shown = is_list(option) ? option.name + "..." : option.name;
         if (is_positional(option)) usage += option.required ? " " + shown : " [" + shown + "]";
     }

@@ -1,7 +1,8 @@
-// The command line of a program as a table of options. The parser, --help and the completion scripts all come from it.
+// Describes a command line as a table of options. The parser, --help and the completion scripts are all driven by this
+// table.
 //
-// We use no library here, because any argument may be a message: CLI11 interprets values such as "[1,2]" and "++", and
-// getopt_long takes "-5" for an option and accepts abbreviations, which a new option would then break.
+// We do not use a library, because any argument may be a message: CLI11 interprets values such as "[1,2]" and "++", and
+// getopt_long mistakes "-5" for an option and accepts abbreviations, which a new option would then break.
 #pragma once
 
 #include <cstdint>
@@ -27,24 +28,26 @@ struct Option {
     std::string name;  ///< "--nodes", or without dashes for a positional argument
     Destination destination;
     std::string help;
-    std::string value_name{};  ///< what --help calls the value: "FILE", "start|end|N"
+    std::string value_name{};  ///< the placeholder in --help, such as "FILE" or "start|end|N"
     bool required = false;
-    bool show_default = false;            ///< --help shows the value that the destination starts with
+    bool show_default = false;            ///< --help shows the destination's initial value
     std::string variable{};               ///< the environment variable that is read if the option is not given
-    std::vector<std::string> one_of{};    ///< the allowed values; empty: any
+    std::vector<std::string> one_of{};    ///< the allowed values; empty allows any
     std::vector<std::string> excludes{};  ///< names of options that cannot be given with this one
     std::string needs{};                  ///< the name of an option that must be given with this one
-    std::string heading = "Options";      ///< under which --help lists it
+    std::string heading = "Options";      ///< the section of --help that lists the option
 };
 
 enum class Request { run, help };
 
 /// Stores the arguments in the destinations of `options`. After "--" every argument is positional.
-/// @return `help` if -h or --help is among them; then nothing is stored. The error names the argument that is wrong.
+/// @return `help` if -h or --help is present, in which case nothing is stored. An error identifies the invalid
+///     argument.
 [[nodiscard]] Result<Request> parse_arguments(std::span<const Option> options, std::span<const std::string> arguments);
 
-/// The usage line and the options, for --help. docs/manual/manual.awk makes the man pages from this layout.
-/// @param program  for example "anel send"   @param operand  what the usage line ends with, if anything
+/// The usage line and the options, for --help. docs/manual/manual.awk generates the man pages from this layout.
+/// @param program  for example "anel send"
+/// @param operand  an optional suffix for the usage line
 [[nodiscard]] std::string options_help(const std::string& program, std::span<const Option> options,
                                        const std::string& operand = {});
 

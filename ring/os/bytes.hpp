@@ -17,7 +17,7 @@ public:
         const auto* at = reinterpret_cast<const std::byte*>(&value);
         into_.insert(into_.end(), at, at + sizeof value);
     }
-    /// At most 255 bytes.
+    /// The text must not exceed 255 bytes.
     void short_text(std::string_view text) {
         number(static_cast<std::uint8_t>(text.size()));
         const auto bytes = as_bytes(text);
@@ -28,7 +28,7 @@ private:
     Bytes& into_;
 };
 
-/// Reads what ByteWriter wrote. After the first failure everything read is 0 and `ok()` is false.
+/// Reads what ByteWriter wrote. After the first failure, all reads return 0 and `ok()` is false.
 class ByteReader {
 public:
     explicit ByteReader(BytesView bytes) : rest_{bytes} {}
@@ -60,7 +60,7 @@ private:
     bool ok_ = true;
 };
 
-/// A struct without padding, as the bytes it consists of.
+/// Returns the raw bytes of a struct that has no padding.
 template <class Plain>
 [[nodiscard]] BytesView bytes_of(const Plain& plain) {
     static_assert(std::has_unique_object_representations_v<Plain>);

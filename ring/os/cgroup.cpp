@@ -28,7 +28,7 @@ bool names_memory(std::string_view list) {
     return false;
 }
 
-/// In mountinfo a blank is written as \040, and a backslash as \134.
+/// In mountinfo a space is written as \040, and a backslash as \134.
 std::string unescaped(std::string_view field) {
     std::string text{take_until('\\', field)};
     while (field.size() >= 3) {
@@ -39,9 +39,9 @@ std::string unescaped(std::string_view field) {
     return text;
 }
 
-/// The folders of a cgroup and of its ancestors, as far as they are mounted. For example, with the line
-/// "40 36 0:36 /docker/4f2a /sys/fs/cgroup/memory ro - cgroup cgroup rw,memory" in mountinfo, the cgroup
-/// /docker/4f2a/node has the folders /sys/fs/cgroup/memory and /sys/fs/cgroup/memory/node.
+/// Returns the mounted folders of a cgroup and its ancestors. For example, with the line "40 36 0:36 /docker/4f2a
+/// /sys/fs/cgroup/memory ro - cgroup cgroup rw,memory" in mountinfo, the cgroup /docker/4f2a/node has the folders
+/// /sys/fs/cgroup/memory and /sys/fs/cgroup/memory/node.
 std::vector<fs::path> folders_of(const fs::path& cgroup, Version version, const fs::path& process) {
     std::vector<fs::path> folders;
     for (std::string_view line : lines_of(process / "mountinfo")) {
@@ -64,7 +64,7 @@ std::optional<std::uint64_t> cgroup_memory_limit(const fs::path& process) {
     const auto read = [&](const fs::path& file, std::string_view label = "") {
         for (const std::string_view line : lines_of(file)) {
             if (!line.starts_with(label)) continue;
-            if (const auto bytes = parse_number(line.substr(label.size()))) limits.push_back(*bytes);  // or "max"
+            if (const auto bytes = parse_number(line.substr(label.size()))) limits.push_back(*bytes);  // skips "max"
         }
     };
     for (std::string_view line : lines_of(process / "cgroup")) {  // "4:memory:/path" in v1, "0::/path" in v2
@@ -73,7 +73,7 @@ std::optional<std::uint64_t> cgroup_memory_limit(const fs::path& process) {
         if (controllers.empty()) {
             for (const auto& folder : folders_of(line, Version::v2, process)) {
                 read(folder / "memory.max");
-                read(folder / "memory.high");  // above it the kernel slows the process down until it hardly runs
+                read(folder / "memory.high");  // above this limit, the kernel throttles the process severely
             }
         } else if (names_memory(controllers)) {
             for (const auto& folder : folders_of(line, Version::v1, process)) {

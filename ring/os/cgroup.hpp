@@ -7,7 +7,8 @@
 
 namespace anel {
 
-/// The lowest limit of the process's cgroup (v1 or v2) and of those above it, in bytes. None: no limit can be read.
+/// Returns the lowest limit in bytes of the process's cgroup (v1 or v2) and its ancestors, or nullopt if none can be
+/// read.
 /// @param process  the process's folder in /proc
 [[nodiscard]] std::optional<std::uint64_t> cgroup_memory_limit(const std::filesystem::path& process = "/proc/self");
 

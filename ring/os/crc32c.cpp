@@ -45,7 +45,7 @@ std::uint32_t multiply(std::uint32_t left, std::uint32_t right) {
     return product;
 }
 
-/// The factor that moves a checksum over this many bytes: x to the power of 8 * bytes.
+/// The factor that shifts a checksum by this many bytes: x to the power of 8 * bytes.
 std::uint32_t shift_by(std::uint64_t bytes) {
     static const auto powers = [] {
         std::array<std::uint32_t, 64> made{0x00800000U};  // x^8
@@ -63,8 +63,8 @@ __attribute__((target("sse4.2"))) std::uint32_t crc32c_by_instruction(BytesView 
     std::uint64_t value = static_cast<std::uint32_t>(~before);
     const std::byte* at = bytes.data();
     std::size_t left = bytes.size();
-    // The instruction takes three cycles, and a new one can begin in each. So the three thirds of a long text are
-    // summed in parallel.
+    // The instruction has a latency of three cycles but a throughput of one per cycle, so process long inputs as three
+    // parallel streams.
     if (left >= 32 * 1024) {
         const std::size_t third = left / 24 * 8;
         std::uint64_t middle = 0;

@@ -7,11 +7,10 @@
 
 namespace anel {
 
-/// The checksum of `bytes`, continued from `before`, the checksum of the bytes that precede them (0: none do).
-/// Uses the processor's instruction where there is one.
+/// Extends the checksum `before` (initially 0) with `bytes`. Uses the CPU's CRC instruction if available.
 [[nodiscard]] std::uint32_t crc32c(BytesView bytes, std::uint32_t before = 0);
 
-/// The same by table, for processors without the instruction.
+/// The table-driven fallback for CPUs without the instruction.
 [[nodiscard]] std::uint32_t crc32c_by_table(BytesView bytes, std::uint32_t before = 0);
 
 }  // namespace anel

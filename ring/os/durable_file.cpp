@@ -21,14 +21,15 @@ constexpr std::string_view hidden_ending = ".new";
 constexpr std::size_t random_digits = 16;
 
 std::string hidden_beginning(std::string_view kind) {
-    constexpr std::size_t kind_bytes_max = 200;  // a name may have 255
+    constexpr std::size_t kind_bytes_max = 200;  // file names are limited to 255 bytes
     return fmt::format(".{}.", kind.substr(0, kind_bytes_max));
 }
 
-/// @return false: it is already locked
+/// Returns false if the file is already locked.
 bool lock_new_file(int fd, LockKind kind) { return lock_range(fd, kind, new_file_byte) != Lock::busy; }
 
-/// FAT writes where a renamed file begins, and its size, with the next sync of that file, and not with its folder's.
+/// FAT persists a renamed file's location and size only when the file itself is synced. Syncing the folder is not
+/// enough.
 bool forgets_renamed_files(int fd) {
     constexpr long exfat_magic = 0x2011bab0;
     struct statfs system{};
@@ -62,7 +63,7 @@ Result<NewFile> NewFile::create(FileSystem& files, int folder, Options options) 
         file.fd_ =
             Descriptor{files.open(folder, file.hidden_.c_str(), O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, options.mode)};
         if (!file.fd_.valid()) return creation_failure(folder, options.what, errno);
-        // Until it is locked, another process may take it for an abandoned one.
+        // Until the file is locked, another process may delete it as abandoned.
         if (lock_new_file(file.fd(), LockKind::exclusive) && ANEL_TRY(is_named(folder, file.hidden_))) return file;
     }
     return io_failure("make " + options.what, ENOENT);
@@ -71,7 +72,7 @@ Result<NewFile> NewFile::create(FileSystem& files, int folder, Options options) 
 Result<NewFile> NewFile::create_like(int original, FileSystem& files, int folder, Options options) {
     struct stat status{};
     if (::fstat(original, &status) != 0) return io_failure("make " + options.what, errno);
-    options.mode = S_IRUSR | S_IWUSR;  // whoever opened it before the change of its mode could read on
+    options.mode = S_IRUSR | S_IWUSR;  // a descriptor opened before the chmod would keep its access
     auto file = ANEL_TRY(create(files, folder, options));
     constexpr auto same_owner = static_cast<uid_t>(-1);
     const bool has_group =
@@ -120,7 +121,8 @@ Result<bool> NewFile::publish(const std::string& name) {
     ANEL_TRY(sync());
     bool is_ours = files_->link(fd(), folder_, name.c_str()) == 0;
     if (!is_ours && (errno == EPERM || errno == EOPNOTSUPP || errno == ENOSYS)) {
-        // FAT and some shares have no links. A node refuses those, so no other process is racing for this name.
+        // FAT and some network shares do not support hard links. Nodes refuse to run there, so no other process races
+        // for this name.
         is_ours = !ANEL_TRY(is_named(folder_, name));
         if (is_ours) ANEL_TRY(rename_to(name));
     } else if (!is_ours && errno != EEXIST) {
@@ -158,8 +160,8 @@ Result<Descriptor> replace_file(FileSystem& files, const std::filesystem::path& 
 }
 
 Result<void> copy_bytes(FileSystem& files, const ReadAt& read, std::uint64_t end, BytesView first, int folder,
-                        const std::string& name, mode_t rights) {
-    const mode_t mode = rights | S_IRUSR | S_IWUSR;
+                        const std::string& name, mode_t permissions) {
+    const mode_t mode = permissions | S_IRUSR | S_IWUSR;
     auto copy =
         ANEL_TRY(NewFile::create(files, folder, {.kind = "backup", .what = name, .mode = mode, .is_folder_new = true}));
     constexpr std::uint64_t part_bytes = 1024 * 1024;
@@ -176,7 +178,7 @@ Result<void> copy_bytes(FileSystem& files, const ReadAt& read, std::uint64_t end
 
 Result<void> copy_whole(FileSystem& files, int from, int folder, const std::string& name) {
     const auto status = ANEL_TRY(status_of(from, name));
-    return copy_bytes(files, reader_of(from, name), status.bytes, {}, folder, name, status.rights);
+    return copy_bytes(files, reader_of(from, name), status.bytes, {}, folder, name, status.permissions);
 }
 
 Result<Descriptor> open_folder_of(FileSystem& files, const std::filesystem::path& file) {

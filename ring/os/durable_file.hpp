@@ -1,7 +1,7 @@
-// The one way to make a file that appears whole or not at all, whatever crashes (docs/decisions/0049).
+// Creates files atomically and durably.
 //
-// The file is written under a hidden name and synced. Then it gets its real name, and the folder is synced. It has a
-// name from its first byte on, because btrfs forgets a sync of a file that has none.
+// The file is written under a hidden name and synced. Then it gets its real name, and the folder is synced. We avoid
+// unnamed temporary files because btrfs does not persist them on sync.
 #pragma once
 
 #include <filesystem>
@@ -10,25 +10,24 @@
 
 namespace anel {
 
-/// A file that does not have its real name yet. It is removed with this object, unless it has got that name.
+/// A temporary file that the destructor deletes unless it has been published.
 ///
-/// Its hidden name is `.KIND.<random>.new`. If its process dies, the next new file of that kind in the folder removes
-/// it.
-/// A lock protects the file of a process that is only frozen.
+/// Its hidden name is `.KIND.<random>.new`. If the process dies, the file is deleted when the next file of that kind is
+/// created in the folder. A lock protects the file if the process is merely frozen.
 ///
-/// All calls fail with `disk_full`, `io_failed` or `sync_failed`.
+/// Any call can fail with `disk_full`, `io_failed` or `sync_failed`.
 class NewFile {
 public:
     struct Options {
         std::string kind;  ///< also names the fail points KIND.write and KIND.before_link
-        std::string what;  ///< what errors call the file
+        std::string what;  ///< describes the file in error messages
         mode_t mode = 0666;
-        bool is_folder_new = false;  ///< then nothing can be left in it, so it is not listed
+        bool is_folder_new = false;  ///< skips the scan for abandoned files
     };
-    /// @param folder  stays open as long as this
+    /// @param folder  must stay open for the lifetime of this object
     [[nodiscard]] static Result<NewFile> create(FileSystem& files, int folder, Options options);
-    /// A file that is to stand in for `original`. It gets the mode of that file, and its owner and group if this process
-    /// may give them. If the group is another one, that has no more rights than everybody.
+    /// Creates a file with the mode of `original`, and with its owner and group if permitted. If the group cannot be
+    /// preserved, the new group gets no more permissions than other users.
     [[nodiscard]] static Result<NewFile> create_like(int original, FileSystem& files, int folder, Options options);
     NewFile(NewFile&&) = default;
     NewFile& operator=(NewFile&&) = delete;
@@ -37,11 +36,13 @@ public:
     /// Open for reading and writing.
     [[nodiscard]] int fd() const { return fd_.get(); }
     [[nodiscard]] Result<void> append(std::initializer_list<BytesView> pieces);
-    /// Makes the file durable under this name, unless the name is taken. @return false: it is taken, durably
+    /// Makes the file durable under this name. Returns false if the name already exists, after making that entry
+    /// durable.
     [[nodiscard]] Result<bool> publish(const std::string& name);
-    /// The same, but replaces any file of that name. After a power cut the name has that file or this one.
+    /// Like publish(), but replaces an existing file. After a power loss, the name refers to either the old or the new
+    /// file.
     [[nodiscard]] Result<void> replace(const std::string& name);
-    /// Gives up the descriptor. Whatever names the caller has given the file stay.
+    /// Releases ownership of the descriptor. Any links that the caller has created remain.
     [[nodiscard]] Descriptor release();
 
 private:
@@ -54,38 +55,38 @@ private:
     FileSystem* files_;
     int folder_;
     Options options_;
-    std::string hidden_;  ///< empty: the file no longer has it
+    std::string hidden_;  ///< empty once the hidden name is gone
     Descriptor fd_;
     std::uint64_t bytes_ = 0;
 };
 
-/// NewFile::publish() for a small file. @return false: the name is taken
+/// Writes and publishes a small file. Returns false if the name already exists.
 [[nodiscard]] Result<bool> create_file(FileSystem& files, int folder, const std::string& name, NewFile::Options options,
                                        std::initializer_list<BytesView> content);
-/// The same by its path.
+/// An overload that takes a path.
 [[nodiscard]] Result<bool> create_file(FileSystem& files, const std::filesystem::path& path, std::string_view text,
                                        mode_t mode);
-/// NewFile::replace() for a small file. @return the file, for a caller that goes on writing to it
+/// Atomically replaces a small file. Returns its descriptor, so that the caller can continue writing.
 [[nodiscard]] Result<Descriptor> replace_file(FileSystem& files, const std::filesystem::path& path,
                                               std::string_view text);
 
-/// Makes a file in a new folder: bytes [0, end) of `read`, or as many as there are, with `first` in place of the first
-/// ones. @param rights  of the original; as with cp, the copy gives others no more than these and the umask allow
+/// Creates a file in a new folder from up to `end` bytes of `read`, replacing the leading bytes with `first`.
+/// @param permissions  the original's mode; as with cp, other users get no more access than this and the umask allow
 [[nodiscard]] Result<void> copy_bytes(FileSystem& files, const ReadAt& read, std::uint64_t end, BytesView first,
-                                      int folder, const std::string& name, mode_t rights);
+                                      int folder, const std::string& name, mode_t permissions);
 [[nodiscard]] Result<void> copy_whole(FileSystem& files, int from, int folder, const std::string& name);
 
-/// Whether a new file of any kind may have this name.
+/// Whether this name matches the pattern of NewFile's hidden names.
 [[nodiscard]] bool is_hidden_name(std::string_view name);
-/// Removes the new files of this kind whose processes have died. What cannot be removed stays.
+/// Deletes temporary files of this kind that dead processes left behind. Errors are ignored.
 void remove_abandoned(FileSystem& files, int folder, std::string_view kind);
 
-/// Opens the folder that has this file, or will have it.
+/// Opens the file's parent folder. The file need not exist.
 [[nodiscard]] Result<Descriptor> open_folder_of(FileSystem& files, const std::filesystem::path& file);
-/// Makes a folder whose name survives a power cut, or does nothing if it is there. Its parent has to exist.
+/// Creates a folder durably, unless it already exists. Its parent must exist.
 [[nodiscard]] std::error_code make_durable_folder(const std::filesystem::path& path);
 
-/// Whether the disk of this folder has free space for a new file of this size. @return 0, or the errno of the refusal
+/// Tests whether a new file of this size fits in the folder. Returns 0 or an errno value.
 [[nodiscard]] int try_free_space(FileSystem& files, int folder, std::uint64_t bytes);
 
 }  // namespace anel

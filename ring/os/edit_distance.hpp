@@ -1,4 +1,4 @@
-// How far a mistyped name is from a known one.
+// Measures how close a mistyped name is to a known one.
 #pragma once
 
 #include <algorithm>
@@ -9,7 +9,7 @@
 
 namespace anel {
 
-/// How many letters must be added, removed or changed to turn one text into the other (Levenshtein).
+/// Returns the Levenshtein distance between two strings.
 [[nodiscard]] inline std::size_t edit_distance(std::string_view one, std::string_view other) {
     std::vector<std::size_t> row(other.size() + 1);
     std::iota(row.begin(), row.end(), 0);

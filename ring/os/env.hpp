@@ -1,5 +1,5 @@
-// Everything that the ledger needs from outside passes through here: calls on files, mapped words, threads, waiting,
-// time and randomness. So the simulator can run the ledger that is shipped, and stop it anywhere (docs/decisions/0039).
+// All of the ledger's side effects go through this interface: file operations, mapped counters, threads, waiting, time
+// and randomness. This lets the simulator run the production ledger and stop it at any point (docs/decisions/0039).
 // leveldb has an Env for the same purpose.
 #pragma once
 
@@ -17,45 +17,45 @@
 
 namespace anel {
 
-/// Says what a call on a file is about to do.
+/// Describes a file operation that is about to run.
 struct FileCall {
     enum Kind {
         open,
         make_folder,
         read,
-        read_from_disk,  ///< past the page cache
-        drop_cache,      ///< the clean pages from `offset` on
+        read_from_disk,  ///< bypasses the page cache
+        drop_cache,      ///< drops clean pages, starting at `offset`
         list,
         write,
-        reserve,  ///< the size of the file stays
+        reserve,  ///< keeps the file size
         extend,
-        shorten,  ///< to `offset`
-        sync,     ///< `bytes` from `offset` on; 0: all
+        shorten,  ///< truncates to `offset`
+        sync,     ///< syncs `bytes` bytes at `offset`, or everything if `bytes` is 0
         sync_all,
-        link,  ///< `fd` gets `name`
+        link,  ///< links `fd` as `name`
         unlink,
         rename,  ///< `from` becomes `name`
         lock,
         watch,
-        wake,  ///< the readers of a folder
+        wake,  ///< wakes the readers of a folder
         map,   ///< returns the address
         load,
-        exchange,  ///< returns 1 if the word was changed, else 0
+        exchange,  ///< returns 1 if the counter was changed, otherwise 0
     };
     Kind kind = open;
     int fd = -1;
-    int folder = -1;  ///< that `name` and `from` are in
+    int folder = -1;  ///< the folder that contains `name` and `from`
     const char* name = "";
     const char* from = "";
-    int flags = 0;  ///< of `open`
+    int flags = 0;  ///< used by `open`
     std::int64_t offset = 0;
     std::int64_t bytes = 0;
-    std::span<const iovec> pieces{};      ///< of `write`
-    const std::uint64_t* word = nullptr;  ///< of `load` and `exchange`
-    std::span<std::byte> into{};          ///< of `read_from_disk`
+    std::span<const iovec> pieces{};         ///< used by `write`
+    const std::uint64_t* counter = nullptr;  ///< used by `load` and `exchange`
+    std::span<std::byte> into{};             ///< used by `read_from_disk`
 };
 
-/// This class does the real thing. Only a simulator derives from it.
+/// The production implementation. Only the simulator overrides it.
 class Env {
 public:
     using Time = std::chrono::steady_clock::time_point;
@@ -64,17 +64,17 @@ public:
     Env& operator=(const Env&) = delete;
     virtual ~Env() = default;
 
-    /// Makes the call. @return what `make` returns; if that is -1, errno says why
+    /// Runs `make` and returns its result. On failure, the result is -1 and errno is set.
     virtual std::int64_t call(const FileCall& what, const std::function<std::int64_t()>& make);
-    /// statx.
+    /// Wraps statx().
     virtual int status(int fd, const char* name, int flags, unsigned mask, struct statx& into);
-    /// 36 characters that change whenever the machine starts. None: errno says why.
+    /// Returns the 36-character boot id, or nullopt with errno set.
     [[nodiscard]] virtual std::optional<std::string> boot();
 
     /// Starts a thread. @return a function that joins it
     [[nodiscard]] virtual std::function<void()> start(std::function<void()> body);
     virtual void lock(std::mutex& mutex);
-    /// Releases the mutex meanwhile, and may return early.
+    /// Releases the mutex while waiting. Spurious wakeups are possible.
     virtual void wait(std::condition_variable& condition, std::mutex& mutex, std::optional<Time> until);
     virtual void notify(std::condition_variable& condition);
 
@@ -86,16 +86,16 @@ public:
 
 /// The Env of this process.
 [[nodiscard]] Env& env();
-/// Replaces it, while no ledger is open. Null: the real one again.
+/// Replaces the Env. No ledger may be open. Pass null to restore the default.
 void set_env(Env* other);
 
 /// Makes one system call through the Env.
 template <class Make>
 auto file_call(const FileCall& what, const Make& make) {
-    return static_cast<decltype(make())>(env().call(what, std::cref(make)));  // with cref, nothing is allocated
+    return static_cast<decltype(make())>(env().call(what, std::cref(make)));  // cref avoids an allocation
 }
 
-// --- as their namesakes in the standard library, but through the Env -------------------------------
+// --- equivalents of the standard library types that go through the Env ---------------------------
 
 class Mutex {
 public:
@@ -111,14 +111,14 @@ class Condition {
 public:
     using Lock = std::unique_lock<Mutex>;
     void notify_all() { env().notify(condition_); }
-    /// Both may return early.
+    /// Both functions may wake up spuriously.
     void wait(Lock& lock) { env().wait(condition_, lock.mutex()->mutex_, std::nullopt); }
     void wait_until(Lock& lock, Env::Time until) { env().wait(condition_, lock.mutex()->mutex_, until); }
 
     void wait(Lock& lock, const auto& holds) {
         while (!holds()) wait(lock);
     }
-    /// @return whether it holds
+    /// Returns whether the condition is true.
     bool wait_for(Lock& lock, std::chrono::nanoseconds length, const auto& holds) {
         for (const auto until = env().now() + length; !holds(); wait_until(lock, until)) {
             if (env().now() >= until) return false;

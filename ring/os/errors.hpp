@@ -10,8 +10,8 @@
 namespace anel {
 
 template <class... Args>
-[[nodiscard]] tl::unexpected<Error> fenced(fmt::format_string<Args...> text, Args&&... args) {
-    return failure(ErrorCode::fenced, fmt::format(text, std::forward<Args>(args)...));
+[[nodiscard]] tl::unexpected<Error> epoch_must_end(fmt::format_string<Args...> text, Args&&... args) {
+    return failure(ErrorCode::epoch_must_end, fmt::format(text, std::forward<Args>(args)...));
 }
 [[nodiscard]] inline tl::unexpected<Error> try_again(std::string cause) {
     return failure(ErrorCode::try_again, std::move(cause));
@@ -26,24 +26,24 @@ template <class... Args>
 /// What to do after something other than the ring changed the data folder.
 namespace hints {
 
-/// For a replica that cannot be restored. To adopt it would begin a second ledger beside the replicated log.
+/// The hint for a replica that cannot be repaired. Adopting it would fork a second ledger from the replicated log.
 inline constexpr const char* start_on_backup =
     "move the folder aside and keep it, and start its node on a backup of another machine's folder (anel backup)";
 
 inline std::string repair(const std::filesystem::path& folder) {
     return fmt::format("stop all nodes and run anel repair {}", folder.string());
 }
-/// @param before  the words that lead up to it, such as a better way
+/// @param before  text to prepend, such as a preferred alternative
 inline Hint adopt(const std::filesystem::path& folder, std::string_view before = "") {
     return {fmt::format("{}stop all nodes and run anel repair --adopt {}", before, folder.string()),
             fmt::format("{}{}", before, start_on_backup)};
 }
-/// For text at the end of output.txt that the ring did not write.
+/// The hint for text at the end of output.txt that the ring did not write.
 inline std::string cut_off(const std::filesystem::path& folder, std::uint64_t bytes) {
     return fmt::format("stop all nodes, keep a copy of it elsewhere if it matters, and run truncate -s {} {}", bytes,
                        (folder / "output.txt").string());
 }
-/// For a lost part of the ledger of which there is no second copy.
+/// The hint for a lost part of the ledger that is not stored anywhere else.
 inline Hint put_back(const std::filesystem::path& folder) {
     return {
         fmt::format("stop all nodes and put it back, or restore a backup; only without either, begin a new ledger in "
@@ -52,7 +52,7 @@ inline Hint put_back(const std::filesystem::path& folder) {
         start_on_backup};
 }
 
-/// For a file that cannot be read back; the cause has already named it.
+/// The hint for an unreadable file. The error's cause already contains the file name.
 inline constexpr const char* good_copy =
     "stop all nodes and put a good copy of that file back, or begin a new ledger (reference/restoring.md)";
 

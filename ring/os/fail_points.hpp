@@ -1,5 +1,5 @@
-// Named points where a test may stop, end or fail this process. They do nothing in the shipped programs.
-// tests/support/fail_points lists the points and has the code that triggers them.
+// Named points where a test may pause the process, kill it, or inject an error. They do nothing in the shipped
+// programs. tests/support/fail_points lists the points and has the code that triggers them.
 #pragma once
 
 #include <atomic>
@@ -9,13 +9,13 @@ namespace anel::fail_points {
 
 struct Effect {
     int error = 0;         ///< the errno to fail with; 0: none
-    bool shorten = false;  ///< make the write a short one
+    bool shorten = false;  ///< simulate a short write
 };
 
-/// What a test does at each point; null: there is no test.
+/// The test's callback for each fail point. Null outside of tests.
 inline std::atomic<Effect (*)(std::string_view name)> hook{nullptr};
 
-/// Passes the point `name`.
+/// Triggers the fail point `name` if a test has enabled it.
 inline Effect pass(std::string_view name) {
     const auto reach = hook.load(std::memory_order_relaxed);
     return reach == nullptr ? Effect{} : reach(name);

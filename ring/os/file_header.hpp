@@ -1,5 +1,5 @@
-// Every header of a ledger's file begins with the kind of file (`magic`), the `version` of the data folder, and
-// a checksum (`crc`) of the fields that follow. Those fields depend on the kind.
+// Every ledger file header begins with the kind of file (`magic`), the `version` of the data folder, and a checksum
+// (`crc`) of the fields that follow. Those fields depend on the kind.
 #pragma once
 
 #include <fmt/format.h>
@@ -20,12 +20,13 @@ template <class Header>
     return crc32c(bytes_of(header).subspan(offsetof(Header, crc) + sizeof header.crc));
 }
 
-/// The one version of a data folder: of all files in `.anel`, with or without a header, and of the names beside it. The
-/// header of `.anel/ledger` has it at the same place in every release. Decision 0056 says how it may be raised.
+/// The format version of a data folder. It covers all files in `.anel`, with or without a header, and the names of the
+/// output files. Every release stores it at the same offset in `.anel/ledger`. Decision 0056 explains how to increase
+/// it.
 inline constexpr std::uint32_t folder_version = 8;
 inline constexpr std::array<char, 8> ledger_magic{'A', 'N', 'E', 'L', 'L', 'E', 'D', '\n'};
 
-/// Accepts only the version that this program writes, so the checksum need not cover it. `unsupported`.
+/// Fails with `unsupported` for any version other than the current one, so the checksum need not cover the version.
 [[nodiscard]] inline Result<void> check_version(std::uint32_t found, std::string_view what) {
     if (found == folder_version) return {};
     if (found > folder_version) return newer_format(what, found, folder_version);
@@ -36,8 +37,8 @@ inline constexpr std::array<char, 8> ledger_magic{'A', 'N', 'E', 'L', 'L', 'E', 
         "use the build that wrote it, or another data folder");
 }
 
-/// Reads the header at `offset` and checks nothing. If the file is too short for it, `magic` is empty, unless it is
-/// of a later version, whose header may be shorter.
+/// Reads the header at `offset` without validating it. If the file is too short, `magic` is empty. The exception is a
+/// file from a later version, whose header may be shorter.
 template <class Header>
 [[nodiscard]] Result<Header> read_header(int fd, std::uint64_t offset, std::string_view what) {
     Header header;

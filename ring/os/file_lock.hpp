@@ -1,7 +1,7 @@
-// All advisory locks on files. The kernel releases each when its descriptor is closed, or its process ends.
+// Advisory file locks. The kernel releases a lock when its descriptor is closed or its process exits.
 //
-// Anybody who may read a file can flock() it, and can take a read lock on its bytes. Only a write lock on bytes needs a
-// descriptor that may write. So only such a lock shows that one of our own processes is at work.
+// Any user who can read a file can flock() it or take a byte-range read lock. A byte-range write lock requires write
+// access, so only that kind proves that one of our own processes is active.
 #pragma once
 
 #include <sys/types.h>
@@ -15,31 +15,32 @@ namespace anel {
 enum class LockKind { shared, exclusive };
 enum class Lock {
     taken,
-    busy,    ///< another open file has a lock that conflicts
-    failed,  ///< errno says why; some file systems have no locks
+    busy,    ///< another open file holds a conflicting lock
+    failed,  ///< errno is set; some file systems do not support locks
 };
 
-/// flock(), without waiting.
+/// A non-blocking flock().
 [[nodiscard]] Lock lock_file(int fd, LockKind kind);
 
-/// The bytes that a lock covers. The single ones lie beyond the end of any file.
+/// The byte range of a lock. Single-byte locks are placed beyond the end of any real file.
 struct LockRange {
     off_t start = 0;
-    off_t length = 0;  ///< 0: to the end
+    off_t length = 0;  ///< 0 extends to the end of the file
 };
 inline constexpr LockRange whole_file{};
 inline constexpr LockRange new_file_byte{std::numeric_limits<off_t>::max() - 1, 1};
 inline constexpr LockRange compression_byte{std::numeric_limits<off_t>::max() - 2, 1};
 
-/// A read or write lock that belongs to the open file (F_OFD_SETLK), without waiting.
+/// Takes an open file description lock (F_OFD_SETLK) without blocking.
 [[nodiscard]] Lock lock_range(int fd, LockKind kind, LockRange range);
 void unlock_range(int fd, LockRange range);
-/// Where a write lock of another open file begins, if there is one in the range. The locks of readers do not count.
+/// Returns the start of a write lock that another open file holds in the range, if any. Read locks are ignored.
 [[nodiscard]] std::optional<off_t> find_write_lock(int fd, LockRange range);
 [[nodiscard]] inline bool is_write_locked(int fd, LockRange range) { return find_write_lock(fd, range).has_value(); }
 
-/// Waits for the lock on `.anel/lock`, and holds it while the result lives. Only those who may write that file can open it.
-/// @param anel  the open folder `.anel`
+/// Waits for the lock on `.anel/lock` and holds it until the returned descriptor is closed. Opening that file requires
+/// write permission.
+/// @param anel  a descriptor of the `.anel` folder
 [[nodiscard]] Result<Descriptor> lock_out_other_writers(FileSystem& files, int anel);
 
 }  // namespace anel

@@ -36,7 +36,7 @@ std::optional<FileStatus> status_at(int fd, const char* name) {
                       .inode = got.stx_ino,
                       .device = makedev(got.stx_dev_major, got.stx_dev_minor),
                       .is_regular = S_ISREG(got.stx_mode),
-                      .rights = static_cast<mode_t>(got.stx_mode & ACCESSPERMS)};
+                      .permissions = static_cast<mode_t>(got.stx_mode & ACCESSPERMS)};
 }
 
 Result<MappedTail> MappedTail::map(int fd, off_t begin, off_t end, std::string_view what) {
@@ -93,7 +93,7 @@ void FileSystem::start_write_back(int fd, off_t offset, off_t bytes) {
     static_cast<void>(::sync_file_range(fd, offset, bytes, SYNC_FILE_RANGE_WRITE));
 }
 int FileSystem::link(int fd, int folder, const char* name) {
-    // AT_EMPTY_PATH would need a capability; /proc needs none.
+    // Link through /proc, because AT_EMPTY_PATH requires a capability.
     const auto path = fmt::format("/proc/self/fd/{}", fd);
     return file_call({.kind = FileCall::link, .fd = fd, .folder = folder, .name = name},
                      [&] { return ::linkat(AT_FDCWD, path.c_str(), folder, name, AT_SYMLINK_FOLLOW); });
@@ -113,9 +113,9 @@ int FileSystem::sync_all(int fd) {
     return file_call({.kind = FileCall::sync_all, .fd = fd}, [&] { return ::syncfs(fd); });
 }
 bool FileSystem::has_alone(int fd) {
-    // The kernel grants a write lease only if nobody else has the file open, which is all we want to know, so we give
-    // the lease back at once. If somebody opens the file in between, the kernel sends us a signal. We ask for SIGURG,
-    // which does nothing, because its usual SIGIO would end the process.
+    // The kernel grants a write lease only if no one else has the file open. That is all we need to know, so we release
+    // the lease immediately. If the file is opened in between, the kernel signals us. We request SIGURG, which is
+    // ignored, because the default SIGIO would kill the process.
     const auto try_lease = [&] {
         if (::fcntl(fd, F_SETSIG, SIGURG) != 0 || ::fcntl(fd, F_SETLEASE, F_WRLCK) != 0) return -1;
         static_cast<void>(::fcntl(fd, F_SETLEASE, F_UNLCK));
@@ -132,8 +132,8 @@ bool no_inodes_left(int fd) {
 
 tl::unexpected<Error> io_failure(std::string_view what, int error) {
     const auto code = error == ENOSPC || error == EDQUOT ? ErrorCode::disk_full : ErrorCode::io_failed;
-    const char* why =
-        error == ELOOP && refuses_links() ? "it is a symbolic link, and root follows none here" : std::strerror(error);
+    const char* why = error == ELOOP && refuses_links() ? "it is a symbolic link, which root does not follow here"
+                                                        : std::strerror(error);
     return tl::unexpected{Error{code, fmt::format("cannot {}: {}", what, why), {}, error}};
 }
 tl::unexpected<Error> creation_failure(int folder, std::string_view what, int error) {
@@ -251,7 +251,7 @@ Result<void> ensure_stored(FileSystem& files, int fd, BytesView bytes, std::uint
     drop_cache(fd);
     ANEL_TRY(write_all(files, fd, {bytes}, offset, "cache.dropped", what));
     if (ANEL_TRY(is_stored(fd, bytes, offset, what))) return {};
-    return files.fdatasync(fd) != 0 ? sync_failure(what, errno) : not_stored(what);  // the sync may know the cause
+    return files.fdatasync(fd) != 0 ? sync_failure(what, errno) : not_stored(what);  // the sync may report the cause
 }
 
 tl::unexpected<Error> not_stored(std::string_view what) {
@@ -270,7 +270,7 @@ Result<void> write_durably(FileSystem& files, int fd, BytesView bytes, std::uint
 
 Result<BytesView> ReadAhead::get(const ReadAt& read, std::uint64_t offset, std::uint64_t bytes) {
     if (offset < begin_ || offset + bytes > begin_ + filled_) {
-        // Most walks end after a few records, so the pieces begin small.
+        // Most scans stop after a few records, so start with small reads.
         const auto piece_bytes = std::clamp<std::uint64_t>(2 * buffer_.size(), 16 * 1024, 1024 * 1024);
         buffer_.resize(std::max(bytes, piece_bytes));
         begin_ = offset;
@@ -289,7 +289,7 @@ Result<Descriptor> open_existing(FileSystem& files, int folder, const std::strin
     const int fd = files.open(folder, name.c_str(), flags | O_CLOEXEC, 0);
     if (fd >= 0 || errno == ENOENT) return Descriptor{fd};
     const int error = errno;
-    // To give the rights, one needs the whole path: the name of a segment is only a number.
+    // Report the full path, which the operator needs to fix the permissions. A segment's name is only a number.
     std::error_code ignored;
     const auto parent = error == EACCES
                             ? std::filesystem::read_symlink(fmt::format("/proc/self/fd/{}", folder), ignored)

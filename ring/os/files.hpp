@@ -24,7 +24,7 @@
 
 namespace anel {
 
-/// How often a reader starts over when a running ring changes the files under it.
+/// The maximum number of attempts when a running ring changes the files under a reader.
 inline constexpr int attempts_max = 100;
 
 /// Lets a unique_ptr own what mmap returned.
@@ -33,12 +33,11 @@ struct Unmap {
     void operator()(void* at) const;
 };
 
-/// A part of a file, mapped so that it can be made durable without the pages before it. Nobody reads or writes through
-/// the map, so it takes no memory, and it may reach beyond the end of the file. But it takes address space, which some
-/// systems limit.
+/// A range of a file, mapped so that it can be synced without the preceding pages. The mapping is never accessed, so it
+/// uses no memory and may extend past the end of the file. It does use address space, which some systems limit.
 class MappedTail {
 public:
-    /// The part begins with the page that has `begin`; a page may have 4, 16 or 64 KiB. Fails with `io_failed`.
+    /// Rounds `begin` down to a page boundary (4, 16 or 64 KiB). Fails with `io_failed`.
     [[nodiscard]] static Result<MappedTail> map(int fd, off_t begin, off_t end, std::string_view what);
     [[nodiscard]] off_t begin() const { return begin_; }
     [[nodiscard]] off_t end() const { return begin_ + static_cast<off_t>(bytes()); }
@@ -51,12 +50,12 @@ private:
     off_t begin_;
 };
 
-/// As openat, but waits up to three seconds for a free descriptor. A burst of connections can take them all for a
-/// moment, before they are cut. That must not end the node, so the ledger uses this for every essential file.
+/// Like openat(), but waits up to three seconds for a free descriptor. A burst of connections can briefly exhaust the
+/// descriptors. The node must survive that, so the ledger opens every essential file this way.
 [[nodiscard]] int open_at(int folder, const char* name, int flags, mode_t mode = 0);
 
-/// The calls that change the volume or make it durable. This class makes them; a test derives from it to record
-/// them, to end the process at any of them, or to let them fail. All report through errno.
+/// Wraps the system calls that modify or sync the volume. Tests override them to record calls, crash the process, or
+/// inject errors. All errors are reported through errno.
 class FileSystem {
 public:
     FileSystem() = default;
@@ -67,74 +66,76 @@ public:
     virtual int make_folder(int folder, const char* name, mode_t mode);
     virtual ssize_t write(int fd, const iovec* pieces, int count, off_t offset);
     virtual int reserve(int fd, off_t offset, off_t bytes);  ///< FALLOC_FL_KEEP_SIZE
-    /// Reserves space, too, and the file's size covers it. The file never gets shorter.
+    /// Like reserve(), but also grows the file size. It never shrinks the file.
     virtual int extend(int fd, off_t offset, off_t bytes);
     virtual int fdatasync(int fd);
-    /// As fdatasync, but only for this part of the file.
+    /// Like fdatasync(), but syncs only this range of the file.
     virtual int sync_tail(int fd, const MappedTail& tail);
     virtual int fsync(int fd);
-    /// Lets the kernel begin to write these bytes to the disk. It promises nothing, and hides no error from fdatasync.
+    /// Starts writeback of these bytes. This does not guarantee durability, and fdatasync() still reports any error.
     virtual void start_write_back(int fd, off_t offset, off_t bytes);
-    virtual int link(int fd, int folder, const char* name);  ///< gives an open file one more name
+    virtual int link(int fd, int folder, const char* name);  ///< creates a hard link to an open file
     virtual int unlink(int folder, const char* name);
     virtual int shorten(int fd, off_t bytes);  ///< ftruncate
-    /// Within one folder. Replaces any file of that name.
+    /// Renames a file within one folder, replacing any existing file.
     virtual int rename(int folder, const char* from, const char* name);
     virtual int sync_all(int fd);  ///< syncfs: everything on the file system of `fd`
-    /// Whether `fd` is the only way in which any process has this file open or mapped. False also if that is unknown.
-    /// errno is EAGAIN if another one is known to have it.
+    /// Returns true if `fd` is known to be the only descriptor or mapping of this file in any process. Sets errno to
+    /// EAGAIN if the file is known to be open elsewhere.
     virtual bool has_alone(int fd);
 };
 
-/// Whether the file system of `fd` can make no more files, however many bytes it has left.
+/// Whether the file system of `fd` has run out of inodes.
 [[nodiscard]] bool no_inodes_left(int fd);
 
-/// "cannot WHAT: strerror", with `disk_full` for ENOSPC and EDQUOT, else `io_failed`.
+/// Builds the error "cannot WHAT: strerror". Its code is `disk_full` for ENOSPC and EDQUOT, and otherwise `io_failed`.
 [[nodiscard]] tl::unexpected<Error> io_failure(std::string_view what, int error);
-/// The same for a file that cannot be made in this folder. It leaves `error` in errno.
+/// Like io_failure(), for a file that cannot be created in this folder. Sets errno to `error`.
 [[nodiscard]] tl::unexpected<Error> creation_failure(int folder, std::string_view what, int error);
 [[nodiscard]] tl::unexpected<Error> sync_failure(std::string_view what, int error);
 
-/// Writes all pieces at `offset`, however short the single writes are.
-/// @param point  fail point passed before the write
+/// Writes all pieces at `offset`, continuing after short writes.
+/// @param point  the fail point to trigger before the write
 [[nodiscard]] Result<void> write_all(FileSystem& files, int fd, std::initializer_list<BytesView> pieces,
                                      std::uint64_t offset, std::string_view point, std::string_view what);
 
-/// Reads until `into` is full or the file ends; returns the bytes read. A read error is never a short read.
+/// Reads until `into` is full or the file ends; returns the bytes read. A read error is never reported as a short read.
 [[nodiscard]] Result<std::size_t> read_at(int fd, std::span<std::byte> into, std::uint64_t offset,
                                           std::string_view what);
 
-/// As read_at(), but it reads what the disk has. The page cache may have more: Linux keeps a page that it could not
-/// write, and counts it as clean. A file system without direct I/O is read as usual. No other thread may use `fd`.
+/// Like read_at(), but bypasses the page cache. The two can differ because Linux marks a page clean even if its
+/// writeback failed. Falls back to a normal read if direct I/O is unsupported. No other thread may use `fd` during the
+/// call.
 [[nodiscard]] Result<std::size_t> read_from_disk(int fd, std::span<std::byte> into, std::uint64_t offset,
                                                  std::string_view what);
 
-/// Drops the clean pages from byte `from` on from the page cache, unless they are mapped. Whatever the disk lacks of them is
-/// gone afterwards.
+/// Evicts clean, unmapped pages from the page cache, starting at byte `from`. Any of their data that never reached the
+/// disk is lost.
 ///
-/// This is the cure for a page whose write-back has failed. On ext4 in Linux 6.12, its block stays marked as unwritten for
-/// as long as the page is cached. Later writes and syncs report success, and the block reads as zeros after the next mount.
+/// This is needed to rewrite a page whose write-back has failed. On ext4 in Linux 6.12, its block stays marked as
+/// unwritten for as long as the page is cached. Later writes and syncs report success, and the block reads as zeros
+/// after the next mount.
 void drop_cache(int fd, std::uint64_t from = 0);
-/// Whether the disk itself has these bytes at `offset`.
+/// Whether the disk, rather than the page cache, contains these bytes at `offset`.
 [[nodiscard]] Result<bool> is_stored(int fd, BytesView bytes, std::uint64_t offset, std::string_view what);
-/// For bytes that were just written where an earlier write may have failed. If they do not reach the disk, this drops the
-/// file's cached pages and writes them again. `sync_failed` if that does not help. The caller syncs afterwards, because the
-/// disk may have them only in its own cache.
+/// Verifies bytes that were just written where an earlier write may have failed. If they did not reach the disk, evicts
+/// the file's cached pages and rewrites them. Fails with `sync_failed` if that does not help. The caller must sync
+/// afterwards to flush the disk's own cache.
 [[nodiscard]] Result<void> ensure_stored(FileSystem& files, int fd, BytesView bytes, std::uint64_t offset,
                                          std::string_view what);
-/// The error for a disk that lacks what a sync has confirmed: `sync_failed`.
+/// Builds the `sync_failed` error for data that is missing from the disk despite a successful sync.
 [[nodiscard]] tl::unexpected<Error> not_stored(std::string_view what);
 /// Writes and syncs. Bytes that overwrite an earlier attempt are also read back, with ensure_stored().
 [[nodiscard]] Result<void> write_durably(FileSystem& files, int fd, BytesView bytes, std::uint64_t offset,
                                          std::string_view point, std::string_view what);
 
-/// Reads as read_at() does, from one file or from the output as a whole.
+/// A function like read_at() that reads either one file or the whole output.
 using ReadAt = std::function<Result<std::size_t>(std::span<std::byte>, std::uint64_t)>;
 
-/// Reads a file in large pieces for a caller that goes through it in small ones.
+/// Buffers a file for a caller that makes many small reads.
 class ReadAhead {
 public:
-    /// The bytes from `offset` on, fewer where the file ends. Valid until the next call.
+    /// Returns up to `bytes` bytes at `offset`. The view is valid until the next call.
     [[nodiscard]] Result<BytesView> get(const ReadAt& read, std::uint64_t offset, std::uint64_t bytes);
     /// Drops the buffer, because the file may have changed.
     void forget() { filled_ = 0; }
@@ -146,57 +147,56 @@ private:
 };
 
 /// What `fstat` returns, without the timestamps. Since Linux 6.13, asking for them makes the very next write update
-/// them, and a sync may then have to write them, too. The sync of a small round took 112 us instead of 76.
+/// them, and a sync may then have to write them, too. That slowed the sync of a small round from 76 us to 112 us.
 struct FileStatus {
     std::uint64_t bytes = 0;
-    std::uint32_t names = 0;  ///< hard links; 0: the file was removed
+    std::uint32_t names = 0;  ///< the hard link count; 0 if the file was deleted
     std::uint64_t inode = 0;
     dev_t device = 0;
     bool is_regular = false;
-    mode_t rights = 0;
+    mode_t permissions = 0;
 };
 [[nodiscard]] Result<FileStatus> status_of(int fd, std::string_view what);
-/// @param name  of a file in the folder `fd`; empty: `fd` itself   @return none: errno says why
+/// Returns the status of `name` in the folder `fd`, or of `fd` itself if `name` is empty. Sets errno on failure.
 [[nodiscard]] std::optional<FileStatus> status_at(int fd, const char* name);
 
-/// Opens an existing file; an invalid descriptor when there is none of that name.
+/// Opens an existing file. Returns an invalid descriptor if the file does not exist.
 [[nodiscard]] Result<Descriptor> open_existing(FileSystem& files, int folder, const std::string& name, int flags);
 
-/// Opens a file for writing, and makes an empty one where there is none. Its name is not durable yet.
+/// Opens a file for writing, creating it if necessary. The folder is not synced.
 [[nodiscard]] Result<Descriptor> open_or_make(FileSystem& files, int folder, const std::string& name);
 
 [[nodiscard]] ReadAt reader_of(int fd, const std::string& name);
 
-/// On btrfs each write goes to a new block, so a full disk could refuse what was reserved. This tells an empty file to
-/// write in place. Other file systems do so by themselves.
+/// Disables copy-on-write for an empty file on btrfs, where a write to reserved space could otherwise fail on a full
+/// disk. Other file systems write in place by default.
 void write_in_place(int fd);
 
-/// Gives an open file one more name. False: the name is taken.
+/// Creates a hard link to an open file. Returns false if the name already exists.
 [[nodiscard]] Result<bool> link_file(FileSystem& files, int fd, int folder, const std::string& name);
 
-/// Whether something has this name now.
+/// Whether the folder contains an entry with this name.
 [[nodiscard]] Result<bool> is_named(int folder, const std::string& name);
 
-/// The status of the file or folder with this name, if it has this inode; none if it was removed or replaced.
+/// Returns the status of `name` if it still refers to this inode, or nullopt if it was deleted or replaced.
 [[nodiscard]] std::optional<FileStatus> status_if_same(int folder, const char* name, std::uint64_t inode);
 
 [[nodiscard]] Result<void> fsync_folder(FileSystem& files, int folder, std::string_view what);
 
 [[nodiscard]] Result<std::vector<std::string>> list_names(int folder, std::string_view what);
-/// The numbers that are names in a folder, ascending; other names are not ours, and are skipped.
+/// Lists the numeric file names in a folder in ascending order, and skips all other names.
 [[nodiscard]] Result<std::vector<std::uint64_t>> list_numbers(int folder, std::string_view what);
 
-/// Reserves space in a file ahead of what is written, in chunks. It remembers only what this process reserved;
-/// reserving twice is harmless.
+/// Preallocates file space in chunks. It remembers only what this process reserved; reserving twice is harmless.
 class Reservation {
 public:
     enum class FileSize {
-        stays,  ///< readers of the file see nothing of what is reserved
-        grows,  ///< a sync then has no new size to write, and takes 76 us instead of 112 for a small round
+        stays,  ///< the reserved space is invisible to readers
+        grows,  ///< syncs need not update the size, so a small round takes 76 us instead of 112 us
     };
     Reservation() = default;
     explicit Reservation(FileSize size) : size_{size} {}
-    /// Makes sure that bytes up to `end` can be written without ENOSPC. `disk_full`, `io_failed`.
+    /// Ensures that bytes up to `end` can be written without ENOSPC. Fails with `disk_full` or `io_failed`.
     [[nodiscard]] Result<void> ensure(FileSystem& files, int fd, std::uint64_t from, std::uint64_t end,
                                       std::string_view point, std::string_view what);
 
@@ -205,10 +205,10 @@ private:
     std::uint64_t end_ = 0;
 };
 
-/// Tells files apart for ever. An inode number alone cannot: file systems use it again after its file was removed.
+/// Uniquely identifies a file. An inode number is not enough, because file systems reuse it after a deletion.
 struct FileIdentity {
     std::uint64_t inode = 0;
-    std::uint64_t created_ns = 0;  ///< since 1970, as the file system recorded it; 0: unknown
+    std::uint64_t created_ns = 0;  ///< the birth time since the Unix epoch; 0 if unknown
     friend bool operator==(const FileIdentity&, const FileIdentity&) = default;
 };
 

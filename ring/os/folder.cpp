@@ -25,9 +25,9 @@ struct Unfit {
     long magic;
     const char* name;
 };
-/// File systems that do not share mapped pages between all their mounts, or that lie about fsync. From linux/magic.h
-/// and the sources of those that are not listed there. virtiofs says that it is fuse, and fakeowner is Docker
-/// Desktop's.
+/// File systems that do not share mapped pages between all their mounts, or that lie about fsync. The numbers come from
+/// linux/magic.h or the file system's source. virtiofs identifies itself as fuse, and fakeowner is used by Docker
+/// Desktop.
 constexpr Unfit unfit[] = {
     {0x6969, "nfs"},          {0xff534d42, "cifs"},   {0xfe534d42, "smb2"},      {0x517b, "smb"},
     {0x65735546, "fuse"},     {0x01021997, "9p"},     {0x6a656a63, "fakeowner"}, {0x00c36400, "ceph"},
@@ -36,7 +36,7 @@ constexpr Unfit unfit[] = {
     {0x20030528, "orangefs"}, {0x786f4256, "vboxsf"}, {0xbacbacbc, "vmhgfs"},
 };
 
-/// Null: the type is not on the list.
+/// Returns null if the type is not on the list.
 const char* unfit_name(long magic) {
     const auto* found = std::ranges::find(unfit, static_cast<long>(magic & 0xffffffffL), &Unfit::magic);
     return found == std::end(unfit) ? nullptr : found->name;
@@ -48,18 +48,17 @@ Result<Descriptor> open_folder(int parent, const char* name) {
     return Descriptor{fd};
 }
 
-/// No part of a ledger may be a mount of its own. The kernel lets no file go from one mount to another, so a mounted
-/// output.txt could never be continued in a new file, and nodes that mount different parts would have different
-/// ledgers.
+/// No part of a ledger may be a separate mount. Files cannot move between mounts, so a mounted output.txt could never
+/// be rotated. Also, nodes that mount different parts would see different ledgers.
 ///
-/// Nor may a part be a symbolic link or a pipe, for example: a node that writes to it would write somewhere else.
+/// Symbolic links and special files are rejected too, because they would redirect the node's writes.
 Result<void> check_part(const Folders& folders, const std::filesystem::path& part) {
     const auto reached = reachable(part);
     if (is_mount(AT_FDCWD, reached.string())) {
-        return unusable(fmt::format("{} is a mount of its own, but a ledger must be on one mount", part.string()),
+        return unusable(fmt::format("{} is a separate mount, but a ledger must be on one mount", part.string()),
                         fmt::format("mount the whole folder {} instead", folders.path.string()));
     }
-    std::error_code problem;  // a part that is missing or cannot be read is reported by the step that needs it
+    std::error_code problem;  // a missing or unreadable part is reported when it is needed
     const auto status = std::filesystem::symlink_status(reached, problem);
     if (!std::filesystem::exists(status) || is_regular_file(status) || is_directory(status)) return {};
     return unusable(fmt::format("{} is {}, and a ledger has only plain files and folders", part.string(),
@@ -80,7 +79,7 @@ Result<void> check_parts(const Folders& folders) {
     const auto reached = reachable(anel);
     std::filesystem::recursive_directory_iterator part{reached, problem};
     for (; part != std::filesystem::recursive_directory_iterator{}; part.increment(problem)) {
-        // Emacs, for example, makes a link with such a name while somebody edits a file.
+        // Skip hidden names. Emacs, for example, creates a hidden symlink while a file is being edited.
         if (part->path().filename().string().starts_with('.')) continue;
         ANEL_TRY(check_part(folders, anel / part->path().lexically_relative(reached)));
     }
@@ -143,7 +142,7 @@ Result<Folders> open_data_folder(const std::filesystem::path& path, std::optiona
     }
     ANEL_TRY(check_not_newer(folders));
     if (status_at(fd, mirror_state_name)) {
-        return unusable(fmt::format("{} is the copy that anel mirror keeps, and no data folder", name),
+        return unusable(fmt::format("{} is the target of anel mirror, not a data folder", name),
                         fmt::format("name another, or stop the mirror and remove {}/{}", name, mirror_state_name));
     }
     if ((mount.f_flag & ST_RDONLY) != 0) return tl::unexpected<Error>{explain(folders, {}, EROFS)};
@@ -167,11 +166,11 @@ Result<Descriptor> make_folder(FileSystem& files, const Folders& folders, int pa
     if (!made && errno != EEXIST) {
         const int error = errno;
         auto failed = io_failure(fmt::format("make the folder {}", name), error);
-        // A running ring makes folders, too, and must be able to wait for free space.
+        // A running ring creates folders, too, and must be able to wait for free space.
         if (failed.value().code == ErrorCode::disk_full) return failed;
         return tl::unexpected<Error>{explain(folders, failed.value(), error)};
     }
-    // Also if another node made it, because that node may not have reached its own fsync.
+    // Sync even if another node created the folder, because that node may not have synced it yet.
     ANEL_TRY(fsync_folder(files, parent, name));
     auto fd = open_folder(parent, name);
     if (fd && !fd->valid()) {
@@ -230,8 +229,7 @@ Result<void> try_file_system(FileSystem& files, const Folders& folders) {
     }
     if (files.fsync(fd) != 0) return lacks("make a file durable (fsync)", errno);
     const std::string name = fmt::format("trial-{:016x}", env().random());
-    if (files.link(fd, folders.anel.get(), name.c_str()) != 0)
-        return lacks("give a file a second name (linkat)", errno);
+    if (files.link(fd, folders.anel.get(), name.c_str()) != 0) return lacks("create a hard link (linkat)", errno);
     const Descriptor again{files.open(folders.anel.get(), name.c_str(), O_RDWR | O_CLOEXEC, 0)};
     files.unlink(folders.anel.get(), name.c_str());
     auto left = MappedPage::map(fd, true, "a trial file");
@@ -246,7 +244,7 @@ Result<void> try_file_system(FileSystem& files, const Folders& folders) {
     const auto present = identity_of(fd, "a trial file");
     const auto named = identity_of(again.get(), "a trial file");
     if (!present || !named || !same_file(*present, *named)) {
-        return lacks("tell that two names lead to one file", ENOTSUP);
+        return lacks("identify hard links to the same file", ENOTSUP);
     }
     if (right->load(0) != pattern || !got || std::memcmp(read.data(), &pattern, sizeof pattern) != 0) {
         return lacks("show every process the same bytes at once (shared maps)", ENOTSUP);

@@ -12,9 +12,8 @@
 namespace anel {
 namespace {
 
-/// The number by which the host knows a user or group of this process. In a container of a rootless engine, or of one
-/// with `userns-remap`, the two differ. Each line of /proc/self/uid_map is a range: its first number here, its first
-/// number on the host, and its length.
+/// Maps a uid or gid to its value on the host. The two differ in rootless containers and with `userns-remap`. Each line
+/// of /proc/self/uid_map contains a range's first id in the container, its first id on the host, and its length.
 std::uint64_t number_on_host(const char* map, std::uint64_t number) {
     std::ifstream lines{map};
     for (std::uint64_t here = 0, host = 0, count = 0; lines >> here >> host >> count;) {
@@ -30,7 +29,7 @@ bool has_own_numbers() { return user_on_host() != ::geteuid(); }
 bool is_nobody(const struct stat& status) { return has_own_numbers() && status.st_uid == 65534; }
 bool is_ours(const struct stat& status) { return status.st_uid == ::geteuid() && !is_nobody(status); }
 
-/// Whether owner and mode let this process write. The system may still refuse.
+/// Whether the owner and mode allow this process to write. The kernel may still deny access.
 bool may_write(const struct stat& status) {
     const mode_t wanted = S_ISDIR(status.st_mode) ? 07 : 06;
     const bool in_group = !is_nobody(status) && (status.st_gid == ::getegid() || ::group_member(status.st_gid) != 0);
@@ -43,10 +42,10 @@ struct Part {
     struct stat status{};
 };
 
-/// The first part of a ledger whose owner or mode keeps this process from writing. The folder itself comes first.
+/// Returns the first part of the ledger that this process lacks permission to write, starting with the folder itself.
 std::optional<Part> closed_part(const std::filesystem::path& folder) {
     std::vector<std::filesystem::path> paths{folder, folder / "output.txt", folder / ".anel"};
-    std::error_code ignored;  // a folder that cannot be listed is itself found to be closed
+    std::error_code ignored;  // a folder that cannot be listed is reported itself
     const auto skip = std::filesystem::directory_options::skip_permission_denied;
     const auto anel = reachable(folder / ".anel");
     for (std::filesystem::recursive_directory_iterator entry{anel, skip, ignored}, end; entry != end;
@@ -65,7 +64,7 @@ std::string command_to_open(const std::string& folder, const struct stat& owned)
     if (is_ours(owned)) return fmt::format("chmod -R u+rwX {}", folder);
     const auto way = fmt::format("{}chown -R {}:{} {}", has_own_numbers() ? "on the host, " : "", user_on_host(),
                                  number_on_host("/proc/self/gid_map", ::getegid()), folder);
-    // Never advise to run a node as root of the host, or as a user that does not exist in the container.
+    // Never suggest running a node as the host's root, or as a user that does not exist in the container.
     if (is_nobody(owned) || (owned.st_uid == 0 && !has_own_numbers())) return way;
     return fmt::format("{}, or run every node as its owner (with Docker: --user {}:{})", way, owned.st_uid,
                        owned.st_gid);
@@ -79,9 +78,10 @@ Error not_allowed(const std::filesystem::path& folder) {
     const auto name = folder.string();
     struct stat status{};
     if (::stat(reachable(folder).c_str(), &status) != 0) {
-        return unusable_folder(fmt::format("data folder {} cannot be reached by uid {}", name, ::geteuid()),
-                               "a folder above it is closed to that user (chmod o+x), or SELinux refuses it (give the "
-                               "volume the suffix :z)");
+        return unusable_folder(
+            fmt::format("data folder {} cannot be reached by uid {}", name, ::geteuid()),
+            "a parent folder is not accessible to that user (chmod o+x), or SELinux refuses it (give the "
+            "volume the suffix :z)");
     }
     const auto closed = closed_part(folder);
     if (!closed) {

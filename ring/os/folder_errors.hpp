@@ -5,8 +5,8 @@
 
 namespace anel {
 
-/// Turns the error of a system call into one about the folder, if that is the cause: this process may not write there,
-/// the folder is mounted read-only, or its disk is full. The text ends with what to do.
+/// Rewrites a system call error, with a hint, if the cause is a folder that is not writable, is mounted read-only, or
+/// is on a full disk.
 [[nodiscard]] Error explain(const Folders& folders, Error error, int error_number);
 
 }  // namespace anel

@@ -14,7 +14,7 @@
 namespace anel {
 namespace {
 
-/// The ids of the processes that hold a lock on this file, as far as this process can see them.
+/// Returns the ids of the visible processes that hold a lock on this file.
 std::set<std::uint64_t> holders_of(int fd) {
     std::set<std::uint64_t> holders;
     const auto status = status_of(fd, "a locked file");
@@ -46,7 +46,7 @@ Result<void> share_folder_lock(int fd, const Folders& folders) {
     if (lock_file(fd, LockKind::shared) == Lock::busy) {
         return unusable(
             fmt::format("anel repair or migrate is running in {} ({})", folders.path.string(), describe_holders(fd)),
-            "start again when it has finished; if that is another program which has locked the folder, end it");
+            "start again when it has finished; if another program has locked the folder, stop it");
     }
     return {};  // on a file system without locks, a repair refuses to run
 }

@@ -55,7 +55,7 @@ const std::shared_ptr<StderrSink>& stderr_sink() {
     return sink;
 }
 
-/// @param name  stands before the text of each line
+/// @param name  the prefix of each message
 void set_log_pattern(const std::string& name) {
     const std::string start = logs_to_journal() ? "%*" : "%Y-%m-%dT%H:%M:%S.%eZ %L ";
     auto formatter = std::make_unique<spdlog::pattern_formatter>(spdlog::pattern_time_type::utc);

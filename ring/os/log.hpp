@@ -1,7 +1,7 @@
-// The log of a node or a gateway. A line begins with its time and level; in the journal, which adds the time itself, it begins with
-// its priority instead (sd-daemon(3)).
+// Logging for nodes and gateways. Each line starts with the time and level. Under journald, which adds its own
+// timestamps, it starts with the priority instead (sd-daemon(3)).
 //
-// spdlog writes the lines. Only log.cpp includes it, because its templates cost each file eight seconds to compile.
+// Only log.cpp includes spdlog, because its templates add eight seconds of compile time per file.
 #pragma once
 
 #include <fmt/core.h>
@@ -16,8 +16,8 @@ namespace anel {
 
 enum class LogLevel { debug, info, warning, error };
 
-/// Formats and writes one line, unless its level is switched off. Any thread may call. If standard error is not being
-/// read, lines are queued and then dropped (log_writer.hpp).
+/// Formats and writes one line, unless its level is disabled. Thread-safe. If standard error is not being read, lines
+/// are queued and then dropped (log_writer.hpp).
 void write_log(LogLevel level, fmt::string_view format, fmt::format_args arguments);
 
 template <class... Args>
@@ -37,16 +37,17 @@ void log_error(fmt::format_string<Args...> format, Args&&... args) {
     write_log(LogLevel::error, format, fmt::make_format_args(args...));
 }
 
-/// Sends the log to standard error. @param level  the lowest that is written, as ANEL_LOG_LEVEL names it
+/// Sends the log to standard error.
+/// @param level  the minimum level, spelled as in ANEL_LOG_LEVEL
 void start_log(const std::string& level);
 
-/// Puts the node's id into every log line. Other threads may be logging meanwhile.
+/// Adds the node's id to every log line. Safe to call while other threads are logging.
 void name_in_log(std::optional<NodeId> id);
 
 /// Call this before the program exits. Writes the queued lines and then this text, but waits only for a few seconds.
 void finish_log(const std::string& last_line = {});
 
-/// Prints the last line, which says why the node exits. This needs no start_log(). @return the exit code
+/// Prints why the node is exiting, and returns the exit code. Works without start_log().
 int report_exit(const ExitStatus& status);
 
 }  // namespace anel

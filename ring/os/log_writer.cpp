@@ -11,7 +11,7 @@
 namespace anel {
 namespace {
 
-/// Gives up on an error, which there is no other place to report.
+/// Gives up silently on an error, because there is nowhere else to report it.
 void write_line(int descriptor, std::string_view line) {
     while (!line.empty()) {
         const auto written = ::write(descriptor, line.data(), line.size());

@@ -1,4 +1,4 @@
-// Writes log lines on a thread of its own, so that a full pipe or a stalled log driver cannot stop the program.
+// Writes log lines on a separate thread, so that a full pipe or a stalled log driver cannot block the program.
 #pragma once
 
 #include <chrono>
@@ -11,7 +11,7 @@
 
 namespace anel {
 
-/// Any thread may call. It cannot be destroyed, because its thread may be blocked in a write until the process exits.
+/// Thread-safe. The object cannot be destroyed, because its thread may be blocked in a write until the process exits.
 class LogWriter {
 public:
     static constexpr std::size_t backlog_bytes_max = 256 * 1024;
@@ -34,7 +34,7 @@ private:
 
     int descriptor_;
     std::function<void(std::uint64_t)> report_dropped_;
-    std::mutex mutex_;  ///< guards all that follows
+    std::mutex mutex_;  ///< guards the members below
     std::condition_variable changed_;
     std::deque<std::string> lines_;  ///< the first one is being written
     std::size_t bytes_ = 0;

@@ -14,7 +14,7 @@
 namespace anel {
 namespace {
 
-/// Where this thread continues if the kernel refuses its current store.
+/// The jump target for a store that faults on this thread.
 thread_local sigjmp_buf* refused = nullptr;
 
 // Async-signal-safe calls only.
@@ -32,11 +32,11 @@ extern "C" void on_sigbus(int) {
 bool handle_sigbus() {
     struct sigaction action{};
     action.sa_handler = on_sigbus;
-    action.sa_flags = SA_NODEFER;  // the handler may be left by a jump, and the signal must come again
+    action.sa_flags = SA_NODEFER;  // the handler may exit through siglongjmp, so keep SIGBUS unblocked
     return ::sigaction(SIGBUS, &action, nullptr) == 0;
 }
 
-/// Makes one store. False: the kernel refused it, and the word is as it was.
+/// Performs one store. Returns false if it faulted, in which case the counter is unchanged.
 template <class Store>
 bool attempt(const Store& store) {
     sigjmp_buf here;
@@ -57,8 +57,8 @@ Result<MappedPage> MappedPage::map(int fd, bool writable, std::string_view what)
     void* at = nullptr;
     const auto make = [&] {
         at = ::mmap(nullptr, bytes, writable ? PROT_READ | PROT_WRITE : PROT_READ, MAP_SHARED, fd, 0);
-        // A share without a cache has no shared maps. A reader needs none there, because it maps the page again and
-        // again.
+        // Uncached network shares do not support MAP_SHARED. A private mapping is enough for readers, which remap the
+        // page repeatedly there.
         if (at == MAP_FAILED && errno == ENODEV && !writable)
             at = ::mmap(nullptr, bytes, PROT_READ, MAP_PRIVATE, fd, 0);
         return reinterpret_cast<std::intptr_t>(at);
@@ -66,44 +66,44 @@ Result<MappedPage> MappedPage::map(int fd, bool writable, std::string_view what)
     if (file_call({.kind = FileCall::map, .fd = fd}, make) == -1)
         return io_failure(fmt::format("map {} for all processes", what), errno);
     MappedPage page;
-    page.words_.reset(static_cast<std::uint64_t*>(at));
+    page.counters_.reset(static_cast<std::uint64_t*>(at));
     return page;
 }
 
-std::uint64_t MappedPage::load(std::size_t word) const {
-    return file_call({.kind = FileCall::load, .word = &words_[word]},
-                     [&] { return std::atomic_ref{words_[word]}.load(std::memory_order_acquire); });
+std::uint64_t MappedPage::load(std::size_t counter) const {
+    return file_call({.kind = FileCall::load, .counter = &counters_[counter]},
+                     [&] { return std::atomic_ref{counters_[counter]}.load(std::memory_order_acquire); });
 }
 
-Result<void> MappedPage::store(std::size_t word, std::uint64_t value) {
-    std::uint64_t seen = load(word);
+Result<void> MappedPage::store(std::size_t counter, std::uint64_t value) {
+    std::uint64_t seen = load(counter);
     while (seen != value) {
-        ANEL_TRY(exchange(word, seen, value));
+        ANEL_TRY(exchange(counter, seen, value));
     }
     return {};
 }
 
-Result<bool> MappedPage::exchange(std::size_t word, std::uint64_t& expected, std::uint64_t wanted) {
+Result<bool> MappedPage::exchange(std::size_t counter, std::uint64_t& expected, std::uint64_t wanted) {
     const auto make = [&] {
         bool exchanged = false;
         const bool stored = attempt([&] {
-            exchanged =
-                std::atomic_ref{words_[word]}.compare_exchange_strong(expected, wanted, std::memory_order_seq_cst);
+            exchanged = std::atomic_ref{counters_[counter]}.compare_exchange_strong(expected, wanted,
+                                                                                    std::memory_order_seq_cst);
         });
         return !stored ? -1 : exchanged ? 1 : 0;
     };
-    const int outcome = file_call({.kind = FileCall::exchange, .word = &words_[word]}, make);
+    const int outcome = file_call({.kind = FileCall::exchange, .counter = &counters_[counter]}, make);
     if (outcome < 0) {
-        static_cast<void>(load(word));  // a page that cannot even be read ends the process here, with the reason
-        return io_failure("write mapped words", ENOSPC);
+        static_cast<void>(load(counter));  // exits with an error if the page is also unreadable
+        return io_failure("write mapped counters", ENOSPC);
     }
     return outcome == 1;
 }
 
-Result<void> MappedPage::raise(std::size_t word, std::uint64_t value) {
-    std::uint64_t seen = load(word);
+Result<void> MappedPage::raise(std::size_t counter, std::uint64_t value) {
+    std::uint64_t seen = load(counter);
     while (seen < value) {
-        if (ANEL_TRY(exchange(word, seen, value))) break;
+        if (ANEL_TRY(exchange(counter, seen, value))) break;
     }
     return {};
 }

@@ -1,4 +1,4 @@
-// A page of 64-bit words at the start of a file, shared by all processes of this kernel.
+// A page of 64-bit counters at the start of a file, shared by all processes on this kernel.
 #pragma once
 
 #include <cstddef>
@@ -10,26 +10,26 @@
 
 namespace anel {
 
-/// A store needs a free block wherever the file system does not write in place: on btrfs, and on any other that shares
-/// blocks with a snapshot or a copy. On a full disk the kernel can only refuse the store with the signal SIGBUS. Here
-/// that becomes `disk_full`, and the word stays as it was.
+/// A store needs a free block on copy-on-write file systems, such as btrfs or any other that shares blocks with a
+/// snapshot or clone. If the disk is full, the kernel raises SIGBUS. This class converts the signal to `disk_full` and
+/// leaves the counter unchanged.
 ///
-/// The same signal comes if somebody truncated the file or its disk failed. The process cannot continue then: it prints
-/// the reason and exits with the exit code of `modified_externally`.
+/// SIGBUS is also raised if the file was truncated or its disk failed. In that case, the process prints the reason and
+/// exits with the status for `modified_externally`.
 class MappedPage {
 public:
     static constexpr std::size_t bytes = 4096;
-    /// @param writable  false: stores would crash.   `io_failed` when it cannot be mapped.
+    /// Fails with `io_failed` if the page cannot be mapped. Storing to a page that is not `writable` crashes.
     [[nodiscard]] static Result<MappedPage> map(int fd, bool writable, std::string_view what);
-    [[nodiscard]] std::uint64_t load(std::size_t word) const;
-    [[nodiscard]] Result<void> store(std::size_t word, std::uint64_t value);
-    /// Compare-and-set. False: the word was not `expected`, which is set to the actual value.
-    [[nodiscard]] Result<bool> exchange(std::size_t word, std::uint64_t& expected, std::uint64_t wanted);
-    /// Raises the word to `value`, unless it is at least that high.
-    [[nodiscard]] Result<void> raise(std::size_t word, std::uint64_t value);
+    [[nodiscard]] std::uint64_t load(std::size_t counter) const;
+    [[nodiscard]] Result<void> store(std::size_t counter, std::uint64_t value);
+    /// Compare-and-set. On a mismatch, returns false and sets `expected` to the actual value.
+    [[nodiscard]] Result<bool> exchange(std::size_t counter, std::uint64_t& expected, std::uint64_t wanted);
+    /// Sets the counter to the maximum of its current value and `value`.
+    [[nodiscard]] Result<void> raise(std::size_t counter, std::uint64_t value);
 
 private:
-    std::unique_ptr<std::uint64_t[], Unmap> words_{nullptr, Unmap{bytes}};
+    std::unique_ptr<std::uint64_t[], Unmap> counters_{nullptr, Unmap{bytes}};
 };
 
 }  // namespace anel

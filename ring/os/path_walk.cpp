@@ -17,7 +17,7 @@ namespace anel {
 namespace {
 
 bool is_other_user(uid_t uid) {
-    // In a user namespace, the machine's root may have another number.
+    // In a user namespace, the host's root may have a different uid.
     static const uid_t system = [] {
         struct stat top{};
         return ::stat("/", &top) == 0 ? top.st_uid : 0;
@@ -48,7 +48,7 @@ Account Account::of(uid_t uid, gid_t gid) {
 }
 
 bool is_writable_by_others(const struct stat& folder) {
-    // With an access list, the bits of the group are the most that any entry grants. So the group does not matter.
+    // With an ACL, the group bits are the mask for all entries, so check them regardless of the group.
     return is_other_user(folder.st_uid) || (folder.st_mode & (S_IWGRP | S_IWOTH)) != 0;
 }
 
@@ -92,7 +92,7 @@ void PathWalk::step(const std::filesystem::path& name) {
 void PathWalk::follow(const Descriptor& link, const struct stat& status, const std::filesystem::path& name) {
     constexpr int links_max = 40;  // as in Linux
     struct statfs system{};
-    // The text of /proc/PID/fd/1 or /proc/PID/root is no path, and no mode says who may follow them.
+    // Magic links such as /proc/PID/fd/1 do not contain a real path, and their mode does not show who may follow them.
     const bool is_magic = ::fstatfs(link.get(), &system) == 0 && system.f_type == PROC_SUPER_MAGIC;
     if (is_magic && !link_owners_.empty()) may_link_owners_pass_ = false;
     add_link_owner(status.st_uid);
@@ -116,7 +116,7 @@ void PathWalk::move_to(Descriptor file) {
 /// @param access  S_IROTH or S_IXOTH
 bool PathWalk::may_link_owners(mode_t access) const {
     return std::ranges::all_of(link_owners_, [&](const Account& user) {
-        if (user.uid == status_.st_uid) return true;  // it could change the mode
+        if (user.uid == status_.st_uid) return true;  // the owner could change the mode
         const bool is_member = std::ranges::count(user.groups, status_.st_gid) > 0;
         return (status_.st_mode & (is_member ? access << 3U : access)) != 0 && !has_access_list(file_.get());
     });

@@ -1,4 +1,4 @@
-// Resolves a path one component at a time, as the kernel does, and records who has had a say in where it leads.
+// Resolves a path one component at a time, as the kernel does, and records which users could influence the result.
 #pragma once
 
 #include <sys/stat.h>
@@ -14,21 +14,22 @@ struct Account {
     uid_t uid = 0;
     gid_t gid = 0;
     std::vector<gid_t> groups{};
-    /// With the groups of the user database. @param gid  the only group of a user that is not in there
+    /// Looks up the user's groups.
+    /// @param gid  the group to use if the user is not in the user database
     [[nodiscard]] static Account of(uid_t uid, gid_t gid);
 };
-/// The group `nogroup`, which has no files.
+/// The group `nogroup`, which owns no files.
 inline constexpr gid_t no_group = 65534;
 
 /// Whether a user other than root and this process may create names in this folder.
 [[nodiscard]] bool is_writable_by_others(const struct stat& folder);
 
-/// Each step opens the next component in the descriptor of the last one. So what the walk says holds for file(), whatever
-/// is renamed meanwhile.
+/// Each component is opened relative to the previous descriptor, so the results apply to file() despite concurrent
+/// renames.
 class PathWalk {
 public:
     explicit PathWalk(const std::filesystem::path& path);
-    /// Continues with another name in the folder that has the file, or that would have it.
+    /// Continues with another name in the same parent folder.
     void go_to_sibling(const std::filesystem::path& name);
 
     /// 0, or the errno of the step that failed.
@@ -39,7 +40,7 @@ public:
     /// The owners of the links that were followed, except for root and this process's user. A hard link has no owner
     /// of its own, and counts as a link of its folder's owner.
     [[nodiscard]] const std::vector<Account>& link_owners() const { return link_owners_; }
-    /// Whether each of them could follow its link to the end, and read file(). Only owner, group and mode grant access.
+    /// Whether every link owner could follow their link and read file(), judging only by owner, group and mode.
     [[nodiscard]] bool may_link_owners_read() const;
     /// Whether another user could make the path lead somewhere else.
     [[nodiscard]] bool is_redirectable() const { return is_redirectable_; }
@@ -53,7 +54,7 @@ private:
     [[nodiscard]] bool may_link_owners(mode_t access) const;
 
     Descriptor file_;
-    Descriptor folder_;  ///< the one before `file_`
+    Descriptor folder_;  ///< the parent of `file_`
     struct stat status_{};
     std::vector<Account> link_owners_;
     int links_ = 0;

@@ -16,7 +16,7 @@
 namespace anel {
 namespace {
 
-/// Empty: there is no such line.
+/// Returns an empty string if there is no such line.
 std::string line_that_begins(const std::string& path, const std::string& prefix) {
     std::ifstream file{path};
     for (std::string line; std::getline(file, line);) {
@@ -25,9 +25,9 @@ std::string line_that_begins(const std::string& path, const std::string& prefix)
     return {};
 }
 
-/// The options of the folder's file system, with commas between them. Empty: /proc does not tell.
+/// Returns the comma-separated mount options of the folder's file system, or an empty string if they are unknown.
 std::string mount_options(const std::filesystem::path& folder) {
-    // The mount's id finds it behind links and bind mounts, and where files have another device number than it has.
+    // Use the mount id, which works through links and bind mounts, and even if files report a different device number.
     const Descriptor opened{::open(folder.c_str(), O_PATH | O_CLOEXEC)};
     const auto id = line_that_begins(fmt::format("/proc/self/fdinfo/{}", opened.get()), "mnt_id:");
     if (id.empty()) return {};
@@ -80,7 +80,8 @@ std::string power_cut_risk(const std::filesystem::path& folder) {
     if (!line_that_begins(fmt::format("/proc/fs/ext4/{}/options", device), "nobarrier").empty()) {
         return risk("with nobarrier as its default", "-o ^nobarrier");
     }
-    // Only root can read the features. But with this one each sync is counted: "fc stats: 3 commits 1 ineligible".
+    // Only root can read the feature flags, but fast_commit shows up in the statistics: "fc stats: 3 commits 1
+    // ineligible".
     std::uint64_t fast = 0;
     std::uint64_t slow = 0;
     std::ifstream{fmt::format("/proc/fs/ext4/{}/fc_info", device)} >> word >> word >> fast >> word >> slow;

@@ -6,8 +6,8 @@
 
 namespace anel {
 
-/// One line that says what is at risk and what to do. Empty: the file system of this folder has no known risk.
-/// It needs no root, but /sys and /proc, and some file on that file system must have been synced.
+/// Returns a warning with a hint, or an empty string if the folder's file system has no known risk. Requires /sys and
+/// /proc, but not root. At least one file on that file system must have been synced.
 [[nodiscard]] std::string power_cut_risk(const std::filesystem::path& folder);
 
 }  // namespace anel

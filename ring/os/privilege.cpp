@@ -49,8 +49,9 @@ Credentials own_credentials() {
     return own;
 }
 
-/// Sets the effective ids: the kernel grants some files of /proc by those, whatever setfsuid() says. The real id stays,
-/// so the owner can neither trace nor signal the process. The wrappers of glibc would change all threads.
+/// Sets this thread's effective ids. setfsuid() is not enough, because access to some /proc files depends on the
+/// effective ids. The real id is unchanged, so the owner cannot trace or signal the process. We use raw system calls
+/// because glibc's wrappers affect all threads.
 /// @return 0, or the errno of the first step that failed
 int take(Credentials wanted) {
 #ifdef SYS_setresuid32
@@ -60,14 +61,14 @@ int take(Credentials wanted) {
 #endif
     int error = 0;
     const auto check = [&](long result) { error = error == 0 && result != 0 ? errno : error; };
-    int death_signal = 0;  // a change of ids clears it
+    int death_signal = 0;  // changing ids clears this setting
     ::prctl(PR_GET_PDEATHSIG, &death_signal);
     auto all = wanted.capabilities;
     for (auto& word : all) word.effective = word.permitted;
     const auto& [uid, gid, groups] = wanted.account;
     check(call_with(SYS_capset, all));
     check(::syscall(set_uids, -1L, long{uid}, -1L));
-    check(call_with(SYS_capset, all));  // the step before has cleared them
+    check(call_with(SYS_capset, all));  // the previous call cleared the capabilities
     check(::syscall(set_gids, -1L, long{gid}, -1L));
     check(::syscall(set_groups, groups.size(), groups.data()));
     check(call_with(SYS_capset, wanted.capabilities));
@@ -79,24 +80,24 @@ int take(Credentials wanted) {
 
 /// The data folder, or a target.
 struct Place {
-    std::string name;  ///< as the caller wrote it, without a slash at its end
+    std::string name;  ///< as given by the caller, without a trailing slash
     bool is_target = false;
-    bool is_guarded = false;  ///< another user can change it, or the path to it
-    uid_t user = 0;           ///< of the data folder
-    Descriptor pinned{};      ///< its number stays when the folder is replaced; invalid: it has not been there yet
+    bool is_guarded = false;  ///< another user can modify the folder or its path
+    uid_t user = 0;           ///< the owner of the data folder
+    Descriptor pinned{};      ///< keeps its number if the folder is replaced; invalid until the folder exists
 };
 
 struct Guard {
     Credentials caller;
-    std::optional<Credentials> owner{};  ///< none: the process keeps its ids
+    std::optional<Credentials> owner{};  ///< unset if the process keeps its ids
     std::list<Place> places{};
     std::mutex pinning{};
 };
 
-Guard* guard = nullptr;  ///< null: the process has no privileges
+Guard* guard = nullptr;  ///< null if the process is unprivileged
 thread_local bool is_caller = false;
 
-void apply_rights() {
+void apply_permissions() {
     if (guard == nullptr || !guard->owner) return;
     const int error = errno;
     const int failed = take(is_caller ? guard->caller : *guard->owner);
@@ -104,7 +105,7 @@ void apply_rights() {
     errno = error;
 }
 
-/// The innermost place that the path begins with.
+/// Returns the innermost registered folder that contains the path.
 Place* place_of(std::string_view path) {
     Place* found = nullptr;
     if (guard == nullptr) return found;
@@ -122,13 +123,13 @@ std::string name_of_place(const fs::path& folder) {
     return name;
 }
 
-/// The rest of a path, relative to its place.
+/// Returns the path relative to its registered folder.
 std::string below(const Place& place, std::string_view path) {
     const auto begin = path.find_first_not_of('/', place.name.size());
     return begin == path.npos ? "." : std::string{path.substr(begin)};
 }
 
-/// The status of whatever tells the owner of a data folder: `.anel`, or else the folder.
+/// Returns the status of the entry that determines a data folder's owner: `.anel`, or otherwise the folder itself.
 struct stat owner_of(const PathWalk& folder) {
     struct stat status{};
     if (folder.error() != 0) {
@@ -137,18 +138,19 @@ struct stat owner_of(const PathWalk& folder) {
     }
     const Descriptor anel{::openat(folder.file(), ledger_folder, O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)};
     if (::fstat(anel.get(), &status) != 0) return folder.status();
-    // Without a ledger it may be any folder that was renamed. Even so, it gives fewer rights than a folder of root.
+    // Without a ledger, `.anel` could be any renamed folder. Even so, its owner has fewer permissions than root.
     const bool is_user_below_root = folder.status().st_uid == 0 && status.st_uid != 0;
     return ledger_owner(anel.get()) || is_user_below_root ? status : folder.status();
 }
 
-/// Another user's link may lead only to what that user owns. @param user  whose rights are to be used there
+/// Another user's link may point only to files that the same user owns.
+/// @param user  the user whose permissions will be used at the destination
 Result<void> check_links(const PathWalk& walk, const fs::path& path, std::optional<uid_t> user = std::nullopt) {
     for (const auto& [uid, gid, groups] : walk.link_owners()) {
         if (uid == walk.status().st_uid && uid == user.value_or(uid) && walk.may_link_owners_read()) continue;
         return unusable(
             fmt::format("{} leads through a link of uid {} to something that is not that user's", path.string(), uid),
-            "if that is what you mean, name the path that the link leads to");
+            "if this is intended, specify the link's target instead");
     }
     return {};
 }
@@ -158,7 +160,8 @@ bool is_same_folder(const struct stat& one, int other) {
     return ::fstat(other, &status) == 0 && status.st_dev == one.st_dev && status.st_ino == one.st_ino;
 }
 
-/// The descriptor of the folder that has the place's name now: a restore replaces it under a reader. -1: see errno.
+/// Returns a descriptor of the folder currently at this path, which a restore may have replaced. Returns -1 and sets
+/// errno on failure.
 int pin(Place& place) {
     const std::lock_guard lock{guard->pinning};
     const auto is_pinned = [&] {
@@ -183,29 +186,30 @@ int pin(Place& place) {
 void add_place(const PathWalk& walk, Place place) {
     place.is_guarded = place.is_guarded || walk.is_redirectable() || is_writable_by_others(walk.status());
     if (walk.error() == 0) place.pinned = Descriptor{::fcntl(walk.file(), F_DUPFD_CLOEXEC, 0)};
-    // Of two places with one name the first counts. So the data folder does not become a target by being named as one.
+    // The first entry for a name wins, so passing the data folder as a target does not turn it into one.
     guard->places.insert(place.is_target ? guard->places.end() : guard->places.begin(), std::move(place));
 }
 
-/// None: the process cannot take these ids, but it cannot write that user's files either.
+/// Returns nullopt if the process can neither switch to these ids nor write that user's files.
 Result<std::optional<Credentials>> credentials_for(const struct stat& owned, const fs::path& folder) {
-    // A folder often stays in the group of root when it is given to a user.
+    // A folder often keeps the root group after a chown.
     Credentials owner{Account::of(owned.st_uid, owned.st_gid == 0 ? no_group : owned.st_gid),
                       guard->caller.capabilities};
-    // These open no file. They let a node use a port below 1024, and a command use the space that ext4 keeps for root.
+    // These capabilities grant no file access. They let a node bind ports below 1024, and let commands use ext4's
+    // reserved blocks.
     owner.capabilities[0].effective &= CAP_TO_MASK(CAP_NET_BIND_SERVICE) | CAP_TO_MASK(CAP_SYS_RESOURCE);
     owner.capabilities[1].effective = 0;
     const int error = take(owner);
-    static_cast<void>(take(guard->caller));  // a step that fails here has failed above, too
+    static_cast<void>(take(guard->caller));  // any step that fails here also failed above
     if (error == 0) return owner;
-    // EINVAL: the user has no id in this user namespace, so capabilities do not count for its files.
+    // EINVAL means that the user is not mapped in this namespace, so our capabilities do not apply to their files.
     if (error == EINVAL || !guard->caller.has(CAP_DAC_OVERRIDE)) return std::nullopt;
     return unusable(
         fmt::format("{} belongs to uid {}, and this process cannot take that id", folder.string(), owned.st_uid),
         "run it as that user, or give it the capabilities SETUID and SETGID");
 }
 
-void add_to_umask(mode_t rights) { ::umask(::umask(0777) | rights); }
+void add_to_umask(mode_t permissions) { ::umask(::umask(0777) | permissions); }
 
 int open_without_links(int folder, std::string_view name, int flags, mode_t mode) {
     if (const auto slash = name.find('/'); slash != name.npos) {
@@ -217,7 +221,7 @@ int open_without_links(int folder, std::string_view name, int flags, mode_t mode
     while (true) {
         const int fd = ::openat(folder, std::string{name}.c_str(), flags | O_NOFOLLOW | O_NONBLOCK, mode);
         if (fd >= 0 || errno != EWOULDBLOCK || (flags & O_NONBLOCK) != 0) return fd;
-        env().sleep(std::chrono::milliseconds{1});  // a node has a lease on the file, as FileSystem::has_alone() takes
+        env().sleep(std::chrono::milliseconds{1});  // a node holds a lease; see FileSystem::has_alone()
     }
 }
 
@@ -247,7 +251,7 @@ Result<void> enter_data_folder(const fs::path& folder) {
     add_place(walk, {.name = name_of_place(folder),
                      .is_guarded = is_of_other || is_writable_by_others(owned),
                      .user = owned.st_uid});
-    apply_rights();
+    apply_permissions();
     return {};
 }
 
@@ -267,7 +271,7 @@ Result<void> add_target_folder(const fs::path& folder) {
     const AsCaller caller;
     const PathWalk walk{folder};
     ANEL_TRY(check_links(walk, folder));
-    add_to_umask(S_IWGRP | S_IWOTH);  // a copy takes its mode from a file that the data folder's owner can chmod
+    add_to_umask(S_IWGRP | S_IWOTH);  // copied files inherit a mode that the data folder's owner controls
     add_place(walk, {.name = name_of_place(folder), .is_target = true});
     return {};
 }
@@ -283,7 +287,7 @@ Result<fs::path> add_target_file(const fs::path& file) {
         if (::fstat(link.get(), &status) != 0 || ::readlinkat(link.get(), "", target.data(), PATH_MAX) < 0) break;
         if (guard != nullptr && status.st_uid != 0 && status.st_uid != guard->caller.account.uid) {
             return unusable(fmt::format("{} is a link of uid {}", path.string(), status.st_uid),
-                            "if that is what you mean, name the path that the link leads to");
+                            "if this is intended, specify the link's target instead");
         }
         path = path.parent_path() / target.data();
     }
@@ -291,23 +295,24 @@ Result<fs::path> add_target_file(const fs::path& file) {
     return path;
 }
 
-RightsScope::RightsScope(Of whom) : was_caller_{std::exchange(is_caller, whom == Of::caller)} {
-    if (is_caller != was_caller_) apply_rights();
+PermissionScope::PermissionScope(Of whom) : was_caller_{std::exchange(is_caller, whom == Of::caller)} {
+    if (is_caller != was_caller_) apply_permissions();
 }
 
-RightsScope::~RightsScope() {
-    if (std::exchange(is_caller, was_caller_) != was_caller_) apply_rights();
+PermissionScope::~PermissionScope() {
+    if (std::exchange(is_caller, was_caller_) != was_caller_) apply_permissions();
 }
 
-RightsFor::RightsFor(const fs::path& folder)
-    : RightsScope{[](const Place* place) {
+PermissionsFor::PermissionsFor(const fs::path& folder)
+    : PermissionScope{[](const Place* place) {
           return place != nullptr && place->is_target ? Of::caller : Of::owner;
       }(place_of(folder.native()))} {}
 
 fs::path reachable(const fs::path& path) {
     auto* place = place_of(path.native());
     if (place == nullptr || !place->is_guarded) return path;
-    return fmt::format("/proc/self/fd/{}/{}", pin(*place), below(*place, path.native()));  // nothing is below -1
+    // Fails to resolve if pin() returns -1.
+    return fmt::format("/proc/self/fd/{}/{}", pin(*place), below(*place, path.native()));
 }
 
 int open_guarded(int folder, const char* name, int flags, mode_t mode) {
@@ -321,7 +326,7 @@ int open_guarded(int folder, const char* name, int flags, mode_t mode) {
 
 int mkdir_guarded(const fs::path& path, mode_t mode) {
     const fs::path folder = name_of_place(path);
-    const bool is_pinned = folder.native().starts_with("/proc/self/fd/");  // by reachable()
+    const bool is_pinned = folder.native().starts_with("/proc/self/fd/");  // the path came from reachable()
     if (!refuses_links() || is_pinned || !folder.has_filename()) return ::mkdir(path.c_str(), mode);
     const PathWalk parent{folder.has_parent_path() ? folder.parent_path() : "."};
     if (parent.error() == 0 && check_links(parent, folder))
@@ -344,7 +349,7 @@ std::optional<uid_t> ledger_owner(int folder) {
 void restrict_umask_to(const fs::path& data_folder) {
     struct stat folder{};
     if (::stat(reachable(data_folder).c_str(), &folder) != 0) return;
-    struct stat output = folder;  // if it is missing
+    struct stat output = folder;  // the fallback if the output is missing
     ::stat(reachable(data_folder / "output.txt").c_str(), &output);
     if ((folder.st_mode & S_IXOTH) != 0 && (output.st_mode & S_IROTH) != 0) return;
     const gid_t group = guard != nullptr ? guard->caller.account.gid : ::getegid();

@@ -1,13 +1,13 @@
-// Keeps root from doing for the owner of a data folder what that user could not do (docs/decisions/0058).
+// Prevents the owner of a data folder from gaining privileges through commands that root runs (docs/decisions/0058).
 //
-// A privileged process that enters a data folder takes the ids of its owner, for everything that it does from then on.
-// Only in the scope of an AsCaller does a thread have its own rights again. And in folders that others can change, no
-// symbolic link is followed.
+// A privileged process that enters a data folder switches to the ids of the folder's owner. A thread regains the
+// caller's permissions only within an AsCaller scope. Symbolic links are never followed in folders that other users can
+// modify.
 //
 // For example, root runs `anel backup /var/lib/anel /backups/monday`. The process becomes the user `anel` when it opens
-// the ledger. Each file of the copy is created as root, and filled through its descriptor.
+// the ledger. Each file of the backup is created as root, and filled through its descriptor.
 //
-// All of this does nothing in a process without privileges, or without a PrivilegeGuard.
+// None of this applies in an unprivileged process, or without a PrivilegeGuard.
 #pragma once
 
 #include <sys/types.h>
@@ -19,7 +19,7 @@
 
 namespace anel {
 
-/// A program has one, in main(). Its end gives the process its own rights back.
+/// Create one instance in main(). The destructor restores the process's original permissions.
 class PrivilegeGuard {
 public:
     PrivilegeGuard();
@@ -28,50 +28,50 @@ public:
     ~PrivilegeGuard();
 };
 
-/// Takes the ids of the folder's owner. That is the owner of its ledger, if it has one. Only this thread and those that
-/// it starts later get them, so no other thread may be using files. The folder may be missing.
+/// Switches to the ids of the ledger's owner, or of the folder's owner if there is no ledger. This affects only the
+/// calling thread and threads that it starts later, so no other thread may be using files. The folder need not exist.
 ///
-/// Opening a data folder calls this. So a command has to call it only if it uses the folder's path before that.
-/// `folder_unusable`: the path has another user's link, the ids cannot be taken, or another folder was entered before.
+/// Opening a data folder does this automatically, so call it only to use the path earlier. Fails with `folder_unusable`
+/// if the path contains another user's link, the ids cannot be switched, or another folder was already entered.
 [[nodiscard]] Result<void> enter_data_folder(const std::filesystem::path& folder);
 [[nodiscard]] bool is_in_data_folder();
-/// Undoes that.
+/// Reverts enter_data_folder().
 void leave_data_folder();
 
-/// Announces a folder outside the data folder in which a command writes with the caller's rights. It may be missing.
-/// `folder_unusable`: the path has another user's link.
+/// Registers a folder outside the data folder that a command writes with the caller's permissions. The folder need not
+/// exist. Fails with `folder_unusable` if the path contains another user's link.
 [[nodiscard]] Result<void> add_target_folder(const std::filesystem::path& folder);
-/// The same for one file, whose name may be a link. @return the path of the file itself
+/// Like add_target_folder(), for a single file that may be a link. Returns the resolved path.
 [[nodiscard]] Result<std::filesystem::path> add_target_file(const std::filesystem::path& file);
 
-/// Sets the rights of this thread until the end of the scope. They may be nested.
-class RightsScope {
+/// Sets this thread's permissions until the end of the scope. Scopes can be nested.
+class PermissionScope {
 public:
-    RightsScope(const RightsScope&) = delete;
-    RightsScope& operator=(const RightsScope&) = delete;
-    ~RightsScope();
+    PermissionScope(const PermissionScope&) = delete;
+    PermissionScope& operator=(const PermissionScope&) = delete;
+    ~PermissionScope();
 
 protected:
     enum class Of { owner, caller };
-    explicit RightsScope(Of whom);
+    explicit PermissionScope(Of whom);
 
 private:
     bool was_caller_;
 };
-/// For files that the caller has named. Nothing in the data folder may be opened in this scope.
-struct AsCaller : RightsScope {
-    AsCaller() : RightsScope{Of::caller} {}
+/// Use this for files that the caller specified. Never open anything in the data folder in this scope.
+struct AsCaller : PermissionScope {
+    AsCaller() : PermissionScope{Of::caller} {}
 };
-struct AsOwner : RightsScope {
-    AsOwner() : RightsScope{Of::owner} {}
+struct AsOwner : PermissionScope {
+    AsOwner() : PermissionScope{Of::owner} {}
 };
-/// The caller's rights if the folder is a target, and else the owner's.
-struct RightsFor : RightsScope {
-    explicit RightsFor(const std::filesystem::path& folder);
+/// Uses the caller's permissions for a target folder, and otherwise the owner's.
+struct PermissionsFor : PermissionScope {
+    explicit PermissionsFor(const std::filesystem::path& folder);
 };
 /// Calls `work` in such a scope.
-[[nodiscard]] auto with_rights_for(const std::filesystem::path& folder, const auto& work) {
-    const RightsFor rights{folder};
+[[nodiscard]] auto with_permissions_for(const std::filesystem::path& folder, const auto& work) {
+    const PermissionsFor permissions{folder};
     return work();
 }
 [[nodiscard]] auto as_caller(const auto& work) {
@@ -83,24 +83,26 @@ struct RightsFor : RightsScope {
     return work();
 }
 
-/// The path to give to the system for one that begins with the name of the data folder or of a target. It leads through
-/// a descriptor of that folder, because the owner may be unable to pass the folders above, or able to replace them.
-/// Other paths stay as they are. open_at() and status_at() do this themselves.
+/// Rewrites a path inside the data folder or a target to go through that folder's descriptor. This is needed because
+/// the owner may be unable to traverse the parent folders, or may be able to replace them. Other paths are returned
+/// unchanged. open_at() and status_at() do this automatically.
 [[nodiscard]] std::filesystem::path reachable(const std::filesystem::path& path);
 
-/// openat(), for open_at(). Once a guarded folder is known, it follows no link below a folder, and waits for no pipe.
+/// The openat() wrapper behind open_at(). Once a guarded folder is registered, it neither follows links inside a folder
+/// nor blocks on pipes.
 [[nodiscard]] int open_guarded(int folder, const char* name, int flags, mode_t mode);
-/// mkdir(). Once a guarded folder is known, another user's link in the path may lead only to what that user owns.
+/// Wraps mkdir(). Once a guarded folder is registered, another user's link in the path may point only to that user's
+/// files.
 [[nodiscard]] int mkdir_guarded(const std::filesystem::path& path, mode_t mode);
 /// Whether open_guarded() refuses links.
 [[nodiscard]] bool refuses_links();
 
-/// The uid of this open folder, such as `.anel`, if it holds a ledger of the same user. The owner of a data folder can
-/// give any folder in it that name, but cannot put another user's ledger into it.
+/// Returns the folder's uid if it contains a ledger owned by the same user. The owner of a data folder can rename any
+/// subfolder to `.anel`, but cannot put another user's ledger into it.
 [[nodiscard]] std::optional<uid_t> ledger_owner(int folder);
 
-/// Closes the files that this process creates from now on to those who cannot read the data folder's output.
-/// For commands that copy messages to another folder.
+/// Tightens the umask so that users who cannot read the output cannot read new files either. Use this in commands that
+/// copy messages to another folder.
 void restrict_umask_to(const std::filesystem::path& data_folder);
 
 }  // namespace anel

@@ -1,4 +1,4 @@
-// Removes a part of a ledger, without removing what somebody else has renamed to look like one.
+// Deletes part of a ledger, but not an unrelated folder that was renamed to look like one.
 #pragma once
 
 #include <filesystem>
@@ -8,10 +8,10 @@
 
 namespace anel {
 
-/// Removes `parent`/`name`, a file or a folder with all that is in it. It may be missing.
+/// Recursively deletes `parent`/`name`, if it exists.
 ///
-/// Whoever can write `parent` can give any entry that name. So if a privileged process has other rights than that user,
-/// it removes a folder only if that holds a ledger, or no files at all. Otherwise the error number is ENOTEMPTY.
+/// Any user who can write `parent` can rename an entry to `name`. A privileged process that is not acting as that user
+/// therefore deletes a folder only if it contains a ledger or no files. Otherwise it fails with ENOTEMPTY.
 [[nodiscard]] Result<void> remove_tree(const std::filesystem::path& parent, const std::string& name);
 
 }  // namespace anel

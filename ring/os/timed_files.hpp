@@ -5,13 +5,14 @@
 #include <functional>
 
 #include "common/instant.hpp"
+#include "common/slow_sync.hpp"
 #include "ring/os/files.hpp"
 
 namespace anel {
 
 class TimedFiles final : public FileSystem {
 public:
-    /// @param report  gets the duration of each sync that took 100 ms or more, on the thread that made it
+    /// @param report  called on the syncing thread with the duration of each sync that takes 100 ms or more
     explicit TimedFiles(std::function<void(Duration)> report) : report_{std::move(report)} {}
 
     int fdatasync(int fd) override {
@@ -30,7 +31,7 @@ private:
         const int result = sync();
         const int error = errno;
         const auto took = std::chrono::duration_cast<Duration>(env().now() - begun);
-        if (took >= std::chrono::milliseconds{100}) report_(took);
+        if (took >= slow_sync_threshold) report_(took);
         errno = error;
         return result;
     }

@@ -1,5 +1,5 @@
-# The Debian package: the programs with their manual pages and completions, a systemd unit, files of settings, the Python
-# client and the pages. `./dev package` makes it. The folder dist has the scripts for everything else that users install.
+# The Debian package contains the programs, man pages, completions, systemd units, configuration files, Python client
+# and docs. Build it with `./dev package`. The scripts for the other release artifacts are in dist/.
 set(debian ${CMAKE_CURRENT_SOURCE_DIR}/debian)
 set(documents ${CMAKE_INSTALL_DATADIR}/doc/anel)
 
@@ -7,7 +7,7 @@ set(documents ${CMAKE_INSTALL_DATADIR}/doc/anel)
 function(install_for_debian)
   install(${ARGN} COMPONENT debian EXCLUDE_FROM_ALL)
 endfunction()
-# The same for a folder of the source tree. Patterns may follow.
+# Like install_for_debian, for a source folder. Additional arguments are file patterns.
 function(install_folder_for_debian folder destination)
   install(DIRECTORY ${PROJECT_SOURCE_DIR}/${folder} DESTINATION ${destination} COMPONENT debian EXCLUDE_FROM_ALL ${ARGN}
           PATTERN __pycache__ EXCLUDE)
@@ -23,7 +23,7 @@ install_for_debian(FILES ${PROJECT_SOURCE_DIR}/compose/observe/alarms.yml ${debi
                    DESTINATION ${CMAKE_INSTALL_DATADIR}/anel)
 install_for_debian(FILES ${debian}/copyright DESTINATION ${documents})
 install_folder_for_debian(client/python/anel lib/python3/dist-packages)
-# The pages, and the examples that they link to, lie as in the source tree, so that the links work.
+# Keep the source tree's layout for the docs and examples, so that their links work.
 file(GLOB top_pages ${PROJECT_SOURCE_DIR}/*.md)
 install_for_debian(FILES ${top_pages} ${PROJECT_SOURCE_DIR}/LICENSE DESTINATION ${documents})
 install_folder_for_debian(docs ${documents} FILES_MATCHING REGEX "[.](md|svg|png)$" PATTERN manual EXCLUDE)

@@ -1,4 +1,4 @@
-# What can run beside the ring. Each is a library that aneld, anel or both use.
-foreach(service http keys reading feed retention inspect signing replicated status)
+# Services that run alongside the ring. Each is a library used by aneld, anel or both.
+foreach(service http keys reading feed retention inspect backup signing replicated status)
   add_subdirectory(${service})
 endforeach()

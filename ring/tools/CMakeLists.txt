@@ -8,10 +8,10 @@ add_library(anel_tools STATIC
   status/ask_nodes.cpp status/status_view.cpp
   up/children.cpp up/local_ring.cpp)
 target_link_libraries(anel_tools
-  PUBLIC anel_client ring_inspect ring_settings ring_version nlohmann_json::nlohmann_json PkgConfig::xxhash
+  PUBLIC anel_client ring_backup ring_settings ring_version nlohmann_json::nlohmann_json PkgConfig::xxhash
   PRIVATE ring_replicated PkgConfig::zmq)
 
-# What handles each message that is sent or read. Writers of logs compress with gzip or zstd.
+# The per-message code of the send and read commands. Input logs may be compressed with gzip or zstd.
 find_package(ZLIB REQUIRED)
 add_library(anel_streams STATIC
   cli/json_scanner.cpp
@@ -21,7 +21,8 @@ add_library(anel_streams STATIC
   read/context.cpp read/rows.cpp read/short_rows.cpp read/time_text.cpp
   send/decompressor.cpp send/line_reader.cpp send/one_source.cpp
   send/follow/endings.cpp send/follow/first_scan.cpp send/follow/follower.cpp send/follow/log_files.cpp
-  send/follow/log_folder.cpp send/follow/log_names.cpp send/follow/origin.cpp send/follow/unread_files.cpp)
+  send/follow/log_folder.cpp send/follow/log_names.cpp send/follow/origin.cpp send/follow/unread_files.cpp
+  send/follow/identity.cpp send/follow/verdict.cpp)
 target_link_libraries(anel_streams PUBLIC anel_tools PRIVATE ZLIB::ZLIB PkgConfig::zstd)
 
 add_executable(anel

@@ -24,13 +24,13 @@ std::vector<anel::command::Command> anel::command::all_commands() {
 
 int main(int argc, char** argv) {
     using namespace anel::command;
-    // If the reader of our output goes away (`anel watch | head`), the program ends quietly, as every filter does.
+    // If the reader of our output goes away (`anel watch | head`), the program exits quietly, like any Unix filter.
     std::signal(SIGPIPE, SIG_DFL);
     const anel::PrivilegeGuard guard;
     int exit_code = exit_incomplete;
     try {
         exit_code = run_command_line(all_commands(), argc, argv);
-    } catch (const std::system_error&) {  // fmt::print throws it if it cannot write
+    } catch (const std::system_error&) {  // thrown by fmt::print on a write error
         if (std::ferror(stdout) == 0 && std::ferror(stderr) == 0) throw;
     }
     if (std::fflush(stdout) == 0 && std::ferror(stdout) == 0) return exit_code;

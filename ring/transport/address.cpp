@@ -48,7 +48,8 @@ std::string address_in_network() {
             ipv4 = numeric_host_of(entry->ifa_addr);
         } else if (entry->ifa_addr->sa_family == AF_INET6 && ipv6.empty()) {
             const auto address = numeric_host_of(entry->ifa_addr);
-            if (address.find('%') == std::string::npos) ipv6 = address;  // a link-local one needs the interface's name
+            // Skip link-local addresses, which need an interface name.
+            if (address.find('%') == std::string::npos) ipv6 = address;
         }
     }
     freeifaddrs(list);

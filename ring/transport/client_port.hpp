@@ -1,5 +1,5 @@
-// The port for clients. It refuses the requests that a client may not make with its key. It never waits
-// for a client: if the send queue is full, the answer is dropped, and the client asks again.
+// The client port. It rejects requests that the client's key does not permit. It never blocks: if the send queue is
+// full, the reply is dropped and the client retries.
 #pragma once
 
 #include "ring/transport/guard/public_port.hpp"
@@ -13,13 +13,13 @@ public:
                ClientKeys keys = {})
         : PublicPort{context, at, options, std::move(keys)}, counters_{counters} {}
 
-    /// @return the next request that may go to the core; none: there is none in this cycle.
+    /// Returns the next authorized request, or nullopt if there are no more in this cycle.
     [[nodiscard]] std::optional<ClientArrived> next();
-    /// @return false: the client is gone, or does not read
+    /// Returns false if the client has disconnected or is not reading.
     bool reply(const Connection& to, const ClientReply& reply);
 
 private:
-    /// Whether a request may go to the core. If not, it has been refused here.
+    /// Returns whether the request may be passed to the core, and rejects it otherwise.
     [[nodiscard]] bool admits(const Message& message);
 
     ClientCounters& counters_;

@@ -6,7 +6,7 @@ namespace anel {
 namespace {
 
 constexpr int messages_per_cycle = 256;
-/// Each node has one connection for its messages and one for its status page. The rest is for handshakes.
+/// Each node has one connection for its messages and one for its status page. The rest are for handshakes.
 constexpr std::size_t connections_max = 2 * limits::nodes_max + 32;
 
 }  // namespace
@@ -47,7 +47,7 @@ void ControlPort::receive(std::vector<Input>& inputs) {
 void ControlPort::send_metrics(const std::string& json) {
     const auto blob = Blob::copy(json);
     for (const auto& [connection, nonce] : std::exchange(metrics_asked_, {})) {
-        // A status page that went away in the meantime does not matter.
+        // Ignore failures, since the requester may have disconnected.
         std::ignore =
             send_frames(socket_, {Blob::copy(connection), Blob::of(encode_control(Metrics{nonce, self_, blob}))});
     }

@@ -21,7 +21,7 @@ public:
     void watch(PollSet& set) { set.add(socket_, readable_); }
     /// Reads the messages that other nodes have sent, up to a limit for each cycle.
     void receive(std::vector<Input>& inputs);
-    /// Another node has asked for this node's metrics and waits for them.
+    /// Whether another node is waiting for this node's metrics.
     [[nodiscard]] bool metrics_asked() const { return !metrics_asked_.empty(); }
     void send_metrics(const std::string& json);
     /// The bound port, which the system may have chosen.
@@ -39,7 +39,7 @@ private:
     Guard& guard_;
     GuardedPort guarded_;
     bool readable_ = false;
-    std::vector<MetricsAsked> metrics_asked_;  ///< at most as many as one cycle receives
+    std::vector<MetricsAsked> metrics_asked_;  ///< bounded by the per-cycle receive limit
     ControlCounters& counters_;
 };
 

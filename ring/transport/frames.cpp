@@ -7,22 +7,22 @@
 namespace anel {
 namespace {
 
-/// libzmq's receive buffers have this size, and small messages are parts of them. Keeping a small message would keep
+/// libzmq's receive buffers have this size, and small messages point into them. Holding on to a small message would pin
 /// its whole buffer.
 constexpr std::size_t receive_buffer_bytes = 8192;
 
-/// A message may have millions of frames. Reading them in one call would stop the node for seconds.
+/// A message may have millions of frames. Reading them in one call would stall the node for seconds.
 constexpr int frames_per_call = 64;
 
 void drop_owner(void*, void* hint) { delete static_cast<Blob*>(hint); }
 
-/// What libzmq has recorded about the connection of a message.
+/// Returns a connection property from the message's metadata.
 const char* property_of(const zmq::message_t& message, const char* name, const char* if_absent = "") {
     const char* text = zmq_msg_gets(message.handle(), name);
     return text == nullptr ? if_absent : text;
 }
 
-/// The blob keeps the message alive, or has a copy of its bytes.
+/// The blob either owns the message or copies its bytes.
 Blob to_blob(zmq::message_t&& message) {
     const BytesView view{static_cast<const std::byte*>(message.data()), message.size()};
     if (message.size() < receive_buffer_bytes) return Blob::copy(view);
@@ -31,10 +31,10 @@ Blob to_blob(zmq::message_t&& message) {
     return {std::move(owner), view};
 }
 
-/// libzmq releases its share of the bytes on its own thread, once they are sent.
+/// libzmq releases its reference on its own thread once the bytes are sent.
 zmq::message_t sharing_message(const Blob& blob) {
     if (blob.size() < receive_buffer_bytes) return to_message(blob.bytes());
-    // libzmq takes a pointer to bytes that are not const, but does not change them.
+    // libzmq takes a non-const pointer, but does not modify the data.
     void* data = const_cast<std::byte*>(blob.bytes().data());
     auto owner = std::make_unique<Blob>(blob);
     zmq::message_t message{data, blob.size(), drop_owner, owner.get()};
@@ -55,8 +55,8 @@ std::optional<Received> receive_frames(Socket& socket, std::size_t frames_max, s
         zmq::message_t message;
         if (!socket.receive(message)) return std::nullopt;
         more = message.more() && count < frames_per_call;
-        // The last frame always comes from the peer. The first one of a ROUTER is its name, and if the socket was asked
-        // for its events just before, libzmq 4.3.4 gives that frame neither a connection nor a key.
+        // Read the metadata from the last frame, which always comes from the peer. On a ROUTER, the first frame is the
+        // routing id. libzmq 4.3.4 omits that frame's metadata if the socket's events were just queried.
         if (!more) {
             // ZMQ_SRCFD is read by name, because the function that gets it as a number is marked deprecated.
             received.descriptor = parse_number<int>(property_of(message, "__fd")).value_or(-1);

@@ -7,9 +7,9 @@
 namespace anel {
 namespace {
 
-/// How many messages of one link are read before other sockets have their turn.
+/// The maximum number of messages to read from one link before serving other sockets.
 constexpr int link_messages_per_cycle = 64;
-/// One is the peer's. The rest is for handshakes.
+/// One connection for the peer, and the rest for handshakes.
 constexpr std::size_t link_connections_max = 17;
 
 }  // namespace
@@ -19,7 +19,7 @@ struct Links::Link {
         : socket{open_socket(context, kind, options.frame_bytes_max, options.heartbeat,
                              {options.key, std::string{other_key}})} {}
 
-    /// Whether its one connection has ended, or could not be made.
+    /// Whether the link's connection has closed or could not be established.
     [[nodiscard]] bool is_gone() {
         if (!has_events) return peer_left;
         while (const auto happened = monitor->next()) {
@@ -29,8 +29,8 @@ struct Links::Link {
     }
 
     Socket socket;
-    std::optional<Monitor> monitor;  ///< of a link that connects
-    /// Of a bound link. Strangers may connect, too; the link belongs to the connection of the first message.
+    std::optional<Monitor> monitor;  ///< only for outgoing links
+    /// Only for bound links. Anyone can connect, so the link belongs to the connection that delivers the first message.
     std::optional<GuardedPort> port;
     bool has_peer = false;
     bool peer_left = false;
@@ -43,7 +43,7 @@ Links::Links(zmq::context_t& context, Guard& guard, LinkOptions options)
 Links::~Links() = default;
 
 std::optional<std::uint16_t> Links::bind_to_any_port(Link& link, const std::string& own_host) {
-    // The one peer connects to the address that it is told, so nothing else has to be bound.
+    // The peer connects to the address that we give it, so no other address needs to be bound.
     const auto& host = options_.bind_host == "localhost" ? own_host : options_.bind_host;
     const auto [first, last] = options_.ports;
     for (int attempt = first; attempt <= last; ++attempt) {
@@ -139,7 +139,7 @@ void Links::receive(std::vector<Input>& inputs) {
         auto& [id, link] = *at;
         if (link->readable) receive_from(*link, id, inputs);
         if (link->is_gone()) {
-            receive_from(*link, id, inputs);  // messages that came before the connection ended
+            receive_from(*link, id, inputs);  // drain messages that arrived before the disconnect
             dropped_.insert(id);
             at = links_.erase(at);
         } else {

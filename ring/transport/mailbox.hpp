@@ -1,4 +1,4 @@
-// Passes values to a thread, with a descriptor by which that thread can wait for them in poll().
+// A queue between threads, with a descriptor that the receiver can poll().
 #pragma once
 
 #include <sys/eventfd.h>
@@ -18,7 +18,7 @@ class Mailbox {
 public:
     Mailbox() : descriptor_{eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC)} { ANEL_ASSERT(descriptor_.valid()); }
 
-    /// Adds a value. Called on any thread.
+    /// Adds a value. Thread-safe.
     void put(Value value) {
         {
             const std::lock_guard lock{mutex_};
@@ -27,7 +27,7 @@ public:
         // This fails only if the counter is full, and then the reader has been woken already.
         static_cast<void>(eventfd_write(descriptor_.get(), 1));
     }
-    /// All values that came since the last call, in their order. Called on the reading thread.
+    /// Returns all values queued since the last call, in order. Call only from the receiving thread.
     [[nodiscard]] std::vector<Value> take() {
         eventfd_t count = 0;
         static_cast<void>(eventfd_read(descriptor_.get(), &count));

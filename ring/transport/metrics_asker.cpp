@@ -9,7 +9,7 @@
 namespace anel {
 namespace {
 
-/// The document in the answer that waits at this socket; empty: it is no such answer.
+/// Reads the metrics document from the socket. Returns an empty string if there is no valid response.
 std::string read_metrics(Socket& socket) {
     const auto received = receive_frames(socket, 1, limits::control_bytes_max);
     if (!received || received->overlong) return {};
@@ -34,7 +34,7 @@ std::map<NodeId, std::string> ask_metrics(zmq::context_t& context, const KeyPair
     };
     std::map<NodeId, std::string> documents;
     std::list<Asked> awaited;
-    const auto question = Blob::of(encode_control(AskMetrics{}));  // one question for each connection needs no nonce
+    const auto question = Blob::of(encode_control(AskMetrics{}));  // one request per connection, so no nonce is needed
     for (const auto& [id, at] : nodes) {
         documents[id];
         auto socket = connect_to_node(context, at, key, timeout);

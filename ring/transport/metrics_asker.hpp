@@ -1,5 +1,5 @@
-// Asks the other nodes for their metrics, for a status page. It uses sockets of its own on the caller's thread, so it
-// does not disturb the node's loop, and no connection stays open while nobody looks at the page.
+// Fetches the other nodes' metrics for the status page. It uses temporary sockets on the caller's thread, so it does
+// not affect the main loop or keep idle connections open.
 #pragma once
 
 #include <chrono>
@@ -12,12 +12,13 @@
 
 namespace anel {
 
-/// @param key  of this node: the others answer only nodes
-/// @return the document of each of these nodes; empty for one that did not answer within `timeout`.
+/// @param key  this node's key pair, since the cluster port accepts only nodes
+/// @return each node's document, which is empty if the node did not respond within `timeout`
 [[nodiscard]] std::map<NodeId, std::string> ask_metrics(zmq::context_t& context, const KeyPair& key,
                                                         const Registrations& nodes, std::chrono::milliseconds timeout);
 
-/// A timeout for ask_metrics(). A connection with its handshake takes six round trips, and a token timeout should be twenty.
+/// Returns a timeout for ask_metrics(). Connecting takes six round trips, and the token timeout should allow for
+/// twenty.
 [[nodiscard]] std::chrono::milliseconds metrics_timeout(std::chrono::milliseconds least, Duration token_timeout);
 
 }  // namespace anel

@@ -14,7 +14,7 @@ constexpr Duration again_after = std::chrono::milliseconds{500};
 }  // namespace
 
 void OwnHost::found(const std::string& numeric) {
-    // The ports are bound for one kind of address. Nobody could reach this node at an address of the other kind.
+    // Ignore an address of a different family or scope, because the ports are not bound to it.
     if (numeric.empty() || is_ipv6(numeric) != is_ipv6(numeric_) || is_loopback(numeric) != is_loopback(numeric_))
         return;
     numeric_ = numeric;

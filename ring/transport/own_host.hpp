@@ -1,5 +1,5 @@
-// The address by which the other nodes reach this one. A container that was taken off its network and put back may have
-// another address. So this node looks its address up again for every link that it offers.
+// Tracks this node's advertised address. A container's address can change when it rejoins its network, so the address
+// is resolved again for every new link.
 #pragma once
 
 #include <memory>
@@ -13,18 +13,18 @@ namespace anel {
 
 class OwnHost {
 public:
-    /// @param name     by which the others know this node; empty: use the address of its machine
-    /// @param numeric  the address when this node bound its ports
-    /// @param landmark  a numeric host: the machine's address is that of the route there; empty: its first one
+    /// @param name  the advertised name, or empty to use the machine's address
+    /// @param numeric  the address at the time when the ports were bound
+    /// @param landmark  a numeric host whose route selects the machine's address; if empty, the first address is used
     OwnHost(std::string name, std::string numeric, std::string landmark = {})
         : name_{std::move(name)}, numeric_{std::move(numeric)}, landmark_{std::move(landmark)} {}
 
-    /// The last address that is known.
+    /// The last known address.
     [[nodiscard]] const std::string& numeric() const { return numeric_; }
-    /// Begins to look the name up, on another thread, because that can take seconds. Never waits, so the link that is
-    /// being offered still has the old address. If it does not work because of that, the next one has the new address.
+    /// Starts resolving the name in the background, since that can take seconds. The link currently being set up still
+    /// uses the old address. If that link fails, the next one uses the new address.
     void look_up(Instant now);
-    /// Takes the result of a look-up. Empty: no name server knows the name at the moment, and the last address is kept.
+    /// Applies the result of a lookup. An empty result means that the name did not resolve, and keeps the last address.
     void found(const std::string& numeric);
 
     void watch(PollSet& set) { set.add(answers_->descriptor(), ready_); }

@@ -81,7 +81,7 @@ std::chrono::milliseconds Peers::read_events(Line& line, std::chrono::millisecon
         const auto took = Clock::now() - std::exchange(line.tries_since, Clock::now());
         if (std::exchange(line.is_up, false)) next = handshake_timeout_min;
         else if (happened->event == ConnectionEvent::closed &&
-                 took > timeout / 2)  // so the peer did not end it at once
+                 took > timeout / 2)  // the peer did not simply reject the connection
             next = std::min(2 * timeout, handshake_timeout_max);
     }
     return next;

@@ -1,5 +1,5 @@
-// Connections to the control ports of the other nodes, for sending. What is lost is not sent again here, because the
-// core repeats what matters.
+// Outgoing connections to the other nodes' control ports. Lost messages are not resent here, because the core
+// retransmits the important ones.
 #pragma once
 
 #include <chrono>
@@ -13,30 +13,30 @@
 
 namespace anel {
 
-/// A connection to a node's control port. None: its address or key is not usable, or no socket is available now.
-/// @param handshake_timeout  after this time libzmq tries again
+/// Connects to a node's control port. Returns nullopt if its address or key is invalid, or no socket is available.
+/// @param handshake_timeout  how long libzmq waits before retrying
 [[nodiscard]] std::optional<Socket> connect_to_node(zmq::context_t& context, const Registration& node,
                                                     const KeyPair& own, std::chrono::milliseconds handshake_timeout,
                                                     Heartbeat heartbeat = {});
 
-/// A node whose key is not known yet gets no answer to its handshake, so it has to time out and try again soon. But on a
-/// slow link or an overloaded machine a handshake takes long. So the timeout begins at one second, and doubles each time
-/// that it expires.
+/// A node whose key is not known yet gets no answer to its handshake, so it has to time out and try again soon. But on
+/// a slow link or an overloaded machine a handshake can be slow. The timeout therefore starts at one second, and
+/// doubles each time that it expires.
 class Peers {
 public:
     Peers(zmq::context_t& context, NodeId self, Incarnation incarnation, KeyPair key, Heartbeat heartbeat)
         : context_{context}, self_{self}, incarnation_{incarnation}, key_{std::move(key)}, heartbeat_{heartbeat} {}
 
-    /// Sets the living nodes, and closes the connections to all others.
+    /// Updates the live nodes, and closes the connections to all others.
     void nodes_are(const Registrations& nodes);
-    /// Never waits. The first message to a node opens the connection, and is queued until that is up.
+    /// Never blocks. The first message to a node opens the connection, and is queued until the connection is up.
     void send(NodeId to, const Control& message);
 
     void watch(PollSet& set);
-    /// Reads what has happened to the connections.
+    /// Processes connection events.
     void receive();
 
-    /// After the sockets are closed, messages that are on their way are still sent for this long.
+    /// Sets how long queued messages may still be sent after the sockets are closed.
     void finish(std::chrono::milliseconds linger);
 
 private:
@@ -49,8 +49,8 @@ private:
             : socket{std::move(connected)}, monitor{context, socket.raw()} {}
         Socket socket;
         Monitor monitor;
-        Clock::time_point tries_since = Clock::now();  ///< when the present attempt to connect began
-        std::vector<Bytes> queued;                     ///< copies of what waits in the socket for the connection
+        Clock::time_point tries_since = Clock::now();  ///< when the current connection attempt started
+        std::vector<Bytes> queued;  ///< duplicates of the messages queued in the socket while it connects
         bool is_up = false;
         bool has_events = false;
     };

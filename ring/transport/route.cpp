@@ -23,7 +23,8 @@ std::optional<std::string> address_towards(const std::string& numeric_host) {
     socklen_t length = sizeof storage;
     if (!has_route || ::getsockname(trial.get(), here, &length) != 0) return std::nullopt;
     auto host = numeric_host_of(here);
-    if (host.find('%') != std::string::npos) return std::nullopt;  // a link-local one needs the interface's name
+    // Skip link-local addresses, which need an interface name.
+    if (host.find('%') != std::string::npos) return std::nullopt;
     return host;
 }
 

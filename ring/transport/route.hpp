@@ -6,7 +6,7 @@
 
 namespace anel {
 
-/// The address of this machine from which packets leave for this numeric host; none: no route leads there.
+/// Returns the local source address for packets to this host, or nullopt if there is no route.
 [[nodiscard]] std::optional<std::string> address_towards(const std::string& numeric_host);
 [[nodiscard]] bool is_of_this_machine(const std::string& numeric_host);
 

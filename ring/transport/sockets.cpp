@@ -23,29 +23,30 @@ namespace {
 
 using std::chrono::milliseconds;
 
-/// A node connects anew after this time, or after one heartbeat interval if that is longer. Otherwise TCP's backoff would
-/// keep it apart from the others for long after a partition.
+/// A node retries a connection after this time, or after one heartbeat interval if that is longer. Otherwise TCP's
+/// backoff would keep the node isolated long after a partition heals.
 constexpr milliseconds connect_timeout_min{1000};
 constexpr milliseconds reconnect_every{100};
 
-// These are numbers of messages. They keep a silent peer from filling the memory. The core sends lost messages again.
+// Queue limits, in messages. They keep an unresponsive peer from exhausting memory. The core retransmits lost messages.
 constexpr int client_frames_waiting_max = 64;
 constexpr int client_answers_waiting_max = 1000;
-/// How many clients may wait in the kernel when many come at once, for example after a view change.
+/// The listen backlog for bursts of clients, such as after a view change.
 constexpr int client_backlog = 4096;
 /// A peer that has vanished without closing its connection is noticed within about two minutes.
 constexpr int keepalive_idle_s = 60;
 constexpr int keepalive_interval_s = 15;
 constexpr int keepalive_probes = 4;
-// An answer of the feed may be large, and a reader that lost its connection asks again.
+// Feed responses can be large, and a reader repeats its request after reconnecting.
 constexpr int feed_requests_waiting_max = 16;
 constexpr int feed_answers_waiting_max = 2;
-/// A reader that reads nothing of an answer for this long is disconnected, and the answer is dropped.
+/// A reader that stalls for this long is disconnected, and its response is dropped.
 constexpr milliseconds unread_output_max{20'000};
 constexpr int control_waiting_max = 256;
 constexpr int link_waiting_max = 64;
 
-/// ZMQ_ZAP_ENFORCE_DOMAIN, which zmq.h names only for builds with its draft API. Every libzmq since 4.3.0 has it.
+/// ZMQ_ZAP_ENFORCE_DOMAIN, which zmq.h defines only for builds with its draft API. Every libzmq since 4.3.0 supports
+/// it.
 constexpr int zap_enforce_domain = 93;
 
 int as_int(milliseconds interval) { return static_cast<int>(interval.count()); }
@@ -67,8 +68,8 @@ void set_queues(zmq::socket_t& socket, int in, int out) {
     socket.set(zmq::sockopt::rcvhwm, in);
     socket.set(zmq::sockopt::sndhwm, out);
 }
-/// Lets in the peers whose keys the ZAP handler knows. Unless a domain is set and enforced, libzmq would let
-/// everybody in whenever there is no handler.
+/// Accepts only peers whose keys the ZAP handler approves. Without an enforced domain, libzmq accepts everyone when no
+/// handler is running.
 void admit(zmq::socket_t& socket, const KeyPair& own, const char* whom) {
     socket.set(zmq::sockopt::curve_server, true);
     socket.set(zmq::sockopt::curve_secretkey, own.secret);
@@ -84,22 +85,22 @@ void show_key(zmq::socket_t& socket, const NodeKeys& keys) {
 void set_heartbeat(zmq::socket_t& socket, Heartbeat heartbeat) {
     socket.set(zmq::sockopt::heartbeat_ivl, as_int(heartbeat.every));
     socket.set(zmq::sockopt::heartbeat_timeout, as_int(heartbeat.timeout));
-    // The peer's libzmq (4.3.4 and 4.3.5, zmtp_engine.cpp) converts this to milliseconds in 16 bits. So 66 s would become
-    // half a second there, and a healthy link would drop again and again.
+    // The peer's libzmq (4.3.4 and 4.3.5, zmtp_engine.cpp) converts this to milliseconds in 16 bits. So 66 s would
+    // become half a second there, and a healthy link would drop repeatedly.
     constexpr std::chrono::milliseconds ttl_max{65'500};
     socket.set(zmq::sockopt::heartbeat_ttl, heartbeat.timeout <= ttl_max ? as_int(heartbeat.timeout) : 0);
 }
-/// Options of all ports that many peers connect to.
+/// Sets the options shared by all ROUTER ports.
 void make_port(zmq::socket_t& socket) {
     // A message to a peer that is gone fails, instead of being dropped silently.
     socket.set(zmq::sockopt::router_mandatory, true);
-    socket.set(zmq::sockopt::router_handover, true);  // a peer that comes back under its old name is served
+    socket.set(zmq::sockopt::router_handover, true);  // lets a peer reconnect with the same routing id
     socket.set(zmq::sockopt::tcp_keepalive, 1);
     socket.set(zmq::sockopt::tcp_keepalive_idle, keepalive_idle_s);
     socket.set(zmq::sockopt::tcp_keepalive_intvl, keepalive_interval_s);
     socket.set(zmq::sockopt::tcp_keepalive_cnt, keepalive_probes);
 }
-/// Options of the ports for clients and readers. With a key, the port is encrypted.
+/// Sets the options for client and feed ports. With a key, the port is encrypted.
 void make_public_port(zmq::socket_t& socket, const KeyPair& own, const char* whom) {
     make_port(socket);
     socket.set(zmq::sockopt::backlog, client_backlog);
@@ -117,16 +118,16 @@ bool belongs_to(int descriptor, std::uint16_t port) {
 
 Socket open_socket(zmq::context_t& context, SocketKind kind, std::size_t message_bytes_max, Heartbeat heartbeat,
                    const NodeKeys& keys) {
-    // A ROUTER numbers its peers, from a number that it takes from rand(). Nobody outside should know those numbers.
+    // A ROUTER assigns routing ids starting from rand(). Seed it so that the ids are unpredictable.
     if (type_of(kind) == zmq::socket_type::router) std::srand(static_cast<unsigned>(random_number()));
     zmq::socket_t socket{context, type_of(kind)};
-    socket.set(zmq::sockopt::linger, 0);  // libzmq's default waits for ever on close
+    socket.set(zmq::sockopt::linger, 0);  // by default, libzmq waits forever on close
     const auto added = keys.own.secret.empty() ? 0 : curve_bytes;
     socket.set(zmq::sockopt::maxmsgsize, static_cast<std::int64_t>(message_bytes_max + added));
     socket.set(zmq::sockopt::handshake_ivl, as_int(handshake_timeout_max));
-    socket.set(zmq::sockopt::ipv6, true);  // IPv4 works, too, and libzmq does without IPv6 if the machine has none
-    // Links have the last thread of libzmq, so the token does not wait behind what clients send. Control messages share
-    // the clients' thread: a lone message passes both, and one thread fewer has to wake up for it.
+    socket.set(zmq::sockopt::ipv6, true);  // dual-stack; libzmq falls back to IPv4 if necessary
+    // Links get a dedicated I/O thread, so that client traffic does not delay the token. Control messages share the
+    // clients' thread, which saves one wakeup when a single message arrives at an idle ring.
     const bool is_link = kind == SocketKind::link_in || kind == SocketKind::link_out;
     socket.set(zmq::sockopt::affinity, std::uint64_t{1} << (is_link ? context.get(zmq::ctxopt::io_threads) - 1 : 0));
     switch (kind) {
@@ -156,8 +157,7 @@ Socket open_socket(zmq::context_t& context, SocketKind kind, std::size_t message
             set_queues(socket, link_waiting_max, link_waiting_max);
             break;
         case SocketKind::link_out:
-            // A link lives as long as its one connection. Messages that are sent while the connection is being made
-            // wait for it. The core decides how long that may take.
+            // Links never reconnect. Messages sent while connecting are queued, and the core enforces the timeout.
             socket.set(zmq::sockopt::reconnect_ivl, -1);
             set_queues(socket, link_waiting_max, link_waiting_max);
             set_heartbeat(socket, heartbeat);

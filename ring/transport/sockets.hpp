@@ -12,17 +12,17 @@
 #include <vector>
 #include <zmq.hpp>
 
-#include "ring/services/keys/key_pair.hpp"
 #include "ring/transport/address.hpp"
+#include "ring/transport/key_pair.hpp"
 
 namespace anel {
 
-/// How many threads of libzmq a node has: one for the token, one for all else.
+/// The number of libzmq I/O threads: one for the token, and one for everything else.
 inline constexpr int socket_threads = 2;
 
-/// The limit of a handshake. It only clears away connections that are dead, so it is long enough for a slow link or an
-/// overloaded machine: the side that connects decides when to give up, and the guard limits what strangers can hold.
-/// Before 4.3.5, libzmq also disconnects clients of ZMTP 2, such as JeroMQ 0.3.6, after this time, although it serves them.
+/// The handshake timeout only cleans up dead connections, so it is generous enough for slow links and overloaded
+/// machines. The connecting side decides when to give up, and the guard limits unauthenticated peers. Before 4.3.5,
+/// libzmq also disconnects working ZMTP 2 clients, such as JeroMQ 0.3.6, after this time.
 inline constexpr std::chrono::milliseconds handshake_timeout_max{30'000};
 
 enum class SocketKind {
@@ -32,20 +32,18 @@ enum class SocketKind {
     control_peer,  ///< DEALER to one node's control port
     link_in,       ///< PAIR, bound; the predecessor connects
     link_out,      ///< PAIR to the successor
-    zap_handler,   ///< REP for libzmq itself, which asks whether to let a peer in
+    zap_handler,   ///< REP for libzmq's authentication requests
 };
 
-/// A ZeroMQ socket that belongs to one thread. None of its operations waits.
+/// A non-blocking ZeroMQ socket that belongs to one thread.
 ///
-/// A thread that wants to sleep until something comes has to know how ZMQ_FD works. It becomes readable when libzmq's
-/// own threads have news for the socket. But every operation on the socket consumes such news as well, and then the
-/// descriptor shows nothing, although a message may be there. So before the thread sleeps, it has to ask the socket
-/// itself, except after a receive that found nothing.
+/// ZMQ_FD is edge-triggered. It becomes readable when libzmq's threads notify the socket, but any socket operation
+/// consumes those notifications, even if a message is still queued. A thread must therefore query the socket before
+/// sleeping, unless its last operation was a receive that found nothing.
 ///
-/// For example, two messages arrive, and the thread reads one. The descriptor is silent now, and a poll() on it would
-/// sleep although the second message is there. `drained_` is false then, so PollSet asks the socket first. It does not
-/// ask every time, because that costs a system call or two, and a node has twenty sockets, of which a hop of the token
-/// uses two.
+/// For example, two messages arrive and the thread reads one. The descriptor is no longer readable, so poll() would
+/// miss the second message. Because `drained_` is false, PollSet queries the socket first. It skips drained sockets
+/// because each query costs a system call or two, and a token hop uses only two of a node's twenty sockets.
 class Socket {
 public:
     explicit Socket(zmq::socket_t socket) : socket_{std::move(socket)}, descriptor_{socket_.get(zmq::sockopt::fd)} {}
@@ -63,7 +61,8 @@ public:
     }
     /// Whether the next frame belongs to the same message as the last one.
     [[nodiscard]] bool in_message() const { return in_message_; }
-    /// @return whether it was queued. Throws zmq::error_t (EHOSTUNREACH: the peer of a ROUTER is gone).
+    /// Returns whether the frame was queued. Throws zmq::error_t, with EHOSTUNREACH if a ROUTER's peer has
+    /// disconnected.
     [[nodiscard]] bool send(zmq::message_t& frame, zmq::send_flags flags = zmq::send_flags::none) {
         drained_ = false;
         flags = flags | zmq::send_flags::dontwait;
@@ -82,36 +81,36 @@ private:
 
     zmq::socket_t socket_;
     int descriptor_;
-    bool drained_ = false;  ///< nothing is there, and the descriptor will show what comes
+    bool drained_ = false;  ///< the queue is empty, and the descriptor will signal the next message
     bool in_message_ = false;
 };
 
-/// Closes connections whose other end has been silent for long. It may be slow, because the token's own timeouts find
-/// silent nodes. Only the end that connects sends heartbeats, and it tells the other end after how much silence to
-/// close. On a bound socket, libzmq's own heartbeats can end the process.
+/// Closes connections to unresponsive peers. Detection can be slow, because the token timeouts already catch failed
+/// nodes. Only the connecting side sends heartbeats, which carry the timeout for the other side. Enabling them on a
+/// bound socket can crash libzmq.
 struct Heartbeat {
     std::chrono::milliseconds every{1000};
     std::chrono::milliseconds timeout{3000};
 };
-/// The kinds of peer that the ZAP handler is asked about (ZAP calls them domains).
+/// The ZAP domains, one for each kind of peer.
 inline constexpr auto zap_nodes = "nodes";
 inline constexpr auto zap_clients = "clients";
 inline constexpr auto zap_readers = "readers";
-/// What CURVE adds to a frame. libzmq counts it, too, when it compares a frame with the limit.
+/// CURVE's overhead per frame, which libzmq counts toward the size limit.
 inline constexpr std::size_t curve_bytes = 33;
-/// What a socket needs to speak CURVE.
+/// The CURVE keys of a socket.
 struct NodeKeys {
     KeyPair own;
-    std::string other;  ///< the public key of the node that it connects to. A bound socket asks the ZAP handler instead
+    std::string other;  ///< the remote node's public key; bound sockets use the ZAP handler instead
 };
-/// @param message_bytes_max  limit of one frame. A peer that sends a larger one is disconnected.
-/// @param keys               a socket between nodes cannot be opened without them. With them, a port for clients or
-///                           readers is encrypted, and lets in those that have a key.   Throws zmq::error_t.
+/// Throws zmq::error_t.
+/// @param message_bytes_max  the frame size limit. A peer that exceeds it is disconnected
+/// @param keys  required for sockets between nodes. On client and feed ports, they enable encryption and authentication
 [[nodiscard]] Socket open_socket(zmq::context_t& context, SocketKind kind, std::size_t message_bytes_max,
                                  Heartbeat heartbeat = {}, const NodeKeys& keys = {});
 
-/// Binds a port at all addresses that a setting means (listening_hosts); port 0: a free one. Throws zmq::error_t.
-/// @return the port
+/// Binds to every address from listening_hosts(), and returns the port. Port 0 selects a free port. Throws
+/// zmq::error_t.
 std::uint16_t listen_at(Socket& socket, const Endpoint& at);
 
 /// The error for an address that cannot be bound: `address_in_use`, or `bad_configuration` for other reasons.
@@ -120,36 +119,36 @@ std::uint16_t listen_at(Socket& socket, const Endpoint& at);
 /// The port of a bound socket, which the system may have chosen.
 [[nodiscard]] std::uint16_t bound_port(const zmq::socket_t& socket);
 
-/// Ends a TCP connection to one of this node's ports. libzmq owns the descriptor, and may have closed it a moment ago.
-/// Then another connection may have its number, which is cut only if it belongs to the same port.
+/// Closes a TCP connection to one of this node's ports. libzmq owns the descriptor, and may have just closed and reused
+/// it. In that case, the new connection is closed only if it belongs to the same port.
 void cut_connection(int descriptor, std::uint16_t port);
-/// The same, but libzmq does not get what the kernel has received already, which may be megabytes for each connection.
+/// Like cut_connection(), but also discards the kernel's receive buffer, which can hold megabytes per connection.
 void reset_connection(int descriptor, std::uint16_t port);
-/// Bytes over a TCP connection, as the kernel counts them.
+/// The kernel's byte counters for a TCP connection.
 struct Traffic {
     std::uint64_t received = 0;
     std::uint64_t delivered = 0;  ///< sent, and acknowledged by the peer
 };
-/// None: the connection has ended.
+/// Returns nullopt if the connection has closed.
 [[nodiscard]] std::optional<Traffic> traffic_of(int descriptor);
-/// The numeric host at the other end of a TCP connection; `unknown_address` if it has just ended.
+/// The numeric host at the other end of a TCP connection; `unknown_address` if it has just closed.
 [[nodiscard]] std::string peer_address(int descriptor);
 
-/// What has happened to a connection of a socket.
+/// An event on one of a socket's connections.
 enum class ConnectionEvent {
-    opened,          ///< there is a TCP connection
+    opened,          ///< a TCP connection was established
     greeted,         ///< the ZeroMQ handshake is done
-    bad_handshake,   ///< the handshake broke the protocol; `closed` of the same connection comes next
-    left_handshake,  ///< the peer closed the connection during the handshake; `closed` comes next, too
+    bad_handshake,   ///< the handshake violated the protocol; followed by `closed`
+    left_handshake,  ///< the peer disconnected during the handshake; followed by `closed`
     failed,          ///< no connection could be made; libzmq may try again
-    closed,          ///< a connection is gone
+    closed,          ///< the connection was closed
 };
 struct MonitorEvent {
     ConnectionEvent event = ConnectionEvent::opened;
-    int descriptor = -1;  ///< of the TCP connection. The next connection may have the same number
+    int descriptor = -1;  ///< the TCP descriptor, which a later connection may reuse
 };
 
-/// Listens to the connections of one socket. It must always be drained, and be destroyed before the socket.
+/// Monitors the connections of one socket. It must always be drained, and be destroyed before the socket.
 class Monitor {
 public:
     Monitor(zmq::context_t& context, zmq::socket_t& of);
@@ -164,7 +163,7 @@ private:
     Socket events_;
 };
 
-/// What one cycle of the loop waits for. It is filled anew for each cycle.
+/// The sockets and descriptors to wait on. The set is rebuilt for each loop cycle.
 class PollSet {
 public:
     void clear() {
@@ -173,13 +172,13 @@ public:
     }
     void add(Socket& socket, bool& ready) { add(socket.descriptor_, {&socket, &ready}); }
     void add(int descriptor, bool& ready) { add(descriptor, {nullptr, &ready}); }
-    /// Waits, and then sets the `ready` of everything that may have something to receive. @param at_most  none: waits
-    /// for ever.
+    /// Waits, and then sets the `ready` flag of each item that may be readable.
+    /// @param at_most  the timeout, or nullopt to wait forever
     void wait(std::optional<std::chrono::microseconds> at_most);
 
 private:
     struct Waiter {
-        Socket* socket = nullptr;  ///< null: a plain descriptor
+        Socket* socket = nullptr;  ///< null for a plain descriptor
         bool* ready = nullptr;
     };
     void add(int descriptor, Waiter waiter) {
@@ -187,7 +186,7 @@ private:
         waiters_.push_back(waiter);
         *waiter.ready = false;
     }
-    /// Asks the sockets whose descriptors may hide something. @return whether one of them has a message.
+    /// Queries the sockets that are not drained, and returns whether any has a message.
     [[nodiscard]] bool ask_undrained();
 
     std::vector<pollfd> descriptors_;

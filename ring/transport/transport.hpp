@@ -1,4 +1,4 @@
-// All sockets of this node, and one wait for them all. They belong to one thread.
+// Owns all of a node's sockets and polls them together. Not thread-safe.
 #pragma once
 
 #include <chrono>
@@ -21,39 +21,39 @@ namespace anel {
 struct TransportOptions {
     NodeId self;
     Incarnation incarnation;
-    std::string bind_host;           ///< as listening_hosts takes it
-    std::string own_name;            ///< by which the others know this node; empty: none
-    std::string own_host;            ///< the address by which the others reach this node now, as numbers
-    std::uint16_t client_port = 0;   ///< 0: the first free one from 5000 on
-    std::uint16_t control_port = 0;  ///< 0: a free one
+    std::string bind_host;           ///< see listening_hosts()
+    std::string own_name;            ///< the advertised name, if any
+    std::string own_host;            ///< the current numeric advertised address
+    std::uint16_t client_port = 0;   ///< 0 selects the first free port from 5000 up
+    std::uint16_t control_port = 0;  ///< 0 selects any free port
     PortRange link_ports;
     std::size_t client_frame_bytes_max = 0;
     ClientBounds client_bounds{};
     std::size_t link_frame_bytes_max = 0;
-    KeyPair key;  ///< by which the other nodes know this incarnation of this node
+    KeyPair key;  ///< authenticates this incarnation to the other nodes
     Heartbeat heartbeat{};
-    ClientKeys client_keys{};  ///< until the first clients_are()
-    std::string landmark{};    ///< as OwnHost takes it
+    ClientKeys client_keys{};  ///< used until the first call to clients_are()
+    std::string landmark{};    ///< see OwnHost
 };
 
 class Transport {
 public:
-    /// Opens both ports. `address_in_use`. `bad_configuration`: the address cannot be bound for another reason.
+    /// Opens both ports. Fails with `address_in_use`, or with `bad_configuration` for any other bind error.
     [[nodiscard]] static Result<std::unique_ptr<Transport>> open(zmq::context_t& context,
                                                                  const TransportOptions& options);
 
-    /// This node's current entry for the register.
+    /// Returns this node's current registry entry.
     [[nodiscard]] Registration registration() const;
-    /// Sets the living nodes and their addresses. Only they may connect as nodes.
+    /// Updates the live nodes and their addresses. Only they may connect as nodes.
     void nodes_are(const Registrations& nodes) {
         admission_.nodes_are(nodes);
         peers_.nodes_are(nodes);
     }
-    /// Whether a peer with an unknown key wants to connect as a node. It may have started since the register was read,
-    /// so it gets its answer after the next nodes_are().
+    /// Whether a peer with an unknown key is trying to connect as a node. It may have started since the registry was
+    /// read, so the decision waits for the next nodes_are().
     [[nodiscard]] bool newcomer_waits() const { return admission_.waits_for_register(); }
 
-    /// Sets the clients that have keys. @return why their port is closed. The next call tries again.
+    /// Updates the client keys. After an error, the client port stays closed until a later call succeeds.
     [[nodiscard]] Result<void> clients_are(const ClientKeys& keys);
 
     /// Whether clients without a key are refused.
@@ -62,13 +62,13 @@ public:
     /// Whether other machines can reach this node, and may push without a key.
     [[nodiscard]] bool is_open() const { return !keys_needed() && listens_on_network(options_.bind_host); }
 
-    /// Waits until something comes on a socket or on one of `others`, or until the time is over.
-    /// @param others  descriptors of other parts of the node, each with the flag that says that it can be read
+    /// Waits until a socket or one of `others` is readable, or the timeout expires.
+    /// @param others  additional descriptors, each with a flag to set when it is readable
     void wait(std::optional<std::chrono::microseconds> at_most, const std::vector<std::pair<int, bool*>>& others);
 
-    /// Reads what other nodes have sent, and what has happened to the links.
+    /// Collects messages from other nodes, and link events.
     void receive_from_ring(std::vector<Input>& inputs);
-    /// The next request of a client. Clients have their turn after the ring, and only a few requests at a time.
+    /// Returns the next client request. Clients are served after the ring, a few requests at a time.
     [[nodiscard]] std::optional<ClientArrived> next_from_client() { return clients_.next(); }
     [[nodiscard]] bool clients_waiting() const { return clients_.readable(); }
 
@@ -76,17 +76,17 @@ public:
     [[nodiscard]] LinkBound perform(const BindLink& action, Instant now);
     void perform(const ConnectLink& action) { links_.connect(action.link, action.address); }
     void perform(const CloseLink& action) { links_.close(action.link); }
-    /// To the neighbours this looks as if the node had ended.
+    /// To the neighbours this looks as if the node had exited.
     void close_links() { links_.close_all(); }
     void perform(const SendLink& action) { links_.send(action.link, action.message); }
-    /// @return false: the client is gone, or does not read
+    /// Returns false if the client has disconnected or is not reading.
     bool perform(const ReplyClient& action) { return clients_.reply(action.connection, action.reply); }
 
     /// Whether another node needs this node's metrics for its status page, and waits for send_metrics().
     [[nodiscard]] bool metrics_asked() const { return control_.metrics_asked(); }
     void send_metrics(const std::string& json) { control_.send_metrics(json); }
 
-    /// After the sockets are closed, messages that are on their way are still sent for this long.
+    /// Sets how long queued messages may still be sent after the sockets are closed.
     void finish(std::chrono::milliseconds linger) {
         clients_.finish(linger);
         peers_.finish(linger);
@@ -94,7 +94,7 @@ public:
 
     [[nodiscard]] const TransportCounters& counters();
     [[nodiscard]] RefusalLog& refusals() { return guard_.refusals(); }
-    /// For the port of the feed.
+    /// Shared with the feed port.
     [[nodiscard]] Guard& guard() { return guard_; }
 
     /// Throws zmq::error_t; callers use open(). @param binding  set to the address that is being bound, so that open()
@@ -105,12 +105,13 @@ private:
     TransportOptions options_;
     TransportCounters counters_;
     std::atomic<std::uint64_t> client_connections_{0};
-    Guard guard_;  ///< before the ports
+    Guard guard_;  ///< must outlive the ports
     ControlPort control_;
     ClientPort clients_;
     Peers peers_;
     Links links_;
-    ZapHandler admission_;  ///< after the ports: a context has one, and open() may have to try several ports
+    /// Constructed after the ports, because a context allows only one handler and open() may try several ports.
+    ZapHandler admission_;
     OwnHost own_host_;
     PollSet set_;
 };

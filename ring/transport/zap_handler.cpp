@@ -10,7 +10,7 @@ namespace {
 constexpr std::size_t key_bytes = 32;
 constexpr std::size_t question_frames = 7;  ///< version, id, domain, address, routing id, mechanism, key
 constexpr std::size_t question_bytes_max = 2048;
-/// Strangers make this node read the register no more often than this.
+/// Limits how often unknown peers can trigger a read of the registry.
 constexpr std::chrono::milliseconds poll_interval{20};
 
 }  // namespace
@@ -42,17 +42,17 @@ void ZapHandler::answer_about_client(const Question& question) {
     const bool may = (question.domain == zap_clients ? clients_.at_client_port(question.key)
                                                      : clients_.at_feed(question.key)) != nullptr;
     if (may) return send(question, "200", "OK", question.key);
-    const bool may_be_good = !known && !clients_.complete;  // then it is told to try again
+    const bool may_be_good = !known && !clients_.complete;  // if so, the client is told to retry
     const auto* why = may_be_good ? "the keys cannot be read now"
-                      : known     ? "the key lacks this right"
+                      : known     ? "the key lacks this permission"
                                   : "the key is unknown";
     refusals_.add(&RefusalCounters::unknown_key, question.address, why);
     send(question, may_be_good ? "300" : "400", why);
 }
 
 void ZapHandler::answer(const Question& question) {
-    // After 300 ("temporary error") a node tries again. After 400 it would give up for good, although it may only have
-    // been silent for long, so that its registration had run out.
+    // A node retries after 300 ("temporary error"), but gives up permanently after 400. Use 300, because its
+    // registration may merely have expired during a long pause.
     const bool known = !question.key.empty() && keys_.contains(question.key);
     if (known) return send(question, "200", "OK");
     refusals_.add(&RefusalCounters::no_node, question.address, "only nodes of this ring may connect to a cluster port");

@@ -1,8 +1,8 @@
-// Decides who may connect to this node: as another node, or as a client or reader that needs a key. libzmq asks
-// here in every such handshake (ZAP, ZeroMQ's RFC 27), and lets nobody in without an answer.
+// Authenticates nodes, and clients and readers that need a key. libzmq consults this handler during each such handshake
+// (ZAP, ZeroMQ RFC 27), and accepts no peer without its approval.
 //
-// For example, node 3 has just started and connects. Its key is not among those that this node knows, so the question
-// waits until the register has been read again. Then the key is there, and node 3 is let in.
+// For example, node 3 has just started and connects with a key that this node does not know yet. The request waits
+// until the registry has been read again, and node 3 is then accepted.
 #pragma once
 
 #include <chrono>
@@ -11,7 +11,7 @@
 #include <string>
 
 #include "ring/core/node_register.hpp"
-#include "ring/services/keys/client_keys.hpp"
+#include "ring/transport/client_keys.hpp"
 #include "ring/transport/frames.hpp"
 #include "ring/transport/guard/refusal_log.hpp"
 #include "ring/transport/sockets.hpp"
@@ -20,28 +20,29 @@ namespace anel {
 
 class ZapHandler {
 public:
-    /// A context has one handler. Throws zmq::error_t.
+    /// A context can have only one handler. Throws zmq::error_t.
     ZapHandler(zmq::context_t& context, RefusalLog& refusals);
 
-    /// Sets the living nodes. From now on, only their keys are let in as nodes.
+    /// Updates the live nodes. From now on, only their keys can connect as nodes.
     void nodes_are(const Registrations& nodes);
 
-    /// Sets the clients that have keys. From now on, only these are let in as clients or readers.
+    /// Updates the keys that can connect as clients or readers.
     void clients_are(ClientKeys keys) { clients_ = std::move(keys); }
 
     void watch(PollSet& set) { set.add(socket_, readable_); }
-    /// Answers the questions that have come.
+    /// Responds to pending authentication requests.
     void receive();
-    /// Whether a peer with an unknown key waits for nodes_are(). It may be a node that has started since the last call.
+    /// Whether a peer with an unknown key is waiting for nodes_are(). It may be a node that has started since the last
+    /// call.
     [[nodiscard]] bool waits_for_register() const { return unknown_.has_value(); }
 
 private:
-    /// A question of libzmq.
+    /// An authentication request from libzmq.
     struct Question {
         Blob id;
         std::string domain;
         std::string address;
-        std::string key;  ///< of the peer that connects; empty: the question could not be read
+        std::string key;  ///< the peer's public key; empty if the request was malformed
     };
     [[nodiscard]] static Question read(const Received& received);
     void answer(const Question& question);
@@ -50,7 +51,7 @@ private:
 
     Socket socket_;
     bool readable_ = false;
-    std::set<std::string> keys_;  ///< of nodes
+    std::set<std::string> keys_;  ///< the public keys of live nodes
     ClientKeys clients_;
     RefusalLog& refusals_;
     std::optional<Question> unknown_;

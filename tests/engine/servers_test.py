@@ -219,7 +219,7 @@ class ServersTest(unittest.TestCase):
             ring.use()
             ring.node.start()
             ring.wait_said("no server answers at")
-            ring.wait_said("still starting: it waits for the servers")
+            ring.wait_said("still starting: waiting for the servers")
             ring.serve()
             push_text(ring, 0, "hello")
 

@@ -129,12 +129,12 @@ class Editor(SigningTest):
             path.unlink()
         for text in true + FORGED, true.replace(b"message 3", b"pay 90000"):
             archive.write_bytes(packed(text))
-            self.assert_only_heads_find(ring, "output.000001.txt.zst has other text")
+            self.assert_only_heads_find(ring, "output.000001.txt.zst differs from the text")
         archive.write_bytes(packed(true))
         ring.file(3).hardlink_to(pathlib.Path(ring.data, "output.txt"))  # as in the middle of a rotation
         self.assert_passes(ring.data, vouched=[(1, 14)])
         ring.file(1).write_bytes(true.replace(b"message 3", b"pay 900"))  # readers prefer the archive to a short file
-        self.assert_only_heads_find(ring, "output.000001.txt has other text")
+        self.assert_only_heads_find(ring, "output.000001.txt differs from the text")
 
     def test_a_manifest_that_leads_readers_around_a_file_is_found(self):
         ring = self.signed_ring()
@@ -205,7 +205,7 @@ class Editor(SigningTest):
             ring.index(1).write_bytes(index)
             fix_checksums(ring, pass_over_it)
             self.assertNotIn(b"pay 900", self.must("read", ring.data))
-            self.assert_only_heads_find(ring, why + " the output has text that is no signed message")
+            self.assert_only_heads_find(ring, why + " the output has text that is not a signed message")
         ring.index(1).write_bytes(index)
         fix_checksums(ring)
         self.assert_only_heads_find(ring, "1 to 6: .*not what a ring writes")

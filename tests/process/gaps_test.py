@@ -26,7 +26,7 @@ class Gaps(ReadingTest):
             change(ring.file(2), b"message 10", b"massage")
             self.assert_gap(ring, 9, 10, 20, "output.000002.txt was changed")
             self.assert_fails(run("export", ring.data, ring.rows), 1,
-                              "sequences 9 to 10 cannot be read.*make an empty file .*/output.000002.jsonl",
+                              "sequences 9 to 10 cannot be read.*create an empty file .*/output.000002.jsonl",
                               [b"output.000001.jsonl: 6 rows"])
             self.assertEqual(os.listdir(ring.rows), ["output.000001.jsonl"])
             (ring.rows / "output.000002.jsonl").touch()
@@ -137,7 +137,7 @@ class Histories(ReadingTest):
 
     def assert_refused(self, ring, cursor, why):
         for command in "read", "watch":
-            self.assert_fails(self.everywhere(ring, "--cursor", cursor, command=command), 1, f"{why}.*To go on")
+            self.assert_fails(self.everywhere(ring, "--cursor", cursor, command=command), 1, f"{why}.*To continue")
 
     def test_a_cursor_and_a_target_of_another_ledger_are_refused_though_the_messages_are_the_same(self):
         ring, other = self.filled(1), self.filled(2)

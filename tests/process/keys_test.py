@@ -216,8 +216,8 @@ class Keys(unittest.TestCase):
             wait_until(lambda: "refused 127.0.1.3" in ring.log_tail(0), "the last one is logged")
             self.assertEqual(re.findall(r"refused 127\.0\.1\.(\d): ([^;\n]+)", ring.log_tail(0, 100)),
                              [("1", "this ring needs a key, and it has none or that of another ring"),
-                              ("2", "the status page needs its token"),
-                              ("3", "this ring needs a key, and it left before it showed one")])
+                              ("2", "the status page requires a token"),
+                              ("3", "this ring needs a key, and the peer disconnected without presenting one")])
 
     def test_a_key_is_taken_away_and_others_stay(self):
         with RingWithKeys(nodes=2) as ring:

@@ -170,7 +170,7 @@ class Mirror(ReadingTest):
         self.assertEqual([run("doctor", "--file-system", folder)[0] for folder in (ring.data, ring.rows)], [0, 3])
         node = subprocess.run([ANELD, "--data", ring.rows], capture_output=True, text=True, timeout=TIMEOUT, check=False)
         self.assertEqual(node.returncode, 12)
-        self.assertIn("the copy that anel mirror keeps", node.stderr)
+        self.assertIn("the target of anel mirror", node.stderr)
 
 
 if __name__ == "__main__":

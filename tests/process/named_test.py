@@ -121,7 +121,7 @@ class Named(ReadingTest):
         self.assert_fails(self.everywhere(ring, "--sequence", 1), 1, "1 to 2 cannot be read.*retention")
         os.remove(ring.rows / "output.000003.jsonl")
         os.remove(ring.rows / "output.000002.jsonl")
-        self.assertIn("make an empty file", run("export", ring.data, ring.rows)[2])
+        self.assertIn("create an empty file", run("export", ring.data, ring.rows)[2])
 
         page = (REPOSITORY / "docs" / "guides" / "RETENTION.md").read_text(encoding="utf-8")
         commands = re.findall(r"(?<=^\$ )anel (?:prune|reader|read --reader) .*", page, re.MULTILINE)
@@ -192,7 +192,7 @@ class Named(ReadingTest):
             return run("read", ring.feed(0), "--reader", "billing", "--key", f"{name}.key_secret", "--raw", cwd=ring.folder)
         wait_until(lambda: read_as("alice")[0] == 0, "the feed knows the key of alice")
         refused = wait_until(lambda: (done := read_as("bob"))[0] != 4 and done, "the feed knows the key of bob")
-        self.assert_fails(refused, 1, "the reader billing was not made with the key bob")
+        self.assert_fails(refused, 1, "the reader billing was not created with the key bob")
 
 
 if __name__ == "__main__":

@@ -53,9 +53,9 @@ class Namespaces(unittest.TestCase):
         def run(*words):
             return subprocess.run([ANEL, *words], capture_output=True, text=True, timeout=TIMEOUT, check=False)
         doctor = run("doctor", "--port", str(free_ports(1)[0]), folder)
-        self.assertRegex(doctor.stdout, f"(?m)^fail +volume .*{output} is a mount of its own.*the whole folder {folder}")
+        self.assertRegex(doctor.stdout, f"(?m)^fail +volume .*{output} is a separate mount.*the whole folder {folder}")
         self.assertEqual(doctor.returncode, 3)
-        self.assertIn(f"{output} is a mount of its own", run("read", output).stderr)
+        self.assertIn(f"{output} is a separate mount", run("read", output).stderr)
 
     def test_a_key_among_the_secrets_of_one_node_closes_the_ring_and_can_be_taken_away(self):
         with RingWithKeys(nodes=2) as ring:

@@ -168,7 +168,7 @@ class Heads(SigningTest):
             self.must("reader", "remove", "signer", ring.data)
             ring.write(numbered(last + 1, last + 1))
             self.assertTrue(select.select([signer.stderr], [], [], TIMEOUT)[0])
-            self.assertIn(b"was removed; signing goes on", signer.stderr.readline())
+            self.assertIn(b"was removed; signing continues", signer.stderr.readline())
             last += 2
             ring.write(numbered(last, last))
             wait_until(lambda last=last: self.signed() == last, "the signer goes on")
@@ -208,10 +208,10 @@ class Heads(SigningTest):
         secret = self.secret.read_text()
         self.assertEqual(os.stat(self.secret).st_mode & 0o777, 0o600)
         self.assertEqual((self.desk / "signing.key.pub").read_text(), self.public + "\n")
-        for words, why in ((["sign", "--new-key", "a", "--signing-key", self.secret], "is there already"),
+        for words, why in ((["sign", "--new-key", "a", "--signing-key", self.secret], "already exists"),
                            (["sign", "--new-key", "a b", "--signing-key", self.heads], "allowed: .*without blanks"),
                            (["sign", self.desk, "--signing-key", self.secret], "--heads is required"),
-                           (["sign", self.desk, "--signing-key", f"{self.secret}.pub", "--heads", self.heads], "no signing key"),
+                           (["sign", self.desk, "--signing-key", f"{self.secret}.pub", "--heads", self.heads], "not a signing key"),
                            ([*self.signing(self.desk), "--until-end"], "no ledger"),
                            (["prove", 1, self.desk, "--heads", self.desk / "nothing"], "nothing: No such file"),
                            (["verify", self.desk, "--heads", self.heads], "--public-key"),
@@ -226,7 +226,7 @@ class Heads(SigningTest):
         with ours:
             ours.sendall(b"x")
         with theirs:
-            self.assert_fails(run("verify", "--proof", "-", "--public-key", self.public, stdin=theirs), 1, "it is no proof")
+            self.assert_fails(run("verify", "--proof", "-", "--public-key", self.public, stdin=theirs), 1, "it is not a proof")
         self.assert_fails(run(*self.signing(f"127.0.0.1:{free_ports(1)[0]}"), "--until-end"), 4, "no node answers")
 
 

@@ -72,16 +72,16 @@ Result<void> Host::open_folder() {
 Result<void> Host::open_log() {
     const auto& config = world_.plan.config;
     auto& start_of_log = site_.servers.start;
-    const auto own = ANEL_TRY(LocalCopy::id_of(station_->data()));
+    const auto own = ANEL_TRY(LocalReplica::id_of(station_->data()));
     kernel_.check_alive();
     if (!own && !start_of_log) start_of_log = LogStart{LedgerId{kernel_.random()}, {}, 0};
-    LocalCopy::Options options;
+    LocalReplica::Options options;
     options.folder = station_->data();
     options.id = own ? *own : start_of_log->id;
     options.checkpoint_bytes = std::min(config.checkpoint_bytes, config.segment_bytes / 2);
     options.checkpoint_rounds = config.checkpoint_rounds;
     options.settings = given_settings();
-    auto copy = ANEL_TRY(LocalCopy::open(options));
+    auto copy = ANEL_TRY(LocalReplica::open(options));
     // After a migration only one folder may begin the log, and the others wait for it.
     const auto new_log = ANEL_TRY(copy->start_of_new_log());
     if (!start_of_log) start_of_log = new_log;
@@ -115,7 +115,7 @@ void Host::take_inbox() {
 }
 
 void Host::ask_ledger(Action& action) {
-    if (is_one_of<AskGrant, CatchUp, RotateSegment>(action)) sync(false);
+    if (is_slow_call(action)) sync(false);
     const bool begins_epoch = is_one_of<AskGrant, CatchUp>(action);
     if (begins_epoch) check_path();
     if (is_one_of<AskGrant>(action)) {
@@ -147,19 +147,19 @@ void Host::note_answer(const Input& answer) {
         if (history.snapshot && node_->status().tip.round > Round{}) world_.strike(Fault::overtaken_by_trimming);
     };
     if (is_one_of<Granted, GrantRefused>(answer)) world_.candidates.erase(self_);
-    std::visit(
-        Overloaded{[&](const Granted& granted) {
-                       world_.count("grants");
-                       if (is_judged()) judge_.granted(node_id_, granted.grant);
-                       note_history(granted.history);
-                   },
-                   [&](const CaughtUp& caught_up) { note_history(caught_up.history); },
-                   [&](const Rotated&) { world_.strike(Fault::rotated); },
-                   [&](const RoundRefused& refused) {
-                       world_.strike(refused.why == DecideRefusal::fenced ? Fault::fenced : Fault::round_refused);
-                   },
-                   [](const auto&) {}},
-        answer);
+    std::visit(Overloaded{[&](const Granted& granted) {
+                              world_.count("grants");
+                              if (is_judged()) judge_.granted(node_id_, granted.grant);
+                              note_history(granted.history);
+                          },
+                          [&](const CaughtUp& caught_up) { note_history(caught_up.history); },
+                          [&](const Rotated&) { world_.strike(Fault::rotated); },
+                          [&](const RoundRefused& refused) {
+                              world_.strike(refused.why == DecideRefusal::epoch_must_end ? Fault::fenced
+                                                                                         : Fault::round_refused);
+                          },
+                          [](const auto&) {}},
+               answer);
 }
 
 bool Host::put(std::span<const Blob> chunks) {

@@ -19,19 +19,19 @@
 namespace anel {
 namespace {
 
-/// If the servers do not tell, the folder's rotation will do: no promise depends on where files begin.
+/// Falls back to the folder's rotation policy if the servers do not respond. No guarantee depends on file boundaries.
 Result<OutputRotation> rotation_of_ring(SharedValue& value, const Folders& folders) {
     constexpr int attempts = 3;
     auto shared = share_rotation(value, folders);
     for (int attempt = 1; !shared && attempt < attempts; ++attempt) shared = share_rotation(value, folders);
-    if (!shared) log_warning("this node rotates as its own folder says: {}", shared.error().message());
+    if (!shared) log_warning("using this folder's own rotation settings: {}", shared.error().message());
     FileSystem files;
     return read_rotation(files, folders);
 }
 
 class ReplicatedThreads final : public Backend::Threads {
 public:
-    ReplicatedThreads(const MonitorParts& parts, AskCopies ask_copies) : monitor_{parts, std::move(ask_copies)} {}
+    ReplicatedThreads(const MonitorParts& parts, AskReplicas ask_replicas) : monitor_{parts, std::move(ask_replicas)} {}
 
 private:
     HealthMonitor monitor_;
@@ -45,7 +45,7 @@ public:
         exit_on_signal_.emplace(signals);
         slow_.emplace("its data folder to be read");
         const auto format = ANEL_TRY(open_ledger(options));
-        slow_->waits_for("the servers of ANEL_LEDGER to pass on its claim to an id");
+        slow_->waits_for("the servers of ANEL_LEDGER to confirm its node id");
         self_ = ANEL_TRY(nodes_->take_id(settings_.id));
         slow_->waits_for("the ring's keys, from the servers of ANEL_LEDGER");
         key_sync_ = ANEL_TRY(KeySync::start(*keys_, {.folder = settings_.data, .self = self_, .warnings = warnings_}));
@@ -68,18 +68,18 @@ public:
     std::unique_ptr<Threads> start_threads(const MonitorParts& monitor) override {
         exit_on_signal_.reset();
         slow_.reset();
-        return std::make_unique<ReplicatedThreads>(monitor, ask_copies_);
+        return std::make_unique<ReplicatedThreads>(monitor, ask_replicas_);
     }
 
     Ledger& ledger() override { return *ledger_; }
     NodeRegister& nodes() override { return *nodes_; }
 
     Result<void> check_path() override { return replica_->check_path(); }
-    /// A node takes the ring's rotation once, at its start.
+    /// A node reads the ring's rotation policy only at startup.
     OutputRotation reload_rotation() override { return rotation_; }
     OutputRotation rotation_for(const OutputSettings&) const override { return rotation_; }
 
-    /// A living node that serves nobody cannot be asked why, so this also records the key warnings of other nodes.
+    /// Also records the key warnings of other nodes, because a node that rejects all clients cannot report its own.
     ClientKeys read_keys() override {
         auto keys = key_sync_->read();
         for (NodeId node{0}; node.value < limits::nodes_max; node = node.next()) {
@@ -101,34 +101,35 @@ public:
     std::vector<std::string> warnings() const override { return warnings_->all(); }
 
 private:
-    /// Opens the replica, connects to the servers, and reads what the replica lacks. @return the ledger's format
+    /// Opens the replica, connects to the servers, and catches up with the log.
+    /// @return the ledger's format
     Result<OutputFormat> open_ledger(const LedgerOptions& options) {
-        const auto own = ANEL_TRY(LocalCopy::id_of(options.folder).map_error(with_hint_for_replica));
-        LocalCopy::Options copy_options{.folder = options.folder,
-                                        .id = own.value_or(LedgerId{}),
-                                        .format = options.format,
-                                        .settings = options.settings,
-                                        .checkpoint_bytes = settings_.node.checkpoint_bytes,
-                                        .checkpoint_rounds = settings_.node.checkpoint_rounds,
-                                        .sync_took = options.sync_took,
-                                        .boot = {},
-                                        .files = options.files};
-        std::unique_ptr<LocalCopy> copy;
-        if (own) copy = ANEL_TRY(LocalCopy::open(copy_options).map_error(with_hint_for_replica));
+        const auto own = ANEL_TRY(LocalReplica::id_of(options.folder).map_error(with_hint_for_replica));
+        LocalReplica::Options replica_options{.folder = options.folder,
+                                              .id = own.value_or(LedgerId{}),
+                                              .format = options.format,
+                                              .settings = options.settings,
+                                              .checkpoint_bytes = settings_.node.checkpoint_bytes,
+                                              .checkpoint_rounds = settings_.node.checkpoint_rounds,
+                                              .sync_took = options.sync_took,
+                                              .boot = {},
+                                              .files = options.files};
+        std::unique_ptr<LocalReplica> replica;
+        if (own) replica = ANEL_TRY(LocalReplica::open(replica_options).map_error(with_hint_for_replica));
         slow_->waits_for("the servers of ANEL_LEDGER");
-        auto engine = ANEL_TRY(open_own_log(*parse_engine_address(settings_.ledger), copy.get(), options.format));
-        copy_options.id = engine.start.id;
-        copy_options.format = engine.format;
-        if (!copy) copy = ANEL_TRY(LocalCopy::open(copy_options));
-        rotation_ = ANEL_TRY(rotation_of_ring(*engine.rotation, copy->folders()));
-        replica_ = copy.get();
-        slow_->waits_for("the servers of ANEL_LEDGER to take an entry, and to give out earlier ones");
-        ledger_ = ANEL_TRY(LogLedger::open(std::move(engine.log), std::move(copy), engine.start,
+        auto engine = ANEL_TRY(open_own_log(*parse_engine_address(settings_.ledger), replica.get(), options.format));
+        replica_options.id = engine.start.id;
+        replica_options.format = engine.format;
+        if (!replica) replica = ANEL_TRY(LocalReplica::open(replica_options));
+        rotation_ = ANEL_TRY(rotation_of_ring(*engine.rotation, replica->folders()));
+        replica_ = replica.get();
+        slow_->waits_for("the servers of ANEL_LEDGER to accept an entry and return earlier entries");
+        ledger_ = ANEL_TRY(LogLedger::open(std::move(engine.log), std::move(replica), engine.start,
                                            {.rotation = rotation_, .durable = options.durable}));
         nodes_ = std::move(engine.nodes);
         warnings_ = engine.warnings;
         watch_ = engine.watch;
-        ask_copies_ = engine.ask_copies;
+        ask_replicas_ = engine.ask_replicas;
         keys_ = std::move(engine.keys);
         readers_ = std::move(engine.readers);
         return engine.format;
@@ -137,14 +138,14 @@ private:
     Settings settings_;
     NodeId self_{};
     OutputRotation rotation_{};
-    std::optional<ExitOnSignal> exit_on_signal_;  ///< until the main loop runs
-    std::optional<SlowStart> slow_;               ///< for as long
+    std::optional<ExitOnSignal> exit_on_signal_;  ///< active until the main loop starts
+    std::optional<SlowStart> slow_;               ///< active until the main loop starts
     std::unique_ptr<Ledger> ledger_;
-    LocalCopy* replica_ = nullptr;  ///< the ledger owns it
+    LocalReplica* replica_ = nullptr;  ///< owned by the ledger
     std::unique_ptr<NodeRegister> nodes_;
     std::shared_ptr<Warnings> warnings_;
     std::shared_ptr<void> watch_;  ///< keeps the warnings about the servers up to date
-    AskCopies ask_copies_;
+    AskReplicas ask_replicas_;
     std::unique_ptr<SharedValue> keys_;
     std::unique_ptr<KeySync> key_sync_;
     std::unique_ptr<SharedValue> readers_;

@@ -1,4 +1,4 @@
-// Says in the log what a node is waiting for when its start takes long.
+// Logs what a node is waiting for during a slow startup.
 #pragma once
 
 #include <atomic>
@@ -11,10 +11,10 @@
 
 namespace anel {
 
-/// For as long as this object lives, it writes a line after five seconds, and then twice a minute.
+/// Logs a line after five seconds, and then twice a minute until it is destroyed.
 class SlowStart {
 public:
-    /// @param what  a literal that continues "it waits for"
+    /// @param what  a string literal that describes what the node is waiting for
     explicit SlowStart(const char* what) : what_{what}, thread_{[this](const std::stop_token& stop) { run(stop); }} {}
     void waits_for(const char* what) { what_ = what; }
 
@@ -25,7 +25,7 @@ private:
         std::condition_variable_any never;
         for (std::chrono::seconds pause{5};; pause = std::chrono::seconds{30}) {
             if (never.wait_for(lock, stop, pause, [&] { return stop.stop_requested(); })) return;
-            log_info("still starting: it waits for {}", what_.load());
+            log_info("still starting: waiting for {}", what_.load());
         }
     }
 

@@ -54,7 +54,7 @@ Result<CommandLine> read_command_line(const std::vector<std::string>& arguments,
     }
     const auto request = parse_arguments(options, arguments);
     if (!request) {
-        auto what = request.error().message();  // it may repeat the value of a mistyped flag
+        auto what = request.error().message();  // may quote the value of a mistyped flag
         if (what.find("://") != what.npos) what = hide_passwords(what);
         return failure(ErrorCode::bad_configuration, fmt::format("{}; see aneld --help", what));
     }

@@ -15,7 +15,7 @@ Settings holding(const OutputSettings& output) {
     return settings;
 }
 
-/// Empty: the node was given no other value than the ledger has, or has in force.
+/// Returns an empty string if the node's configuration matches the ledger's stored or effective settings.
 std::string difference_text(const Settings& node, const OutputSettings& stored) {
     const auto as_stored = holding(stored);
     const auto in_force = holding({stored.rotation_in_force(), stored.retention, stored.compress});

@@ -1,5 +1,4 @@
-// The settings that a ledger stores, as an operator sees them: how they are changed, described, and compared with those
-// that a node was given.
+// Changes and describes the settings stored in a ledger, and compares them with a node's configuration.
 #pragma once
 
 #include <string>
@@ -9,14 +8,15 @@
 
 namespace anel {
 
-/// These settings with some values changed. `bad_configuration`: a value is not allowed, or they do not fit together.
+/// Returns `settings` with the given values applied. Fails with `bad_configuration` if they are invalid or conflict.
 [[nodiscard]] Result<OutputSettings> with_values(const OutputSettings& settings, const Source& source);
 
-/// The settings in force, for example "jsonl, a new file at 1GiB, retention 20GiB, compressed with zstd".
+/// Summarizes the effective settings, for example "jsonl, a new file at 1GiB, retention 20GiB, compressed with zstd".
 [[nodiscard]] std::string summary_of(OutputFormat format, const OutputSettings& settings);
 
-/// Warnings, each with what to do: the node was given other values than the ledger has, or it has to be restarted for
-/// the ledger's rotation. @param node  after it has opened the ledger
+/// Returns warnings if the node's configuration differs from the ledger's, or if the node must restart to apply a new
+/// rotation policy.
+/// @param node  the node's settings after opening the ledger
 [[nodiscard]] std::vector<std::string> warnings_about(const Settings& node, const OutputSettings& stored);
 
 }  // namespace anel

@@ -12,31 +12,30 @@ namespace {
 // These were measured and rounded up.
 constexpr std::uint64_t idle_bytes = std::uint64_t{24} << 20U;
 constexpr std::uint64_t session_bytes = 512;
-/// A client may come back on another connection, so a node remembers more clients than it has connections.
+/// A client may reconnect, so a node remembers more clients than it has connections.
 constexpr std::size_t clients_per_connection = 4;
 constexpr std::uint64_t connection_bytes = (64 + clients_per_connection) * 1024;
 constexpr std::uint64_t for_clients_least = std::uint64_t{64} << 20U;
-/// The token that came, the token that is sent, and the text of its round, which can be six times as long as the
-/// payloads.
+/// Covers the received token, the sent token, and the round's text, which can be six times the size of the payloads.
 constexpr std::uint64_t times_round = 8;
-/// With a remote ledger: entries that were received and not read, rounds that wait for the replica, one being appended.
+/// A remote ledger also buffers unread entries, rounds queued for the replica, and the round being appended.
 constexpr std::uint64_t replicated_bytes = std::uint64_t{256 + 16 + 48} << 20U;
 
-/// Files that the node needs for the ledger, for other nodes, and for client connections that are about to be closed.
+/// Descriptors reserved for the ledger, for other nodes, and for client connections that are about to be closed.
 constexpr std::size_t own_files = 448;
 constexpr std::size_t connections_least = 64;
 
 }  // namespace
 
-/// For example, 256 MiB with default settings: 32 are the reserve, and the node needs 137 for itself. Of the other 87,
-/// 54 are for 656 clients and 164 readers, 16 for accepted messages, and 17 for what is not read yet.
+/// For example, with 256 MiB and default settings, 32 MiB are held in reserve and the node itself needs 137 MiB. That
+/// leaves 54 MiB for 656 clients and 164 readers, 16 MiB for accepted messages, and 17 MiB for unread requests.
 Result<void> share_memory(Settings& settings) {
     auto& node = settings.node;
     const auto& client = node.client_limits;
     const auto own = idle_bytes + node.sessions * session_bytes +
                      (node.token_bytes + client.batch_bytes) * times_round +
                      (node.remote_ledger ? replicated_bytes : 0);
-    // The last eighth is a reserve for what comes between two checks of the guard.
+    // Reserve one eighth for data that arrives between two memory checks.
     settings.cut_above_bytes = settings.memory_bytes / 8 * 7;
     const auto least = own + std::max<std::uint64_t>(for_clients_least, 8 * client.window_bytes);
     if (settings.cut_above_bytes < least) {
@@ -52,7 +51,7 @@ Result<void> share_memory(Settings& settings) {
     settings.connections = for_clients / 2 / connection_bytes;
     node.clients = clients_per_connection * settings.connections;
     node.pending_bytes = std::max<std::uint64_t>(client.window_bytes, for_clients / 24);
-    // An accepted message takes twice its size until it is written.
+    // An accepted message uses twice its size in memory until it is written.
     const auto for_connections = for_clients / 2 + for_clients / 2 / readers_part;
     settings.unread_bytes = for_clients - for_connections - 2 * node.pending_bytes;
     return {};

@@ -1,4 +1,4 @@
-// How a node shares out the memory and the open files that it may have. docs/reference/limits.md has a table.
+// Divides up a node's memory and file descriptor budgets. See the table in docs/reference/limits.md.
 #pragma once
 
 #include "common/result.hpp"
@@ -6,14 +6,14 @@
 
 namespace anel {
 
-/// The feed allows one connection for this many connections of clients.
+/// The ratio of client connections to feed connections.
 inline constexpr std::size_t readers_part = 4;
 
-/// Computes the limits that follow from `memory_bytes`. `bad_configuration` if it is too low for the other settings.
+/// Derives the limits from `memory_bytes`. Fails with `bad_configuration` if it is too low for the other settings.
 [[nodiscard]] Result<void> share_memory(Settings& settings);
 
-/// Raises this process's limit of open files as far as the system allows. `bad_configuration` if that is too low for a
-/// node. @return how many client connections the limit allows.
+/// Raises the open file limit as far as possible, and returns how many client connections it allows. Fails with
+/// `bad_configuration` if the limit is too low for a node.
 [[nodiscard]] Result<std::size_t> connections_that_fit();
 
 }  // namespace anel

@@ -10,7 +10,7 @@
 namespace anel {
 namespace {
 
-/// "b" of "nats://me:secret@b:4222".
+/// Extracts the host, for example "b" from "nats://me:secret@b:4222".
 std::string host_of_server(std::string_view server) {
     server = without_login(server);
     if (server.starts_with('[')) return std::string{server.substr(1, server.find(']') - 1)};

@@ -1,4 +1,4 @@
-// Which address a node announces, and whether it listens there. `anel doctor` asks the same questions.
+// Determines the address that a node advertises, and checks that it listens there. Also used by `anel doctor`.
 #pragma once
 
 #include <string>
@@ -7,17 +7,18 @@
 
 namespace anel {
 
-/// The numeric address of a server of the ledger, on another machine if there is one. The other nodes are where the
-/// servers are, so they probably reach this node at the address from which it reaches that server. Blocks while names
-/// are looked up. @return empty: there is no such server, or all are on loopback
+/// Returns the numeric address of a ledger server, preferably on another machine. Nodes run near the servers, so our
+/// local address on the route to that server is probably reachable by the other nodes. Blocks on DNS lookups.
+/// @return an empty string if there are no servers, or all are on loopback
 [[nodiscard]] std::string landmark_of(const Settings& settings);
 
-/// `bad_configuration` if a connection to the announced address cannot reach the node. An address that is not this
-/// machine's may be forwarded, so it is accepted unless the node listens on loopback.
+/// Fails with `bad_configuration` if a connection to the advertised address cannot reach the node. A non-local address
+/// may be forwarded, so it is accepted unless the node listens on loopback.
 /// @param own_host  the numeric address of `advertise`
 [[nodiscard]] Result<void> check_advertise(const Settings& settings, const std::string& own_host);
 
-/// Where a program on this machine reaches a port. @param bind_host  as listening_hosts takes it
+/// Returns the host that local programs should connect to.
+/// @param bind_host  see listening_hosts()
 [[nodiscard]] std::string host_nearby(const std::string& bind_host);
 
 }  // namespace anel

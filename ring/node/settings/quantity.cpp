@@ -15,7 +15,7 @@ namespace {
 
 struct Unit {
     std::uint64_t factor;
-    std::string_view names;  ///< with blanks between them; the first is the one that is printed
+    std::string_view names;  ///< space-separated; the first is used for printing
 };
 
 // Both lists begin with the largest unit.
@@ -45,7 +45,7 @@ bool is_name_of(const Unit& unit, std::string_view name) {
     return false;
 }
 
-/// A number with up to three decimals, times the factor of its unit, rounded down.
+/// Parses a number with up to three decimals, multiplies it by its unit, and rounds down.
 std::optional<std::uint64_t> parse_quantity(std::string_view text, std::span<const Unit> units, std::uint64_t factor) {
     const auto digits = std::min(text.find_first_not_of("0123456789."), text.size());
     if (digits < text.size()) {
@@ -57,14 +57,14 @@ std::optional<std::uint64_t> parse_quantity(std::string_view text, std::span<con
     auto decimals = text.substr(0, digits);
     const auto whole = parse_number(take_until('.', decimals));
     const auto thousandths = parse_number(fmt::format("{:0<3}", decimals));
-    // "1.000" may be meant as a thousand, so only a number with a unit has decimals.
+    // "1.000" could mean one thousand, so decimals require a unit.
     const bool has_point = text.find('.') != text.npos;
     if (has_point && (digits == text.size() || decimals.empty() || decimals.size() > 3)) return std::nullopt;
     if (!whole || !thousandths || *whole >= std::numeric_limits<std::uint64_t>::max() / factor) return std::nullopt;
     return *whole * factor + *thousandths * factor / 1000;
 }
 
-/// Empty: none of the units divides it.
+/// Returns an empty string if no unit divides the value.
 std::string exact_text(std::uint64_t value, std::span<const Unit> units) {
     for (const auto& [factor, names] : units) {
         if (value != 0 && value % factor == 0)
@@ -78,7 +78,7 @@ std::string exact_text(std::uint64_t value, std::span<const Unit> units) {
 std::optional<std::uint64_t> parse_bytes(std::string_view text) { return parse_quantity(text, size_units, 1); }
 
 std::optional<std::uint64_t> parse_duration(std::string_view text, std::chrono::milliseconds unit) {
-    if (text.ends_with('M')) return std::nullopt;  // it may mean months, and would be taken for minutes
+    if (text.ends_with('M')) return std::nullopt;  // ambiguous between months and minutes
     const auto unit_ms = static_cast<std::uint64_t>(unit.count());
     const auto ms = parse_quantity(text, time_units, unit_ms);
     return ms && *ms % unit_ms == 0 ? std::optional{*ms / unit_ms} : std::nullopt;

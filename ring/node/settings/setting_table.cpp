@@ -1,4 +1,4 @@
-// The table of everything that can be set.
+// The table of all settings.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -35,7 +35,8 @@ struct Range {
     [[nodiscard]] bool has(std::uint64_t value) const { return value >= least && value <= most; }
 };
 
-/// Where a value is in Settings: at(&Settings::node, &NodeConfig::linger) is `settings.node.linger`.
+/// Returns an accessor for a nested member. For example, at(&Settings::node, &NodeConfig::linger) selects
+/// `settings.node.linger`.
 template <class... Members>
 auto at(Members... members) {
     return [members...](auto& settings) -> auto& { return (settings.*....*members); };  // settings.*first.*second ...
@@ -43,7 +44,8 @@ auto at(Members... members) {
 
 using Parse = std::function<std::optional<std::uint64_t>(string_view)>;
 
-/// A number within `range`. @param unit  what it counts, for the text about allowed values
+/// Defines a numeric setting within `range`.
+/// @param unit  shown in the description of the allowed values
 Setting counted(Names names, Range range, const char* unit, std::string help,
                 std::function<void(Settings&, std::uint64_t)> store, std::function<std::string(const Settings&)> show,
                 Parse parse = parse_number<std::uint64_t>) {
@@ -58,7 +60,7 @@ Setting counted(Names names, Range range, const char* unit, std::string help,
         set,        std::move(show)};
 }
 
-/// If the range begins above 0, then 0 means that the node chooses, and is shown as nothing.
+/// If the range excludes 0, a stored 0 means "automatic" and is displayed as an empty value.
 template <class Field>
 Setting number(Names names, Range range, Field field, std::string help) {
     return counted(
@@ -95,7 +97,7 @@ Setting duration(Names names, Range range, std::chrono::seconds unit, Field fiel
     return setting;
 }
 
-/// @param zero  what 0 means, if it is allowed although the range begins above it
+/// @param zero  if not empty, 0 is allowed even outside the range, and this text describes its meaning
 template <class Field>
 Setting bytes(Names names, Range range, Field field, std::string help, string_view zero = {}) {
     const auto set = [range, field, zero](Settings& settings, string_view text) {
@@ -115,7 +117,7 @@ Setting stored(Setting setting, Setting::Scope scope = Setting::Scope::ledger) {
     return setting;
 }
 
-/// One of a few words, each of which means a value.
+/// Defines a setting that accepts one of several keywords.
 template <class Value, class Field>
 Setting word(Names names, std::vector<std::pair<string_view, Value>> words, Field field, std::string help) {
     std::string allowed;
@@ -131,7 +133,7 @@ Setting word(Names names, std::vector<std::pair<string_view, Value>> words, Fiel
     return {names.name, names.environment, std::move(allowed), std::move(help), set, show};
 }
 
-/// Where to listen.
+/// Defines a listen address.
 Setting address(Names names, std::string Settings::* field, std::string help) {
     const auto set = [field](Settings& settings, string_view text) {
         settings.*field = text;

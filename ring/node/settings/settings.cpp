@@ -20,21 +20,20 @@ namespace {
 
 tl::unexpected<Error> wrong(std::string text) { return failure(ErrorCode::bad_configuration, std::move(text)); }
 
-/// Computes the values that cannot be set; share_memory() has more. With default settings they equal the defaults of
-/// NodeConfig.
+/// Computes the derived values (see also share_memory()). With default settings, they equal the defaults in NodeConfig.
 void compute(Settings& settings) {
     auto& node = settings.node;
     auto& client = node.client_limits;
     // A push must fit the largest message and its frame, and a client should be able to send the next push while the
-    // node still writes the one before.
+    // node is still writing the previous one.
     client.batch_bytes = 4 * client.message_bytes;
     client.window_bytes = 2 * client.batch_bytes;
-    // Any push must fit on the token. For example, message_bytes = 2 MiB allows pushes of 8 MiB, and so do tokens.
+    // Any push must fit on the token. For example, message_bytes = 2 MiB allows 8 MiB pushes, which need an 8 MiB
+    // token.
     node.token_bytes = std::max(node.token_bytes, client.batch_bytes);
 
-    // Two checkpoints in each segment, so that a start reads about half a segment again. Many small rounds take long to
-    // read, too: there is also a checkpoint after 10,000 rounds where segments have 64 MiB, and in proportion
-    // elsewhere.
+    // Write two checkpoints per segment, so that startup replays about half a segment. Many small rounds are also slow
+    // to replay, so there is a round limit too: 10,000 rounds per 64 MiB of segment size.
     const NodeConfig usual{};
     node.checkpoint_bytes = node.segment_bytes / 2;
     node.checkpoint_rounds = node.segment_bytes * usual.checkpoint_rounds / usual.segment_bytes;
@@ -65,7 +64,7 @@ Result<void> check_ports(const Settings& settings) {
     return {};
 }
 
-/// A value as TOML has it.
+/// Formats a value as TOML.
 std::string to_toml(const std::string& value) {
     if (const auto number = parse_number<std::int64_t>(value); number && std::to_string(*number) == value) return value;
     std::ostringstream text;
@@ -73,7 +72,7 @@ std::string to_toml(const std::string& value) {
     return text.str();
 }
 
-/// An invalid value in a form that is safe to print in an error.
+/// Redacts an invalid value so that it is safe to print in an error message.
 std::string to_show(const Setting& setting, std::string_view value) {
     return setting.name == "ledger" ? hide_passwords(value) : std::string{value};
 }
@@ -88,7 +87,7 @@ Result<toml::table> parse_flat_toml(std::string_view text, const std::string& na
         line = take_until('#', line);
         const auto setting = take_until('=', line);
         if (setting.find('[') != setting.npos || trimmed(line).find_first_of("[{") == 0)
-            return wrong(fmt::format("{}:{}: a table or a list begins; {}", name, number, lines_allowed));
+            return wrong(fmt::format("{}:{}: tables and lists are not supported; {}", name, number, lines_allowed));
     }
     return toml::parse(text);
 } catch (const toml::parse_error& error) {

@@ -1,4 +1,4 @@
-// Everything that can be set about a node, by flag, environment variable or file, and what follows from it.
+// A node's settings, which come from flags, environment variables or a file, and the values derived from them.
 #pragma once
 
 #include <cstdint>
@@ -21,48 +21,49 @@ namespace anel {
 
 /// Who may read the output through a node's ports.
 enum class ReadAccess {
-    open,        ///< anybody on this machine on the status page, and anybody at the feed until a client has a key
-    restricted,  ///< only those with the page's token or with a key
+    open,        ///< the status page is open to local users, and the feed is open until the first client key exists
+    restricted,  ///< requires the page's token or a key
 };
 
 struct Settings {
     NodeConfig node;                      ///< `self`, `format` and `rotation` are known once the ledger is open
-    std::optional<NodeId> id;             ///< none: the lowest one that no living node has
-    std::string advertise;                ///< the name or address by which others reach this node; empty: it finds one
-    std::size_t nodes_expected = 0;       ///< a ring with fewer members is degraded; 0: any number is fine
-    std::uint16_t port = 0;               ///< 0: the first free one from 5000 on
-    std::uint16_t cluster_port = 0;       ///< 0: any free one
-    std::uint16_t http_port = 0;          ///< 0: none
-    std::string http_bind = "localhost";  ///< not `bind`: the page shows the output to anybody who can reach it
-    std::uint16_t feed_port = 0;          ///< 0: none
+    std::optional<NodeId> id;             ///< defaults to the lowest free id
+    std::string advertise;                ///< the name or address for others to connect to; detected if empty
+    std::size_t nodes_expected = 0;       ///< a ring with fewer members is degraded; 0 disables the check
+    std::uint16_t port = 0;               ///< 0 selects the first free port from 5000 up
+    std::uint16_t cluster_port = 0;       ///< 0 selects any free port
+    std::uint16_t http_port = 0;          ///< 0 disables the feed
+    std::string http_bind = "localhost";  ///< separate from `bind`, because the page exposes the output
+    std::uint16_t feed_port = 0;          ///< 0 disables the feed
     ReadAccess read_access = ReadAccess::open;
     std::string data = "shared_data";
-    std::string ledger;  ///< of a ring that spans machines (engine_address.hpp); empty: it is in the data folder
-    std::string bind;    ///< empty: localhost, or every address if `advertise` leads elsewhere
+    std::string ledger;  ///< the address of a replicated ledger (engine_address.hpp); empty for a local ledger
+    std::string bind;    ///< defaults to localhost, or to all interfaces if `advertise` is not local
     PortRange link_ports;
-    /// These two seed a new ledger. After that the ledger's count.
+    /// These two only initialize a new ledger. An existing ledger's values take precedence.
     OutputFormat format = OutputFormat::classic;
     OutputSettings output;
     std::string log_level = "info";
-    std::uint64_t memory_bytes = std::uint64_t{2} << 30U;  ///< of this whole process, at most
+    std::uint64_t memory_bytes = std::uint64_t{2} << 30U;  ///< the limit for the whole process
     bool is_memory_from_cgroup = false;                    ///< the default was lowered to the cgroup's limit
 
-    std::set<std::string> given;  ///< the names of the settings that some source has a value for
+    std::set<std::string> given;  ///< the names of the settings that were set explicitly
 
     // These cannot be set: share_memory() computes them from `memory_bytes`.
-    std::uint64_t cut_above_bytes = 0;  ///< when the process has more, it cuts its clients and readers
-    std::size_t connections = 0;        ///< of clients, at the same time
+    std::uint64_t cut_above_bytes = 0;  ///< clients and readers are disconnected above this memory usage
+    std::size_t connections = 0;        ///< the maximum number of concurrent client connections
     std::uint64_t unread_bytes = 0;     ///< memory for unread requests, and for answers to readers
 };
 
-/// Where a node listens. @param own_host  the address by which others reach it, as a number
+/// Returns the host to listen on.
+/// @param own_host  the numeric advertised address
 [[nodiscard]] std::string bind_host_of(const Settings& settings, const std::string& own_host);
 
-/// One thing that can be set.
+/// The definition of one setting.
 struct Setting {
-    std::string name;  ///< as in the file; the flag is the same with dashes
+    std::string name;  ///< the key in the file; the flag uses dashes instead of underscores
     std::string environment;
-    std::string allowed;  ///< which values are allowed, in words
+    std::string allowed;  ///< a description of the allowed values
     std::string help;
     /// @return false if the value is not allowed.
     std::function<bool(Settings&, std::string_view)> set;
@@ -75,10 +76,10 @@ struct Setting {
 };
 [[nodiscard]] const std::vector<Setting>& setting_table();
 
-/// "--token-timeout-ms" for "token_timeout_ms".
+/// Converts "token_timeout_ms" to "--token-timeout-ms".
 [[nodiscard]] std::string flag_of(std::string_view name);
 
-/// Values by the names of their settings.
+/// Maps setting names to values.
 using Values = std::map<std::string, std::string>;
 /// A source of values.
 struct Source {
@@ -86,17 +87,17 @@ struct Source {
     Values values;
 };
 
-/// Takes each value from the first source that has it, computes what follows from the values, and checks that they fit
-/// together. @param settings  has the values that no source has
+/// Takes each value from the first source that defines it, computes the derived values, and checks for conflicts.
+/// @param settings  the defaults
 [[nodiscard]] Result<Settings> resolve_settings(const std::vector<Source>& sources, Settings settings = {});
 
-/// The values of those variables that belong to settings.
+/// Extracts the settings from environment variables.
 [[nodiscard]] Values values_of(const Variables& variables);
-/// A TOML file without tables. Values are strings and whole numbers. Unknown names are refused.
+/// Reads a flat TOML file of strings and integers. Unknown keys are rejected.
 [[nodiscard]] Result<Values> values_of_file(const std::string& path);
 [[nodiscard]] Result<Values> values_of_toml(std::string_view text, const std::string& name);
 
-/// All settings as such a file. Those of the ledger are comments unless they were given.
+/// Formats all settings as TOML. Ledger settings are commented out unless they were set explicitly.
 [[nodiscard]] std::string as_toml(const Settings& settings);
 
 }  // namespace anel

@@ -40,7 +40,7 @@ std::vector<std::string> unknown_variables(const Variables& variables, bool near
     std::vector<std::string> lines;
     for (const auto& [name, value] : variables) {
         if (!name.starts_with("ANEL_") || std::ranges::find(known, name) != known.end()) continue;
-        // ANEL_PORT is meant for PORT.
+        // Suggest PORT for ANEL_PORT.
         const auto distance = [&, &wrong = name](const std::string& right) {
             return wrong == "ANEL_" + right ? 0 : edit_distance(wrong, right);
         };

@@ -1,4 +1,4 @@
-// The variables that begin with ANEL_, and those of them that mean nothing.
+// Reads the ANEL_ environment variables and detects unknown ones.
 #pragma once
 
 #include <map>
@@ -7,15 +7,14 @@
 
 namespace anel {
 
-/// Values by the names of their variables, such as ANEL_DATA.
+/// Maps variable names, such as ANEL_DATA, to values.
 using Variables = std::map<std::string, std::string>;
 
-/// The environment of this process. An empty variable counts as not set, and so does one in which Kubernetes names the
-/// address of a Service.
+/// Returns this process's environment, without empty variables and the Service addresses that Kubernetes injects.
 [[nodiscard]] Variables own_variables();
 
-/// A line for each variable that begins with ANEL_ and that no program of ours reads. It names the nearest known one.
-/// @param near_only  only those that differ from one of the variables of `anel` by two letters at most
+/// Returns a warning for each unknown ANEL_ variable, suggesting the closest known name.
+/// @param near_only  report only names within two edits of a variable that `anel` reads
 [[nodiscard]] std::vector<std::string> unknown_variables(const Variables& variables, bool near_only = false);
 
 }  // namespace anel

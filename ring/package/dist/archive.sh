@@ -5,12 +5,11 @@
 choose_processor "$1"
 prefix=$sysroot/usr/local
 
-# The libraries of which Debian has a static archive, or only headers. They come from this machine's release, so that
-# they fit its compiler.
+# Libraries that Debian ships as static archives or headers. We use this machine's release to match its compiler.
 packaged=(libc6-dev libssl-dev libsodium-dev libzstd-dev zlib1g-dev libxxhash-dev
     libboost-dev libmsgpack-cxx-dev libexpected-dev nlohmann-json3-dev)
-# The others are built from the source packages of Debian 13, in this order. Debian's archive of libzmq would need
-# Kerberos, of which there is none.
+# The other libraries are built from Debian 13's source packages, in this order. Debian's static libzmq needs Kerberos,
+# which has no static build.
 compiled=(zeromq3 cppzmq fmtlib spdlog prometheus-cpp tomlplusplus nats.c)
 
 options_of() {
@@ -18,7 +17,7 @@ options_of() {
     zeromq3)
         echo -DBUILD_SHARED=OFF -DBUILD_TESTS=OFF -DWITH_DOCS=OFF -DWITH_LIBBSD=OFF -DENABLE_DRAFTS=OFF \
             -DENABLE_CURVE=ON -DWITH_LIBSODIUM=ON
-        # In a cross build libzmq does not check for these, and then ignores the options for keepalive without a word.
+        # When cross-compiling, libzmq does not detect these features and silently ignores the keepalive options.
         echo -DZMQ_HAVE_{{SOCK,O,EVENTFD}_CLOEXEC,SO_KEEPALIVE,TCP_KEEP{CNT,IDLE,INTVL},GETRANDOM}=1 ;;
     cppzmq) echo -DCPPZMQ_BUILD_TESTS=OFF ;;
     fmtlib) echo -DFMT_DOC=OFF -DFMT_TEST=OFF ;;
@@ -57,7 +56,7 @@ build_libraries() {
 build_programs() {
     say "building the programs for $processor"
     "$triplet-gcc" --sysroot="$sysroot" -O2 -c "$here/lookups.c" -o "$build/lookups.o"
-    # An archive does not name the libraries that it needs, so they come last on every link line.
+    # Static archives do not record their dependencies, so append those to every link line.
     quietly cmake -S "$root" --preset release -B "$build/anel" "${cross[@]}" -DANEL_TESTS=OFF -DANEL_PACKAGING=OFF \
         -DCMAKE_EXE_LINKER_FLAGS="$link_flags $build/lookups.o" -DNATS_LIBRARY="$prefix/lib/libnats_static.a" \
         -DCMAKE_CXX_STANDARD_LIBRARIES="-lsodium -lssl -lcrypto -lzstd -lz"
@@ -65,12 +64,13 @@ build_programs() {
     quietly cmake --build "$build/anel" --target aneld anel
 }
 
-# Debian's copyright files name the authors and the licences. For the common ones they refer to a text of their own.
+# Debian's copyright files list the authors and licences, but refer to separate files for the common licences.
 copy_licences() {
     local folder=$1 name
     mkdir "$folder"
     for name in "${packaged[@]}"; do cp "$sysroot/usr/share/doc/$name/copyright" "$folder/$name.copyright"; done
-    cp "$sysroot"/usr/share/doc/libboost1*-dev/copyright "$folder/libboost-dev.copyright" # that package only names this one
+    # libboost-dev is only a metapackage.
+    cp "$sysroot"/usr/share/doc/libboost1*-dev/copyright "$folder/libboost-dev.copyright"
     for name in "${compiled[@]}"; do cp "$build/$name/debian/copyright" "$folder/$name.copyright"; done
     cp "/usr/share/doc/gcc-$("$triplet-gcc" -dumpversion)-base/copyright" "$folder/gcc-runtime.copyright"
     cp -rL /usr/share/common-licenses "$folder/"
@@ -79,7 +79,7 @@ copy_licences() {
 
 build_libraries
 build_programs
-folder=$work/$archive # image.sh takes it from here
+folder=$work/$archive # used by image.sh
 rm -rf "$folder"
 install -D -t "$folder/bin" --strip --strip-program="$triplet-strip" "$build"/anel/bin/{aneld,anel}
 cp "$root/LICENSE" "$folder/"

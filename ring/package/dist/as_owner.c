@@ -1,5 +1,5 @@
-// as-owner PATH COMMAND...: root becomes the owner of PATH, drops all rights, and runs the command. compose/Dockerfile
-// makes the same command with setpriv, whose version in BusyBox cannot change the user.
+// as-owner PATH COMMAND...: switches from root to the owner of PATH, drops all privileges, and runs the command.
+// compose/Dockerfile implements the same command with setpriv, whose version in BusyBox cannot change the user.
 #include <err.h>
 #include <grp.h>
 #include <linux/capability.h>

@@ -1,11 +1,11 @@
 # shellcheck shell=bash disable=SC2034  # the scripts that source this file use its variables
-# What the scripts of `./dev dist` share. README.md in this folder says how they fit together.
+# Shared code for the `./dev dist` scripts. See README.md in this folder for an overview.
 set -euo pipefail
 umask 022
 
 here=$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")
 root=$(readlink -f "$here/../../..")
-work=$root/build/static # downloads and builds, which are kept for the next time
+work=$root/build/static # cached downloads and builds
 dist=$root/build/dist
 version=$(sed -n 's/^project(anel VERSION \([^ ]*\).*/\1/p' "$root/CMakeLists.txt")
 # shellcheck source=/dev/null
@@ -21,7 +21,7 @@ quietly() {
     printed=$("$@" 2>&1) || { printf '%s\n' "$printed" >&2; return 1; }
 }
 
-# pack ARGUMENT...: tar, without the names of this machine's users.
+# pack ARGUMENT...: runs tar without recording local user names.
 pack() { tar --create --sort=name --owner=0 --group=0 --numeric-owner "$@"; }
 
 # Sets the names, folders and flags that depend on the processor.
@@ -34,6 +34,6 @@ choose_processor() {
     processor=$1 archive=anel-$version-linux-$1
     build=$work/$1
     sysroot=$build/sysroot # Debian's headers and libraries for that processor, and those that we compile
-    # -B and -L: a cross compiler would take its own copy of glibc, whose source is not the one that we ship.
+    # Without -B and -L, a cross compiler would link its own glibc, which does not match the source that we ship.
     link_flags="-static-pie -B$sysroot/usr/lib/$triplet -L$sysroot/usr/lib/$triplet"
 }

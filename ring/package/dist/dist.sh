@@ -1,14 +1,14 @@
 #!/usr/bin/env bash
-# Fills build/dist with everything that a user installs. `./dev dist` calls it after it has made the Debian package.
+# Builds all release artifacts in build/dist. `./dev dist` runs this after building the Debian package.
 # shellcheck source=common.sh
 . "$(dirname "$0")/common.sh"
 
-# A package fits only the release whose libraries it was linked with, so its name says which.
+# A package works only on the Debian release that it was built on, so include the release in its name.
 copy_package() {
     cp "$root"/build/release/package/anel_*.deb "$dist/anel_${version}_${release}_$(dpkg --print-architecture).deb"
 }
 
-# From a copy, because setuptools leaves files in the folder.
+# Build in a temporary folder, because setuptools leaves files behind.
 build_python() {
     say "making the wheel and the sdist"
     rm -rf "$work/python"
@@ -16,7 +16,7 @@ build_python() {
     quietly /usr/bin/python3 -m build --no-isolation --outdir "$dist" "$work/python"
 }
 
-# The licences of glibc, libzmq and BusyBox demand these (licences.txt).
+# The licences of glibc, libzmq and BusyBox require us to ship these sources (licences.txt).
 pack_sources() {
     say "packing the sources"
     git -C "$root" ls-files -z |

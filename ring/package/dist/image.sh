@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# image.sh PROCESSOR: the programs that archive.sh has built, with BusyBox, as a file for `docker load`. Such a file is
-# only a tar file with two descriptions and a layer, so this needs no engine, no root and no emulator.
+# image.sh PROCESSOR: packs the programs from archive.sh and BusyBox into a file for `docker load`. The file is just a
+# tar archive with two metadata files and a layer, so no container engine, root access or emulator is needed.
 # shellcheck source=common.sh
 . "$(dirname "$0")/common.sh"
 choose_processor "$1"
@@ -11,7 +11,7 @@ gather_files() {
     local name native licences=$files/opt/anel/licences
     native=$(dpkg --print-architecture)
     unpack "$build/busybox" "$release/$processor" busybox libc6
-    unpack "$work/$native/busybox" "$release/$native" busybox libc6 # this one can tell us its commands
+    unpack "$work/$native/busybox" "$release/$native" busybox libc6 # a native build, to list the applets
 
     # Debian 12's packages have their files in /bin and /lib, and Debian 13's below /usr.
     mkdir -p "$files"/{usr/{bin,lib,lib64,local/bin},etc,opt/anel}
@@ -30,7 +30,7 @@ gather_files() {
     cp "$build/busybox/usr/share/doc/busybox/copyright" "$licences/busybox.copyright"
 }
 
-# The settings are those of compose/Dockerfile. Times are in nanoseconds.
+# The settings match compose/Dockerfile. Times are in nanoseconds.
 describe() {
     cat >"$image/config.json" <<END
 {
@@ -49,7 +49,7 @@ describe() {
   "rootfs": {"type": "layers", "diff_ids": ["sha256:$(sha256sum <"$image/layer.tar" | cut -c1-64)"]}
 }
 END
-    # The compose files ask for the second name.
+    # The compose files use the second tag.
     cat >"$image/manifest.json" <<END
 [{"Config": "config.json", "Layers": ["layer.tar"], "RepoTags": ["localhost/anel:$version", "localhost/anel:local"]}]
 END

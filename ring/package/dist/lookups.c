@@ -1,5 +1,5 @@
-// Part of the static programs only. To look up a name, glibc would load the modules that /etc/nsswitch.conf lists. Those
-// were built for the glibc of the machine, not for ours. So we use only what is built in: the files in /etc, and DNS.
+// Linked only into the static programs. For name lookups, glibc would load the modules listed in /etc/nsswitch.conf,
+// which were built for the host's glibc rather than ours. Use only the built-in sources: the files in /etc, and DNS.
 #include <nss.h>
 
 __attribute__((constructor)) static void use_built_in_lookups(void) {

@@ -15,12 +15,12 @@ namespace {
 
 tl::unexpected<Error> unreachable(std::string why) { return failure(ErrorCode::unreachable, std::move(why)); }
 
-/// One request. Only asynchronous operations can have a time limit, so each one is started, and then awaited.
+/// Performs one request. Only asynchronous operations support timeouts, so each step is started and then awaited.
 class Fetch {
 public:
     explicit Fetch(asio::ssl::context* tls) : stream_{Socket{io_.get_executor()}, tls} {}
 
-    Result<HttpAnswer> get(const Endpoint& server, std::string_view path, std::chrono::microseconds timeout) {
+    Result<HttpResponse> get(const Endpoint& server, std::string_view path, std::chrono::microseconds timeout) {
         const auto addresses =
             asio::ip::basic_resolver<tcp, Executor>{io_}.resolve(server.host, std::to_string(server.port), error_);
         deadline_ = std::chrono::steady_clock::now() + timeout;
@@ -56,7 +56,7 @@ private:
         return {};
     }
 
-    Result<HttpAnswer> read_answer() {
+    Result<HttpResponse> read_answer() {
         namespace http = boost::beast::http;
         constexpr std::size_t unparsed_bytes_max = 65'536;
         http::response_parser<http::string_body> parser;
@@ -73,8 +73,8 @@ private:
             if (error_ && (error_ != http::error::need_more || input.size() > unparsed_bytes_max))
                 return unreachable(error_.message());
         }
-        return HttpAnswer{.status = static_cast<int>(parser.get().result_int()),
-                          .body = std::move(parser.get().body())};
+        return HttpResponse{.status = static_cast<int>(parser.get().result_int()),
+                            .body = std::move(parser.get().body())};
     }
 
     asio::io_context io_;
@@ -82,8 +82,8 @@ private:
     std::array<char, 16'384> received_{};
     Stream stream_;
     std::chrono::steady_clock::time_point deadline_;
-    error_code error_;       ///< of the last operation
-    std::size_t bytes_ = 0;  ///< that it has transferred
+    error_code error_;       ///< the result of the last operation
+    std::size_t bytes_ = 0;  ///< bytes transferred by the last operation
     const Stream::Done record_ = [this](error_code error, std::size_t bytes) {
         error_ = error;
         bytes_ = bytes;
@@ -99,12 +99,12 @@ class HttpClient::Authorities {
 public:
     explicit Authorities(std::string ca) : ca_{std::move(ca)} {}
 
-    /// Made when it is first needed, because reading the system's authorities takes time and memory.
+    /// Created lazily, because loading the system's CA certificates takes time and memory.
     boost::asio::ssl::context& context() {
         const std::lock_guard lock{mutex_};
         if (context_) return *context_;
         context_.emplace(boost::asio::ssl::context::tls_client);
-        web::error_code ignored;  // a certificate is then not accepted, and that is reported
+        web::error_code ignored;  // a failure here is reported later as a rejected certificate
         context_->set_verify_mode(boost::asio::ssl::verify_peer, ignored);
         context_->set_default_verify_paths(ignored);
         if (!ca_.empty()) context_->load_verify_file(ca_, ignored);
@@ -120,10 +120,10 @@ private:
 HttpClient::HttpClient(std::string ca) : authorities_{std::make_unique<Authorities>(std::move(ca))} {}
 HttpClient::~HttpClient() = default;
 
-Result<HttpAnswer> HttpClient::get(HttpScheme scheme, const Endpoint& server, std::string_view path,
-                                   std::chrono::microseconds timeout) try {
+Result<HttpResponse> HttpClient::get(HttpScheme scheme, const Endpoint& server, std::string_view path,
+                                     std::chrono::microseconds timeout) try {
     return web::Fetch{scheme == HttpScheme::https ? &authorities_->context() : nullptr}.get(server, path, timeout);
-} catch (const boost::system::system_error& error) {  // for example, no descriptor is left
+} catch (const boost::system::system_error& error) {  // for example, out of descriptors
     return web::unreachable(error.what());
 }
 

@@ -13,14 +13,15 @@ enum class HttpScheme { http, https };
 
 class HttpClient {
 public:
-    /// @param ca  the file of an authority that is trusted beside those of the system; may be empty
+    /// @param ca  an optional CA file to trust in addition to the system's CAs
     explicit HttpClient(std::string ca);
     ~HttpClient();
 
-    /// Blocks. Any thread may call. @param timeout  for all but the lookup of the host
-    /// @return the status and the body. `unreachable`, with a cause that does not name the server
-    [[nodiscard]] Result<HttpAnswer> get(HttpScheme scheme, const Endpoint& server, std::string_view path,
-                                         std::chrono::microseconds timeout);
+    /// Performs a blocking GET request. Thread-safe. Fails with `unreachable`, whose message does not include the
+    /// server's name.
+    /// @param timeout  covers everything except the DNS lookup
+    [[nodiscard]] Result<HttpResponse> get(HttpScheme scheme, const Endpoint& server, std::string_view path,
+                                           std::chrono::microseconds timeout);
 
 private:
     class Authorities;

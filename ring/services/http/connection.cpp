@@ -18,9 +18,9 @@ namespace {
 namespace http = boost::beast::http;
 using Clock = std::chrono::steady_clock;
 
-/// Also the most that a connection reads ahead of its parser.
+/// This also limits how far a connection reads ahead of its parser.
 constexpr std::uint32_t header_bytes_max = 32'768;
-/// An upload has stalled if one step takes longer than this. That is half the rate which the reference asks for.
+/// An upload has stalled if one step takes longer than this. That is half the documented minimum rate.
 constexpr std::size_t upload_step_bytes = 131'072;
 constexpr std::chrono::seconds upload_step_timeout{4};
 /// During a shutdown, this replaces the timeout for peers.
@@ -34,10 +34,10 @@ public:
         headers,    ///< waits for the next request, or for the rest of its headers
         body,       ///< the router has accepted the headers
         queued,     ///< the rest of the body is not read until memory is reserved for it
-        handled,    ///< the handler has the request; reading goes on only to notice when the peer closes
-        answering,  ///< writes the answer
-        /// Has answered for the last time, and discards input until the peer closes. Closing a socket with unread input
-        /// resets the connection, and the peer could then lose the answer.
+        handled,    ///< the handler is running; reading continues only to detect a disconnect
+        answering,  ///< writes the response
+        /// The final response was sent. Discards input until the peer closes. Closing a socket with unread input resets
+        /// the connection, and the peer could then lose the response.
         lingering,
         closed,
     };
@@ -56,7 +56,7 @@ public:
         });
     }
 
-    void answer(const HttpAnswer& answer) override {
+    void answer(const HttpResponse& answer) override {
         if (phase_ == Phase::closed) return;
         if (all_.options_.on_answer) all_.options_.on_answer(address_, std::exchange(user_, {}), answer);
         auto body_bytes = answer.body.size();
@@ -79,15 +79,15 @@ public:
     }
     void hang_up() override {
         if (phase_ == Phase::closed) return;
-        const auto self = shared_from_this();  // the list may have the last reference
+        const auto self = shared_from_this();  // the list may hold the last reference
         enter(Phase::closed);
         error_code ignored;
         stream_.socket().close(ignored);
     }
     [[nodiscard]] bool is_abandoned() const override { return has_input_ended_; }
 
-    /// Answers a request that was not read to its end, so no other can follow it.
-    void refuse(const HttpAnswer& why) {
+    /// Responds to a request that was not fully read, and then closes the connection.
+    void refuse(const HttpResponse& why) {
         keep_alive_ = false;
         answer(why);
     }
@@ -99,14 +99,14 @@ public:
         else refuse(retry_later("the body is arriving too slowly"));
     }
 
-    /// The memory that a queued upload needs. A chunked one does not declare its size.
+    /// The memory that a queued upload needs. A chunked upload does not declare its size.
     [[nodiscard]] std::size_t upload_bytes() const {
         return parser_->content_length().value_or(all_.options_.body_bytes_max);
     }
     void admit_upload() {
         reserved_bytes_ = upload_bytes();
         all_.reserved_bytes_ += reserved_bytes_;
-        // The time in the queue counts against a peer that has not even filled our read-ahead.
+        // Time spent in the queue counts toward the timeout if the peer has not even filled our read-ahead buffer.
         const auto due = std::max(step_due_, Clock::now() + std::chrono::milliseconds{100});
         enter(Phase::body);
         if (is_reading_) step_due_ = due;
@@ -156,7 +156,7 @@ private:
 
     // --- reading ---------------------------------------------------------------------------------
 
-    /// Does what the input allows, and asks for more.
+    /// Processes the buffered input, and then reads more.
     void advance() {
         try {
             while (is_in_request() && !input_.empty() && parse_some()) {
@@ -176,13 +176,13 @@ private:
         });
     }
 
-    /// @return whether the parser may get further with the input that is left
+    /// Returns whether the parser can make more progress with the remaining input.
     bool parse_some() {
         if (!parser_) {
             parser_.emplace();
             parser_->header_limit(header_bytes_max);
-            parser_->body_limit(
-                UINT64_MAX);  // take_headers() and take_body() check it, after the router has had its say
+            // take_headers() and take_body() enforce the limit after routing.
+            parser_->body_limit(UINT64_MAX);
             is_head_ = false;
         }
         error_code error;
@@ -213,7 +213,7 @@ private:
         const auto path = take_until('?', query);
         auto route = all_.router_({address_, path, query, header, view_of(headers.method_string())});
         user_ = std::move(route.user);
-        if (const auto* ready = std::get_if<HttpAnswer>(&route.action))
+        if (const auto* ready = std::get_if<HttpResponse>(&route.action))
             return parser_->is_done() ? answer(*ready) : refuse(*ready);
         const auto coding = headers[http::field::transfer_encoding];
         if (!coding.empty() && !boost::beast::iequals(coding, "chunked"))
@@ -254,7 +254,7 @@ private:
 
     // --- writing ---------------------------------------------------------------------------------
 
-    /// The text waits if an earlier one, `100 Continue`, is still being written.
+    /// Queues the text if a `100 Continue` is still being written.
     void write(std::string_view text) {
         unsent_ += text;
         if (!sending_.empty()) return;
@@ -299,15 +299,17 @@ private:
 
     std::string sending_;
     std::string unsent_;
-    std::function<std::string()> rest_;  ///< of the answer
+    std::function<std::string()> rest_;  ///< generates the rest of the response
 };
 
 Connections::Connections(asio::io_context& io, HttpOptions options, HttpRouter router)
     : options_{std::move(options)}, router_{std::move(router)}, timer_{io}, upload_timer_{io} {}
 
-/// If only a few connections wait for their peers, even the oldest of them may have had no time to send its request.
+/// If only a few connections are waiting for their peers, even the oldest may not have had time to send its request.
 bool Connections::can_add() const {
-    return count() < options_.connections_max || waiting_.size() >= options_.connections_max / 5;
+    if (count() < options_.connections_max) return true;
+    return waiting_.size() >= options_.connections_max / 5 &&
+           !std::ranges::all_of(waiting_, &Connection::is_moving_upload);
 }
 
 void Connections::add(Socket socket, asio::ssl::context* tls) {
@@ -315,8 +317,8 @@ void Connections::add(Socket socket, asio::ssl::context* tls) {
     std::make_shared<Connection>(*this, std::move(socket), tls)->start();
 }
 
-/// Only a request that the router has accepted gets as far as its body. Strangers must not be able to cut it by opening
-/// connections, so it is spared for as long as there are enough others.
+/// A request reaches its body only after the router has accepted it. Prefer to close other connections, so that
+/// unauthenticated peers cannot evict such a request by flooding the server.
 void Connections::cut_one() {
     const auto is_other = [](const auto& one) { return !one->is_in_body(); };
     const auto others = static_cast<std::size_t>(std::ranges::count_if(waiting_, is_other));
@@ -329,7 +331,7 @@ void Connections::cut_one() {
 void Connections::drain() {
     is_draining_ = true;
     options_.timeout = std::min(options_.timeout, drain_timeout);
-    timer_.cancel();  // its handler sets it again, for the new deadlines
+    timer_.cancel();  // the handler rearms the timer with the new deadlines
 }
 
 bool Connections::is_drained() const {
@@ -347,7 +349,8 @@ void Connections::watch_deadlines() {
     });
 }
 
-/// The user with the least memory goes first, and then the smallest upload, so that ordinary batches do not queue behind a fleet that is catching up.
+/// Prioritize the user with the least reserved memory, and then the smallest upload. This keeps ordinary batches from
+/// queuing behind a fleet of senders that are catching up.
 void Connections::admit_uploads() {
     std::map<std::string, std::size_t> reserved;
     for (const auto& one : waiting_) reserved[one->user()] += one->reserved_bytes();

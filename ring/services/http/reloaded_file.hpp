@@ -14,7 +14,8 @@ public:
     /// Reads the file again. That takes a few microseconds, and unlike a timestamp it cannot miss a change.
     /// @return whether text() has changed
     bool reload();
-    /// What the last reload() found. `bad_configuration`: the file cannot be read, is not regular, or exceeds 1 MiB.
+    /// The result of the last reload(). The error is `bad_configuration` if the file is unreadable, is not a regular
+    /// file, or exceeds 1 MiB.
     [[nodiscard]] const Result<std::string>& text() const { return text_; }
     [[nodiscard]] const std::string& path() const { return path_; }
 

@@ -61,7 +61,7 @@ private:
     using Acceptor = asio::basic_socket_acceptor<tcp, Executor>;
 
     void serve(Acceptor acceptor) {
-        // A client that connects and sends nothing waits in the kernel.
+        // With TCP_DEFER_ACCEPT, a connection stays in the kernel until the client sends data.
         const int on = 1;
         for (const int name : {TCP_DEFER_ACCEPT, TCP_NODELAY}) {
             setsockopt(acceptor.native_handle(), IPPROTO_TCP, name, &on, sizeof on);
@@ -81,7 +81,7 @@ private:
         post_after(accept_pause, [this, &acceptor] { accept(acceptor); });
     }
 
-    asio::io_context io_;  ///< before all that holds a socket
+    asio::io_context io_;  ///< must outlive all sockets
     std::optional<ServerCertificate> certificate_;
     std::list<Acceptor> acceptors_;
     Connections connections_;

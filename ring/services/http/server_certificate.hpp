@@ -8,11 +8,11 @@ namespace anel::web {
 
 class ServerCertificate {
 public:
-    /// Both files are PEM, and may be the same. `bad_configuration`.
+    /// Loads the two PEM files, which may be the same file. Fails with `bad_configuration`.
     [[nodiscard]] static Result<ServerCertificate> load(const std::string& chain_file, const std::string& key_file);
 
-    /// For a new connection. If the files have changed and cannot be used, it logs a warning and keeps the last good
-    /// pair: a renewal replaces two files, one after the other.
+    /// Returns the context for a new connection. If the files have become unusable, logs a warning and keeps the last
+    /// good pair, because a renewal does not replace both files atomically.
     [[nodiscard]] asio::ssl::context& current();
 
 private:

@@ -33,7 +33,7 @@ public:
     /// Null for a plain connection.
     [[nodiscard]] SSL* tls() { return tls_ ? tls_->native_handle() : nullptr; }
 
-    /// A plain connection needs none, and calls `done` at once.
+    /// A plain connection has no handshake, and calls `done` immediately.
     void handshake(asio::ssl::stream_base::handshake_type role, Done done) {
         if (!tls_) return done({}, 0);
         tls_->async_handshake(role, [done = std::move(done)](error_code error) { done(error, 0); });

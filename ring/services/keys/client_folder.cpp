@@ -14,7 +14,7 @@ namespace {
 
 constexpr auto comes_or_goes = IN_CREATE | IN_CLOSE_WRITE | IN_MOVE | IN_DELETE | IN_ATTRIB;
 
-/// The key pair that identifies all nodes to clients with keys. The first process that needs it makes it.
+/// The key pair that identifies all nodes to clients with keys. The first process that needs it creates it.
 Result<KeyPair> own_pair(FileSystem& files, const Folders& folders) {
     auto fresh = new_key_pair();
     if (!fresh) return fresh;
@@ -39,7 +39,7 @@ ClientKeys ClientFolder::read() {
         for (const auto& problem : problems) log_warning("{}", problem);
     }
     if (problems.empty() && !problems_.empty()) {
-        if (keys.needed) log_info("the keys are in order now; clients that have one: {}", keys.clients.size());
+        if (keys.needed) log_info("the key problems are resolved; clients with a key: {}", keys.clients.size());
         else log_info("the ring needs no keys now");
     }
     problems_ = std::move(problems);
@@ -50,7 +50,7 @@ ClientKeys ClientFolder::scan(std::vector<std::string>& problems) {
     const auto anel = reachable(data_ / ledger_folder);
     watch_.clear();
     ClientKeys keys;
-    // The clients' folder may be made later, or replaced. Watch first and read second, so that no change is missed.
+    // The clients' folder may be created later, or replaced. Watch first and read second, so that no change is missed.
     const auto watch = [&](const std::filesystem::path& path, std::uint32_t events) {
         std::error_code ignored;
         if (!watch_.add(path, events) && exists(path, ignored)) keys.certain = false;
@@ -86,7 +86,7 @@ ClientKeys ClientFolder::scan(std::vector<std::string>& problems) {
     else missed("clients with keys cannot be served", own.error());
     if (auto key = status_key(files, *folders)) keys.status_keys = {*key};
     else missed("anel status needs the key of a client here", key.error());
-    // With the clients' folder, nodes that were not given the secrets need keys, too.
+    // Create the clients folder, so that nodes without the mounted secrets also require keys.
     const bool has_secrets = std::ranges::any_of(*key_files, &ClientFile::is_secret);
     if (has_secrets && !is_named(folders->anel.get(), clients_folder).value_or(true)) {
         const auto made = make_folder(files, *folders, folders->anel.get(), clients_folder);
@@ -94,7 +94,7 @@ ClientKeys ClientFolder::scan(std::vector<std::string>& problems) {
     }
     for (const auto& file : *key_files) {
         if (file.rights) keys.clients[file.key] = {file.name, *file.rights};
-        else missed(fmt::format("client {} is not let in", file.name), file.rights.error());
+        else missed(fmt::format("client {} is not authorized", file.name), file.rights.error());
     }
     return keys;
 }

@@ -1,21 +1,21 @@
-// Reads the keys of clients from `.anel/clients` in the data folder and from the secrets, and watches both for changes.
+// Reads client keys from `.anel/clients` in the data folder and from mounted secrets, and watches both for changes.
 #pragma once
 
 #include <filesystem>
 
 #include "common/file_watch.hpp"
-#include "ring/services/keys/client_keys.hpp"
+#include "ring/transport/client_keys.hpp"
 
 namespace anel {
 
 class ClientFolder {
 public:
-    /// @param data  the data folder, which already has its ledger
+    /// @param data  a data folder that already contains a ledger
     explicit ClientFolder(std::filesystem::path data);
 
     /// Readable when a key may have been added, changed or removed.
     [[nodiscard]] int descriptor() const { return watch_.descriptor(); }
-    /// Reads the folder again. Logs which files cannot be used; they let nobody in, but any file makes keys necessary.
+    /// Reloads the keys and logs any unusable files. Such files grant no access, but still enable authentication.
     [[nodiscard]] ClientKeys read();
 
 private:

@@ -21,12 +21,12 @@ constexpr std::size_t token_letters = 32;
 
 Result<void> copy_key(FileSystem& files, int from, const Folders& to, int folder, const std::string& name) {
     const auto text = ANEL_TRY(read_key_file(files, from, name));
-    const RightsFor writing{to.path};
+    const PermissionsFor writing{to.path};
     if (!text.empty()) ANEL_TRY(write_key_file(files, folder, name, text));
     return {};
 }
 
-/// If another process is first, its key is used.
+/// If another process creates the file first, its key wins.
 Result<void> write_missing_key(FileSystem& files, int folder, const std::string& name, std::string_view text) {
     if (!ANEL_TRY(is_named(folder, name))) ANEL_TRY(write_key_file(files, folder, name, text));
     return {};
@@ -40,9 +40,9 @@ Result<Descriptor> open_clients(const Folders& folders) {
 
 std::string file_of(const std::string& name) { return fmt::format("{}{}", name, ending); }
 
-/// Refuses metadata with an unknown name, because a misspelt `rights` would restrict nothing.
+/// Rejects unknown metadata fields, because a misspelled `rights` would leave the key unrestricted.
 Result<void> check_metadata(const Certificate& certificate) {
-    // After the first four come the names that CZMQ's zmakecert writes.
+    // The names after the first four are written by CZMQ's zmakecert.
     constexpr std::array known{"ids",   "rights",       "rate",       "server",      "name",
                                "email", "organization", "created-by", "date-created"};
     for (const auto& [name, value] : certificate.metadata) {
@@ -58,12 +58,12 @@ Result<void> check_metadata(const Certificate& certificate) {
 Result<Certificate> read_client(const std::filesystem::path& file, bool is_secret) {
     const auto reached = reachable(file);
     std::error_code ignored;
-    // Compose mounts each secret by itself, so the container still sees a file that was deleted on the host.
+    // Compose mounts each secret separately, so the container still sees a file that was deleted on the host.
     if (hard_link_count(reached, ignored) == 0) {
         return failure(ErrorCode::malformed, fmt::format("{} was deleted or replaced on the host", file.string()));
     }
-    // A pipe would stop the node that reads it, and no node would notice that the target of a link was deleted. The
-    // secrets of Kubernetes are links, but it changes their folder with each update.
+    // A pipe would block the node, and deleting a symlink's target would go unnoticed. Kubernetes secrets are symlinks,
+    // but are safe because every update also modifies their folder.
     const auto kind = is_secret ? status(reached, ignored) : symlink_status(reached, ignored);
     if (exists(kind) && !is_regular_file(kind)) {
         return failure(ErrorCode::malformed, fmt::format("{} is not a plain file", file.string()));
@@ -71,11 +71,11 @@ Result<Certificate> read_client(const std::filesystem::path& file, bool is_secre
     return read_stored_certificate(file);
 }
 
-/// Reads the files of these clients in `own_folder`, and then those among the secrets.
+/// Reads these clients' key files in `own_folder`, followed by the mounted secrets.
 Result<std::vector<ClientFile>> with_secret_clients(const std::filesystem::path& own_folder,
                                                     const std::vector<std::string>& own) {
     std::vector<ClientFile> files;
-    std::map<std::string, std::string> first_with;  // the path, by the key
+    std::map<std::string, std::string> first_with;  // maps each key to the first file that contains it
     const auto add = [&](const std::string& name, const std::filesystem::path& folder, bool is_secret) {
         auto& file = files.emplace_back(ClientFile{name, folder / file_of(name), is_secret});
         file.rights = read_client(file.path, is_secret).and_then([&](const Certificate& certificate) {
@@ -88,7 +88,7 @@ Result<std::vector<ClientFile>> with_secret_clients(const std::filesystem::path&
                               "remove one of them");
     };
     for (const auto& name : own) add(name, own_folder, false);
-    // `/run/secrets` may be another program's, and closed to this user. That must not close the ring.
+    // `/run/secrets` may belong to another program and be unreadable. That must not lock clients out.
     if (std::error_code ignored; !std::filesystem::exists(secret_clients_folder, ignored)) return files;
     const auto secrets = ANEL_TRY(key_names_in(AT_FDCWD, secret_clients_folder, secret_clients_folder));
     for (const auto& name : secrets) add(name, secret_clients_folder, true);
@@ -159,7 +159,7 @@ std::filesystem::path server_secret_path(const Folders& folders) {
 
 Result<Certificate> server_certificate(FileSystem& files, const Folders& folders, const Certificate& fresh) {
     const auto path = server_secret_path(folders);
-    // If only the secret half is gone, a new pair would lock out every client.
+    // If only the secret key is missing, generating a new pair would lock out every client.
     if (path != secret_ring_key && !ANEL_TRY(is_named(folders.anel.get(), server_public)))
         ANEL_TRY(write_missing_key(files, folders.anel.get(), server_secret, text_of(fresh)));
     auto pair = ANEL_TRY(read_stored_certificate(path));
@@ -189,7 +189,7 @@ Result<std::string> page_token(FileSystem& files, const std::filesystem::path& d
     if (std::error_code ignored; std::filesystem::exists(secret_page_token, ignored)) {
         const auto text = ANEL_TRY(read_key_file(files, AT_FDCWD, secret_page_token));
         const auto token = text.substr(0, text.find_first_of("\r\n"));
-        // It has to fit into a link and into a cookie.
+        // The token must be valid in both a URL and a cookie.
         const auto fits = [](char letter) {
             return std::isalnum(static_cast<unsigned char>(letter)) != 0 || letter == '-' || letter == '_';
         };
@@ -197,7 +197,7 @@ Result<std::string> page_token(FileSystem& files, const std::filesystem::path& d
         return failure(
             ErrorCode::bad_configuration,
             fmt::format("{} must have at least {} letters, digits, - and _", secret_page_token, token_letters),
-            "openssl rand -hex 16 makes such a token");
+            "openssl rand -hex 16 generates a suitable token");
     }
     const auto folders = ANEL_TRY(open_key_folders(data));
     ANEL_TRY(write_missing_key(files, folders.anel.get(), page_secret, new_token() + "\n"));
@@ -211,7 +211,7 @@ Result<std::string> page_token(FileSystem& files, const std::filesystem::path& d
 
 Result<bool> keys_are_needed(const Folders& folders) {
     if (!ANEL_TRY(open_clients(folders)).valid()) return false;
-    // The nodes' key pair is made with the first key of a client, so it shows that there has been one.
+    // The ring's key pair is created with the first client key, so its presence shows that a client key once existed.
     return !ANEL_TRY(clients_with_keys(folders)).empty() || ANEL_TRY(is_named(folders.anel.get(), server_secret)) ||
            ANEL_TRY(is_named(folders.anel.get(), server_public));
 }
@@ -241,7 +241,8 @@ Result<bool> add_key(FileSystem& files, const Folders& folders, const std::strin
         return write_key_file(files, folder.get(), file_of(name), text_of(certificate));
     };
     if (ANEL_TRY(is_named(anel, clients_folder))) return write_into(clients_folder);
-    // The folder closes the ring. So it appears with its first key, or a crash could leave a ring that serves nobody.
+    // This folder enables authentication, so create it atomically with its first key. Otherwise a crash could lock out
+    // all clients.
     const auto hidden = fmt::format(".{}.{:016x}", clients_folder, env().random());
     const auto written = write_into(hidden);
     if (written && files.rename(anel, hidden.c_str(), clients_folder) == 0) {
@@ -250,7 +251,7 @@ Result<bool> add_key(FileSystem& files, const Folders& folders, const std::strin
     }
     std::error_code ignored;
     std::filesystem::remove_all(reachable(folders.path / ledger_folder / hidden), ignored);
-    return written ? write_into(clients_folder) : written;  // another first key may have been quicker
+    return written ? write_into(clients_folder) : written;  // another process may have created the folder
 }
 
 Result<bool> revoke_key(FileSystem& files, const Folders& folders, const std::string& name) {
@@ -272,7 +273,7 @@ Result<void> copy_keys(FileSystem& files, const Folders& from, const Folders& to
     const auto old = ANEL_TRY(open_clients(from));
     if (!old.valid()) return {};
     const auto fresh =
-        ANEL_TRY(with_rights_for(to.path, [&] { return make_folder(files, to, to.anel.get(), clients_folder); }));
+        ANEL_TRY(with_permissions_for(to.path, [&] { return make_folder(files, to, to.anel.get(), clients_folder); }));
     for (const auto& name : names) ANEL_TRY(copy_key(files, old.get(), to, fresh.get(), file_of(name)));
     return {};
 }

@@ -14,10 +14,10 @@ namespace anel {
 namespace {
 
 constexpr TextFormat keys_format{"keys", 1};
-/// Without it, a text that was cut short could read as an open ring.
+/// Without this terminator, truncated text could be mistaken for a ring without keys.
 constexpr std::string_view last_line = "end";
 
-/// Fields are separated by tabs. The last one of a line may contain more of them.
+/// Fields are tab-separated. The last field of a line may itself contain tabs.
 bool read_keys_line(std::string_view line, SharedKeys& keys) {
     const auto field = [&] { return std::string{take_until('\t', line)}; };
     const auto kind = field();
@@ -36,7 +36,7 @@ bool read_keys_line(std::string_view line, SharedKeys& keys) {
                keys.nodes.emplace(*index, KeyHolder{*node, *version, status_key, std::string{line}}).second;
     }
     const auto key = field();
-    KeyEntry entry{field(), field(), field(), field(), {}};  // braces are evaluated from the left
+    KeyEntry entry{field(), field(), field(), field(), {}};  // braced initializers run left to right
     entry.ids = line;
     return kind == "key" && is_well_formed(key, entry) && keys.set.entries.emplace(key, std::move(entry)).second;
 }
@@ -99,7 +99,7 @@ Result<SharedKeys> parse_shared_keys(std::string_view text) {
         if (line == last_line && text.empty()) return keys;
         is_right = read_keys_line(line, keys);
     }
-    return failure(ErrorCode::malformed, fmt::format("line {} is not as this version of Anel writes it", number));
+    return failure(ErrorCode::malformed, fmt::format("line {} is not valid for this version of Anel", number));
 }
 
 std::string warning_of(const KeyHolder& holder) {

@@ -1,8 +1,8 @@
-// The keys of a ring on several machines, as one value that its engine stores (docs/decisions/0036).
+// The keys of a replicated ring, stored as a single value in the engine (docs/decisions/0036).
 //
-// Keys are only ever added and removed, and a removed one is remembered. So any two states can be merged, and the
-// result has all removals of both. For example, the servers go back to a snapshot in which alice has a key. A node that
-// knows of her removal merges what it knows into that state, and she stays out.
+// Keys are only ever added and removed, and removals leave tombstones. Any two states can therefore be merged without
+// losing a removal. For example, suppose that the servers are restored to a snapshot in which alice has a key. A node
+// that has seen her removal merges its own state into the snapshot, so her key stays revoked.
 #pragma once
 
 #include <chrono>
@@ -16,64 +16,65 @@
 
 namespace anel {
 
-/// A node serves clients for this long after it has made sure that it has the ring's present keys.
+/// How long a node may serve clients after confirming that its keys are current.
 inline constexpr std::chrono::seconds keys_hold_for{30};
-/// The name of the entry that lets nobody in. It keeps a ring closed whose clients have all been removed.
+/// A placeholder entry that grants no access. It keeps authentication enabled after the last client is removed.
 inline constexpr std::string_view closing_entry = ".";
 
 struct KeyEntry {
-    std::string name;      ///< of the client, or `closing_entry`
-    std::string server;    ///< the public key by which it knows the ring
-    std::string rights{};  ///< this and the next two as in a key file; empty: not named
+    std::string name;      ///< the client's name, or `closing_entry`
+    std::string server;    ///< the ring's public key, as known to this client
+    std::string rights{};  ///< this and the next two fields use the key file's syntax; empty if unset
     std::string rate{};
     std::string ids{};
     friend bool operator==(const KeyEntry&, const KeyEntry&) = default;
 };
 [[nodiscard]] KeyEntry entry_of(std::string name, std::string server, const ClientRights& rights);
-/// What the entry's file in `.anel/clients` says.
+/// Returns the contents of the entry's file in `.anel/clients`.
 [[nodiscard]] Certificate certificate_of(const std::string& public_key, const KeyEntry& entry);
 /// Whether the entry can be written as a line of text, and as a key file.
 [[nodiscard]] bool is_well_formed(const std::string& public_key, const KeyEntry& entry);
 
-/// A state, or a change to one. Invariants: no key is in both parts; names differ; all entries have the same `server`.
+/// A set of keys, or a change to such a set. No key is both present and removed, names are unique, and all entries have
+/// the same `server`.
 struct KeySet {
-    std::map<std::string, KeyEntry> entries{};  ///< by their public keys
-    std::set<std::string> removed{};            ///< public keys that never come back
+    std::map<std::string, KeyEntry> entries{};  ///< keyed by public key
+    std::set<std::string> removed{};            ///< permanently revoked public keys
     friend bool operator==(const KeySet&, const KeySet&) = default;
 
     /// Whether clients need a key.
     [[nodiscard]] bool is_closed() const { return !entries.empty(); }
-    /// The ring's public key; empty: the ring is open.
+    /// Returns the ring's public key, or an empty string if authentication is off.
     [[nodiscard]] std::string server() const { return is_closed() ? entries.begin()->second.server : ""; }
-    /// The public key of the entry with this name; empty: there is none.
+    /// Returns the public key with this name, or an empty string if there is none.
     [[nodiscard]] std::string key_of(std::string_view name) const;
-    /// Removes what `other` has removed, and then adds its entries. Leaves out those that were removed here, whose name
-    /// is taken, or that were made for another key of the ring.
+    /// Applies the removals in `other`, and then adds its entries. Skips entries that were removed here, have a
+    /// duplicate name, or were issued for a different ring key.
     void merge(const KeySet& other);
 };
 
 /// The last report of a node that may be serving clients.
 struct KeyHolder {
-    std::uint64_t node = 0;     ///< its id, for people: a node that is cut off and a newcomer may have the same
-    std::uint64_t version = 0;  ///< of the keys by which it serves
-    std::string status_key{};   ///< the public half of its folder's key for the status; empty: it has none
-    std::string warning{};      ///< why it serves nobody; empty: it serves
+    std::uint64_t node = 0;     ///< for display only, since a partitioned node and a new node can share an id
+    std::uint64_t version = 0;  ///< the version of the keys that the node enforces
+    std::string status_key{};   ///< the public status key of the node's folder, if any
+    std::string warning{};      ///< why the node rejects all clients; normally empty
     friend bool operator==(const KeyHolder&, const KeyHolder&) = default;
 };
 
 struct SharedKeys {
-    std::uint64_t version = 0;  ///< grows with each change of `set`, and each start of a node
+    std::uint64_t version = 0;  ///< incremented whenever `set` changes or a node starts
     KeySet set{};
-    std::map<std::uint64_t, KeyHolder> nodes{};  ///< by a number that only one folder on one machine has
+    std::map<std::uint64_t, KeyHolder> nodes{};  ///< keyed by a number unique to each machine and folder
     friend bool operator==(const SharedKeys&, const SharedKeys&) = default;
 };
 
-/// docs/reference/DISK.md describes this text.
+/// docs/reference/DISK.md describes the format.
 [[nodiscard]] std::string to_text(const SharedKeys& keys);
-/// `malformed`, with the number of the line.
+/// Fails with `malformed`, and reports the line number.
 [[nodiscard]] Result<SharedKeys> parse_shared_keys(std::string_view text);
 
-/// "node 2 serves nobody: ...", for a holder that has a warning.
+/// Formats a node's warning, prefixed with its id.
 [[nodiscard]] std::string warning_of(const KeyHolder& holder);
 
 }  // namespace anel

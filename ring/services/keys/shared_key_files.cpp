@@ -12,7 +12,7 @@
 namespace anel {
 namespace {
 
-/// Readers see the old text or the new one. @return whether the text changed
+/// Replaces the file atomically, and returns whether its contents changed.
 Result<bool> replace_key_file(FileSystem& files, int folder, const std::string& name, const std::string& text) {
     if (read_key_file(files, folder, name).value_or("") == text) return false;
     auto file = ANEL_TRY(new_key_file(files, folder, name, text));
@@ -44,7 +44,7 @@ Result<void> write_shared_keys(FileSystem& files, const Folders& folders, const 
 Result<std::vector<std::string>> show_keys(FileSystem& files, const Folders& folders, const KeySet& set) {
     const int anel = folders.anel.get();
     std::vector<std::string> changed;
-    // With this order, if the folder is closed before and after, a copy made at any moment in between is closed, too.
+    // If authentication is enabled both before and after, this order keeps it enabled in any backup taken in between.
     if (set.is_closed()) {
         ANEL_TRY(replace_key_file(files, anel, server_public, text_of({.public_key = set.server()})));
         if (!ANEL_TRY(is_named(anel, clients_folder))) ANEL_TRY(make_folder(files, folders, anel, clients_folder));
@@ -65,7 +65,7 @@ Result<std::vector<std::string>> show_keys(FileSystem& files, const Folders& fol
 
 Result<void> copy_shared_keys(FileSystem& files, const Folders& from, const Folders& to) {
     const auto text = ANEL_TRY(read_key_file(files, from.anel.get(), shared_keys_file));
-    const RightsFor writing{to.path};
+    const PermissionsFor writing{to.path};
     if (!text.empty()) ANEL_TRY(replace_key_file(files, to.anel.get(), shared_keys_file, text));
     return {};
 }
@@ -90,7 +90,7 @@ Result<std::map<std::string, KeySet>> key_changes(const Folders& folders) {
 }
 
 Result<void> remove_key_change(FileSystem& files, const Folders& folders, const std::string& name) {
-    // It needs no sync: a change that comes back after a power cut is merged once more, which changes nothing.
+    // No sync is needed. If the change reappears after a power loss, merging it again has no effect.
     const auto path = path_of_change(name);
     if (files.unlink(folders.anel.get(), path.c_str()) != 0) return io_failure("remove .anel/" + path, errno);
     return {};

@@ -11,9 +11,9 @@ Result<OpenedLedger> open_to_read(FileSystem& files, const std::filesystem::path
     const bool inner = ANEL_TRY(open_inner_folders(folders));
     auto file = inner ? ANEL_TRY(LedgerFile::open(files, folders, false)) : std::nullopt;
     if (!file) {
-        // A container may have been given only this file, which is enough for tail.
+        // A container may mount only output.txt, which is enough for `tail`.
         if (is_mount(folders.data.get(), output_name)) {
-            return unusable(fmt::format("{} is a mount of its own, and a reader needs the ledger too",
+            return unusable(fmt::format("{} is a separate mount, and a reader needs the ledger too",
                                         (folder / output_name).string()),
                             fmt::format("mount the whole folder {} instead", folder.string()));
         }
@@ -21,11 +21,11 @@ Result<OpenedLedger> open_to_read(FileSystem& files, const std::filesystem::path
         if (ANEL_TRY(is_named(folders.data.get(), mirror_state_name))) {
             return unusable(
                 fmt::format("there is no ledger in {}, only the text that anel mirror has copied", folder.string()),
-                "name the data folder instead (with Compose: docker compose exec cluster_sync_1 anel ..., and no "
+                "specify the data folder instead (with Compose: docker compose exec cluster_sync_1 anel ..., and no "
                 "folder)");
         }
         return unusable(fmt::format("there is no ledger in {}", folder.string()),
-                        folder == "." ? "name the data folder" : "");
+                        folder == "." ? "specify the data folder" : "");
     }
     ANEL_TRY(check_inner_folders(folders));
     const auto boot = ANEL_TRY(this_boot());

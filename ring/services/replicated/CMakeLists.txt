@@ -3,14 +3,14 @@ add_library(ring_engines STATIC engine.cpp engine_address.cpp warnings.cpp)
 target_link_libraries(ring_engines PUBLIC anel_common ring_core PRIVATE fmt::fmt)
 add_subdirectory(nats)
 
-# The ledger of a ring that spans machines: such a log, and a copy on each machine.
-# Records are compressed on their way (docs/decisions/0021).
-add_library(ring_replicated STATIC copy_thread.cpp find_start.cpp local_copy.cpp log_entry.cpp log_ledger.cpp
+# The ledger of a ring that spans machines: a replicated log, and a replica on each machine. Records are compressed in
+# transit (docs/decisions/0021).
+add_library(ring_replicated STATIC replica_thread.cpp find_start.cpp local_replica.cpp log_entry.cpp log_ledger.cpp
                                    log_ledger_trust.cpp log_search.cpp own_log.cpp reader_homes.cpp round_parts.cpp
                                    shared_rotation.cpp)
 target_link_libraries(ring_replicated PUBLIC anel_common ring_core ring_engines ring_ledger
                                       PRIVATE ring_inspect PkgConfig::xxhash PkgConfig::zstd fmt::fmt)
 
-# The keys of such a ring, which the engine stores beside the log.
+# The ring's keys, which the engine stores alongside the log.
 target_sources(ring_replicated PRIVATE key_sync.cpp)
 target_link_libraries(ring_replicated PUBLIC ring_keys PRIVATE Threads::Threads)

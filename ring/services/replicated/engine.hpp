@@ -1,4 +1,4 @@
-// The engines that can store a ledger for several machines, by the scheme of their address.
+// The interface to the engine that stores a replicated ledger.
 #pragma once
 
 #include <memory>
@@ -7,21 +7,21 @@
 #include "ring/core/config.hpp"
 #include "ring/core/node_register.hpp"
 #include "ring/services/replicated/engine_address.hpp"
-#include "ring/services/replicated/log_copies.hpp"
+#include "ring/services/replicated/log_replicas.hpp"
 #include "ring/services/replicated/replicated_log.hpp"
 #include "ring/services/replicated/shared_value.hpp"
 #include "ring/services/replicated/warnings.hpp"
 
 namespace anel {
 
-/// What a ledger had when its log was made: nothing, or the rounds of a ring that moved here from one machine.
+/// The ledger's state when its log was created. It is empty unless the ring was migrated from a single machine.
 struct LogStart {
     LedgerId id;
-    Round round;             ///< the last one; 0: none
-    std::uint64_t hash = 0;  ///< of its record
+    Round round;             ///< the last round, or 0
+    std::uint64_t hash = 0;  ///< the hash of that round's record
 };
 
-/// What to do with a copy that may have more than the log.
+/// The hint for a replica that may contain rounds missing from the log.
 inline constexpr auto keep_this_folder =
     "keep this node's folder, which may have the last copy of acked messages "
     "(reference/machines.md, \"If the servers lose the log\")";
@@ -32,31 +32,31 @@ struct Engine {
     OutputFormat format = OutputFormat::classic;
     std::unique_ptr<ReplicatedLog> log;
     std::unique_ptr<NodeRegister> nodes;
-    std::unique_ptr<SharedValue> keys;      ///< of clients (ring/services/keys/key_set.hpp)
-    std::unique_ptr<SharedValue> rotation;  ///< of the output (shared_rotation.hpp)
-    std::unique_ptr<SharedValue> readers;   ///< where their names are (reader_homes.hpp)
+    std::unique_ptr<SharedValue> keys;      ///< the client keys (ring/services/keys/key_set.hpp)
+    std::unique_ptr<SharedValue> rotation;  ///< the rotation policy (shared_rotation.hpp)
+    std::unique_ptr<SharedValue> readers;   ///< the locations of named readers (reader_homes.hpp)
     std::shared_ptr<Warnings> warnings;
-    std::shared_ptr<void> watch;  ///< polls the servers for warnings for as long as it lives
-    AskCopies ask_copies;
+    std::shared_ptr<void> watch;  ///< polls the servers for warnings until it is destroyed
+    AskReplicas ask_replicas;
 };
 
-/// Whether some engine has the scheme of this address.
+/// Whether an engine supports the address's scheme.
 [[nodiscard]] bool has_engine(const EngineAddress& address);
 
 struct ServersFound {
-    std::string warnings;            ///< empty: all is well
-    std::optional<LedgerId> ledger;  ///< the one that they store under the name in the address; none: they have none
+    std::string warnings;            ///< empty if there are no problems
+    std::optional<LedgerId> ledger;  ///< the ledger stored under the address's name, if any
 };
 
-/// Asks the servers all that a starting node asks, and changes nothing: whether they accept this node, have free space,
-/// and whether an ack of theirs means that an entry is on the disks of a majority.
-/// `unreachable`, `bad_configuration`: why a node would not start
+/// Runs a node's startup checks without changing anything. The servers must accept this node, have free space, and ack
+/// an entry only once a majority has it on disk. Fails with `unreachable` or `bad_configuration` if a node could not
+/// start.
 [[nodiscard]] Result<ServersFound> check_servers(const EngineAddress& address);
 
-/// Waits up to a minute for the engine, and makes the log if there is none.
-/// `unreachable`, `bad_configuration`, `log_missing`.
-/// @param new_log  what the log begins with if it has to be made; none: it must be there already
-/// @param format   of such a new log
+/// Waits up to a minute for the engine, and creates the log if necessary. Fails with `unreachable`, `bad_configuration`
+/// or `log_missing`.
+/// @param new_log  the starting point of a new log, or nullopt if the log must already exist
+/// @param format  the output format of a new log
 [[nodiscard]] Result<Engine> open_engine(const EngineAddress& address, const std::optional<LogStart>& new_log,
                                          OutputFormat format);
 

@@ -9,7 +9,7 @@ namespace {
 
 constexpr std::string_view scheme_end = "://";
 
-/// An address without options.
+/// Parses an address that has no options.
 std::optional<EngineAddress> parse_servers_and_name(std::string_view text) {
     constexpr std::size_t name_bytes_max = 64;
     const auto slash = text.rfind('/');
@@ -33,7 +33,7 @@ std::optional<EngineAddress> parse_servers_and_name(std::string_view text) {
     return address.servers.empty() ? std::nullopt : std::optional{address};
 }
 
-/// @param options  what follows the question mark. @return false: one is unknown, or has no absolute path
+/// Parses the text after the question mark. Returns false for an unknown option or a relative path.
 bool take_options(std::string_view options, EngineAddress& address) {
     do {
         auto value = take_until('&', options);
@@ -53,7 +53,7 @@ bool take_options(std::string_view options, EngineAddress& address) {
     return address.key.empty() || !address.cert.empty();
 }
 
-/// Where the options of a valid address begin; npos: there are none. A password may have a question mark, too.
+/// Returns where the options of a valid address start, or npos. A password can also contain a question mark.
 std::size_t options_at(std::string_view text) {
     auto at = text.find('?');
     for (; at != text.npos; at = text.find('?', at + 1)) {
@@ -69,7 +69,7 @@ std::optional<EngineAddress> parse_engine_address(std::string_view text) {
     const auto at = options_at(text);
     auto address = parse_servers_and_name(text.substr(0, at));
     if (at != text.npos) take_options(text.substr(at + 1), *address);
-    // Otherwise the end of the path in a mistyped option would be taken for the name.
+    // Otherwise the end of the path in a mistyped option would be mistaken for the ledger name.
     const auto has_option = [](std::string_view server) { return without_login(server).find('?') != server.npos; };
     return address && std::ranges::none_of(address->servers, has_option) ? address : std::nullopt;
 }
@@ -86,7 +86,7 @@ std::string hide_passwords(std::string_view text) {
     const auto scheme = text.substr(0, text.find('@')).find(scheme_end);
     std::string shown{text.substr(0, scheme == text.npos ? 0 : scheme + scheme_end.size())};
     text.remove_prefix(shown.size());
-    // A piece without an @ is hidden as a whole if an @ follows, because a password may have a comma by mistake.
+    // Redact an entire item if an @ follows later, because a password may contain an unescaped comma.
     while (text.find('@') != text.npos) {
         const auto server = take_until(',', text);
         shown += "***";
@@ -94,7 +94,7 @@ std::string hide_passwords(std::string_view text) {
         if (!text.empty()) shown += ',';
     }
     shown += text;
-    // An option that is not valid may have a secret in the place of a file.
+    // An invalid option may contain a secret instead of a file name.
     if (const auto value = shown.find('=', shown.find('?')); value != shown.npos)
         shown.replace(value, shown.npos, "=***");
     return shown.append(files);

@@ -11,19 +11,19 @@ namespace {
 
 constexpr std::chrono::milliseconds ask_again_after{20};
 
-/// The last round before an anchor, whose hash it has.
+/// Returns the last round before an anchor. The anchor contains that round's hash.
 Round round_before(const LogEntry& anchor) {
     return {anchor.round.value - (anchor.kind == LogEntry::Kind::part ? 1U : 0U)};
 }
 
-/// The rounds of a copy, as readers see them.
-class CopyRounds {
+/// The rounds of a replica, as readers see them.
+class ReplicaRounds {
 public:
-    explicit CopyRounds(const std::filesystem::path& folder) {
+    explicit ReplicaRounds(const std::filesystem::path& folder) {
         auto opened = open_to_read(files_, folder);
         if (opened && !rounds_.emplace(files_, std::move(*opened)).refresh()) rounds_.reset();
     }
-    /// The last sequence up to this round, if the copy is certain to have the round with this hash.
+    /// Returns the last sequence of this round, if the replica is known to contain the round with this hash.
     [[nodiscard]] std::optional<Sequence> sequence_at(Round round, std::uint64_t hash) {
         if (round.value == 0) return Sequence{};
         if (!rounds_) return std::nullopt;
@@ -34,13 +34,13 @@ public:
 
 private:
     FileSystem files_;
-    std::optional<DurableRounds> rounds_;  ///< none: they cannot be read
+    std::optional<DurableRounds> rounds_;  ///< unset if the rounds cannot be read
 };
 
-/// Up to which sequence the log is certain to have the messages of the copy.
+/// Returns the last sequence up to which the log is known to match the replica.
 Result<Sequence> last_shared(LogSearch& search, ReplicatedLog::Range range, const LogStart& start,
-                             const CopyEnd& copy) {
-    CopyRounds own{copy.folder};
+                             const ReplicaEnd& replica) {
+    ReplicaRounds own{replica.folder};
     const auto sequence_at = [&](const LogEntry& entry) { return own.sequence_at(round_before(entry), entry.hash); };
     const auto anchor =
         ANEL_TRY(search.last_anchor(range, [&](const LogEntry& entry) { return sequence_at(entry).has_value(); }));
@@ -51,25 +51,25 @@ Result<Sequence> last_shared(LogSearch& search, ReplicatedLog::Range range, cons
     return sequence_at(anchor->entry).value_or(Sequence{});
 }
 
-/// A folder may be given up only if it is proved that all its messages are in the log.
-std::string hint_for_copy(const CopyEnd& copy, Sequence shared) {
-    if (copy.at.sequence == Sequence{}) {
+/// Suggest discarding a folder only if all of its messages are proven to be in the log.
+std::string hint_for_replica(const ReplicaEnd& replica, Sequence shared) {
+    if (replica.at.sequence == Sequence{}) {
         return fmt::format(
             "it has no message, so empty it with anel reset --yes {0}, and fill it from a backup or from another "
             "machine's folder with anel backup SOURCE {0}",
-            copy.folder.string());
+            replica.folder.string());
     }
-    if (shared >= copy.at.sequence) {
+    if (shared >= replica.at.sequence) {
         return "it has no message of its own, so move it aside, and start on a backup of another machine's folder";
     }
     const auto from = shared.value == 0 ? std::string{} : fmt::format(" --sequence {}..", shared.next().value);
     return fmt::format(
         "keep this node's folder, which may have the last copy of acked messages; anel read {}{} shows those that the "
-        "log may lack. reference/machines.md, \"A folder that does not fit\", says how to go on",
-        copy.folder.string(), from);
+        "log may lack. reference/machines.md, \"A folder that does not fit\", explains how to continue",
+        replica.folder.string(), from);
 }
 
-/// How the log differs from a copy that it does not contain.
+/// Describes how the log differs from a replica that has diverged.
 Result<std::string> difference(LogSearch& search, ReplicatedLog::Range range, const LogStart& start, Round last) {
     const auto newest = ANEL_TRY(search.last_anchor(range, [](const LogEntry&) { return true; }));
     if (!newest && range.first == 1 && last <= start.round) {
@@ -85,10 +85,12 @@ Result<std::string> difference(LogSearch& search, ReplicatedLog::Range range, co
 }
 
 Result<StartInLog> find_start_in(LogSearch& search, ReplicatedLog::Range range, const LogStart& start,
-                                 const CopyEnd& copy) {
-    const auto is_end = [&](Round round, std::uint64_t hash) { return round == copy.at.round && hash == copy.at.hash; };
+                                 const ReplicaEnd& replica) {
+    const auto is_end = [&](Round round, std::uint64_t hash) {
+        return round == replica.at.round && hash == replica.at.hash;
+    };
     const auto anchor = ANEL_TRY(search.last_anchor(range, [&](const LogEntry& entry) {
-        return round_before(entry) < copy.at.round || is_end(round_before(entry), entry.hash);
+        return round_before(entry) < replica.at.round || is_end(round_before(entry), entry.hash);
     }));
     if (anchor) {
         const auto& found = anchor->entry;
@@ -103,24 +105,24 @@ Result<StartInLog> find_start_in(LogSearch& search, ReplicatedLog::Range range, 
     } else if (range.first == 1 && is_end(start.round, start.hash)) {
         return StartInLog{};
     }
-    const auto why = ANEL_TRY(difference(search, range, start, copy.at.round));
-    const auto shared = ANEL_TRY(last_shared(search, range, start, copy));
-    return unusable(fmt::format("this node's folder has {}, and {}", plural(copy.at.round.value, "round"), why),
-                    hint_for_copy(copy, shared));
+    const auto why = ANEL_TRY(difference(search, range, start, replica.at.round));
+    const auto shared = ANEL_TRY(last_shared(search, range, start, replica));
+    return unusable(fmt::format("this node's folder has {}, and {}", plural(replica.at.round.value, "round"), why),
+                    hint_for_replica(replica, shared));
 }
 
 }  // namespace
 
-Result<StartInLog> find_start(ReplicatedLog& log, const LogStart& start, const CopyEnd& copy) {
-    // Only an append shows where the log really ends: a server that is cut off may not know.
+Result<StartInLog> find_start(ReplicatedLog& log, const LogStart& start, const ReplicaEnd& replica) {
+    // Only an append reveals the true end of the log, because a partitioned server may be stale.
     std::optional<std::uint64_t> end;
     while (!(end = log.append(encode(LogEntry{})))) env().sleep(ask_again_after);
     LogSearch search{log, LogSearch::Node::starts};
     const auto first = ANEL_TRY(search.range()).first;
-    return find_start_in(search, {first, *end - 1}, start, copy);
+    return find_start_in(search, {first, *end - 1}, start, replica);
 }
 
-Error explain_other_log(ReplicatedLog& log, const LogStart& start, const CopyEnd& copy) {
+Error explain_other_log(ReplicatedLog& log, const LogStart& start, const ReplicaEnd& replica) {
     if (const auto there = log.ledger(); there && *there != start.id) {
         return {ErrorCode::folder_unusable,
                 fmt::format("the servers have lost the log of ledger {:016x}, and another ledger, {:016x}, has its "
@@ -129,11 +131,12 @@ Error explain_other_log(ReplicatedLog& log, const LogStart& start, const CopyEnd
     }
     const std::string lost = "the replicated log has lost entries that this node has read; ";
     LogSearch search{log, LogSearch::Node::runs};
-    const auto found =
-        search.range().and_then([&](ReplicatedLog::Range range) { return find_start_in(search, range, start, copy); });
+    const auto found = search.range().and_then(
+        [&](ReplicatedLog::Range range) { return find_start_in(search, range, start, replica); });
     if (found) return {ErrorCode::unreachable, lost + "it still has all rounds of this node's folder: start it again"};
     const bool is_explained = found.error().code == ErrorCode::folder_unusable;
-    return {ErrorCode::folder_unusable, lost + (is_explained ? found.error().message() : hint_for_copy(copy, {}))};
+    return {ErrorCode::folder_unusable,
+            lost + (is_explained ? found.error().message() : hint_for_replica(replica, {}))};
 }
 
 }  // namespace anel

@@ -1,7 +1,7 @@
-// Finds where in a replicated log a machine's copy continues, or else what the copy has that the log lacks.
+// Finds the log position from which a replica resumes, or reports which of its messages the log lacks.
 //
-// The copy shows its last round and the hash of that record, which covers all records before it. It may continue only
-// if the log has the same (promise S7).
+// The hash of the replica's last record covers all earlier records. The replica may resume only if the log contains
+// that round with the same hash (promise S7).
 #pragma once
 
 #include <filesystem>
@@ -13,24 +13,25 @@
 namespace anel {
 
 struct StartInLog {
-    std::uint64_t after = 0;    ///< the copy has all rounds up to this position
-    Epoch epoch;                ///< of the last grant up to there, or of the one that comes next
-    std::uint64_t granted = 0;  ///< its position
-    LogLink link;               ///< the last entry up to there that counts
+    std::uint64_t after = 0;    ///< the replica contains all rounds up to this position
+    Epoch epoch;                ///< the epoch of the last grant up to `after`, or of the next grant
+    std::uint64_t granted = 0;  ///< the position of that grant
+    LogLink link;               ///< the last valid entry up to `after`
 };
 
-/// What a machine's copy shows.
-struct CopyEnd {
+/// The end of a replica, for comparison with the log.
+struct ReplicaEnd {
     std::filesystem::path folder;
     Position at;
 };
 
-/// Appends a barrier, and waits while the engine is away. `folder_unusable`: the log does not contain the copy, or does
-/// not reach back to it; the text says what to do. `unreachable`, `ledger_damaged`: an entry cannot be read.
-[[nodiscard]] Result<StartInLog> find_start(ReplicatedLog& log, const LogStart& start, const CopyEnd& copy);
+/// Appends a barrier, and waits while the engine is unavailable. Fails with `folder_unusable` if the log has diverged
+/// from the replica or no longer reaches back to it. Fails with `unreachable` or `ledger_damaged` if an entry cannot be
+/// read.
+[[nodiscard]] Result<StartInLog> find_start(ReplicatedLog& log, const LogStart& start, const ReplicaEnd& replica);
 
-/// What a running node ends with when the log is not the one that it has read. `unreachable`: the log contains the
-/// copy all the same, so the node can simply start again. Otherwise `folder_unusable`.
-[[nodiscard]] Error explain_other_log(ReplicatedLog& log, const LogStart& start, const CopyEnd& copy);
+/// Returns the fatal error for a running node whose log was replaced. The code is `unreachable` if the new log still
+/// contains the whole replica, so that a restart is enough. Otherwise it is `folder_unusable`.
+[[nodiscard]] Error explain_other_log(ReplicatedLog& log, const LogStart& start, const ReplicaEnd& replica);
 
 }  // namespace anel

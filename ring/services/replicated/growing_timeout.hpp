@@ -1,10 +1,10 @@
-// A timeout for the servers of a replicated ledger. It is short, because what is asked during an election is never
-// answered and has to be asked again. But servers that are far away or overloaded need longer. So the timeout grows
-// while it keeps expiring, slowly enough that an election hardly changes it.
+// An adaptive timeout for the ledger's servers. It starts short, because requests sent during an election are never
+// answered and must be retried. Distant or overloaded servers need longer, so repeated timeouts increase it, slowly
+// enough that an election has little effect.
 //
-// For example, it is usually 0.5 s, and answers take 1 s. Eight requests expire after 0.5 s each. From then on each
-// gets an eighth of all the time that was spent waiting, until one is answered, some 9 s after the first. The next one
-// gets 2 s.
+// For example, suppose that the timeout is 0.5 s and responses take 1 s. Eight requests time out after 0.5 s each. Each
+// further request is allowed one eighth of the total time waited, until one succeeds after about 9 s. The next request
+// is allowed 2 s.
 #pragma once
 
 #include <algorithm>
@@ -13,12 +13,12 @@
 
 namespace anel {
 
-/// Any thread may call.
+/// Thread-safe.
 class GrowingTimeout {
 public:
     using Time = std::chrono::steady_clock::duration;
 
-    /// @param usual_tries  how often it expires before it grows
+    /// @param usual_tries  the number of timeouts before it starts to grow
     explicit GrowingTimeout(std::chrono::milliseconds usual, int usual_tries = 8)
         : usual_{usual}, usual_tries_{usual_tries} {}
 
@@ -33,7 +33,7 @@ public:
         slowest_ = std::max(std::min(took, longest), slowest_ * 3 / 4);
         waited_ = {};
     }
-    /// A request that failed before its time was up, for example because it was refused, changes nothing.
+    /// Ignores requests that failed before the timeout, such as rejected ones.
     void unanswered(Time took) {
         const std::lock_guard lock{mutex_};
         if (took >= usual_ * 9 / 10) waited_ += std::min(took, longest);
@@ -44,9 +44,9 @@ private:
 
     const std::chrono::milliseconds usual_;
     const int usual_tries_;
-    mutable std::mutex mutex_;  ///< guards the next two
-    Time slowest_{};            ///< of the recent answers
-    Time waited_{};             ///< in vain, since the last answer
+    mutable std::mutex mutex_;  ///< guards the next two members
+    Time slowest_{};            ///< the slowest recent response time
+    Time waited_{};             ///< the total time waited since the last response
 };
 
 }  // namespace anel

@@ -15,22 +15,22 @@
 namespace anel {
 namespace {
 
-// While the keys hold, they are read and written this many times.
+// How many times the keys are read and written per lease period.
 constexpr int key_reads_per_hold = 60;
 constexpr int key_writes_per_hold = 6;
-/// New keys leave this many bytes free in the value, for the lines of the nodes.
+/// The space in the shared value that is reserved for the nodes' reports.
 constexpr std::size_t holders_bytes = 32 * 1024;
 constexpr std::chrono::seconds start_quietly_for{2};
 
-/// The public half of a pair that the folder has, or gets now.
+/// Returns the public key of one of the folder's key pairs, creating the pair if necessary.
 template <class Find>
 Result<std::string> public_key_by(Find find, FileSystem& files, const Folders& folders) {
     const auto fresh = ANEL_TRY(new_key_pair());
     return ANEL_TRY(find(files, folders, Certificate{fresh.public_key, fresh.secret, {}})).public_key;
 }
 
-/// The number of a folder's line. A node that starts again there replaces its line, so nobody waits for the old one.
-/// No other node has that number: not one with the same id, and not one on a copy of the folder or of the whole disk.
+/// Returns the index of this folder's report. A restarted node replaces its old report, so other nodes do not wait for
+/// it. The index is unique even among nodes with the same id or on clones of the folder or disk.
 Result<std::uint64_t> index_of(const Folders& folders) {
     const auto boot = ANEL_TRY(this_boot());
     const auto status = ANEL_TRY(status_of(folders.data.get(), "the data folder"));
@@ -39,7 +39,7 @@ Result<std::uint64_t> index_of(const Folders& folders) {
                                                 status.device, identity.inode, identity.created_ns));
 }
 
-/// Whether `error` differs from the last one. It becomes the last one.
+/// Stores `error` in `last`, and returns whether it changed.
 bool is_new_error(std::string& last, const std::string& error) { return std::exchange(last, error) != error; }
 
 }  // namespace
@@ -109,10 +109,9 @@ Result<void> KeySync::read_folder() {
             brought_.entries.emplace(file.key, *entry);
             continue;
         }
-        return unusable(
-            fmt::format("{} cannot become a key of the ring", file.path.string()),
-            fmt::format("correct or remove it ({})",
-                        entry ? "its name or ids are none that anel key new takes" : entry.error().message()));
+        return unusable(fmt::format("{} cannot become a key of the ring", file.path.string()),
+                        fmt::format("correct or remove it ({})",
+                                    entry ? "anel key new would not accept its name or ids" : entry.error().message()));
     }
     return {};
 }
@@ -123,11 +122,11 @@ std::chrono::milliseconds KeySync::turn() {
     engine_answers_ = done.has_value();
     if (!done) {
         if (Clock::now() > warn_at_ && is_new_error(engine_error_, done.error().message()))
-            log_warning("no client is served until this node knows the ring's present keys: {}", engine_error_);
+            log_warning("no client is served until this node knows the ring's current keys: {}", engine_error_);
         return every / 4;
     }
     if (!*done) return std::chrono::milliseconds{1 + random_number() % 20};
-    if (is_new_error(engine_error_, "")) log_info("this node knows the ring's present keys");
+    if (is_new_error(engine_error_, "")) log_info("this node knows the ring's current keys");
     return every;
 }
 
@@ -138,7 +137,7 @@ Result<bool> KeySync::cycle() {
     auto after = before;
     after.set.merge(known_);
     const bool went_back = after.set != before.set;
-    // Only a ring that has never had keys takes those of a folder. An old backup must not add any.
+    // Import a folder's keys only if the ring has never had any. An old backup must not add keys.
     if (after.set == KeySet{}) after.set.merge(brought_);
     known_ = after.set;
     if (known_ != stored_.set) store({stored_.version, known_, stored_.nodes}, {});
@@ -146,8 +145,8 @@ Result<bool> KeySync::cycle() {
     const auto changes = key_changes(folders_).value_or(std::map<std::string, KeySet>{});
     const auto secrets = secret_client_files().value_or(std::vector<ClientFile>{});
     add_changes(after, changes, secrets);
-    // A start also raises the version, which all nodes must confirm. So dead nodes lose their lines even if the keys
-    // never change.
+    // Startup also increments the version, which all nodes must confirm. This removes the reports of dead nodes even if
+    // the keys never change.
     if (after.set != before.set || !started_) ++after.version;
     after.nodes[index_] = own_line(after);
     drop_silent_nodes(after);
@@ -156,9 +155,9 @@ Result<bool> KeySync::cycle() {
     const bool writes = after != before || !changes.empty() || begun >= renew_at_;
     if (writes) {
         if (!ANEL_TRY(value_.replace(seen.position, to_text(after)))) return false;
-        if (went_back) log_warning("the servers had older keys than this folder, and have the newer ones again now");
+        if (went_back) log_warning("the servers had older keys than this folder, and have now been updated");
         known_ = after.set;
-        // Only one write succeeds at a time, so on slow servers the node leaves time for one by each of the others.
+        // Only one write succeeds at a time, so on slow servers, leave time for every other node to write once.
         const auto all_writes = (Clock::now() - begun) * (std::ssize(after.nodes) + 1);
         renew_at_ =
             begun + std::clamp<Clock::duration>(all_writes, options_.hold / key_writes_per_hold, options_.hold / 2);
@@ -175,10 +174,10 @@ void KeySync::add_changes(SharedKeys& keys, const std::map<std::string, KeySet>&
         with_it.set.merge(change);
         if (change.entries.empty() || to_text(with_it).size() + holders_bytes <= value_.bytes_max())
             keys = std::move(with_it);
-        else log_error("a new key is refused: the servers take no more than {} bytes of keys", value_.bytes_max());
+        else log_error("a new key is refused: the servers accept at most {} bytes of keys", value_.bytes_max());
     }
     if (secrets.empty() || keys.set.is_closed()) return;
-    // Keys among the secrets stay with their machine, but they close the whole ring.
+    // Keys from mounted secrets are not shared, but they enable authentication for the whole ring.
     const auto server = public_key_by(server_certificate, files_, folders_);
     if (const auto fresh = new_key_pair(); fresh && server)
         keys.set.entries[fresh->public_key] = {std::string{closing_entry}, *server};
@@ -207,7 +206,7 @@ KeyHolder KeySync::own_line(const SharedKeys& keys) {
     if (keys.set.is_closed()) {
         own.status_key = public_key_by(status_certificate, files_, folders_).value_or("");
         auto pair = read_ring_pair(folders_, keys.set.server());
-        // As on one folder, a node whose file cannot be read any more goes on with the pair that it has.
+        // As on a single machine, keep using the loaded pair if its file becomes unreadable.
         if (pair) pair_ = std::move(*pair);
         else if (pair.error().code == ErrorCode::bad_configuration) pair_.reset();
         if (!pair_) own.warning = pair.error().message();
@@ -223,7 +222,7 @@ bool KeySync::hand_over(const SharedKeys& keys, const std::vector<ClientFile>& s
     ClientKeys next;
     next.needed = keys.set.is_closed() || !secrets.empty();
     next.own = pair_;
-    next.complete = pair_.has_value();  // without it, clients are told to try again
+    next.complete = pair_.has_value();  // without the pair, clients are told to retry
     std::vector<std::string> secret_keys;
     for (const auto& file : secrets) {
         secret_keys.push_back(file.rights ? file.key : "");
@@ -259,7 +258,7 @@ void KeySync::hold_until(Clock::time_point until) {
 
 void KeySync::store(const SharedKeys& keys, const std::map<std::string, KeySet>& changes) {
     const auto stored = [&]() -> Result<void> {
-        // This file comes first: without it, the next start would take files of a ring for the folder's own.
+        // Write this file first. Without it, the next startup would mistake the ring's key files for local ones.
         ANEL_TRY(write_shared_keys(files_, folders_, keys));
         const auto changed = ANEL_TRY(show_keys(files_, folders_, keys.set));
         if (!changed.empty() && keys.set == stored_.set) {
@@ -275,14 +274,14 @@ void KeySync::store(const SharedKeys& keys, const std::map<std::string, KeySet>&
     std::optional<Error> warning;
     if (!stored) {
         warning = Error{stored.error().code,
-                        fmt::format("{} takes no changes of the keys ({}), but this node serves by the newest ones",
+                        fmt::format("{} cannot store key changes ({}), but this node is using the newest keys",
                                     folders_.path.string(), stored.error().message()),
-                        "free some space there, or fix what is named; until then run anel key on another machine"};
+                        "free some space there, or fix the reported error; until then run anel key on another machine"};
     }
     options_.warnings->set("keys in the folder", warning);
 }
 
-/// If this fails, the next change of the keys waits for as long as they hold.
+/// If this fails, the next key change waits for this node's lease to expire.
 void KeySync::leave() {
     constexpr int tries_max = 10;
     for (int tries = 0; tries < tries_max; ++tries) {

@@ -1,13 +1,13 @@
-// Keeps the keys of this node the same as those of its ring on several machines (docs/decisions/0036).
+// Synchronizes this node's keys with those of its replicated ring (docs/decisions/0036).
 //
-// Twice a second it reads the ring's keys, merges what its folder knows and what `anel key` has left there, and gives
-// the result to the ports. Then it writes the value back, if that differs, with a line that says which version this
-// node serves by. Every five seconds it writes in any case, because only a write shows that what it read was the
-// newest.
+// Twice a second, the node reads the ring's keys, merges in its local state and any changes from `anel key`, and
+// applies the result to its ports. If anything changed, it writes the value back with a report of the version that it
+// enforces. It also writes every five seconds, because only a successful write proves that the value it read was
+// current.
 //
-// For example, alice is removed in version 8 while node 2 is frozen. Nodes 0 and 1 say "8". Node 2 has last written
-// before that, so 30 s later it serves nobody, whenever it wakes up. Then the others take its line out, all lines say
-// "8", and `anel key remove` says that it is done.
+// For example, alice is removed in version 8 while node 2 is frozen. Nodes 0 and 1 report version 8. Node 2's lease
+// expires within 30 s, so it rejects all clients if it wakes up later. The other nodes then drop its report. All
+// remaining reports show version 8, and `anel key remove` succeeds.
 #pragma once
 
 #include <chrono>
@@ -19,10 +19,10 @@
 #include <variant>
 
 #include "anel/ids.hpp"
-#include "ring/services/keys/client_keys.hpp"
 #include "ring/services/keys/shared_key_files.hpp"
 #include "ring/services/replicated/shared_value.hpp"
 #include "ring/services/replicated/warnings.hpp"
+#include "ring/transport/client_keys.hpp"
 #include "ring/transport/mailbox.hpp"
 
 namespace anel {
@@ -30,21 +30,23 @@ namespace anel {
 class KeySync {
 public:
     struct Options {
-        std::filesystem::path folder;  ///< the data folder, which has its ledger
+        std::filesystem::path folder;  ///< a data folder that contains a ledger
         NodeId self;
-        std::chrono::milliseconds hold = keys_hold_for;  ///< the same for all nodes; the other times follow from it
+        /// The lease period, which must be the same on all nodes; other intervals derive from it.
+        std::chrono::milliseconds hold = keys_hold_for;
         std::shared_ptr<Warnings> warnings = std::make_shared<Warnings>();  ///< set if the keys cannot be stored
     };
-    /// Returns when it has the ring's present keys, however long the engine takes; the log says what it waits for.
+    /// Blocks until it has the ring's current keys, and logs the reason for any delay. Fails with `folder_unusable` or
+    /// `io_failed` if the local keys cannot be read.
     /// @param value  must outlive this object
-    /// @return `folder_unusable`, `io_failed`: the folder's keys cannot be read
     [[nodiscard]] static Result<std::unique_ptr<KeySync>> start(SharedValue& value, Options options);
-    /// Tells the ring that this node serves nobody any more, so its ports must be closed by now.
+    /// Tells the ring that this node no longer serves clients. The ports must already be closed.
     ~KeySync();
 
-    /// Readable when read() has news.
+    /// Becomes readable when read() has new keys.
     [[nodiscard]] int descriptor() const { return news_.descriptor(); }
-    /// From this call on, the caller serves by these keys. Only then is the ring told so.
+    /// The caller must enforce the returned keys from now on. Only after this call is their version reported to the
+    /// ring.
     [[nodiscard]] ClientKeys read();
 
 private:
@@ -56,18 +58,18 @@ private:
     };
     KeySync(SharedValue& value, Options options, Folders folders);
     [[nodiscard]] Result<void> read_folder();
-    /// One cycle, and the lines for the log. @return how long to wait before the next one
+    /// Runs one cycle and logs the result. Returns the delay before the next cycle.
     std::chrono::milliseconds turn();
-    /// @return false: another node wrote first
+    /// Returns false if another node wrote first.
     [[nodiscard]] Result<bool> cycle();
     void add_changes(SharedKeys& keys, const std::map<std::string, KeySet>& changes,
                      const std::vector<ClientFile>& secrets);
     void drop_silent_nodes(SharedKeys& keys);
     [[nodiscard]] KeyHolder own_line(const SharedKeys& keys);
-    /// Waits until read() has returned them. @return false: the node ends
+    /// Waits until read() has returned these keys. Returns false if the node is shutting down.
     [[nodiscard]] bool hand_over(const SharedKeys& keys, const std::vector<ClientFile>& secrets);
     void hold_until(Clock::time_point until);
-    /// Writes them into the folder, and then removes the changes. A failure sets a warning, and is retried.
+    /// Writes the keys to the folder, and then deletes the applied changes. A failure raises a warning and is retried.
     void store(const SharedKeys& keys, const std::map<std::string, KeySet>& changes);
     void leave();
 
@@ -75,23 +77,23 @@ private:
     Options options_;
     FileSystem files_;
     Folders folders_;
-    std::uint64_t index_ = 0;  ///< of this node's line among those of all nodes
+    std::uint64_t index_ = 0;  ///< the index of this node's report
     KeySet brought_;           ///< the keys that the folder had before its first key sync with a ring
-    KeySet known_;             ///< all that this folder has seen of the ring's keys
-    SharedKeys stored_;        ///< in the folder
-    SharedKeys handed_;        ///< to the ports
+    KeySet known_;             ///< the merge of every key set that this folder has seen
+    SharedKeys stored_;        ///< last written to the folder
+    SharedKeys handed_;        ///< last applied to the ports
     std::vector<std::string> handed_secrets_;
     std::optional<KeyPair> pair_;
     std::map<std::uint64_t, Lagging> lagging_;
     Clock::time_point renew_at_{};
-    Clock::time_point warn_at_;  ///< from then on, a cycle that fails is logged
-    std::string engine_error_;   ///< this and the next: as last logged
+    Clock::time_point warn_at_;  ///< failed cycles are logged after this time
+    std::string engine_error_;   ///< this and the next member hold the last logged errors
     std::string pair_error_;
     bool engine_answers_ = false;
     bool started_ = false;
 
     Mailbox<std::monostate> news_;
-    std::mutex mutex_;  ///< guards the next three
+    std::mutex mutex_;  ///< guards the next three members
     ClientKeys served_;
     bool taken_ = true;
     bool stopped_ = false;

@@ -29,7 +29,7 @@ Blob encode(const LogEntry& entry) {
     writer.number(entry.part);
     writer.number(entry.parts);
     writer.number(entry.nonce);
-    // The record has checksums of its own, so this one is for the fields before it.
+    // The record has its own checksums, so this checksum covers only the preceding fields.
     writer.number(crc32c(bytes));
     bytes.insert(bytes.end(), entry.bytes.begin(), entry.bytes.end());
     return Blob::of(std::move(bytes));

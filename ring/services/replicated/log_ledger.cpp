@@ -15,26 +15,27 @@
 namespace anel {
 namespace {
 
-constexpr std::chrono::milliseconds poll_interval{200};  ///< whether the node ends, or its copy has failed
-/// An append without an answer is tried again after this, and each time later, up to `again_at_most`.
+constexpr std::chrono::milliseconds poll_interval{200};  ///< how often to check for shutdown or a replica failure
+/// The initial backoff for an unanswered append. It grows up to `again_at_most`.
 constexpr std::chrono::milliseconds again_after{20};
 constexpr std::chrono::milliseconds again_at_most{250};
-/// After this many failed tries a barrier shows where the log ends. A log that has lost its end would refuse them for
-/// ever.
+/// After this many failures, append a barrier to find the end of the log. A truncated log would reject the retries
+/// forever.
 constexpr unsigned tries_before_barrier = 20;
 
 constexpr std::chrono::milliseconds barriers_apart{10};
-/// A barrier may be lost with the end of the log. If nothing is read for so long before it, another one is appended.
+/// A barrier can be lost if the log is truncated, so append another after this long without progress.
 constexpr std::chrono::seconds barrier_timeout{1};
-/// How long a node waits for the delivery of an entry that it has heard of.
+/// How long to wait for the delivery of an entry that another node has mentioned.
 constexpr std::chrono::seconds delivery_timeout{2};
-/// After this many polls without an entry, the node asks whether the log has lost its end.
+/// After this many empty polls, check whether the log was truncated.
 constexpr unsigned quiet_polls_max = 10;
 
 constexpr auto start_again = "start this node again, and it compares its folder with the log";
 
-/// Only the token's holder appends rounds, so another round in its place comes from a life that it has forgotten. The node
-/// must exit: in a new epoch, it would take the plain text messages of that life for those that wait now.
+/// Only the token holder appends rounds, so a conflicting round means that this process was rolled back to an earlier
+/// state. The node must exit. In a new epoch, it would mistake the plain text messages in that round for the ones now
+/// pending.
 Error decided_twice(Round round) {
     return {ErrorCode::unreachable,
             fmt::format("the replicated log already has a different round {}, so this process was probably restored "
@@ -45,20 +46,22 @@ Error decided_twice(Round round) {
 
 }  // namespace
 
-Result<std::unique_ptr<LogLedger>> LogLedger::open(std::unique_ptr<ReplicatedLog> log, std::unique_ptr<LocalCopy> copy,
-                                                   const LogStart& start, Options options) {
-    const auto from = ANEL_TRY(find_start(*log, start, {copy->folder(), copy->end().position}));
-    ANEL_TRY(copy->bind_to_log());
-    return std::unique_ptr<LogLedger>{new LogLedger{std::move(log), std::move(copy), start, from, std::move(options)}};
+Result<std::unique_ptr<LogLedger>> LogLedger::open(std::unique_ptr<ReplicatedLog> log,
+                                                   std::unique_ptr<LocalReplica> replica, const LogStart& start,
+                                                   Options options) {
+    const auto from = ANEL_TRY(find_start(*log, start, {replica->folder(), replica->end().position}));
+    ANEL_TRY(replica->bind_to_log());
+    return std::unique_ptr<LogLedger>{
+        new LogLedger{std::move(log), std::move(replica), start, from, std::move(options)}};
 }
 
-LogLedger::LogLedger(std::unique_ptr<ReplicatedLog> log, std::unique_ptr<LocalCopy> copy, const LogStart& start,
+LogLedger::LogLedger(std::unique_ptr<ReplicatedLog> log, std::unique_ptr<LocalReplica> replica, const LogStart& start,
                      const StartInLog& from, Options options)
     : log_{std::move(log)},
       start_{start},
-      folder_{copy->folder()},
+      folder_{replica->folder()},
       options_{std::move(options)},
-      copy_{std::move(copy)},
+      replica_{std::move(replica)},
       position_{from.after},
       epoch_{from.epoch},
       granted_{from.granted},
@@ -72,11 +75,11 @@ LogLedger::~LogLedger() {
 
 Result<void> LogLedger::finish(Round applied) {
     Lock lock{mutex_};
-    moved_.wait_for(lock, delivery_timeout, [&] { return copy_.end().round >= applied || !check(); });
+    moved_.wait_for(lock, delivery_timeout, [&] { return replica_.end().round >= applied || !check(); });
     ANEL_TRY(check());
     stopped_ = true;
     moved_.notify_all();
-    return copy_.make_durable();
+    return replica_.make_durable();
 }
 
 void LogLedger::stop() {
@@ -93,7 +96,8 @@ void LogLedger::replicate() {
     Lock lock{mutex_};
     std::optional<PollStamp> asked;
     for (unsigned quiet_polls = 0; check();) {
-        // What was on its way during a break may be from another log: the entry just taken, and those after it.
+        // The log may have been restored during the interruption, so verify it again before trusting this or any later
+        // entry.
         const bool had_break = !is_recent(std::exchange(asked, stamp()));
         if (had_break) sure_at_.reset();
         const auto position = position_;
@@ -102,7 +106,7 @@ void LogLedger::replicate() {
         const auto entry = log_->next(poll_interval);
         lock.lock();
         if (stopped_) return;
-        auto taken = copy_.check();
+        auto taken = replica_.check();
         if (taken && entry) taken = take_delivered(lock, *entry);
         if (!taken) fail(std::move(taken.error()));
         moved_.notify_all();
@@ -113,24 +117,24 @@ void LogLedger::replicate() {
 
 Result<void> LogLedger::take_delivered(Lock& lock, const ReplicatedLog::Entry& entry) {
     if (auto placed = check_placed(entry); !placed) {
-        static_cast<void>(copy_.make_durable());  // the ring will continue from the folders; the node ends in any case
+        static_cast<void>(replica_.make_durable());  // best effort; the ring will be recovered from the replicas
         return placed;
     }
-    // An entry of this node may have been taken already, when the engine acked it.
+    // Our own entries may already have been applied when the engine acked them.
     if (entry.position <= position_) return {};
-    // Its writer has read another log than this node, so one of the two was overtaken.
+    // The entry's writer saw a different log than we did, so one of us is out of date.
     const auto decoded = decode_log_entry(entry.bytes.bytes());
     if (decoded && decoded->is_anchor() && decoded->after != link_ && entry.position == position_ + 1) sure_at_.reset();
-    if (entry.position == position_ + 1) ANEL_TRY(make_sure(lock));
+    if (entry.position == position_ + 1) ANEL_TRY(verify_log_identity(lock));
     return entry.position > position_ ? take(entry) : Result<void>{};
 }
 
 Result<void> LogLedger::take(const ReplicatedLog::Entry& entry) {
     if (entry.position != position_ + 1) {
-        return failure(
-            ErrorCode::ledger_damaged,
-            fmt::format("position {} of the replicated log is missing, {} came", position_ + 1, entry.position),
-            start_again);
+        return failure(ErrorCode::ledger_damaged,
+                       fmt::format("position {} of the replicated log is missing, received {} instead", position_ + 1,
+                                   entry.position),
+                       start_again);
     }
     const auto decoded = decode_log_entry(entry.bytes.bytes());
     if (!decoded) {
@@ -138,7 +142,7 @@ Result<void> LogLedger::take(const ReplicatedLog::Entry& entry) {
                        fmt::format("position {} of the replicated log cannot be read", entry.position));
     }
     position_ = entry.position;
-    // For example, a part that got in although the one before was refused, or an entry of a node that was overtaken.
+    // Skip invalid entries, such as a part whose predecessor was rejected, or an entry from an out-of-date node.
     if (!decoded->continues(link_)) return {};
     link_ = link_to(position_, entry.bytes);
     switch (decoded->kind) {
@@ -155,18 +159,19 @@ Result<void> LogLedger::take_grant(const LogEntry& grant) {
     epoch_ = grant.epoch;
     granted_ = position_;
     writer_ = grant.writer;
-    if (grant.round == copy_.end().round && grant.hash == copy_.end().hash) return {};
+    if (grant.round == replica_.end().round && grant.hash == replica_.end().hash) return {};
     return unusable(fmt::format("this node's folder has {}, and the replicated log continues after {}",
-                                plural(copy_.end().round.value, "round"), plural(grant.round.value, "other")),
+                                plural(replica_.end().round.value, "round"), plural(grant.round.value, "other")),
                     start_again);
 }
 
 Result<void> LogLedger::take_part(const LogEntry& part) {
-    const Round next = copy_.end().round.next();
+    const Round next = replica_.end().round.next();
     if (part.epoch != epoch_ || part.round != next || part.part != next_part_) {
-        return failure(ErrorCode::ledger_damaged,
-                       fmt::format("round {} of the replicated log is missing, {} came", next.value, part.round.value),
-                       start_again);
+        return failure(
+            ErrorCode::ledger_damaged,
+            fmt::format("round {} of the replicated log is missing, received {} instead", next.value, part.round.value),
+            start_again);
     }
     if (own_ && part.writer != position_after(own_->header, {}).hash) return tl::unexpected{decided_twice(next)};
     if (part.part == 0) pieces_.clear();
@@ -174,16 +179,16 @@ Result<void> LogLedger::take_part(const LogEntry& part) {
     next_part_ = part.part + 1;
     if (next_part_ < part.parts) return {};
     next_part_ = 0;
-    if (own_) copy_.add(*std::exchange(own_, std::nullopt));
-    else copy_.add(ANEL_TRY(decode_round(pieces_, copy_.end(), part.begins_file)));
+    if (own_) replica_.add(*std::exchange(own_, std::nullopt));
+    else replica_.add(ANEL_TRY(decode_round(pieces_, replica_.end(), part.begins_file)));
     return {};
 }
 
 void LogLedger::fail(Error error) {
     if (!check()) return;
-    // No other node writes this copy, so it is fenced only if somebody has changed its files. The node hears of the
-    // error here, before any call returns it, so its core never takes it for a round that was not decided.
-    if (error.code == ErrorCode::fenced) {
+    // No other node writes this replica, so it can be fenced only by external changes to its files. Report the error
+    // here, before any call returns it, so that the core never mistakes it for an undecided round.
+    if (error.code == ErrorCode::epoch_must_end) {
         error = {
             ErrorCode::modified_externally,
             fmt::format("{} was put back to an earlier state while this node ran ({})", folder_.string(), error.cause),
@@ -208,8 +213,8 @@ LogEntry LogLedger::entry(LogEntry::Kind kind) const {
     entry.kind = kind;
     entry.epoch = epoch_;
     entry.granted = granted_;
-    entry.round = copy_.end().round;
-    entry.hash = copy_.end().hash;
+    entry.round = replica_.end().round;
+    entry.hash = replica_.end().hash;
     entry.after = link_;
     entry.nonce = env().random();
     return entry;
@@ -223,7 +228,8 @@ Result<bool> LogLedger::try_append(Lock& lock, std::size_t count,
                                    const std::function<Blob(std::size_t, const LogLink&)>& entry_after) {
     const auto before = position_;
     const auto link = link_;
-    // After a silence, make_sure() would read the last entry again. While the servers sync, that takes no extra time.
+    // After an idle period, verify_log_identity() must reread the last entry. Doing that while the servers sync adds no
+    // latency.
     const bool reads_meanwhile = sure_at_ && !is_recent(sure_at_) && link.position == before;
     const auto begun = stamp();
     lock.unlock();
@@ -238,11 +244,11 @@ Result<bool> LogLedger::try_append(Lock& lock, std::size_t count,
     appending.unlock();
     lock.lock();
     if (last && link_to(last->position, last->bytes) == link && sure_at_) sure_at_ = begun;
-    if (position_ < before + there) ANEL_TRY(make_sure(lock));
-    while (position_ < before + there && check()) {  // the consumer thread may have taken some meanwhile
+    if (position_ < before + there) ANEL_TRY(verify_log_identity(lock));
+    while (position_ < before + there && check()) {  // the consumer thread may have applied some entries
         if (auto taken = take({position_ + 1, entries[position_ - before]}); !taken) fail(std::move(taken.error()));
     }
-    if (there > 0 && !is_recent(begun)) sure_at_.reset();  // the answer may be from another log than the one there now
+    if (there > 0 && !is_recent(begun)) sure_at_.reset();  // the log may have been replaced since the ack
     ANEL_TRY(check());
     moved_.notify_all();
     return there > 0;
@@ -276,36 +282,37 @@ Result<void> LogLedger::commit(SegmentNumber segment, RoundRecord&& record) {
     const Round round = record.round;
     const WallTime wall_us = record.wall_us;
     const auto is_fenced = [&] { return granted_ != segment.value; };
-    // The token may have been faster than the log.
-    moved_.wait(lock, [&] { return copy_.end().round.next() >= round || is_fenced() || !check(); });
-    if (!is_fenced() && (copy_.end().round >= round || next_part_ > 0)) fail(decided_twice(round));
+    // The token may arrive before the previous round's log entries.
+    moved_.wait(lock, [&] { return replica_.end().round.next() >= round || is_fenced() || !check(); });
+    if (!is_fenced() && (replica_.end().round >= round || next_part_ > 0)) fail(decided_twice(round));
     std::optional<RoundParts> parts;
     unsigned failed_attempts = 0;
     while (true) {
         ANEL_TRY(check());
-        if (is_fenced()) return failure(ErrorCode::fenced, "another node was granted an epoch");
-        if (copy_.end().round >= round) {  // take_part() has compared it with ours
+        if (is_fenced()) return failure(ErrorCode::epoch_must_end, "another node was granted an epoch");
+        if (replica_.end().round >= round) {  // take_part() has checked that the round is ours
             own_us_ = wall_us;
             return {};
         }
         const auto before = position_;
         bool went_on = false;
         if (!parts) {
-            auto fill = copy_.fill();
+            auto fill = replica_.fill();
             fill.own_us = own_us_;
             const bool begins_file = options_.rotation.begins_file(fill, record);
             own_ = LoggedRound{{}, std::exchange(record, {}), begins_file};
-            parts.emplace(*own_, copy_.end(), entry(LogEntry::Kind::part), log_->entry_bytes_max());
+            parts.emplace(*own_, replica_.end(), entry(LogEntry::Kind::part), log_->entry_bytes_max());
             committed_hash_ = position_after(own_->header, {}).hash;
             set_hash(own_->record.changes, committed_hash_);
             const auto part_after = [&](std::size_t at, const LogLink& after) { return parts->entry(at, after); };
             went_on = ANEL_TRY(try_append(lock, parts->count(), part_after));
         } else if (!parts->fits(log_->entry_bytes_max())) {
-            // It cannot be cut anew in this epoch: a part that is still under way would be joined with the new ones.
+            // The round cannot be split again in this epoch, because an old part still in flight could be joined with
+            // the new parts.
             return failure(ErrorCode::cancelled, "the servers now take only smaller entries than those of this round");
         } else {
-            // If a barrier takes the position of part 1, part 2 gets in after it and counts for nothing. It would be in
-            // the way of the next row of parts as the barrier was, and so on. So the missing ones go one by one.
+            // If a barrier takes the position of part 1, part 2 is still appended but is invalid. It would then
+            // displace the next pipelined attempt in the same way. Append the missing parts one at a time instead.
             went_on = ANEL_TRY(try_append(lock, parts->entry(next_part_, link_)));
         }
         if (!went_on) read_on(lock, before, failed_attempts);
@@ -331,18 +338,18 @@ Result<Grant> LogLedger::grant(Epoch highest_named) {
     }
 }
 
-// --- what the core asks --------------------------------------------------------------------------
+// --- calls from the core -------------------------------------------------------------------------
 
 Result<void> LogLedger::catch_up(Lock& lock) {
-    // Each barrier makes the holder append its round again, so a node must not add one after the other.
+    // Rate-limit barriers, because each one forces the holder to append its round again.
     while (env().now() < next_barrier_) {
         ANEL_TRY(check());
         moved_.wait_until(lock, next_barrier_);
     }
     next_barrier_ = env().now() + barriers_apart;
-    // In a quiet ring the barrier lands right after what was read here, and nothing is left to read.
+    // In an idle ring, the barrier lands right after our position, so there is nothing left to read.
     auto exact = entry(LogEntry::Kind::barrier);
-    exact.exact = next_part_ == 0;  // a node that began to read inside a round would miss that round
+    exact.exact = next_part_ == 0;  // a node that started reading mid-round would miss that round
     if (ANEL_TRY(try_append(lock, encode(exact)))) return {};
     while (check()) {
         const auto end = append_barrier(lock);
@@ -373,19 +380,19 @@ Result<History> LogLedger::read(Round applied) {
 Result<History> LogLedger::read_until(Round applied, Epoch epoch) {
     Lock lock{mutex_};
     ANEL_TRY(await_entry(lock, [&] { return epoch_ >= epoch; }));
-    sure_at_.reset();  // a log that was restored grants the same epochs again
-    ANEL_TRY(make_sure(lock));
+    sure_at_.reset();  // a restored log reuses epoch numbers
+    ANEL_TRY(verify_log_identity(lock));
     return history_after(applied);
 }
 
 Result<History> LogLedger::history_after(Round applied) {
-    auto history = ANEL_TRY(copy_.read(applied));
+    auto history = ANEL_TRY(replica_.read(applied));
     // The history comes from the disk, which may have lost rounds that the log has. The core must not decide them again.
-    if (history.tip.round != copy_.end().round) {
+    if (history.tip.round != replica_.end().round) {
         fail(round_was_lost(history.tip.round.next()).value());
         return tl::unexpected{check().error()};
     }
-    // The core knows the segments of the log, not those of this copy.
+    // The core uses the log's segment numbers, not the replica's.
     for (auto& round : history.rounds) round.segment = {granted_};
     history.tip.segment = {granted_};
     history.tip.epoch = epoch_;
@@ -403,12 +410,12 @@ Result<SegmentState> LogLedger::segment_state(SegmentNumber segment) {
 Result<SegmentState> LogLedger::last_known_state(SegmentNumber segment) {
     const std::lock_guard lock{mutex_};
     return SegmentState{
-        .sealed = granted_ != segment.value, .decided = copy_.end().round, .durable = copy_.end().round};
+        .sealed = granted_ != segment.value, .decided = replica_.end().round, .durable = replica_.end().round};
 }
 
 bool LogLedger::has_free_space(std::size_t bytes) {
     const std::lock_guard lock{mutex_};
-    return copy_.has_free_space(bytes);
+    return replica_.has_free_space(bytes);
 }
 
 }  // namespace anel

@@ -1,9 +1,10 @@
-// Whether the log is still the one that this node has read. Its servers may have been put back to a snapshot, and the
-// log may have grown again since, so positions say nothing (promise S7, docs/decisions/0034).
+// Verifies that the log is still the one that this node has read. Its servers may have been restored from a snapshot,
+// and the log may have grown again since, so positions alone prove nothing (promise S7, docs/decisions/0034).
 //
-// For example, node 0 has read up to position 40 and is paused. The log goes back to 30, and the others fill it up to
-// 40 again. Node 0 wakes and appends a round, which gets position 41. It names an entry 40 that the others have not
-// read, so it counts for none of them. Node 0 reads position 40 again, finds another entry, and ends without an ack.
+// For example, node 0 has read up to position 40 and is paused. The log is rolled back to 30, and the other nodes fill
+// it up to 40 again. Node 0 wakes and appends a round, which gets position 41. That entry links to an entry 40 that the
+// other nodes have never seen, so they ignore it. Node 0 reads position 40 again, finds a different entry, and exits
+// without sending an ack.
 #include <fmt/format.h>
 
 #include <utility>
@@ -18,13 +19,13 @@ constexpr std::chrono::milliseconds read_again_after{50};
 
 }  // namespace
 
-// The clock alone would not do: it stands still in a virtual machine that is suspended.
+// The clock alone is not enough, because it stops while a virtual machine is suspended.
 bool LogLedger::is_recent(const std::optional<PollStamp>& then) const {
     const auto now = stamp();
     return then && now.connection == then->connection && now.at < then->at + options_.sure_for;
 }
 
-Result<void> LogLedger::make_sure(Lock& lock) {
+Result<void> LogLedger::verify_log_identity(Lock& lock) {
     auto asked_at = stamp();
     for (bool sure = is_recent(sure_at_); !sure && !is_other_log_ && check();) {
         asked_at = stamp();
@@ -34,7 +35,7 @@ Result<void> LogLedger::make_sure(Lock& lock) {
         const auto holds = LogSearch{*log_, LogSearch::Node::runs}.holds(link, position);
         lock.lock();
         if (holds.value_or(false)) {
-            sure = position == position_ || is_recent(sure_at_);  // the other thread may have taken more
+            sure = position == position_ || is_recent(sure_at_);  // the other thread may have applied more entries
         } else if (holds || holds.error().code != ErrorCode::unreachable) {
             leave_other_log(lock);
         } else {
@@ -42,7 +43,8 @@ Result<void> LogLedger::make_sure(Lock& lock) {
             moved_.wait_for(lock, read_again_after, [&] { return !check(); });
         }
     }
-    if (is_other_log_) moved_.wait(lock, [&] { return !check(); });  // the other thread may still look for the reason
+    // The other thread may still be diagnosing the cause.
+    if (is_other_log_) moved_.wait(lock, [&] { return !check(); });
     sure_at_ = asked_at;
     return check();
 }
@@ -52,20 +54,21 @@ void LogLedger::check_end(Lock& lock) {
     lock.unlock();
     const auto range = log_->range();
     const bool is_shorter = range && range->last < position;
-    const bool is_foreign = is_shorter && log_->ledger().value_or(start_.id) != start_.id;  // it takes no barrier
+    // Another ledger's log does not accept our barriers.
+    const bool is_foreign = is_shorter && log_->ledger().value_or(start_.id) != start_.id;
     lock.lock();
     if (!is_shorter || !check()) return;
     if (is_foreign) return leave_other_log(lock);
-    append_barrier(lock);  // a server that is cut off may be behind, so a barrier has to prove it
+    append_barrier(lock);  // a partitioned server may be stale, so confirm with a barrier
 }
 
-// The token may tell of a round that the log loses before this node has read it. Then the copy fits the log, and what
-// the core knows of sessions does not.
+// The token may announce a round that the log loses before this node reads it. The replica then matches the log, but
+// the core's session state does not.
 Result<void> LogLedger::check_contains(const Tip& known) {
     Lock lock{mutex_};
-    ANEL_TRY(await_entry(lock, [&] { return copy_.end().round >= known.round; }));
-    ANEL_TRY(copy_.check());
-    const auto same = copy_.check_contains(known);
+    ANEL_TRY(await_entry(lock, [&] { return replica_.end().round >= known.round; }));
+    ANEL_TRY(replica_.check());
+    const auto same = replica_.check_contains(known);
     if (same || same.error().code != ErrorCode::modified_externally) return same;
     fail({ErrorCode::unreachable,
           fmt::format("the replicated log has lost entries that this node has heard of, up to sequence {}; its folder "
@@ -76,8 +79,8 @@ Result<void> LogLedger::check_contains(const Tip& known) {
 
 void LogLedger::leave_other_log(Lock& lock) {
     if (std::exchange(is_other_log_, true)) return moved_.wait(lock, [&] { return !check(); });
-    static_cast<void>(copy_.make_durable());  // readers get only durable rounds; the node ends in any case
-    const CopyEnd end{folder_, copy_.end()};
+    static_cast<void>(replica_.make_durable());  // best effort; readers see only durable rounds
+    const ReplicaEnd end{folder_, replica_.end()};
     lock.unlock();
     auto error = explain_other_log(*log_, start_, end);
     lock.lock();

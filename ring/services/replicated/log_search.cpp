@@ -9,12 +9,12 @@ namespace anel {
 namespace {
 
 constexpr std::chrono::milliseconds search_again_after{20};
-/// For an entry that the engine says it has: a minute. While NATS elects the leader of its metadata, which takes seconds,
-/// it may tell its range and yet give out no entry (seen with nats-server 2.15.1).
+/// Retry for a minute if the engine claims to have the entry. During a metadata leader election, NATS may report its
+/// range but return no entries (seen with nats-server 2.15.1).
 constexpr int read_tries = 3000;
-/// For an entry after the end: a second. The log has probably been put back.
+/// Retry for only a second if the entry is past the end, since the log was probably rolled back.
 constexpr int read_tries_after_end = 50;
-/// After this many entries in a row, the next ones are not asked for one by one.
+/// After this many consecutive entries, switch from single reads to a subscription.
 constexpr std::uint64_t long_row = 16;
 
 }  // namespace
@@ -64,7 +64,7 @@ MaybeFound LogSearch::find_entry(std::uint64_t position, std::uint64_t end, cons
             is_subscribed = true;
         }
         auto read = is_subscribed ? log_.next(std::chrono::seconds{1}) : log_.read(position);
-        if (!read || read->position != position) is_subscribed = false;  // it would stay out of step
+        if (!read || read->position != position) is_subscribed = false;  // the subscription is out of sync
         auto found = ANEL_TRY(decode_at(position, std::move(read)));
         if (found && ANEL_TRY(wanted(*found))) return found;
     }

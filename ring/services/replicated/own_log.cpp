@@ -41,14 +41,14 @@ Result<std::optional<Mismatch>> mismatch_of(const Folders& folders, LedgerId own
         false, ErrorCode::bad_configuration};
 }
 
-Result<Engine> open_own_log(const EngineAddress& address, const LocalCopy* copy, OutputFormat format) {
-    if (copy == nullptr) return open_engine(address, LogStart{LedgerId{random_number()}, {}, 0}, format);
-    const auto start = ANEL_TRY(copy->start_of_new_log());
+Result<Engine> open_own_log(const EngineAddress& address, const LocalReplica* replica, OutputFormat format) {
+    if (replica == nullptr) return open_engine(address, LogStart{LedgerId{random_number()}, {}, 0}, format);
+    const auto start = ANEL_TRY(replica->start_of_new_log());
     while (true) {
-        auto engine = open_engine(address, start, copy->format());
+        auto engine = open_engine(address, start, replica->format());
         if (!engine && engine.error().code != ErrorCode::log_missing) return engine;
         const auto on_servers = engine ? std::optional{engine->start.id} : std::nullopt;
-        const auto mismatch = ANEL_TRY(mismatch_of(copy->folders(), copy->id(), address.name, on_servers));
+        const auto mismatch = ANEL_TRY(mismatch_of(replica->folders(), replica->id(), address.name, on_servers));
         if (!mismatch) return engine;
         if (!mismatch->passes) return failure(mismatch->code, mismatch->text);
         log_warning("ledger (ANEL_LEDGER): {}", mismatch->text);

@@ -12,7 +12,8 @@ namespace anel {
 namespace {
 
 struct ReaderHome {
-    /// The identity of its folder `.anel`. A node's id would not do: it stays when a lost folder is replaced.
+    /// The identity of the `.anel` folder. The node id is not enough, because it stays the same when a lost folder is
+    /// replaced.
     std::string folder;
     NodeId node;
 };
@@ -44,14 +45,14 @@ ReaderHomes::ReaderHomes(SharedValue& list, const Folders& folders, NodeId self)
 void ReaderHomes::run(const std::stop_token& stop) {
     std::unique_lock lock{mutex_};
     while (!stop.stop_requested()) {
-        (void)update({}, false);  // the node reports servers that are away, and the next turn tries again
+        (void)update({}, false);  // outages are reported elsewhere, and the next iteration retries
         stopped_.wait_for(lock, stop, std::chrono::seconds{2}, [] { return false; });
     }
 }
 
 ReadResult<std::unique_lock<std::mutex>> ReaderHomes::admit(const CommitCursor& request) {
     const auto& name = request.name;
-    if (!check_reader_name(name)) return {};  // the folder refuses it
+    if (!check_reader_name(name)) return {};  // the folder will reject the name
     FileSystem files;
     if (ANEL_TRY(find_reader(files, folders_, name))) return {};
     std::unique_lock lock{mutex_};
@@ -68,7 +69,7 @@ Result<std::optional<NodeId>> ReaderHomes::update(const std::string& name, bool 
     FileSystem files;
     const auto readers = ANEL_TRY(list_readers(files, folders_));
     const auto identity = ANEL_TRY(identity_of(folders_.anel.get(), ledger_folder));
-    // New volumes all have the same inode here, so something else must tell them apart if there is no time.
+    // New volumes all use the same inode number here, so fall back to the node id if there is no birth time.
     const auto created = identity.created_ns != 0 ? identity.created_ns : self_.value;
     const ReaderHome own{fmt::format("{:x}.{:x}", identity.inode, created), self_};
     for (int attempt = 0; attempt < attempts_max; ++attempt) {
@@ -83,7 +84,8 @@ Result<std::optional<NodeId>> ReaderHomes::update(const std::string& name, bool 
         const auto found = homes.find(name);
         const bool is_elsewhere = found != homes.end() && found->second.folder != own.folder;
         if (claims_it && !is_elsewhere) homes[name] = own;
-        // For an answer even an unchanged list is written, because only that shows that it was the newest.
+        // Before responding, write the list even if it is unchanged, because only a successful write proves that it was
+        // current.
         const auto text = homes_text(homes);
         if ((!name.empty() || text != seen.text) && !ANEL_TRY(list_.replace(seen.position, text))) continue;
         return is_elsewhere ? std::optional{found->second.node} : std::nullopt;

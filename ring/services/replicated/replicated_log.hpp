@@ -1,5 +1,4 @@
-// A log that a distributed engine stores on several machines: all that Anel needs of one. ring/services/replicated/nats has it
-// on NATS JetStream.
+// The interface that Anel needs from a distributed log. ring/services/replicated/nats implements it on NATS JetStream.
 #pragma once
 
 #include <chrono>
@@ -12,15 +11,15 @@
 
 namespace anel {
 
-/// Entries have positions from 1 on, without gaps. What a reader has seen never changes and never vanishes, and is on
-/// the disks of a majority of the engine's machines.
+/// Positions start at 1 and have no gaps. Once an entry has been read, it is on disk on a majority of servers and never
+/// changes or disappears.
 class ReplicatedLog {
 public:
     struct Entry {
         std::uint64_t position = 0;
         Blob bytes;
-        /// It was to be appended at another position, so the replica that has it should have refused it. From such an
-        /// entry on, the engine's replicas differ.
+        /// The append required a different position, so the server should have rejected it. The engine's replicas
+        /// diverge from this entry on.
         bool misplaced = false;
     };
     /// The entries that can still be read; `last` is below `first` if there are none.
@@ -34,33 +33,33 @@ public:
     ReplicatedLog& operator=(const ReplicatedLog&) = delete;
     virtual ~ReplicatedLog() = default;
 
-    /// The largest entry that the engine takes now. Its operators may change that at any time.
+    /// The engine's current entry size limit. Operators can change it at any time.
     [[nodiscard]] virtual std::size_t entry_bytes_max() const = 0;
-    /// How many connections to the engine there have been. Servers that were put back have ended the one before.
+    /// The number of connections opened so far. Restoring the servers always forces a new connection.
     [[nodiscard]] virtual std::uint64_t connections() const = 0;
-    /// Begins to append the entry right after `position`, if the log ends there. Entries reach the log in the order of
-    /// these calls, and each is judged alone: one may be taken although the one before was refused.
+    /// Starts an append that succeeds only if the log ends at `position`. Entries arrive in call order, but are checked
+    /// independently, so one may be accepted even though the previous one was rejected.
     virtual void begin_append(const Blob& entry, std::uint64_t position) = 0;
-    /// Waits for the appends that were begun since the last call. That may take seconds.
+    /// Waits for the appends started since the last call, which may take seconds.
     ///
-    /// For example, the log ends at position 7. Node 0 appends after 7, and so does node 1, which was slower: it gets
-    /// 0. If no answer comes to node 0, it gets 0, too. It appends the same bytes again until it has read position 8,
-    /// which says whose entry that is.
-    /// @return how many are there, from the first one on. Of the others nobody knows: they may be there, or come later,
-    ///         or never.
+    /// For example, nodes 0 and 1 both append after position 7. Node 1 loses the race, so its call returns 0. Node 0's
+    /// call also returns 0 if the ack is lost. Node 0 then retries until it has read position 8, which shows whose
+    /// entry was stored.
+    /// @return the number of leading appends that succeeded. The others may already be stored, be stored later, or be
+    ///     lost.
     [[nodiscard]] virtual std::size_t finish_appends() = 0;
-    /// Appends the entry wherever the log ends. @return its position; none: nobody knows, as above.
+    /// Appends the entry unconditionally. Returns its position, or nullopt if the outcome is unknown.
     [[nodiscard]] virtual std::optional<std::uint64_t> append(const Blob& entry) = 0;
 
-    /// Which entries there are. Others may have been added since.
+    /// Returns the range of stored entries. More may have been appended since.
     [[nodiscard]] virtual std::optional<Range> range() = 0;
-    /// Whose log the engine has under this name now. None: it has none, or does not say.
+    /// Returns the id of the ledger currently stored under this name, or nullopt if it is missing or unknown.
     [[nodiscard]] virtual std::optional<LedgerId> ledger() { return std::nullopt; }
-    /// Reads one entry. None: it could not be read now.
+    /// Reads one entry. Returns nullopt if it is currently unavailable.
     [[nodiscard]] virtual std::optional<Entry> read(std::uint64_t position) = 0;
-    /// From now on next() begins at this position.
+    /// Makes next() continue from this position.
     virtual void subscribe_from(std::uint64_t position) = 0;
-    /// Waits for the next entry. None: none came within `timeout`. Called by one thread.
+    /// Waits for the next entry, and returns nullopt on timeout. Call from one thread only.
     [[nodiscard]] virtual std::optional<Entry> next(std::chrono::milliseconds timeout) = 0;
 };
 

@@ -12,15 +12,16 @@ namespace {
 
 /// An engine usually limits its entries to 1 MiB.
 constexpr std::size_t piece_bytes_max = 960 * 1024;
-/// The first piece must have the whole header of the record.
+/// The first piece must contain the whole record header.
 constexpr std::size_t piece_bytes_min = 1024;
 static_assert(piece_bytes_min >= record_header_bytes);
-/// The fields of an entry need less.
+/// An upper bound on the size of an entry's other fields.
 constexpr std::size_t field_bytes_max = 256;
-/// A smaller piece takes one block of a disk anyway.
+/// Smaller pieces fit in one disk block anyway.
 constexpr std::size_t compress_from = 4096;
 
-/// The engine sends and writes each byte some ten times, so compression pays off. None: this piece would hardly shrink.
+/// The engine sends and writes each byte about ten times, so compression pays off. Returns nullopt if the piece would
+/// barely shrink.
 std::optional<Bytes> compress(BytesView piece) {
     if (piece.size() < compress_from) return std::nullopt;
     constexpr int quickest_level = 1;
@@ -85,7 +86,8 @@ Result<void> add_piece(const LogEntry& part, Bytes& record) {
         record.insert(record.end(), part.bytes.begin(), part.bytes.end());
         return {};
     }
-    const auto size = ZSTD_getFrameContentSize(part.bytes.data(), part.bytes.size());  // an error is a huge number
+    // Errors are returned as huge values.
+    const auto size = ZSTD_getFrameContentSize(part.bytes.data(), part.bytes.size());
     if (size == 0 || size > piece_bytes_max) return damaged_round(part.round, "a part has a wrong size");
     const auto before = record.size();
     record.resize(before + size);

@@ -1,7 +1,7 @@
-// How a round becomes entries of the log, and those become a round again.
+// Splits a round into log entries, and reassembles it.
 //
-// For example, a record of 2 MB is cut into three pieces. Each is compressed alone, so the engine can work on the first
-// while the holder compresses the second.
+// For example, a record of 2 MB is split into three pieces. Each is compressed separately, so the engine can work on
+// the first while the holder compresses the second.
 #pragma once
 
 #include "ring/ledger/journal/record.hpp"
@@ -19,14 +19,14 @@ struct LoggedRound {
 /// The entries of one round.
 class RoundParts {
 public:
-    /// @param round  follows `before`, and gets its header here
-    /// @param part  has the epoch and its grant
-    /// @param entry_bytes_max  as ReplicatedLog::entry_bytes_max()
+    /// @param round  the round after `before`; this constructor fills in its header
+    /// @param part  supplies the epoch and its grant
+    /// @param entry_bytes_max  see ReplicatedLog::entry_bytes_max()
     RoundParts(LoggedRound& round, const Position& before, const LogEntry& part, std::size_t entry_bytes_max);
-    /// False if the round would be cut into smaller pieces for this limit.
+    /// Returns false if this limit requires smaller pieces.
     [[nodiscard]] bool fits(std::size_t entry_bytes_max) const;
     [[nodiscard]] std::size_t count() const { return entries_.size(); }
-    /// A new entry for each append. Its piece is compressed only once. @param number  from 0
+    /// Builds a new entry for each append attempt, but compresses each piece only once. `number` is zero-based.
     [[nodiscard]] const Blob& entry(std::size_t number, const LogLink& after);
 
 private:
@@ -36,9 +36,9 @@ private:
     std::vector<Blob> entries_;
 };
 
-/// Appends the piece that this part has to `record`. `ledger_damaged` if it cannot be decompressed.
+/// Appends the part's data to `record`. Fails with `ledger_damaged` if it cannot be decompressed.
 [[nodiscard]] Result<void> add_piece(const LogEntry& part, Bytes& record);
-/// `ledger_damaged` if the record is not that of the round after `before`.
+/// Fails with `ledger_damaged` unless the record contains the round that follows `before`.
 [[nodiscard]] Result<LoggedRound> decode_round(BytesView record, const Position& before, bool begins_file);
 
 }  // namespace anel

@@ -1,7 +1,8 @@
-// On several machines all folders have the same files, so the ring has one rotation. The engine stores it.
+// All replicas have the same output files, so the ring has a single rotation policy, which the engine stores.
 //
-// `anel settings` changes it in one folder, and leaves the marker `new_rotation`. That folder's node passes it on at its
-// next start, and the others take it at theirs. Until then each holder goes by its own, which does no harm.
+// `anel settings` changes the policy in one folder and creates the `new_rotation` marker. That folder's node publishes
+// the policy when it restarts, and the other nodes adopt it when they restart. Until then, each holder uses its own
+// policy, which is harmless.
 #pragma once
 
 #include "ring/ledger/output_settings.hpp"
@@ -9,8 +10,8 @@
 
 namespace anel {
 
-/// Makes the folder's rotation and the ring's the same. The ring's counts, unless there is none yet or the folder has
-/// the marker. `unreachable`, and the errors of the folder's settings.
+/// Synchronizes the folder's rotation policy with the ring's. The ring's policy wins, unless it is unset or the folder
+/// has the marker. Fails with `unreachable`, or if the folder's settings cannot be accessed.
 [[nodiscard]] Result<void> share_rotation(SharedValue& value, const Folders& folders);
 
 }  // namespace anel

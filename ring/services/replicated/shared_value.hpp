@@ -1,5 +1,5 @@
-// One small text that an engine stores beside the log of a ledger, and that is changed by compare-and-set. Unlike an
-// entry of the log, it stays however old it is.
+// A small string that the engine stores alongside a ledger's log, updated by compare-and-set. Unlike log entries, it
+// never expires.
 #pragma once
 
 #include <cstddef>
@@ -10,12 +10,12 @@
 
 namespace anel {
 
-/// Calls come from one thread at a time, and wait for some seconds at most. `unreachable`: the engine did not answer,
-/// or refused, and the text has its words.
+/// Not thread-safe. Calls block for at most a few seconds, and fail with `unreachable` if the engine does not respond
+/// or rejects the request.
 class SharedValue {
 public:
     struct Seen {
-        std::uint64_t position = 0;  ///< changes with each replace(); 0: there is no text yet
+        std::uint64_t position = 0;  ///< changes with each replace(); 0 if there is no value yet
         std::string text{};
     };
 
@@ -24,11 +24,11 @@ public:
     SharedValue& operator=(const SharedValue&) = delete;
     virtual ~SharedValue() = default;
 
-    /// The answer may be out of date. Only a replace() that works shows that it was not.
+    /// The result may be stale. Only a successful replace() proves that it was current.
     [[nodiscard]] virtual Result<Seen> read() = 0;
-    /// @return false: the value is not at this position any more. After an error, nobody knows whether it was replaced
+    /// Returns false if the value has changed since `position`. After an error, the outcome is unknown.
     [[nodiscard]] virtual Result<bool> replace(std::uint64_t position, const std::string& text) = 0;
-    /// The longest text that the engine takes.
+    /// The maximum size of the value.
     [[nodiscard]] virtual std::size_t bytes_max() = 0;
 };
 

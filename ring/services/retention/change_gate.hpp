@@ -6,11 +6,11 @@
 
 namespace anel {
 
-/// @tparam State  all that a scan depends on, as far as that is cheap to find out
+/// @tparam State  those inputs of a scan that are cheap to obtain
 template <class State>
 class ChangeGate {
 public:
-    /// Whether a scan is needed. If so, it counts as done from now on.
+    /// Returns whether a scan is needed, and if so, records it as done.
     [[nodiscard]] bool opens(const State& state, std::chrono::steady_clock::time_point now) {
         const bool has_changed = state != state_;
         if (!has_changed && now < open_at_) return false;
@@ -18,13 +18,13 @@ public:
         open_at_ = now + (has_changed ? confirm_after : rescan_after);
         return true;
     }
-    /// The scan has failed or left work, so the next call opens the gate.
+    /// Forces another scan, after one that failed or left work undone.
     void reopen() { state_.reset(); }
 
 private:
-    /// The times of files are coarse: a second change in the same tick leaves them as they are.
+    /// File timestamps are coarse, so a second change within the same tick does not update them.
     static constexpr std::chrono::seconds confirm_after{1};
-    /// For what no state shows, such as a rotated file that grows while it is copied back.
+    /// Catches changes that State misses, such as a rotated file that grows while it is being restored.
     static constexpr std::chrono::minutes rescan_after{5};
 
     std::optional<State> state_;

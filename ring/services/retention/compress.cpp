@@ -25,11 +25,11 @@ namespace {
 
 tl::unexpected<Error> cancelled(const char* why) { return failure(ErrorCode::cancelled, why); }
 
-/// A file that failed waits this many times as long as the attempt took, and at least `backoff_min`.
+/// After a failure, wait for this multiple of the attempt's duration, and at least `backoff_min`.
 constexpr int backoff_factor = 50;
 constexpr std::chrono::seconds backoff_min{2};
 
-/// One attempt to compress one file. Its steps fail with `cancelled` if there is nothing to do here any more.
+/// One attempt to compress one file. Its steps fail with `cancelled` if the work is no longer needed.
 class Compression {
 public:
     Compression(FileSystem& files, const OpenedLedger& ledger, std::uint64_t number, const std::function<bool()>& go_on)
@@ -61,13 +61,14 @@ private:
     Result<void> take_plain() {
         const auto status = status_at(data_, plain_name_.c_str());
         if (!status || !status->is_regular) return cancelled("the file was removed");
-        // Only a descriptor that may write can free the file in steps. A file of another user has to do without.
+        // Freeing the file gradually requires write access. Fall back to read-only for another user's file.
         auto found = open_existing(files_, data_, plain_name_, O_RDWR | O_NOFOLLOW);
         if (!found) found = open_existing(files_, data_, plain_name_, O_RDONLY | O_NOFOLLOW);
         plain_ = ANEL_TRY(std::move(found));
         const int fd = plain_.get();
         if (!plain_.valid()) return cancelled("the file was removed");
-        // A reader's lock must not stop us. Then several nodes may do the work, and each archive is as good as the others.
+        // A reader's lock must not block compression. Several nodes may then compress the file, but their archives are
+        // equivalent.
         if (lock_range(fd, LockKind::exclusive, compression_byte) != Lock::taken &&
             is_write_locked(fd, compression_byte)) {
             return cancelled("another process is compressing the file");
@@ -75,15 +76,15 @@ private:
         return check_named(plain_.get(), plain_name_);
     }
 
-    /// An archive may be there already: after a crash, or because somebody runs `zstd` or `unzstd`.
+    /// An archive may already exist after a crash, or if someone is running `zstd` or `unzstd`.
     Result<void> check_other_archive() {
         const auto other = ANEL_TRY(open_existing(files_, data_, archive_name_, O_RDONLY | O_NONBLOCK));
         if (!other.valid()) return {};
-        // `unzstd --rm` is about to remove the archive, so the file that it has made must stay.
+        // `unzstd --rm` is about to delete the archive, so we must keep the file that it extracted.
         const auto plain_created = ANEL_TRY(identity_of(plain_.get(), plain_name_)).created_ns;
         if (plain_created > ANEL_TRY(identity_of(other.get(), archive_name_)).created_ns)
             return cancelled("the file was unpacked from its archive");
-        // A `zstd` that is interrupted removes whatever has the name of its archive, so that must not be ours.
+        // An interrupted `zstd` deletes its output by name, so we must not put our archive there.
         auto reader = ANEL_TRY(ArchiveReader::open(other.get(), archive_name_, bytes_));
         if (ANEL_TRY(reader.is_complete(other.get()))) return {};
         return modified_externally(fmt::format("{} is in the way, and is not complete", path_of(archive_name_)),
@@ -114,7 +115,7 @@ private:
         }
         ANEL_TRY(archive_->append({bytes}));
         written_ += bytes.size();
-        // If the last sync had to write everything, the syncs of the journal would wait for it.
+        // Write back incrementally, because one large final sync would stall the journal's syncs.
         if (written_ - written_back_ >= OutputWriter::write_back_bytes) {
             files_.start_write_back(archive_->fd(), static_cast<off_t>(written_back_),
                                     static_cast<off_t>(written_ - written_back_));
@@ -123,7 +124,7 @@ private:
         return {};
     }
 
-    /// Unpacks the archive, and compares it with the checksums that the ledger made from its records.
+    /// Decompresses the archive and verifies it against the ledger's checksums.
     Result<void> check_text() {
         auto index = ANEL_TRY(IndexReader::open(files_, folders_, file_));
         auto reader = ANEL_TRY(ArchiveReader::open(archive_->fd(), archive_name_, bytes_));
@@ -142,11 +143,11 @@ private:
         return walk_index(index, file_, end_, gaps_, {compare, no_sum});
     }
 
-    /// For example, this process is frozen before the rename, and retention removes the plain file. It removes the
-    /// hidden name, too, so the rename fails, and the file does not come back.
+    /// The temporary name keeps a deleted file from reappearing. If this process freezes before the rename and
+    /// retention deletes the plain file, retention also deletes the temporary name, so the rename fails.
     Result<void> name_archive() {
         const auto hidden = temporary_archive_name(file_.number);
-        files_.unlink(data_, hidden.c_str());  // a crash may have left it
+        files_.unlink(data_, hidden.c_str());  // may be left over from a crash
         if (!ANEL_TRY(archive_->publish(hidden))) return cancelled("another process is compressing the file");
         // Check for another archive again, because compression takes a while.
         auto named = check_other_archive().and_then([this] { return check_named(plain_.get(), plain_name_); });
@@ -161,7 +162,7 @@ private:
     Result<void> remove_plain(bool& waits_for_others) {
         fail_points::pass("archive.named");
         ANEL_TRY(fsync_folder(files_, data_, "the data folder"));
-        // Somebody who saw both may have removed the archive, or removed both and put a plain file back.
+        // While both files existed, someone may have deleted the archive, or replaced both with a new plain file.
         ANEL_TRY(check_named(archive_->fd(), archive_name_));
         ANEL_TRY(check_named(plain_.get(), plain_name_));
         if (files_.unlink(data_, plain_name_.c_str()) != 0 && errno != ENOENT) {
@@ -177,10 +178,10 @@ private:
         return {};
     }
 
-    /// Checks that the work is to go on.
+    /// Checks that the compression should continue.
     Result<void> check_wanted() {
         if (!go_on_()) return cancelled("the caller is stopping");
-        return check_named(plain_.get(), plain_name_);  // a removed file takes space for as long as it is open
+        return check_named(plain_.get(), plain_name_);  // a deleted file uses space while it is open
     }
 
     Result<void> check_named(int fd, const std::string& name) const {
@@ -200,7 +201,7 @@ private:
     OutputFile file_;
     TextEnd end_;
     const std::vector<TextSum>& gaps_;
-    std::uint64_t bytes_;  ///< of its text
+    std::uint64_t bytes_;  ///< the uncompressed size
     std::string plain_name_;
     std::string archive_name_;
     Descriptor plain_;
@@ -209,8 +210,8 @@ private:
     std::uint64_t written_back_ = 0;
 };
 
-/// The numbers of the plain rotated files, the newest first. On the way it removes the hidden archives of all others,
-/// so a frozen node does not bring back what somebody has removed with `rm`.
+/// Returns the numbers of the uncompressed rotated files, newest first. Also deletes the temporary archives of all
+/// other files, so that a frozen node cannot resurrect a file that was deleted with `rm`.
 Result<std::set<std::uint64_t, std::greater<>>> list_plain_files(FileSystem& files, int data) {
     const auto names = ANEL_TRY(list_names(data, "the data folder"));
     std::set<std::uint64_t, std::greater<>> plain;
@@ -248,7 +249,8 @@ Result<CompressReport> compress_rotated(FileSystem& files, const std::filesystem
         const auto done = Compression{files, ledger, number, go_on}.run(waits_for_others);
         if (done) report.archived.push_back(number);
         if (done || done.error().code == ErrorCode::cancelled) continue;
-        if (!status_at(folders.data.get(), rotated_name(number).c_str())) continue;  // and its checksums with it
+        // The file and its checksums were deleted.
+        if (!status_at(folders.data.get(), rotated_name(number).c_str())) continue;
         const auto now = env().now();
         backoff[number] = now + std::max<Env::Time::duration>(backoff_min, (now - begun) * backoff_factor);
         report.failed[number] = {done.error().code,

@@ -1,5 +1,5 @@
-// Turns rotated files of the output into archives. Any number of processes may do so in one folder at once, beside
-// retention and readers, and each may freeze or die anywhere (docs/decisions/0045).
+// Compresses rotated output files into archives. Any number of processes may do so in one folder at once, alongside
+// retention and readers, and each may freeze or die at any point (docs/decisions/0045).
 #pragma once
 
 #include <filesystem>
@@ -11,21 +11,20 @@
 
 namespace anel {
 
-/// When a file that could not be compressed is tried again, by its number.
+/// Maps file numbers to the time of the next attempt after a failure.
 using Backoff = std::map<std::uint64_t, Env::Time>;
 
 struct CompressReport {
-    std::vector<std::uint64_t> archived;    ///< numbers of the files
-    std::map<std::uint64_t, Error> failed;  ///< these stay plain files; the text says why, and what to do
-    bool has_plain_files = false;           ///< there were some at the start, so a later call may have work
+    std::vector<std::uint64_t> archived;    ///< file numbers
+    std::map<std::uint64_t, Error> failed;  ///< files that remain uncompressed, with the reason
+    bool has_plain_files = false;           ///< uncompressed files were found, so a later call may have work
 };
 
-/// Compresses each rotated file that a checkpoint has passed, so that the journal no longer has its text. The newest
-/// comes first, because it will be retained longest. A file that another process is working on is left to that one.
-///
-/// An error: the folder or its ledger cannot be opened.
-/// @param backoff  kept by the caller from one call to the next, so that a file that keeps failing costs little time
-/// @param go_on    called every few milliseconds of work; false: give up, and leave the file as it is
+/// Compresses each rotated file that a checkpoint covers, meaning that the journal no longer contains its text. Starts
+/// with the newest file, which will be retained longest, and skips files that another process is compressing. Fails if
+/// the folder or ledger cannot be opened.
+/// @param backoff  state to keep between calls, so that a file that keeps failing wastes little time
+/// @param go_on  called every few milliseconds; return false to cancel and leave the file unchanged
 [[nodiscard]] Result<CompressReport> compress_rotated(
     FileSystem& files, const std::filesystem::path& folder, Backoff& backoff,
     const std::function<bool()>& go_on = [] { return true; });

@@ -1,4 +1,4 @@
-// How full the disk of a folder is.
+// Reports the free space on a folder's disk.
 #pragma once
 
 #include <sys/statvfs.h>
@@ -9,12 +9,12 @@
 
 namespace anel {
 
-/// In bytes. A file system that does not tell counts as endless.
+/// Sizes are in bytes. A file system that does not report them is treated as unlimited.
 struct DiskSpace {
     std::uint64_t size = 0;
-    std::uint64_t available = std::numeric_limits<std::int64_t>::max();  ///< to users other than root
+    std::uint64_t available = std::numeric_limits<std::int64_t>::max();  ///< available to non-root users
 
-    /// A tenth of the disk, and 1 GiB at most. With less than this available, the operator is warned.
+    /// The threshold for the low-space warning: 10% of the disk, up to 1 GiB.
     [[nodiscard]] std::uint64_t reserve() const { return std::min(size / 10, std::uint64_t{1} << 30U); }
     [[nodiscard]] bool is_low() const { return available < reserve(); }
     /// Whether the output may exceed its limit while files wait to be compressed.

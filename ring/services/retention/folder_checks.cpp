@@ -52,7 +52,7 @@ std::vector<std::string> FolderChecks::warnings(const std::vector<ReaderName>& r
             "not begin with signer, and remove this one",
             reader.name, reader.committed_to.value));
     }
-    if (!damage_.empty()) lines.push_back("a reader has met damage: " + damage_.begin()->second);
+    if (!damage_.empty()) lines.push_back("a reader found damaged data: " + damage_.begin()->second);
     return lines;
 }
 

@@ -1,5 +1,5 @@
-// What a node can only find out by reading its folder's messages: a signer that has stopped, and whether text that a
-// reader found damaged still is.
+// Checks that require reading the folder's messages: whether a signer has stalled, and whether reported damage is still
+// present.
 #pragma once
 
 #include <filesystem>
@@ -16,21 +16,22 @@ class FolderChecks {
 public:
     explicit FolderChecks(std::filesystem::path folder) : folder_{std::move(folder)} {}
 
-    /// Call it every few seconds: a signer counts as stopped if it has not moved on since the last call, although it had
-    /// messages to sign then. Signers are the readers whose names begin with "signer".
-    /// @param damaged  a message that could not be read since the last call; 0: none
+    /// Call this every few seconds. A signer is considered stalled if it had messages to sign at the last call and has
+    /// not advanced since. Signers are readers whose names start with "signer".
+    /// @param damaged  a sequence that could not be read since the last call, or 0
     void run(const std::vector<ReaderName>& readers, Sequence damaged);
 
-    /// Each line has a hint. @param readers  as they are now
+    /// Returns the warnings, each with a hint.
+    /// @param readers  the current named readers
     [[nodiscard]] std::vector<std::string> warnings(const std::vector<ReaderName>& readers) const;
 
 private:
-    using Cursors = std::map<std::string, Sequence>;  ///< by the name of the signer
+    using Cursors = std::map<std::string, Sequence>;  ///< keyed by signer name
 
     std::filesystem::path folder_;
-    Cursors behind_;                          ///< at the last call
-    Cursors stopped_;                         ///< at the last two calls
-    std::map<Sequence, std::string> damage_;  ///< why each such message cannot be read
+    Cursors behind_;                          ///< signers that were behind at the last call
+    Cursors stopped_;                         ///< signers that did not advance between the last two calls
+    std::map<Sequence, std::string> damage_;  ///< the read error of each damaged message
 };
 
 }  // namespace anel

@@ -1,4 +1,4 @@
-// Gives the space of a removed file back in small steps, because all syncs of a disk wait while it frees blocks.
+// Frees a deleted file's space gradually, because freeing blocks stalls all syncs on the disk.
 #pragma once
 
 #include <cerrno>
@@ -11,13 +11,12 @@ namespace anel {
 
 inline constexpr std::uint64_t free_step_bytes = 4 << 20;
 
-/// Whoever closes a removed file last frees all of it at once. So this waits for the others: a node closes it within a
-/// second. A file that is still open elsewhere after that, or that has another name, is left as it is.
-/// The removal of the file's name must be durable.
-/// @param pause  waits some 10 ms; false: free the rest at once
-/// @param waits  for a caller that removes several files. It becomes false after a wait in vain, so that a reader which
-///               keeps all of them open delays the caller only once
-/// @return false: `pause` returned false
+/// The last close of a deleted file frees all of its blocks at once, so this first waits for other processes to close
+/// it. Nodes do so within a second. A file that is still open elsewhere, or has another hard link, is left untouched.
+/// The unlink must already be durable.
+/// @param pause  sleeps for about 10 ms; returns false to free the rest at once
+/// @param waits  set to false after a wait times out, so that a reader with many files open delays the caller only once
+/// @return false if `pause` returned false
 inline bool free_in_steps(FileSystem& files, Descriptor file, const std::function<bool()>& pause, bool& waits) {
     constexpr int pauses_for_others = 120;
     if (!file.valid()) return true;

@@ -18,13 +18,13 @@
 namespace anel {
 namespace {
 
-/// The reader that is furthest behind, if it has not handled this message.
+/// Returns the slowest reader if it has not yet processed this message.
 std::optional<ReaderName> slowest_before(const std::vector<ReaderName>& readers, Sequence last) {
     const auto slowest = std::ranges::min_element(readers, {}, &ReaderName::committed_to);
     return slowest != readers.end() && slowest->committed_to < last ? std::optional{*slowest} : std::nullopt;
 }
 
-/// Rounds up to whole blocks. A quiet ring with short periods has files of a line or two, and those fill a disk, too.
+/// Rounds up to whole blocks, because a quiet ring that rotates often can fill a disk with tiny files.
 std::uint64_t in_blocks(std::uint64_t bytes) {
     constexpr std::uint64_t disk_block_bytes = 4096;
     return (bytes + disk_block_bytes - 1) / disk_block_bytes * disk_block_bytes;
@@ -58,8 +58,8 @@ public:
             const bool is_ready = is_due(number) && is_checkpointed && !report_.slowest;
             const bool is_spared = is_ready && ANEL_TRY(must_spare(number, file));
             if (is_ready && !is_spared && !options_.dry_run && !is_backup_) {
-                // We list the readers again, with a sync: one may just have been made, and after a power cut a cursor
-                // that was not synced could fall back into this file.
+                // List the readers again, with a sync. A reader may have just been created, and a power loss could roll
+                // an unsynced cursor back into this file.
                 report_.slowest = slowest_before(ANEL_TRY(list_durable_readers(files_, folders_)), next.base_sequence);
                 // Removing many files takes a while, and the operator may raise a limit meanwhile.
                 must_stop_ = must_stop_ || ANEL_TRY(read_settings(files_, folders_)) != stored_;
@@ -82,7 +82,7 @@ public:
         return report_;
     }
 
-    /// @param end, last_round  of the ledger
+    /// @param end, last_round  the ledger's last sequence and round
     Result<DueText> count_due(Sequence end, Round last_round) {
         DueText due;
         const auto add = [&](const OutputFile& file, Sequence last, std::uint64_t text_end) {
@@ -91,7 +91,7 @@ public:
             due.unnumbered_bytes += std::min(unnumbered_bytes_, text_end) - std::min(unnumbered_bytes_, file.base);
         };
         const auto rotated = ANEL_TRY(measure());
-        // Only checkpoints write the index, so that of output.txt will grow.
+        // The index is written only at checkpoints, so estimate its final size for output.txt.
         const auto& newest = manifest_.back();
         const auto rounds = last_round.value - std::min(last_round.value, newest.base_round);
         const auto index = in_blocks(rounds * sizeof(IndexEntry));
@@ -107,19 +107,20 @@ public:
     }
 
 private:
-    /// A rotated file of which the text or the index is there.
+    /// A rotated file whose text or index still exists.
     struct Rotated {
-        std::uint64_t bytes = 0;         ///< of both, and of its word index
-        std::uint64_t compressible = 0;  ///< how many of these may go when it becomes an archive
+        std::uint64_t bytes = 0;         ///< the total size of the text, the index and the word index
+        std::uint64_t compressible = 0;  ///< how many of these bytes compression could save
         bool has_text = false;
     };
 
     [[nodiscard]] bool exceeds(std::uint64_t bytes) const { return limits_.bytes != 0 && bytes > limits_.bytes; }
-    /// @param number  of the oldest file that is left
+    /// @param number  the oldest remaining file
     [[nodiscard]] bool is_due(std::uint64_t number) const {
         return number <= old_files_ || exceeds(report_.retained_bytes - (disk_.has_room() ? compressible_ : 0));
     }
-    /// Whether a file that is due stays because it is oversized. @param number  of the oldest file that is left
+    /// Whether a file that is due for deletion must be kept because it is oversized.
+    /// @param number  the oldest remaining file
     Result<bool> must_spare(std::uint64_t number, const Rotated& file) const {
         if (options_.limits.any() || number <= old_files_ || !file.has_text) return false;
         const auto compressible_after = disk_.has_room() ? compressible_ - file.compressible : 0;
@@ -131,7 +132,7 @@ private:
         // The operator may have chosen files of this size. But a replica's rotation may come from another machine's limit.
         const bool is_as_chosen = next.base - begin.base <= stored_.rotation_in_force().bytes;
         if (is_as_chosen && !ANEL_TRY(has_marker(folders_, Marker::replica))) return false;
-        // A round is never split. So one that is alone in its file may be of any size, whatever the rotation was.
+        // Rounds are never split, so a file with a single round can exceed any rotation size.
         const auto last = ANEL_TRY(last_with_messages(files_, folders_, begin, next));
         if (last && last->output_offset == begin.base) return false;
         return !ANEL_TRY(marker_says(files_, folders_, Marker::may_remove, permission_text(number, limits_.bytes)));
@@ -149,10 +150,10 @@ private:
 
     Result<Rotated> measure(std::uint64_t number) const {
         const auto index = bytes_of_file(index_name(number)).value_or(0);
-        // An archive gets its name before the plain file goes, so one of the two is seen. Only one counts.
+        // The archive is published before the plain file is deleted, so we see at least one. Count only one of them.
         const auto plain = bytes_of_file(rotated_name(number));
         const auto archive = bytes_of_file(archive_name(number));
-        // What the operator has put back after retention had removed it is no longer ours.
+        // Ignore files that the operator restored after retention deleted them.
         if ((!plain && !archive) || ANEL_TRY(output_.is_expired(number))) return Rotated{.bytes = index};
         const auto text = plain ? *plain : *archive;
         const bool waits =
@@ -161,7 +162,7 @@ private:
         return Rotated{text + index + words, waits ? text - std::min(text, archive.value_or(0)) : 0, true};
     }
 
-    /// Sets `retained_bytes` and `compressible_`. @return the files by their numbers
+    /// Sets `retained_bytes` and `compressible_`, and returns the files by number.
     Result<std::map<std::uint64_t, Rotated>> measure() {
         const std::uint64_t newest = manifest_.back().number;
         auto numbers = ANEL_TRY(list_indexed(files_, folders_));
@@ -178,19 +179,20 @@ private:
         }
         const auto text = bytes_of_file(output_name).value_or(0);
         report_.retained_bytes += text + bytes_of_file(index_name(newest)).value_or(0);
-        // With a new limit comes a smaller rotation. Then output.txt becomes an archive when the nodes use that.
+        // A new limit implies a smaller rotation size. Once the nodes apply it, output.txt will be rotated and
+        // compressed.
         const bool is_overdue = stored_.rotation.bytes != 0 && text > in_blocks(stored_.rotation.bytes);
         if (is_overdue && stored_.compress != Compress::off) compressible_ += text;
         return rotated;
     }
 
-    /// The text goes first, and durably. So a reader that opens a file's index and then finds its text has both.
-    /// @return false: the text was gone already
+    /// Deletes the text durably before the index, so that a reader that opens the index and then finds the text has
+    /// both. Returns false if the text was already deleted.
     Result<bool> remove(std::uint64_t number) {
         const int data = folders_.data.get();
         std::vector<Descriptor> removed;
-        // The plain file goes first, then the temporary archive, then the archive. So a paused compressor has nothing
-        // left to rename.
+        // Delete the plain file, the temporary archive and the archive in that order, so that a paused compressor has
+        // nothing left to rename.
         for (const auto& name : {rotated_name(number), temporary_archive_name(number), archive_name(number)}) {
             auto file = open_to_free(name);
             if (files_.unlink(data, name.c_str()) == 0) removed.push_back(std::move(file));
@@ -200,18 +202,18 @@ private:
         for (auto& file : removed) free_gradually(std::move(file));
         ANEL_TRY(remove_word_index(files_, folders_, number));
         auto index = open_to_free(index_name(number));
-        // A delayed checkpoint may have made this index again after the file's entry in the manifest was trimmed.
+        // A delayed checkpoint may have recreated this index after the file's entry in the manifest was trimmed.
         const auto gone = manifest_.is_trimmed(number) ? OutputFile{.number = number} : manifest_.file(number);
         auto dropped = drop_index(files_, folders_, gone, manifest_.after(number));
         if (dropped) free_gradually(std::move(index));
         if (dropped) dropped = trim_manifest(files_, folders_.anel.get(), number);
-        // On a full disk removing the next file may free the space that this needs. The next call finds the index
-        // again.
+        // On a full disk, deleting the next file may free the space that this step needs. The next call retries it.
         if (!dropped && dropped.error().code != ErrorCode::disk_full) return forward_error(dropped);
         return !removed.empty();
     }
 
-    /// Opens a large file, so that it can be shrunk in steps after the unlink. Invalid: the unlink is to free it all.
+    /// Opens a large file so that it can be truncated gradually after the unlink. Returns an invalid descriptor if the
+    /// unlink should free it all at once.
     Descriptor open_to_free(const std::string& name) {
         if (!options_.pause || bytes_of_file(name).value_or(0) <= free_step_bytes) return {};
         auto fd = open_existing(files_, folders_.data.get(), name, O_RDWR | O_NOFOLLOW);
@@ -235,7 +237,7 @@ private:
     RetentionLimits limits_;
     std::uint64_t old_files_;
     DiskSpace disk_;
-    std::uint64_t compressible_ = 0;  ///< of `retained_bytes`
+    std::uint64_t compressible_ = 0;  ///< the part of `retained_bytes` that awaits compression
     PruneReport report_;
     bool must_stop_ = false;
     bool waits_for_others_ = true;
@@ -245,8 +247,8 @@ private:
 
 std::uint64_t count_old_files(const Manifest& manifest, std::uint64_t days, WallTime now_us) {
     constexpr auto day_us = static_cast<WallTime>(seconds_of_day) * 1'000'000;
-    // The age of each time at which a later file began. An earlier time stays only if it is older, so the nearest later
-    // time is the best next step.
+    // Maps the start times of later files to their ages. An earlier time is kept only if its age is greater, so the
+    // nearest later time is always the best next step.
     std::map<WallTime, WallTime> ages{{now_us, 0}};
     for (auto next = manifest.end() - 1; next != manifest.begin() && days != 0; --next) {
         const auto later = ages.lower_bound(next->begun_us);

@@ -9,7 +9,8 @@ namespace anel {
 
 int RemovedFiles::unlink(int folder, const char* name) {
     const auto status = rotated_number(name) ? status_at(folder, name) : std::nullopt;
-    // The kernel ends a watch when it frees the file. A file with another name is somebody's copy, and stays.
+    // The kernel removes the watch when it frees the file. Skip files with another hard link, which are kept on
+    // purpose.
     int watch = -1;
     if (status && status->names == 1) {
         if (!watch_) watch_.emplace();
@@ -22,7 +23,7 @@ int RemovedFiles::unlink(int folder, const char* name) {
 }
 
 std::uint64_t RemovedFiles::bytes_held(Env::Time removed_before) {
-    // An event of a file has no name, so each read takes one.
+    // Events for a watched file carry no name, so each read returns exactly one event.
     for (inotify_event event{}; watch_ && ::read(watch_->descriptor(), &event, sizeof event) > 0;) {
         if ((event.mask & IN_Q_OVERFLOW) != 0) held_.clear();
         held_.erase(event.wd);

@@ -1,4 +1,4 @@
-// A removed file takes space for as long as any process has it open, so a reader can undo the work of retention.
+// A deleted file uses disk space while any process has it open, so a reader can defeat retention.
 #pragma once
 
 #include <map>
@@ -21,8 +21,8 @@ private:
         std::uint64_t bytes = 0;
         Env::Time at{};
     };
-    std::optional<FileWatch> watch_;  ///< made for the first file, because a user may have only few
-    std::map<int, Removed> held_;     ///< by the number of its watch
+    std::optional<FileWatch> watch_;  ///< created lazily, because inotify instances are limited per user
+    std::map<int, Removed> held_;     ///< keyed by watch descriptor
 };
 
 }  // namespace anel

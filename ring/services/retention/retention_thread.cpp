@@ -20,20 +20,20 @@ using namespace std::chrono_literals;
 
 constexpr auto rest_min = 50ms;
 constexpr auto rest_max = 1000ms;
-/// More than a ring writes within `rest_max`.
+/// An upper bound on what a ring can write within `rest_max`.
 constexpr std::uint64_t written_per_rest_max = std::uint64_t{2} << 30U;
 constexpr auto check_every = 5s;
 /// Nodes close a removed file within a second.
 constexpr auto closed_within = 5s;
 constexpr std::string_view held_back = "retention is held back: ";
-/// Low, but a machine that is always busy must still free disk space.
+/// Use a low priority, but not so low that a busy machine never frees disk space.
 constexpr int retention_niceness = 10;
 
 std::vector<std::int64_t> times_of(const Folders& folders) {
     std::vector<std::int64_t> times;
     const auto add = [&](const Descriptor& folder, const char* name) {
         struct stat status{};
-        ::fstatat(folder.get(), name, &status, AT_EMPTY_PATH | AT_SYMLINK_NOFOLLOW);  // a missing one has the time 0
+        ::fstatat(folder.get(), name, &status, AT_EMPTY_PATH | AT_SYMLINK_NOFOLLOW);  // a missing entry gets the time 0
         times.push_back(std::int64_t{status.st_ctim.tv_sec} * 1'000'000'000 + status.st_ctim.tv_nsec);
     };
     add(folders.data, "");
@@ -46,7 +46,7 @@ std::vector<std::int64_t> times_of(const Folders& folders) {
 
 RetentionThread::RetentionThread(std::filesystem::path folder, CheckSettings check_settings)
     : folder_{std::move(folder)}, check_settings_{std::move(check_settings)}, checks_{folder_} {
-    // The first status must already have the settings. The first scan reports an error.
+    // Load the settings now, so that the first status includes them. The first scan reports any error.
     if (Seen seen; inspect(seen)) publish(std::move(seen));
     thread_ = std::jthread{std::bind_front(&RetentionThread::run, this)};
 }
@@ -87,7 +87,7 @@ void RetentionThread::tend(const std::stop_token& stop) {
         seen.warnings.push_back("retention does not work: " + report.error().message());
         prune_gate_.reopen();
     }
-    // An obstacle is usually gone a moment later.
+    // Obstacles are usually short-lived, so retry soon.
     poll_after_ = has_grown ? rest_min : std::min<Clock::duration>(2 * poll_after_, rest_max);
     if (report && report->obstacle == PruneReport::Obstacle::none) poll_after_ = rest_max;
     poll_at_ = begun + poll_after_;
@@ -117,12 +117,12 @@ Result<void> RetentionThread::inspect(Seen& seen) {
     std::ranges::move(checks_.warnings(seen.readers), std::back_inserter(seen.warnings));
     if (compresses && !compress_error_.empty()) seen.warnings.push_back(compress_error_);
     if (!not_compressed_.empty()) seen.warnings.push_back(not_compressed_.begin()->second);
-    // An honest reader has one file open, which is an eighth of the limit.
+    // A well-behaved reader keeps one file open, which is one eighth of the limit.
     const auto held = files_.bytes_held(Clock::now() - closed_within);
     if (settings_.retention.bytes != 0 && held > settings_.retention.bytes / 2) {
         seen.warnings.push_back(fmt::format(
             "a program keeps removed files of {} open, and they take more than half as much space as retention allows: "
-            "find it with lsof +L1, and end it",
+            "find it with lsof +L1, and stop it",
             folder_.string()));
     }
     if (seen.disk.is_low()) {
@@ -134,7 +134,7 @@ Result<void> RetentionThread::inspect(Seen& seen) {
 }
 
 Result<PruneReport> RetentionThread::scan(Seen& seen, const std::stop_token& stop) {
-    // Also without limits, because a reader may hold back `anel prune`.
+    // Scan even without limits, because a reader may block `anel prune`.
     if (!settings_.retention.any() && seen.readers.empty()) return PruneReport{};
     const auto now = std::chrono::floor<std::chrono::microseconds>(std::chrono::system_clock::now().time_since_epoch());
     PruneOptions options{.now_us = now.count(), .pause = [&] { return rest(10ms, stop); }};
@@ -189,7 +189,7 @@ std::uint64_t RetentionThread::old_files_at(WallTime now_us) {
 void RetentionThread::publish(Seen seen) {
     for (const auto& line : seen.warnings) {
         if (std::ranges::find(seen_.warnings, line) != seen_.warnings.end()) continue;
-        // A slow reader holds back one file after the other.
+        // Rate-limit this warning, because a slow reader triggers it for every file.
         if (line.starts_with(held_back) && Clock::now() < log_held_at_) continue;
         if (line.starts_with(held_back)) log_held_at_ = Clock::now() + 1min;
         log_warning("{}", line);
@@ -203,7 +203,7 @@ void RetentionThread::make_word_indexes(const std::stop_token& stop) {
     index_at_ = Clock::now() + rest_max;
     const auto go_on = [&] {
         tend(stop);
-        make_archives(stop);  // they free space, so they do not wait until years of old archives are indexed
+        make_archives(stop);  // compression frees space, so it must not wait for a long indexing backlog
         return !stop.stop_requested();
     };
     if (index_gate_.opens(times_, Clock::now()) && !indexer_.run(go_on)) index_gate_.reopen();
@@ -221,7 +221,7 @@ void RetentionThread::make_archives(const std::stop_token& stop) {
     compress_error_ = report ? "" : "no file is compressed: " + report.error().message();
     if (!report) return;
     for (const auto& [file, error] : report->failed) {
-        // The status names only the oldest such file, and that is logged with it.
+        // The oldest failing file is already logged as part of the status.
         const bool is_new = std::exchange(not_compressed_[file], error.message()) != error.message();
         if (is_new && file != not_compressed_.begin()->first) log_warning("{}", error.message());
     }

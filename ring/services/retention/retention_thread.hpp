@@ -1,7 +1,7 @@
-// The thread of a node that tends its folder as the ledger's settings say: it applies retention, makes archives and
-// their word indexes, and watches the named readers and the free space. No ack waits for it.
+// A node's maintenance thread. It applies retention, creates archives and their word indexes, and monitors named
+// readers and free space. It never delays acks.
 //
-// Every node of a folder has one, so a frozen node stops nothing.
+// Every node runs this thread, so maintenance continues if one node freezes.
 #pragma once
 
 #include <atomic>
@@ -28,43 +28,43 @@ namespace anel {
 
 class RetentionThread {
 public:
-    /// As of the last scan, which is about a second ago at most.
+    /// The results of the last scan, which are at most about a second old.
     struct Seen {
         OutputSettings settings;
         DiskSpace disk;
         std::vector<ReaderName> readers;
-        std::optional<std::chrono::seconds> backup_age;  ///< of the last `anel backup --update`; none: there was none
-        std::string held;                   ///< names the reader or oversized file that holds retention back, if any
+        std::optional<std::chrono::seconds> backup_age;  ///< the time since the last `anel backup --update`, if any
+        std::string held;                   ///< describes the reader or oversized file that blocks retention, if any
         std::vector<std::string> warnings;  ///< each with a hint
     };
-    /// The node's own warnings about the ledger's settings. It is called on this thread, too.
+    /// Returns the node's warnings about the ledger's settings. It is also called from the retention thread.
     using CheckSettings = std::function<std::vector<std::string>(const OutputSettings&)>;
 
     RetentionThread(std::filesystem::path folder, CheckSettings check_settings);
 
-    // Any thread may call these.
+    // These functions are thread-safe.
     [[nodiscard]] Seen seen() const;
-    /// A reader could not read this message. There is a warning for as long as that stays so.
+    /// Reports a message that a reader could not read. A warning is shown until it becomes readable.
     void check_again(Sequence damaged) { damaged_ = damaged.value; }
 
 private:
     using Clock = std::chrono::steady_clock;
-    /// When the data folder, `.anel` and the folders in it last gained or lost a name, in nanoseconds.
+    /// The modification times of the data folder, `.anel` and its subfolders, in nanoseconds.
     using FolderTimes = std::vector<std::int64_t>;
-    /// What the result of prune() depends on.
+    /// The inputs that determine the result of prune().
     struct PruneInputs {
         FolderTimes times;
         OutputSettings settings;
         std::set<std::uint64_t> not_compressible;
         bool has_room = false;
         std::uint64_t old_files = 0;
-        std::uint64_t output_bytes = 0;  ///< 0: output.txt cannot have outgrown the limit
-        std::uint64_t slowest_file = 0;  ///< the rotated file that the slowest reader is in; 0: none
-        std::string slowest{};           ///< that reader
+        std::uint64_t output_bytes = 0;  ///< 0 if output.txt cannot have exceeded the limit
+        std::uint64_t slowest_file = 0;  ///< the rotated file that the slowest reader is reading, or 0
+        std::string slowest{};           ///< that reader's name
         friend bool operator==(const PruneInputs&, const PruneInputs&) = default;
     };
 
-    /// The number of files that are too old, for as long as the time is in this range.
+    /// The cached number of expired files, and the time range in which it is valid.
     struct OldFiles {
         std::uint64_t count = 0;
         WallTime from_us = 0;
@@ -72,45 +72,45 @@ private:
     };
 
     void run(const std::stop_token& stop);
-    /// Scans if a scan is due, or if output.txt has grown much.
+    /// Scans if a scan is due, or if output.txt has grown significantly.
     void tend(const std::stop_token& stop);
-    /// Fills in all that needs no scan of the output.
+    /// Fills in the fields that do not require scanning the output.
     [[nodiscard]] Result<void> inspect(Seen& seen);
     [[nodiscard]] Result<PruneReport> scan(Seen& seen, const std::stop_token& stop);
     [[nodiscard]] PruneInputs prune_inputs(const Seen& seen, const PruneOptions& options);
-    /// Whether output.txt would exceed the limit of bytes if it grew by this much.
+    /// Whether output.txt would exceed the size limit if it grew by this much.
     [[nodiscard]] bool is_near_limit(std::uint64_t bytes) const;
-    /// As count_old_files() for `manifest_`, which is too slow to call each second.
+    /// Caches count_old_files() for `manifest_`, which is too slow to call every second.
     [[nodiscard]] std::uint64_t old_files_at(WallTime now_us);
-    /// Logs the warnings that are new, and lets other threads see it.
+    /// Logs new warnings, and publishes the results to other threads.
     void publish(Seen seen);
-    /// Compresses the files that are due, if it is time to check for some. Retention goes on meanwhile.
+    /// Periodically compresses eligible files. Retention keeps running in the meantime.
     void make_archives(const std::stop_token& stop);
-    /// The same for the indexes of archives, also if the ledger no longer compresses. Compression goes on meanwhile.
+    /// Periodically indexes archives, even if compression is now disabled. Compression keeps running in the meantime.
     void make_word_indexes(const std::stop_token& stop);
-    /// @return false: the thread has to end
+    /// Sleeps, and returns false if the thread must stop.
     bool rest(std::chrono::milliseconds time, const std::stop_token& stop);
 
     std::filesystem::path folder_;
     CheckSettings check_settings_;
-    OutputSettings settings_;  ///< at the last scan; the defaults if they could not be read
+    OutputSettings settings_;  ///< as of the last scan, or the defaults if they were unreadable
     FolderChecks checks_;
     Clock::time_point check_at_{};
-    std::atomic<std::uint64_t> damaged_ = 0;  ///< from check_again(); 0: none
+    std::atomic<std::uint64_t> damaged_ = 0;  ///< set by check_again(); otherwise 0
     Backoff backoff_;
     Clock::time_point compress_at_{};
     Clock::time_point index_at_{};
-    std::map<std::uint64_t, std::string> not_compressed_;  ///< why each such file stays plain, by its number
-    std::string compress_error_;  ///< why the last call could compress nothing at all; empty: it could
+    std::map<std::uint64_t, std::string> not_compressed_;  ///< compression errors by file number
+    std::string compress_error_;                           ///< set if the last compression run failed entirely
     RemovedFiles files_;
     WordIndexer indexer_{files_, folder_};
-    FolderTimes times_;  ///< at the last inspection
+    FolderTimes times_;  ///< as of the last inspection
     ChangeGate<FolderTimes> compress_gate_;
     ChangeGate<FolderTimes> index_gate_;
     ChangeGate<PruneInputs> prune_gate_;
     OldFiles old_files_;
-    PruneReport pruned_;               ///< by the last call of prune()
-    Manifest manifest_;                ///< at that time
+    PruneReport pruned_;               ///< the result of the last prune()
+    Manifest manifest_;                ///< as of the last prune()
     std::uint64_t pruned_output_ = 0;  ///< the size of output.txt at that time
     FileStatus output_;                ///< output.txt at the last scan
     Clock::time_point poll_at_{};
@@ -119,7 +119,7 @@ private:
     mutable std::mutex mutex_;  ///< guards `seen_`
     std::condition_variable_any stopped_;
     Seen seen_;
-    std::jthread thread_;  ///< last, because it uses all the others
+    std::jthread thread_;  ///< declared last because it uses the other members
 };
 
 }  // namespace anel

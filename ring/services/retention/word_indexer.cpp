@@ -13,7 +13,7 @@
 namespace anel {
 namespace {
 
-/// The numbers of the archives that have no plain file beside them, the newest first.
+/// Returns the numbers of the files that exist only as archives, newest first.
 Result<std::set<std::uint64_t, std::greater<>>> list_archives(const Folders& folders) {
     std::set<std::uint64_t, std::greater<>> archives;
     const auto names = ANEL_TRY(list_names(folders.data.get(), "the data folder"));
@@ -55,7 +55,7 @@ Result<bool> WordIndexer::index_all(const std::function<bool()>& go_on) {
     for (const auto file : archives) {
         const auto version = version_of(file);
         if (done_[file] == version) continue;
-        // A later change of the folder brings the next attempt, so a file that keeps failing costs an idle node nothing.
+        // Retry only after the folder changes, so that a file that keeps failing costs an idle node nothing.
         if (const auto failed = failed_.find(file); failed != failed_.end() && env().now() < failed->second.retry_at)
             continue;
         if (!go_on()) return false;
@@ -72,18 +72,19 @@ Result<bool> WordIndexer::index_all(const std::function<bool()>& go_on) {
 ReadResult<bool> WordIndexer::index_one(FolderReader& reader, std::uint64_t file, const std::function<bool()>& go_on) {
     ANEL_TRY(reader.refresh());
     const auto& output = reader.output();
-    if (file == 0 || file >= output.newest().number || ANEL_TRY(output.is_expired(file))) return true;  // not ours
+    // Not managed by the ledger.
+    if (file == 0 || file >= output.newest().number || ANEL_TRY(output.is_expired(file))) return true;
     if (output.end_of(file) - output.manifest().file(file).base > indexed_text_bytes_max) return true;
     if (WordIndex::load(reader, file)) return true;
 
-    // The lock only saves work. It is on the round index, because an archive may not be writable.
-    const auto folders = [&]() -> const Folders& { return reader.folders(); };  // a read may open them anew
+    // The lock only avoids duplicate work. We lock the round index because the archive may be read-only.
+    const auto folders = [&]() -> const Folders& { return reader.folders(); };  // a read may reopen the folders
     const Descriptor lock{open_at(folders().data.get(), index_name(file).c_str(), O_RDWR | O_NOFOLLOW | O_CLOEXEC)};
     if (lock.valid() && lock_range(lock.get(), LockKind::exclusive, compression_byte) != Lock::taken &&
         is_write_locked(lock.get(), compression_byte)) {
         return false;
     }
-    if (WordIndex::load(reader, file)) return true;  // the last holder of the lock has just made it
+    if (WordIndex::load(reader, file)) return true;  // the previous lock holder just created the index
     const auto index = ANEL_TRY(make_word_index(reader, file, go_on));
     const auto disk = disk_space_at(folders().data.get());
     if (disk.available < disk.reserve() + index.size())
@@ -93,7 +94,7 @@ ReadResult<bool> WordIndexer::index_one(FolderReader& reader, std::uint64_t file
         ANEL_TRY(open_existing(files_, folders().data.get(), archive_name(file), O_RDONLY | O_NONBLOCK));
     if (!archive.valid()) return false;
     const auto words = ANEL_TRY(make_folder(files_, folders(), folders().anel.get(), words_folder));
-    // An index tells which words there are, so only those who may read the archive may read it.
+    // An index reveals which words the archive contains, so it gets the archive's permissions.
     auto made = ANEL_TRY(
         NewFile::create_like(archive.get(), files_, words.get(), {.kind = "words", .what = word_index_name(file)}));
     ANEL_TRY(made.append({index}));

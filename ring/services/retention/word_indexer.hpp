@@ -1,5 +1,5 @@
-// Gives each archive its word index, and removes the indexes of archives that are gone. Any number of processes may do
-// so in one folder at once: all make the same bytes, and an index that is stale or left over does no harm.
+// Creates a word index for each archive, and deletes orphaned indexes. Any number of processes can do this
+// concurrently, because the output is deterministic and stale indexes are harmless.
 #pragma once
 
 #include <filesystem>
@@ -13,16 +13,16 @@ namespace anel {
 
 class WordIndexer {
 public:
-    /// @param files  outlives this
+    /// @param files  must outlive this object
     WordIndexer(FileSystem& files, std::filesystem::path folder) : files_{files}, folder_{std::move(folder)} {}
 
-    /// Makes the indexes that are missing or unusable, the newest first. A failure is logged once for each file.
-    /// @param go_on  called every few milliseconds of work; false: give up
-    /// @return false: some work is left, so call it again even if the folder does not change
+    /// Builds missing or unusable indexes, newest first. Each failure is logged once per file.
+    /// @param go_on  called every few milliseconds; return false to cancel
+    /// @return false if work remains, in which case call again even if the folder is unchanged
     [[nodiscard]] bool run(const std::function<bool()>& go_on);
 
 private:
-    /// Tells an archive and its index from those that replace them.
+    /// Changes whenever the archive or its index is replaced.
     using Version = std::array<std::uint64_t, 4>;
     struct Failure {
         Env::Time retry_at;
@@ -36,8 +36,8 @@ private:
 
     FileSystem& files_;
     std::filesystem::path folder_;
-    std::map<std::uint64_t, Version> done_;    ///< by the number of the file, so that each index is read only once
-    std::map<std::uint64_t, Failure> failed_;  ///< the same; 0 stands for the folder as a whole
+    std::map<std::uint64_t, Version> done_;    ///< keyed by file number, so that each index is read only once
+    std::map<std::uint64_t, Failure> failed_;  ///< keyed by file number; 0 stands for the whole folder
 };
 
 }  // namespace anel

@@ -11,8 +11,8 @@
 
 namespace anel::signing {
 
-// The path begins with the last full subtree of the old tree, and goes on with that subtree's siblings. For example,
-// from 6 leaves to 13 it has the hashes of the leaves 4 to 5, 6 to 7, 0 to 3, and 8 to 12. If the old tree is one full
+// The path begins with the last full subtree of the old tree, and continues with that subtree's siblings. For example,
+// from 6 leaves to 13 it contains the hashes of leaves 4 to 5, 6 to 7, 0 to 3, and 8 to 12. If the old tree is one full
 // subtree, its root is left out.
 
 bool ConsistencyProof::holds_for(const Head& old) const {
@@ -63,8 +63,8 @@ Result<ConsistencyProof> open_consistency(std::string_view text, const Head& old
     proof.old_size = parse_number(take_until('\n', rest)).value_or(0);
     proof.path = take_hash_lines(rest).value_or(std::vector<Hash>{});
     proof.head.note = rest;
-    // Writing the proof again catches whatever was skipped above, or could not be parsed.
-    if (proof.text() != text) return failure(ErrorCode::malformed, "it is no proof that anel prove --from writes");
+    // Serialize the proof and compare, to catch anything that the parser skipped or could not read.
+    if (proof.text() != text) return failure(ErrorCode::malformed, "it is not a proof from anel prove --from");
     proof.head = ANEL_TRY(open_head(rest, key));
     if (proof.old_size != old.size) {
         return failure(ErrorCode::malformed, fmt::format("it begins with a head of {}, and the older head has {}",

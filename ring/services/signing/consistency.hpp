@@ -1,5 +1,5 @@
-// The proof that a head continues an older one: it has the same first messages (RFC 6962, section 2.1.2). Its text is
-// the request with which a witness is asked to cosign the newer head (c2sp.org/tlog-witness).
+// A proof that a head extends an older head (RFC 6962, section 2.1.2). Its text format is the request that asks a
+// witness to cosign the newer head (c2sp.org/tlog-witness).
 #pragma once
 
 #include <string>
@@ -11,19 +11,20 @@
 namespace anel::signing {
 
 struct ConsistencyProof {
-    std::uint64_t old_size = 0;  ///< of the older tree
-    std::vector<Hash> path;      ///< empty if that is 0, or the size of `head`
+    std::uint64_t old_size = 0;  ///< the size of the older tree
+    std::vector<Hash> path;      ///< empty if `old_size` is 0 or equals the size of `head`
     Head head;
 
-    /// Whether it shows that `head` continues this one.
+    /// Whether the proof shows that `head` extends `old`.
     [[nodiscard]] bool holds_for(const Head& old) const;
     [[nodiscard]] std::string text() const;
 };
 
-/// @param first_new  the proof of the first message that the older tree does not have; not that of the tree's first one
+/// @param first_new  the inclusion proof of the first message after the older tree, which must not be empty
 [[nodiscard]] ConsistencyProof consistency_before(const Proof& first_new);
 
-/// Reads and checks a proof. `malformed`: it is none, the key has not signed its head, or it does not hold for `old`.
+/// Parses and verifies a proof. Fails with `malformed` if the text is not a proof, its signature is invalid, or it does
+/// not extend `old`.
 [[nodiscard]] Result<ConsistencyProof> open_consistency(std::string_view text, const Head& old, const PublicKey& key);
 
 }  // namespace anel::signing

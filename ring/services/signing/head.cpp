@@ -10,7 +10,7 @@
 namespace anel::signing {
 namespace {
 
-/// No sum of two such numbers overflows.
+/// Small enough that adding two such numbers cannot overflow.
 constexpr std::uint64_t head_number_max = std::uint64_t{1} << 62U;
 
 std::string head_text(const Head& head) {
@@ -52,9 +52,9 @@ Result<Head> parse_unchecked_head(std::string_view note) {
     head.size = parse_number(take_until('\n', rest)).value_or(0);
     if (const auto roots = take_hash_lines(rest); roots && !roots->empty()) head.root = roots->front();
     const auto fits = [](std::uint64_t number) { return number > 0 && number <= head_number_max; };
-    // Writing the head again catches whatever was skipped above, or could not be parsed.
+    // Serialize the head and compare, to catch anything that the parser skipped or could not read.
     if (head_text(head) != text || !fits(head.origin.first.value) || !fits(head.size)) {
-        return failure(ErrorCode::malformed, "it is no head that anel sign writes");
+        return failure(ErrorCode::malformed, "it is not a head from anel sign");
     }
     return head;
 }

@@ -1,4 +1,4 @@
-// A signed head: a checkpoint as c2sp.org/tlog-checkpoint specifies it. See docs/reference/audit.md.
+// A signed head: a checkpoint as specified by c2sp.org/tlog-checkpoint. See docs/reference/audit.md.
 #pragma once
 
 #include <optional>
@@ -12,10 +12,10 @@
 
 namespace anel::signing {
 
-/// Names one tree, in the first line of each of its heads.
+/// Identifies a tree. It appears on the first line of each head.
 struct Origin {
-    LedgerId ledger;         ///< in which the tree was begun
-    std::uint64_t tree = 0;  ///< random. A restored ledger may have its old name, but a new tree must not
+    LedgerId ledger;         ///< the ledger in which the tree was started
+    std::uint64_t tree = 0;  ///< random, because a new tree needs a new origin even if a restored ledger keeps its id
     Sequence first;          ///< the message of leaf 0
     friend bool operator==(const Origin&, const Origin&) = default;
 
@@ -24,24 +24,25 @@ struct Origin {
 
 struct Head {
     Origin origin;
-    std::uint64_t size = 0;  ///< of the tree; 1 or more
+    std::uint64_t size = 0;  ///< the number of leaves, at least 1
     Hash root{};
-    std::string note;  ///< all of this as text, with the signatures
+    std::string note;  ///< the serialized head, including its signatures
 
     [[nodiscard]] Sequence last() const { return {origin.first.value + size - 1}; }
-    /// The tree of this head, if these hashes are its frontier. So a frontier needs no signature of its own.
+    /// Returns the head's tree if the frontier matches its root. This is why frontiers need no signature.
     [[nodiscard]] std::optional<Tree> tree_with(std::vector<Hash> frontier) const;
 };
 
 [[nodiscard]] Head sign_head(const Origin& origin, const Tree& tree, const SigningKey& key);
-/// `malformed`: it is no head of a ring, or the key has not signed it.
+/// Fails with `malformed` if the note is not an Anel head or is not signed by this key.
 [[nodiscard]] Result<Head> open_head(std::string_view note, const PublicKey& key);
-/// The same for a caller that only passes the head on: nothing that it says may be believed.
+/// Parses a head without verifying its signature. Use the result only to pass the head on, and do not trust its
+/// contents.
 [[nodiscard]] Result<Head> parse_unchecked_head(std::string_view note);
 
-/// Each hash in base64, on a line of its own.
+/// Encodes the hashes in base64, one per line.
 [[nodiscard]] std::string hash_lines(const std::vector<Hash>& hashes);
-/// Removes such lines from the text, up to its end or with the empty line that follows them.
+/// Consumes hash lines up to the end of the text, or up to and including an empty line.
 [[nodiscard]] std::optional<std::vector<Hash>> take_hash_lines(std::string_view& text);
 
 }  // namespace anel::signing

@@ -23,11 +23,11 @@ struct HeadFile {
     Head head;
 };
 
-/// Reports the heads that contradict a later one, as far as that shows without their messages.
-/// @param found  the smallest first
+/// Reports contradictions between heads that can be detected without their messages.
+/// @param found  sorted by size, ascending
 void compare_heads(const std::vector<HeadFile>& found, HeadsReport& report) {
     const HeadFile* later = nullptr;
-    std::optional<Tree> tree;  // of `later`
+    std::optional<Tree> tree;  // the tree of `later`
     for (auto one = found.rbegin(); one != found.rend(); ++one) {
         const auto report_roots = [&](const HeadFile& other) {
             report.refused.push_back(fmt::format("{} and {} have two roots for the same {}", one->path.string(),
@@ -50,11 +50,11 @@ void compare_heads(const std::vector<HeadFile>& found, HeadsReport& report) {
     }
 }
 
-/// The heads that the key has signed, the smallest first. All other files go into the report.
+/// Returns the heads signed by this key, smallest first. All other files are listed in the report.
 Result<std::vector<HeadFile>> read_heads(const std::filesystem::path& heads, const PublicKey& key,
                                          HeadsReport& report) {
     std::vector<HeadFile> found;
-    // A signer may be at work. If its newest head is read first, the list has all that it stored before that one.
+    // A signer may be running. Read its newest head first, so that the listing includes every earlier head.
     const auto newest = read_head(heads / newest_head_name, &key);
     const auto paths = ANEL_TRY(list_heads(heads));
     for (const auto& path : paths) {
@@ -62,7 +62,7 @@ Result<std::vector<HeadFile>> read_heads(const std::filesystem::path& heads, con
         if (!head) {
             report.refused.push_back(head.error().message());
         } else if (!found.empty() && head->origin != found.front().head.origin) {
-            report.refused.push_back(fmt::format("{} and {} are heads of two trees: the signer has begun anew",
+            report.refused.push_back(fmt::format("{} and {} are heads of two trees: the signer has started over",
                                                  found.front().path.string(), path.string()));
         } else {
             found.push_back({path, std::move(*head)});
@@ -76,13 +76,13 @@ Result<std::vector<HeadFile>> read_heads(const std::filesystem::path& heads, con
     return found;
 }
 
-/// Whether the file is named as a permanent head, in the folder of a month. Any other was added to be checked.
+/// Whether the file has a permanent head's name and is in a monthly folder. Other files were added by an auditor.
 bool is_signers_own(const std::filesystem::path& path) {
     const auto month = path.parent_path().filename().string();
     return last_by_name(path) && month.size() == 7 && month.find_first_not_of("0123456789") == 4 && month[4] == '-';
 }
 
-/// Goes once through the messages, from each head to the next.
+/// Verifies the messages in a single pass, from one head to the next.
 class HeadsAuditor {
 public:
     HeadsAuditor(FolderReader& reader, const Bounds& bounds, HeadsReport& report, const Progress& progress)
@@ -129,7 +129,7 @@ private:
         return are_related(bounds_.ledger, newest().origin.ledger) ? "" : "; the heads were made for another ledger";
     }
 
-    /// Judges the messages that this head covers and the one before does not.
+    /// Verifies the messages between the previous head and this one.
     void judge(const HeadFile& file) {
         const SequenceRange range{judged_.next(), file.head.last()};
         const bool has_messages = range.first <= range.last;
@@ -166,7 +166,8 @@ private:
         return differs(fmt::format("a message was changed, removed or inserted{}", stranger()));
     }
 
-    /// Adds the messages of a batch to the tree, up to `last`. @return the last one that it has added
+    /// Adds the messages of a batch to the tree, up to `last`.
+    /// @return the last sequence added
     ReadResult<Sequence> take(const ReadBatch& batch, Sequence last) {
         const auto& front = batch.rounds.front();
         const auto entry = ANEL_TRY(reader_.round_of(front.first));
@@ -184,7 +185,7 @@ private:
         return taken;
     }
 
-    /// Readers take the number and the time of a round from `.anel`, so these must be what its signed lines say.
+    /// Readers get a round's number and time from `.anel`, so those values must match the signed lines.
     ReadResult<void> add_leaves(const RoundText& round) {
         const bool is_jsonl = round.text.starts_with('{');
         report_.has_unsigned_times = report_.has_unsigned_times || !is_jsonl;
@@ -201,14 +202,14 @@ private:
                         round.first.value, round.round.value, time));
     }
 
-    /// Checks that the files have `text_` at this offset, and only blanks between the last text and that. The reader
-    /// goes by the index and the journal, so a forger could give it the signed messages while `cat` shows other text.
+    /// Checks that the files contain `text_` at this offset, and only spaces since the previous text. The reader relies
+    /// on the index and the journal, so a forger could give it the signed messages while `cat` shows different text.
     ReadResult<void> account_for(std::uint64_t offset, Sequence first) {
         if (!accounted_ && first == bounds_.oldest) report_.bytes_before = offset - std::min(offset, text_begin_);
         const std::uint64_t at = accounted_.value_or(offset);
         if (at > offset || !ANEL_TRY(is_filler(at, offset))) {
             return differs(
-                fmt::format("before sequence {} the output has text that is no signed message, at or after "
+                fmt::format("before sequence {} the output has text that is not a signed message, at or after "
                             "its byte {}",
                             first.value, at));
         }
@@ -219,7 +220,7 @@ private:
         return {};
     }
 
-    /// Whether the output has only whole lines of blanks between these offsets, as a power cut leaves them.
+    /// Whether the output contains only lines of spaces between these offsets, which can remain after a power loss.
     Result<bool> is_filler(std::uint64_t begin, std::uint64_t end) {
         constexpr std::uint64_t gap_bytes_at_once = 64 * 1024;
         while (begin < end) {
@@ -246,15 +247,15 @@ private:
     const Bounds& bounds_;
     HeadsReport& report_;
     const Progress& progress_;
-    Sequence judged_;                         ///< the report has all messages up to this one
-    std::optional<Tree> tree_;                ///< of those messages, as they were signed; none: it is not known
-    std::optional<std::uint64_t> accounted_;  ///< the offset at which their text ends; none: it is not known
+    Sequence judged_;                         ///< the report covers all messages up to this one
+    std::optional<Tree> tree_;                ///< the signed tree of those messages, if known
+    std::optional<std::uint64_t> accounted_;  ///< the offset at which their text ends, if known
     std::uint64_t text_begin_ = 0;            ///< the offset of the oldest file
     std::string text_;
     Bytes bytes_;
 };
 
-/// Gives one machine's copy two seconds to reach `last`, because the signer may have read that from another machine.
+/// Waits up to two seconds for a replica to reach `last`, because the signer may have read from another machine.
 ReadResult<Bounds> bounds_up_to(FolderReader& reader, Sequence last) {
     auto bounds = reader.find({});
     for (int refresh = 0; refresh < 20 && bounds && bounds->is_copy && bounds->end < last; ++refresh) {
@@ -264,7 +265,7 @@ ReadResult<Bounds> bounds_up_to(FolderReader& reader, Sequence last) {
     return bounds;
 }
 
-/// @param of_heads  what read_heads() has reported
+/// @param of_heads  the report from read_heads()
 ReadResult<HeadsReport> audit_messages(FolderReader& reader, const std::vector<HeadFile>& heads,
                                        const HeadsReport& of_heads, const Progress& progress) {
     auto bounds = ANEL_TRY(bounds_up_to(reader, heads.back().head.last()));
@@ -272,7 +273,7 @@ ReadResult<HeadsReport> audit_messages(FolderReader& reader, const std::vector<H
         auto report = of_heads;
         HeadsAuditor{reader, bounds, report, progress}.run(heads);
         if (report.differing.empty() || attempt == attempts_max) return report;
-        // Retention may have removed a file before its turn. Then the audit begins again, at the next one.
+        // If retention deleted a file before we reached it, restart the audit from the next file.
         const auto now = reader.find({});
         if (!now || now->oldest <= std::max(bounds.oldest, report.differing.front().first)) return report;
         bounds = *now;
@@ -283,7 +284,7 @@ ReadResult<HeadsReport> audit_messages(FolderReader& reader, const std::vector<H
 
 std::string SequenceRange::text() const {
     const auto range = sequences_text(first, last);
-    if (why.starts_with(range + " ")) return why;  // a reader's error names its sequences itself
+    if (why.starts_with(range + " ")) return why;  // the reader's error already includes the range
     return why.empty() ? range : range + ": " + why;
 }
 
@@ -298,7 +299,7 @@ std::optional<std::string> HeadsReport::difference() const {
 Result<HeadsReport> audit_heads(const std::filesystem::path& folder, const std::filesystem::path& heads,
                                 const PublicKey& key, const Progress& progress) {
     HeadsReport of_heads;
-    // The heads are read first, so the ledger has all that they cover.
+    // Read the heads first, so that the ledger already contains everything that they cover.
     const auto files = ANEL_TRY(as_caller([&] { return read_heads(heads, key, of_heads); }));
     if (files.empty()) return of_heads;
     FolderReader reader{folder};

@@ -1,7 +1,7 @@
 // `anel verify --heads`: compares the messages of a data folder with signed heads.
 //
-// It trusts only the public key. The data folder may have been rewritten with all its checksums, and files may
-// have been taken from the heads. It reports what it cannot check.
+// It trusts only the public key. The data folder may have been rewritten with all its checksums, and heads may have
+// been deleted. It reports what it cannot check.
 #pragma once
 
 #include <filesystem>
@@ -24,33 +24,34 @@ struct SequenceRange {
 };
 
 struct HeadsReport {
-    std::uint64_t heads = 0;           ///< that the key has signed
-    std::optional<Head> newest;        ///< of those
-    std::vector<std::string> refused;  ///< a line for each other file, and for each head of another tree
-    /// Heads whose messages are all removed, so that they vouch for nothing. That is no fault. Those with the names that
-    /// the signer gives are left out: each removed file has some.
+    std::uint64_t heads = 0;           ///< the number of heads signed by the key
+    std::optional<Head> newest;        ///< the newest of those heads
+    std::vector<std::string> refused;  ///< an error for each invalid file and each head of another tree
+    /// Heads that cannot be checked because all of their messages were deleted. This is not an error. The signer's own
+    /// files are omitted, since every deleted output file leaves some behind.
     std::vector<std::string> unchecked;
-    std::vector<SequenceRange> vouched;    ///< these are as they were signed
-    std::vector<SequenceRange> unvouched;  ///< before and after what can be checked. That is no fault
-    std::vector<SequenceRange> differing;  ///< these were signed and should be there, but differ or cannot be checked
-    std::vector<std::string>
-        strays;  ///< a line for each file that has other text than readers get, and for an index that misleads them
-    /// Text without sequences, before the folder's first message and after its last. That is no fault. It is measured
-    /// only where the heads cover that message; otherwise `unvouched` names that end.
+    std::vector<SequenceRange> vouched;    ///< messages that match their signatures
+    std::vector<SequenceRange> unvouched;  ///< messages outside the verifiable range; not an error
+    std::vector<SequenceRange> differing;  ///< signed messages that should exist, but differ or cannot be checked
+    /// An error for each file whose text differs from what readers get, and for a misleading index.
+    std::vector<std::string> strays;
+    /// The size of unsequenced text before the first message and after the last. This is not an error. It is measured
+    /// only if the heads cover the adjacent message. Otherwise, that end appears in `unvouched`.
     std::uint64_t bytes_before = 0;
     std::uint64_t bytes_after = 0;
-    bool has_unsigned_times = false;  ///< some messages are in the format `classic`. That is no fault
+    bool has_unsigned_times = false;  ///< some messages use the `classic` format; not an error
 
-    /// The first reason why the audit fails; none: it has passed.
+    /// Returns the first reason why the audit failed, or nullopt if it passed.
     [[nodiscard]] std::optional<std::string> difference() const;
 };
 
-/// It only reads, so the ring and the signer may be running. `bad_configuration`: the heads cannot be listed.
-/// @param heads  a folder, or one head
+/// Read-only, so it is safe while the ring and the signer run. Fails with `bad_configuration` if the heads cannot be
+/// listed.
+/// @param heads  a folder or a single head
 [[nodiscard]] Result<HeadsReport> audit_heads(const std::filesystem::path& folder, const std::filesystem::path& heads,
                                               const PublicKey& key, const Progress& progress = no_progress);
 
-/// The report for people, line by line, without the verdict.
+/// Formats the report as human-readable lines, without the verdict.
 [[nodiscard]] std::vector<std::string> describe(const HeadsReport& report);
 
 }  // namespace anel::signing

@@ -18,24 +18,24 @@ tl::unexpected<Error> bad_file(const std::filesystem::path& path, std::string_vi
     return failure(ErrorCode::bad_configuration, fmt::format("{}: {}", path.string(), why));
 }
 
-/// As read_whole(), for a file that somebody else has put there: it does not wait for a pipe.
+/// Like read_whole(), but for untrusted paths: it never blocks on a pipe.
 Result<std::string> read_plain(const std::filesystem::path& path) {
     std::error_code error;
     if (!std::filesystem::is_regular_file(path, error))
-        return bad_file(path, error ? error.message() : "no plain file");
+        return bad_file(path, error ? error.message() : "not a regular file");
     return read_whole(path);
 }
 
 }  // namespace
 
 Result<std::string> read_whole(const std::filesystem::path& path, std::size_t bytes_max) {
-    // /dev/stdin cannot be opened if it is a socket, or a pipe that another user has made.
+    // /dev/stdin cannot be opened if it is a socket, or a pipe that another user created.
     const Descriptor fd{path == "-" ? ::dup(STDIN_FILENO) : ::open(path.c_str(), O_RDONLY | O_CLOEXEC)};
     if (!fd.valid()) return bad_file(path, std::strerror(errno));
     std::string text;
     std::array<char, 4096> part{};
     while (text.size() <= bytes_max) {
-        const auto got = ::read(fd.get(), part.data(), part.size());  // not at an offset: it may be a pipe
+        const auto got = ::read(fd.get(), part.data(), part.size());  // pread() would fail on a pipe
         if (got < 0) return bad_file(path, std::strerror(errno));
         if (got == 0) return text;
         text.append(part.data(), static_cast<std::size_t>(got));
@@ -50,7 +50,7 @@ Result<std::vector<std::filesystem::path>> list_heads(const std::filesystem::pat
     for (std::filesystem::recursive_directory_iterator entry{folder, error}, end; !error && entry != end;
          entry.increment(error)) {
         const auto name = entry->path().filename().string();
-        std::error_code ignored;  // reading it will tell
+        std::error_code ignored;  // reading the file will report the error
         if (name.starts_with('.') || name == "lost+found") entry.disable_recursion_pending();
         else if (name == signer_state_name || name.ends_with(frontier_extension)) continue;
         else if (entry->is_symlink(ignored) || !entry->is_directory(ignored)) paths.push_back(entry->path());

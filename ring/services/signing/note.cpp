@@ -64,7 +64,7 @@ struct KeyFields {
     std::string bytes;
 };
 
-/// Reads `NAME+ID+KEY`. The caller checks the id, by writing the key again.
+/// Parses `NAME+ID+KEY`. The caller verifies the id by serializing the key again.
 std::optional<KeyFields> key_fields(std::string_view text) {
     const auto line = trimmed(take_until('\n', text));
     auto rest = line;
@@ -116,7 +116,7 @@ std::string PublicKey::text_with(const std::string& bytes) const {
 }
 
 Result<std::string_view> PublicKey::open(std::string_view note) const {
-    const auto no_note = failure(ErrorCode::malformed, "it is no signed note");
+    const auto no_note = failure(ErrorCode::malformed, "it is not a signed note");
     const auto signed_text = note_text(note);
     if (!signed_text) return no_note;
     bool is_signed = false;
@@ -149,7 +149,7 @@ Result<SigningKey> SigningKey::make(std::string_view name) {
     }
     std::string seed(key_bytes, '\0');
     if (RAND_priv_bytes(writable_octets(seed), static_cast<int>(key_bytes)) != 1) {
-        return failure(ErrorCode::io_failed, "the system gives no random numbers");
+        return failure(ErrorCode::io_failed, "the system's random number generator failed");
     }
     return SigningKey{name, std::move(seed)};
 }

@@ -1,4 +1,4 @@
-// Signed notes with Ed25519, as c2sp.org/signed-note specifies them. Keys are written as Go's package sumdb/note does.
+// Ed25519 signed notes, as specified by c2sp.org/signed-note. Keys use the format of Go's sumdb/note package.
 #pragma once
 
 #include <optional>
@@ -10,10 +10,10 @@
 namespace anel::signing {
 
 [[nodiscard]] std::string to_base64(std::string_view bytes);
-/// Accepts only what to_base64() writes, so that a value has one spelling.
+/// Accepts only the canonical encoding that to_base64() produces.
 [[nodiscard]] std::optional<std::string> from_base64(std::string_view text);
 
-/// The text of a note, whoever has signed it; none: it is no note.
+/// Returns a note's text without verifying it, or nullopt if the note is malformed.
 [[nodiscard]] std::optional<std::string_view> note_text(std::string_view note);
 
 class PublicKey {
@@ -23,31 +23,32 @@ public:
 
     [[nodiscard]] std::string text() const;
     [[nodiscard]] const std::string& name() const { return name_; }
-    /// The text of a note that this key has signed. Signatures of other keys are ignored. `malformed`: there is none
-    /// of this key, or a wrong one.
+    /// Verifies a note and returns its text. Signatures by other keys are ignored. Fails with `malformed` if this key's
+    /// signature is missing or invalid.
     [[nodiscard]] Result<std::string_view> open(std::string_view note) const;
 
 private:
     friend class SigningKey;
     PublicKey(std::string_view name, std::string bytes);
-    /// The same form serves for the secret half.
+    /// Secret keys use the same format.
     [[nodiscard]] std::string text_with(const std::string& bytes) const;
 
     std::string name_;
     std::string bytes_;
-    std::string id_;  ///< four bytes, with which its signatures begin
+    std::string id_;  ///< the four-byte prefix of this key's signatures
 };
 
 class SigningKey {
 public:
-    /// A new random key. `bad_configuration`: a key cannot have this name. `io_failed`: the system has no randomness.
+    /// Generates a key. Fails with `bad_configuration` for an invalid name, or `io_failed` if no randomness is
+    /// available.
     [[nodiscard]] static Result<SigningKey> make(std::string_view name);
     /// Reads `PRIVATE+KEY+NAME+ID+KEY`, with or without a line feed.
     [[nodiscard]] static std::optional<SigningKey> parse(std::string_view text);
 
     [[nodiscard]] std::string secret_text() const;
     [[nodiscard]] const PublicKey& public_key() const { return public_; }
-    /// The note with this text, which ends in a line feed. The same text always gives the same note.
+    /// Signs the text, which must end in a line feed. Signing is deterministic.
     [[nodiscard]] std::string sign(std::string_view text) const;
 
 private:

@@ -11,7 +11,7 @@
 namespace anel::signing {
 namespace {
 
-/// The permanent heads by their last messages.
+/// Returns the permanent heads, keyed by their last sequence.
 std::map<Sequence, std::filesystem::path> permanent_among(const std::vector<std::filesystem::path>& paths) {
     std::map<Sequence, std::filesystem::path> permanent;
     for (const auto& path : paths) {
@@ -38,8 +38,8 @@ Result<Proof> open_proof(std::string_view text, const PublicKey& key) {
     proof.index = parse_number(take_until('\n', rest)).value_or(0);
     proof.path = take_hash_lines(rest).value_or(std::vector<Hash>{});
     proof.head.note = rest;
-    // Writing the proof again catches whatever was skipped above, or could not be parsed.
-    if (proof.text() != text) return failure(ErrorCode::malformed, "it is no proof that anel prove writes");
+    // Serialize the proof and compare, to catch anything that the parser skipped or could not read.
+    if (proof.text() != text) return failure(ErrorCode::malformed, "it is not a proof from anel prove");
     proof.head = ANEL_TRY(open_head(rest, key));
     if (!proof.holds())
         return failure(ErrorCode::malformed, "its message is not the one that was signed at this index");

@@ -1,4 +1,4 @@
-// The proof that one message is in a signed tree, as c2sp.org/tlog-proof specifies it. Its `extra` is the message.
+// An inclusion proof for one message, as specified by c2sp.org/tlog-proof. The `extra` field contains the message.
 #pragma once
 
 #include <filesystem>
@@ -11,8 +11,8 @@
 namespace anel::signing {
 
 struct Proof {
-    std::string leaf;         ///< the message, as the output has it
-    std::uint64_t index = 0;  ///< of that leaf, from 0
+    std::string leaf;         ///< the message as it appears in the output
+    std::uint64_t index = 0;  ///< the zero-based leaf index
     std::vector<Hash> path;
     Head head;
 
@@ -22,24 +22,25 @@ struct Proof {
     [[nodiscard]] std::string text() const;
 };
 
-/// Reads and checks a proof. `malformed`: it is none, the key has not signed its head, or it does not hold.
+/// Parses and verifies a proof. Fails with `malformed` if the text is not a proof, or its signature or path is invalid.
 [[nodiscard]] Result<Proof> open_proof(std::string_view text, const PublicKey& key);
 
-/// Makes the proof for one message, from the messages between the permanent head before it and the first one that
+/// Builds the proof for one message. It needs the messages from the preceding permanent head to the first head that
 /// covers it.
 class Prover {
 public:
-    /// `bad_configuration`: the folder cannot be listed. `malformed`: a head cannot be read, or the tree begins later.
-    /// @return none: no head covers the message yet
+    /// Returns nullopt if no head covers the message yet. Fails with `bad_configuration` if the folder cannot be
+    /// listed, or with `malformed` if a head is unreadable or the tree starts after the message.
     [[nodiscard]] static Result<std::optional<Prover>> open(const std::filesystem::path& heads, Sequence wanted);
-    /// The same for a given head, which covers the message. It needs all messages up to that head's last one.
+    /// Uses the given head, which must cover the message. The prover then needs all messages up to the end of that
+    /// head.
     [[nodiscard]] static Result<Prover> open(const std::filesystem::path& heads, Sequence wanted, const Head& head);
 
-    /// It needs all messages from first() to last(), in their order.
+    /// The caller must supply all messages from first() to last(), in order.
     [[nodiscard]] Sequence first() const { return first_; }
     [[nodiscard]] Sequence last() const { return proof_.head.last(); }
     [[nodiscard]] ReadResult<void> take(const RoundText& round);
-    /// `damaged`: the messages that it has taken are not those that were signed.
+    /// Fails with `damaged` if the supplied messages differ from the signed ones.
     [[nodiscard]] ReadResult<Proof> finish();
 
 private:

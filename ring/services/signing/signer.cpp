@@ -20,13 +20,14 @@ namespace {
 
 constexpr TextFormat state_format{"signer", 1};
 
-/// Only forward, or two nodes whose clocks differ would end a range whenever the token passes between them.
+/// Ignore backward jumps. Otherwise two nodes with skewed clocks would end a range whenever the token passes between
+/// them.
 bool is_an_hour_after(WallTime later_us, WallTime begun_us) {
     constexpr WallTime second_us = 1'000'000;
     return later_us / second_us - begun_us / second_us >= 3600;
 }
 
-/// A round from a clock that is far ahead counts as of now. Otherwise no later round would be an hour after it.
+/// Replaces a timestamp far in the future with the current time. Otherwise no later round would be an hour after it.
 WallTime believable(WallTime round_us) {
     const auto now = std::chrono::floor<std::chrono::microseconds>(std::chrono::system_clock::now().time_since_epoch());
     return std::chrono::microseconds{round_us} > now + std::chrono::hours{2} ? now.count() : round_us;
@@ -41,7 +42,7 @@ std::string state_text(const SignerState& state, const Head& head) {
                        state.range_bytes, hash_lines(state.tree.frontier()), head.note);
 }
 
-/// The head in the state vouches for the frontier, and for the cursor's sequence.
+/// The signed head in the state authenticates the frontier and the cursor's sequence.
 Result<SignerState> parse_state(std::string_view text, const PublicKey& key) {
     const auto damaged = failure(ErrorCode::malformed, "it is damaged");
     if (!ANEL_TRY(state_format.take_first_line(text, "it"))) return damaged;
@@ -86,7 +87,7 @@ Result<void> Signer::load() {
         signed_cursor_ = state_.cursor;
         newest_ = sign_head(state_.origin, state_.tree, key_);
     }
-    // A state that is older than a head could grow into another tree than that head has.
+    // Resuming from a state that is older than a head could fork the tree.
     const auto paths = ANEL_TRY(list_heads(folder_));
     for (const auto& path : paths) {
         if (!newest_) return refuse(fmt::format("it has {}, but no {}", path.string(), signer_state_name));
@@ -97,7 +98,7 @@ Result<void> Signer::load() {
         }
     }
     if (!newest_) return {};
-    // The last signer may have ended before its state was durable, or before it showed the head.
+    // The previous signer may have exited before syncing its state or publishing the head.
     if (files_->fsync(locked_.get()) != 0) return io_failure("sync " + folder_.string(), errno);
     ANEL_TRY(replace_file(*files_, folder_ / newest_head_name, newest_->note));
     return {};
@@ -143,7 +144,7 @@ Result<void> Signer::sign() {
     return {};
 }
 
-// The stored state still has the old range. So after a crash in here, the next round ends it once more.
+// The stored state still contains the old range, so after a crash here, the next round ends the range again.
 Result<void> Signer::end_range() {
     const AsCaller caller;
     ANEL_TRY(sign());

@@ -12,7 +12,7 @@
 namespace anel::signing {
 namespace {
 
-/// Whether the file of this name, read from its first byte to its last, has the text that readers get for `file`.
+/// Whether the entire contents of `name` equal the text that readers get for `file`.
 Result<bool> has_text_of(int data, const std::string& name, const OutputReader& output, const OutputFile& file) {
     constexpr std::uint64_t bytes_at_once = 1024 * 1024;
     FileSystem files;
@@ -41,15 +41,15 @@ Result<void> check_named_file(int data, const std::string& name, const OutputRea
     const auto number = rotated_number(name).value_or(0);
     const bool is_plain = name == rotated_name(number);
     if (number == 0 || number > output.newest().number || (!is_plain && name != archive_name(number))) {
-        return modified_externally(fmt::format("{} is named like a file of the output, but is none", name));
+        return modified_externally(fmt::format("{} is named like an output file, but is not part of the output", name));
     }
-    if (ANEL_TRY(output.is_expired(number))) return {};  // the audit of the ledger names it as not checked
+    if (ANEL_TRY(output.is_expired(number))) return {};  // the ledger audit reports the file as unchecked
     const auto& file = output.manifest().file(number);
-    // Readers may jump over parts of an archive, so that is read whole even if it is the only form.
+    // Readers may skip parts of an archive, so read it in full even if there is no plain file.
     if (is_plain && name == output.name_of(file)) return {};
     if (ANEL_TRY(has_text_of(data, name, output, file))) return {};
-    return modified_externally(fmt::format("{} has other text than readers get", name),
-                               "if zstd is at work on it, ask again");
+    return modified_externally(fmt::format("{} differs from the text that readers get", name),
+                               "if zstd is still processing it, try again");
 }
 
 }  // namespace
@@ -59,8 +59,8 @@ ReadResult<std::vector<std::string>> find_stray_text(const std::filesystem::path
     const int data = folders.data.get();
     auto names = ANEL_TRY(list_names(data, "the data folder"));
     std::ranges::sort(names);
-    ANEL_TRY(
-        reader.refresh());  // after the list was made, so that the reader knows each file that the ring has rotated
+    // Refresh after listing, so that the reader knows every rotated file.
+    ANEL_TRY(reader.refresh());
     if (!std::ranges::is_sorted(reader.manifest(), {}, &OutputFile::base)) {
         return read_failure(ReadFault::damaged, ".anel/manifest is out of order, so readers pass over a file");
     }
@@ -68,7 +68,7 @@ ReadResult<std::vector<std::string>> find_stray_text(const std::filesystem::path
     for (const auto& name : names) {
         if (::fnmatch("output.[0-9]*.txt?(.zst)", name.c_str(), FNM_EXTMATCH) != 0) continue;
         const auto checked = check_named_file(data, name, reader.output());
-        // It may have been removed or compressed meanwhile.
+        // The file may have been removed or compressed meanwhile.
         if (!checked && status_at(data, name.c_str())) lines.push_back(checked.error().message());
     }
     return lines;

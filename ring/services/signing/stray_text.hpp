@@ -1,7 +1,7 @@
-// Finds text that `cat output.0*.txt` or `zstdcat output.0*.txt.zst` would print, and that no reader of ours gets.
+// Finds text that `cat output.0*.txt` or `zstdcat output.0*.txt.zst` would print, but that Anel's readers never see.
 //
-// Readers take one form of each file that .anel/manifest names. An editor can put other text into the second form, or
-// into a file that the manifest does not name.
+// Readers use either the plain or the compressed form of each file in .anel/manifest. A forger could put different text
+// in the other form, or in an unlisted file.
 #pragma once
 
 #include <filesystem>
@@ -12,8 +12,8 @@
 
 namespace anel::signing {
 
-/// A line for each such file, and for each that cannot be read. The ring may be running.
-/// @param reader  of this folder
+/// Returns a message for each file that contains stray text or cannot be read. Safe while the ring runs.
+/// @param reader  a reader of the same folder
 [[nodiscard]] ReadResult<std::vector<std::string>> find_stray_text(const std::filesystem::path& folder,
                                                                    FolderReader& reader);
 

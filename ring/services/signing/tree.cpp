@@ -11,7 +11,7 @@
 namespace anel::signing {
 
 Hash sha256(std::initializer_list<std::string_view> parts) {
-    // Fetching the algorithm and making a context take longer than hashing a message, so both are cached.
+    // Fetching the algorithm and creating a context take longer than hashing a message, so both are cached.
     static const EVP_MD* const algorithm = EVP_MD_fetch(nullptr, "SHA256", nullptr);
     thread_local const std::unique_ptr<EVP_MD_CTX, void (*)(EVP_MD_CTX*)> context{EVP_MD_CTX_new(), EVP_MD_CTX_free};
     ANEL_ASSERT(algorithm != nullptr && context != nullptr);
@@ -40,7 +40,7 @@ std::optional<Tree> Tree::with_frontier(std::uint64_t size, std::vector<Hash> fr
 }
 
 void Tree::add(Hash leaf) {
-    // Subtrees of equal size join, as digits carry in a binary addition.
+    // Merge subtrees of equal size, like carries in binary addition.
     for (std::uint64_t full = size_++; full % 2 == 1; full /= 2) {
         leaf = node_hash(frontier_.back(), leaf);
         frontier_.pop_back();
@@ -61,7 +61,7 @@ std::optional<Tree> Tree::front(std::uint64_t leaves) const {
 }
 
 bool Tree::contradicts(const Tree& other) const {
-    // They share the subtrees of the bits above the highest one in which their sizes differ.
+    // The trees share one subtree for each set bit in the common prefix of their sizes.
     const auto below = std::bit_width(size_ ^ other.size_);
     const auto shared = below < 64 ? std::popcount(size_ >> below) : 0;
     return !std::equal(frontier_.begin(), frontier_.begin() + shared, other.frontier_.begin());
@@ -69,7 +69,7 @@ bool Tree::contradicts(const Tree& other) const {
 
 void PathFinder::add(const Hash& leaf) {
     if (size_ < index_) left_.add(leaf);
-    // The highest bit in which two indexes differ is the height at which their ways to the root meet.
+    // The highest bit in which two indexes differ is the height at which their paths to the root meet.
     if (size_ > index_) right_.at(static_cast<std::size_t>(63 - std::countl_zero(size_ ^ index_))).add(leaf);
     ++size_;
 }
@@ -89,7 +89,7 @@ std::optional<Hash> root_by_path(Hash leaf, std::uint64_t index, std::uint64_t s
     if (index >= size) return std::nullopt;
     auto sibling = path.begin();
     for (std::uint64_t last = size - 1; last > 0; index /= 2, last /= 2) {
-        if (index == last && index % 2 == 0) continue;  // nothing is to the right of it at this height
+        if (index == last && index % 2 == 0) continue;  // no right sibling at this height
         if (sibling == path.end()) return std::nullopt;
         leaf = index % 2 == 1 ? node_hash(*sibling, leaf) : node_hash(leaf, *sibling);
         ++sibling;

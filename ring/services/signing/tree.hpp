@@ -15,13 +15,14 @@ namespace anel::signing {
 
 using Hash = std::array<unsigned char, 32>;
 
-/// Of all these bytes in a row.
+/// Hashes the concatenation of the parts.
 [[nodiscard]] Hash sha256(std::initializer_list<std::string_view> parts);
 [[nodiscard]] Hash leaf_hash(std::string_view leaf);
 [[nodiscard]] Hash node_hash(const Hash& left, const Hash& right);
 
-/// Calls `each(sequence, leaf)` for the messages of a round. A leaf is the message as the output has it: one line in
-/// `jsonl`, two in `classic`, with their line feeds. `damaged`: the text has anything else but the line of `#`.
+/// Calls `each(sequence, leaf)` for the messages of a round. A leaf is the message as it appears in the output: one
+/// line in `jsonl`, two in `classic`, with their line feeds. Fails with `damaged` if the text contains anything besides
+/// messages and the `#` line.
 [[nodiscard]] ReadResult<void> for_each_leaf(const RoundText& round, const auto& each) {
     MessageParser parser{round};
     while (const auto* message = parser.next()) each(message->sequence, message->text);
@@ -29,19 +30,19 @@ using Hash = std::array<unsigned char, 32>;
     return {};
 }
 
-/// A tree of which only the frontier is known: the roots of its full subtrees, the largest first. That is enough to
-/// add leaves and to compute the root. For example, a tree of 13 leaves has a frontier of three hashes: those of the
-/// first 8 leaves, of the next 4, and of the last one.
+/// A tree represented only by its frontier: the roots of its full subtrees, largest first. That is enough to add leaves
+/// and to compute the root. For example, a tree of 13 leaves has a frontier of three hashes: those of the first 8
+/// leaves, of the next 4, and of the last one.
 class Tree {
 public:
-    /// None: a tree of this size has a frontier of another length.
+    /// Returns nullopt if the frontier has the wrong length for this size.
     [[nodiscard]] static std::optional<Tree> with_frontier(std::uint64_t size, std::vector<Hash> frontier);
 
     void add(Hash leaf);
     [[nodiscard]] std::uint64_t size() const { return size_; }
     [[nodiscard]] const std::vector<Hash>& frontier() const { return frontier_; }
     [[nodiscard]] Hash root() const;
-    /// The tree of its first leaves; none: the frontier does not tell, because they end inside one of its subtrees.
+    /// Returns the tree of the first `leaves` leaves, or nullopt if they end inside one of the frontier's subtrees.
     [[nodiscard]] std::optional<Tree> front(std::uint64_t leaves) const;
     /// Whether the two frontiers have different roots for the same subtree.
     [[nodiscard]] bool contradicts(const Tree& other) const;
@@ -51,15 +52,17 @@ private:
     std::vector<Hash> frontier_;
 };
 
-/// Finds the audit path of one leaf (RFC 6962, section 2.1.1) while the leaves pass by in their order. The subtrees to
-/// the left of the leaf are the frontier of the tree before it, so it can begin at any earlier frontier.
+/// Finds the audit path of one leaf (RFC 6962, section 2.1.1) from a stream of leaves. The subtrees to the left of the
+/// leaf are the frontier of the tree before it, so the stream can start at any earlier frontier.
 class PathFinder {
 public:
-    /// @param start  has at most `index` leaves   @param index  of the leaf, from 0
+    /// @param start  a tree with at most `index` leaves
+    /// @param index  the zero-based index of the target leaf
     PathFinder(Tree start, std::uint64_t index) : left_{std::move(start)}, index_{index}, size_{left_.size()} {}
 
     void add(const Hash& leaf);
-    /// In the tree of all leaves so far, which must include the wanted one. The leaf's sibling comes first.
+    /// Returns the path in the tree of all leaves added so far, which must include the target. The leaf's sibling comes
+    /// first.
     [[nodiscard]] std::vector<Hash> path() const;
 
 private:
@@ -69,7 +72,7 @@ private:
     std::uint64_t size_;
 };
 
-/// The root that an audit path leads to; none: a leaf with this index in a tree of this size has no such path.
+/// Computes the root from an audit path. Returns nullopt if the path does not fit this index and tree size.
 [[nodiscard]] std::optional<Hash> root_by_path(Hash leaf, std::uint64_t index, std::uint64_t size,
                                                const std::vector<Hash>& path);
 

@@ -8,16 +8,16 @@
 namespace anel {
 namespace {
 
-/// While rounds are written, the slowest copy always lacks a few entries.
+/// Under load, the slowest replica is always a few entries behind.
 constexpr std::uint64_t lag_under_load = 100;
-/// A ring that forms again on a busy machine may need some seconds.
+/// Re-forming the ring can take several seconds on a busy machine.
 constexpr unsigned polls_to_blame_links = 3 * ClusterHealth::polls_before_warning;
 
 }  // namespace
 
-void ClusterHealth::saw(const std::optional<LogCopies>& copies) {
-    // A leader that is cut off still answers for a few seconds, so we count its majority ourselves.
-    const auto heard = copies ? 1 + std::ranges::count(copies->replicas, false, &LogCopies::Replica::is_away) : 0;
+void ClusterHealth::saw(const std::optional<LogReplicas>& copies) {
+    // A partitioned leader keeps responding for a few seconds, so check that it still has a majority.
+    const auto heard = copies ? 1 + std::ranges::count(copies->replicas, false, &LogReplicas::Replica::is_away) : 0;
     if (!copies || std::cmp_less_equal(2 * heard, copies->wanted)) {
         failed_polls_ = std::min(failed_polls_ + 1, polls_before_warning);
         return;
@@ -44,7 +44,7 @@ void ClusterHealth::saw(const std::map<NodeId, NodeOutsideView>& outsiders, cons
     own_address_ = own_address;
 }
 
-bool ClusterHealth::is_out_of_sync(const LogCopies::Replica& replica) const {
+bool ClusterHealth::is_out_of_sync(const LogReplicas::Replica& replica) const {
     const auto polls = polls_behind_.find(replica.server);
     return polls != polls_behind_.end() && polls->second >= polls_before_warning;
 }
@@ -67,8 +67,8 @@ std::set<NodeId> ClusterHealth::unreached() const {
 std::vector<std::string> ClusterHealth::warnings() const {
     if (!reaches_quorum()) {
         return {
-            "this machine reaches no majority of the servers (ANEL_LEDGER): start those that are down, and check the "
-            "network between it and them"};
+            "this machine cannot reach a majority of the servers (ANEL_LEDGER): start any that are down, and check the "
+            "network"};
     }
     std::vector<std::string> lines;
     add_copy_warnings(lines);
@@ -77,14 +77,14 @@ std::vector<std::string> ClusterHealth::warnings() const {
 }
 
 void ClusterHealth::add_copy_warnings(std::vector<std::string>& lines) const {
-    const auto count = fmt::format("only {} of {} copies of the log are up to date, so stop no other server", copies(),
-                                   copies_wanted());
+    const auto count = fmt::format("only {} of {} replicas of the log are up to date, so do not stop another server",
+                                   copies(), copies_wanted());
     for (const auto& replica : last_.replicas) {
         if (!is_out_of_sync(replica)) continue;
-        lines.push_back(
-            fmt::format("{}. The server {} is {}. If its disk was full, free some space and restart that server", count,
-                        replica.server,
-                        replica.is_away ? "away: start it, or check its network" : "behind: wait while it catches up"));
+        lines.push_back(fmt::format(
+            "{}. The server {} is {}. If its disk was full, free some space and restart that server", count,
+            replica.server,
+            replica.is_away ? "unreachable: start it, or check its network" : "behind: wait for it to catch up"));
     }
     if (last_.replicas.size() + 1 < last_.wanted) {
         lines.push_back(count + ". A server was removed from the cluster: add one that has free space for the log");
@@ -93,21 +93,24 @@ void ClusterHealth::add_copy_warnings(std::vector<std::string>& lines) const {
 
 void ClusterHealth::add_node_warnings(std::vector<std::string>& lines) const {
     constexpr auto hint =
-        "set ANEL_ADVERTISE to an address that the other machines reach, leave ANEL_BIND out or set it to that "
-        "address, and restart the node. If the address is right, open its CLUSTER_PORT in the firewall. A machine that "
-        "is overloaded looks the same: then take load off it";
+        "set ANEL_ADVERTISE to an address that the other machines can reach, unset ANEL_BIND or set it to that "
+        "address, and restart the node. If the address is right, open its CLUSTER_PORT in the firewall. An overloaded "
+        "machine can also cause this warning";
     for (const auto node : unreached()) {
-        lines.push_back(fmt::format("node {} runs, but cannot be reached at {}, which it announces. On its machine, {}",
-                                    node.value, outsiders_.at(node).address, hint));
+        lines.push_back(
+            fmt::format("node {} is running, but cannot be reached at {}, its advertised address. On its machine, {}",
+                        node.value, outsiders_.at(node).address, hint));
     }
     if (std::ranges::any_of(outsiders_, [](const auto& one) { return !one.second.reaches_us; })) {
         lines.push_back(
-            fmt::format("other nodes cannot reach this one at {}, which it announces. Here, {}", own_address_, hint));
+            fmt::format("other nodes cannot reach this one at {}, its advertised address. On this machine, {}",
+                        own_address_, hint));
     }
     if (polls_without_links_ >= polls_to_blame_links) {
         lines.emplace_back(
-            "the other nodes answer, but no ring forms with this one. If there is a firewall, set ANEL_LINK_PORTS on "
-            "all nodes and open those ports; if the machines are far apart, raise ANEL_TOKEN_TIMEOUT_MS");
+            "the other nodes respond, but this node cannot form a ring with them. If there is a firewall, set "
+            "ANEL_LINK_PORTS on all nodes and open those ports; if the machines are far apart, raise "
+            "ANEL_TOKEN_TIMEOUT_MS");
     }
 }
 

@@ -1,8 +1,8 @@
-// What a node on a machine of its own concludes from asking the servers and the other nodes. Pure: the HealthMonitor
-// asks.
+// Derives warnings about the NATS servers and peer nodes of a multi-machine ring. HealthMonitor does the polling; this
+// class performs no I/O, and does not affect the ring's behavior.
 //
-// One missing answer means nothing, so a warning needs the same result in several polls in a row. Polls are counted,
-// not seconds, so a node that was frozen blames nobody for it. Nothing here changes what the ring does.
+// A problem must persist for several consecutive polls to raise a warning. Counting polls instead of seconds prevents a
+// node from blaming its peers after it was paused itself.
 #pragma once
 
 #include <cstddef>
@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "ring/core/node_register.hpp"
-#include "ring/services/replicated/log_copies.hpp"
+#include "ring/services/replicated/log_replicas.hpp"
 
 namespace anel {
 
@@ -21,32 +21,33 @@ class ClusterHealth {
 public:
     static constexpr unsigned polls_before_warning = 3;
 
-    /// What a living node that is not in this node's view has answered.
+    /// The result of polling a running node that is not in this node's view.
     struct NodeOutsideView {
-        std::string address;     ///< of its cluster port, as it announces it
-        bool answers = false;    ///< at that address
-        bool reaches_us = true;  ///< false: it reports that it cannot reach this node
+        std::string address;     ///< its advertised cluster address
+        bool answers = false;    ///< whether it responds at that address
+        bool reaches_us = true;  ///< false if it reports that it cannot reach this node
     };
-    void saw(const std::optional<LogCopies>& copies);
-    /// @param own_address  as this node announces it   @param lacks_ring  it refuses clients for that reason
+    void saw(const std::optional<LogReplicas>& copies);
+    /// @param own_address  this node's advertised address
+    /// @param lacks_ring  whether this node is rejecting clients because it is not in a ring
     void saw(const std::map<NodeId, NodeOutsideView>& outsiders, const std::string& own_address, bool lacks_ring);
 
-    /// Each line has a cause and a hint.
+    /// Each warning describes a problem and suggests a fix.
     [[nodiscard]] std::vector<std::string> warnings() const;
-    /// False: rounds may be decided of which this machine does not hear.
+    /// If this returns false, other machines may be writing rounds that this machine cannot see.
     [[nodiscard]] bool reaches_quorum() const { return failed_polls_ < polls_before_warning; }
-    /// The copies of the log that are up to date, as far as this node knows, and how many there should be.
+    /// Returns the number of log replicas that are known to be up to date.
     [[nodiscard]] std::size_t copies() const;
     [[nodiscard]] std::size_t copies_wanted() const { return last_.wanted; }
-    /// The living nodes that do not answer at the address that they announce.
+    /// Returns the running nodes that do not respond at their advertised addresses.
     [[nodiscard]] std::set<NodeId> unreached() const;
 
 private:
-    [[nodiscard]] bool is_out_of_sync(const LogCopies::Replica& replica) const;
+    [[nodiscard]] bool is_out_of_sync(const LogReplicas::Replica& replica) const;
     void add_copy_warnings(std::vector<std::string>& lines) const;
     void add_node_warnings(std::vector<std::string>& lines) const;
 
-    LogCopies last_;  ///< the last answer of a leader that had a majority
+    LogReplicas last_;  ///< the latest response from a leader with a majority
     unsigned failed_polls_ = 0;
     std::map<std::string, unsigned> polls_behind_;  ///< by server
     std::map<NodeId, NodeOutsideView> outsiders_;

@@ -15,7 +15,7 @@ constexpr std::chrono::seconds poll_period{1};
 constexpr std::chrono::milliseconds outsider_timeout_min{800};
 constexpr std::chrono::milliseconds stop_noticed_within{20};
 
-/// Whether another node's metrics say that it cannot reach this one.
+/// Returns true if a peer's metrics list this node as unreachable.
 bool names_unreached(const std::string& metrics, NodeId self) {
     const auto document = nlohmann::ordered_json::parse(metrics, nullptr, false);
     const nlohmann::ordered_json::json_pointer pointer{"/status/unreached"};
@@ -26,9 +26,9 @@ bool names_unreached(const std::string& metrics, NodeId self) {
 
 }  // namespace
 
-HealthMonitor::HealthMonitor(MonitorParts parts, AskCopies ask_copies)
+HealthMonitor::HealthMonitor(MonitorParts parts, AskReplicas ask_replicas)
     : parts_{std::move(parts)},
-      ask_copies_{std::move(ask_copies)},
+      ask_replicas_{std::move(ask_replicas)},
       thread_{[this](const std::stop_token& stop) { run(stop); }} {}
 
 void HealthMonitor::run(const std::stop_token& stop) {
@@ -38,14 +38,14 @@ void HealthMonitor::run(const std::stop_token& stop) {
     while (!stop.stop_requested()) {
         const auto next_poll = std::chrono::steady_clock::now() + poll_period;
         const auto before = health_.warnings();
-        health_.saw(ask_copies_());
+        health_.saw(ask_replicas_());
         if (const auto report = ask_loop(stop)) ask_outsiders(*report);
         parts_.shown.set(health_);
         const auto warnings = health_.warnings();
         for (const auto& line : warnings) {
             if (std::ranges::find(before, line) == before.end()) log_warning("{}", line);
         }
-        if (warnings.empty() && !before.empty()) log_info("the warnings about servers or other nodes are over");
+        if (warnings.empty() && !before.empty()) log_info("all warnings about servers and other nodes have cleared");
         never.wait_until(lock, stop, next_poll, [] { return false; });
     }
 }
@@ -62,12 +62,12 @@ std::optional<Report> HealthMonitor::ask_loop(const std::stop_token& stop) const
 
 void HealthMonitor::ask_outsiders(const Report& report) {
     const auto own = report.living.find(parts_.self);
-    // A node that has left the register is unknown to the others.
+    // Peers do not recognize a node that has deregistered.
     if (own == report.living.end()) return health_.saw({}, {}, false);
     const auto& view = report.node.view;
     auto others = report.living;
     std::erase_if(others, [&](const auto& one) {
-        if (!can_talk_to(one.second)) return true;  // the loop warns of it, and the network is not to blame
+        if (!can_talk_to(one.second)) return true;  // the main loop already warns about incompatible versions
         return one.first == parts_.self || (report.node.phase == Phase::operational && view && view->find(one.first));
     });
     std::map<NodeId, ClusterHealth::NodeOutsideView> outsiders;

@@ -1,6 +1,5 @@
-// Once a second, asks the servers about the copies of the log, and the living nodes outside the ring whether they can
-// be reached. It has a thread of its own, and logs each warning when it begins. Only nodes on several machines have
-// one.
+// A background thread for multi-machine rings. Once a second, it checks the log's replicas on the NATS servers, and
+// probes any running nodes that are outside the ring. Each warning is logged when it first appears.
 #pragma once
 
 #include <condition_variable>
@@ -10,23 +9,24 @@
 #include <thread>
 #include <zmq.hpp>
 
-#include "ring/services/keys/key_pair.hpp"
 #include "ring/services/status/report_text.hpp"
+#include "ring/transport/key_pair.hpp"
+#include "ring/transport/mailbox.hpp"
 
 namespace anel {
 
-/// What the monitor needs of its node.
+/// The monitor's dependencies.
 struct MonitorParts {
     NodeId self;
     Mailbox<ReportRequest>& report_requests;
     zmq::context_t& context;
-    KeyPair key;  ///< of this node: the others answer only nodes
+    KeyPair key;  ///< this node's key, which authenticates it to its peers
     SharedHealth& shown;
 };
 
 class HealthMonitor {
 public:
-    HealthMonitor(MonitorParts parts, AskCopies ask_copies);
+    HealthMonitor(MonitorParts parts, AskReplicas ask_replicas);
 
 private:
     void run(const std::stop_token& stop);
@@ -34,9 +34,9 @@ private:
     void ask_outsiders(const Report& report);
 
     MonitorParts parts_;
-    AskCopies ask_copies_;
+    AskReplicas ask_replicas_;
     ClusterHealth health_;
-    std::jthread thread_;  ///< last, because it uses the other members
+    std::jthread thread_;  ///< declared last, because it uses the other members
 };
 
 }  // namespace anel

@@ -7,8 +7,8 @@
 namespace anel {
 namespace {
 
-/// Whether a program or browser on this machine asks on its own behalf. If not, it may be a proxy that asks for
-/// others, or a foreign page whose host name resolves to this machine.
+/// Returns true if the request originates on this machine. A loopback address is not sufficient: the request could come
+/// from a proxy, or from a remote site whose host name resolves to this machine (DNS rebinding).
 bool is_from_here(const HttpRequest& request) {
     for (const auto* passed_on : {"Forwarded", "X-Forwarded-For", "Via"}) {
         if (request.header(passed_on)) return false;
@@ -19,7 +19,7 @@ bool is_from_here(const HttpRequest& request) {
     return is_loopback(request.address) && (asked.empty() || name == "localhost" || is_numeric_host(name));
 }
 
-/// Browsers say when a request comes from a page of another site. Such a page may link here, but can fetch nothing.
+/// Detects cross-site requests from browsers. Other sites may link to the page, but must not fetch its data.
 bool is_for_another_site(const HttpRequest& request) {
     const auto site = request.header("Sec-Fetch-Site");
     return (site == "cross-site" || site == "same-site") && request.header("Sec-Fetch-Mode") != "navigate";
@@ -35,20 +35,19 @@ bool has_entry(std::string_view list, char separator, std::string_view entry) {
 
 }  // namespace
 
-std::optional<HttpAnswer> check_access(const HttpRequest& request, const std::string& token, RefusalLog& refusals,
-                                       LocalAccess local) {
+std::optional<HttpResponse> check_access(const HttpRequest& request, const std::string& token, RefusalLog& refusals,
+                                         LocalAccess local) {
     if (request.path == "/healthz" || request.path == "/readyz") return std::nullopt;
     if (is_for_another_site(request)) {
-        refusals.add(&RefusalCounters::http_other_site, request.address,
-                     "a page of another site asked for the status page");
-        return plain_answer(403, "requests from pages of other sites are refused");
+        refusals.add(&RefusalCounters::http_other_site, request.address, "cross-site request for the status page");
+        return plain_answer(403, "cross-site requests are not allowed");
     }
     const auto cookie = "anel_token=" + token;
     if (has_entry(request.query, '&', "token=" + token)) {
-        // From now on the browser has the token itself, and the address bar does not show it.
-        // Behind a proxy with TLS, a later visit to http:// must not send it unencrypted.
+        // Move the token into a cookie, so that it disappears from the address bar. Behind a TLS proxy, mark the cookie
+        // as Secure so that the browser never sends it over plain HTTP.
         const auto* secure = request.header("X-Forwarded-Proto") == "https" ? "; Secure" : "";
-        return plain_answer(303, "the token is in a cookie now",
+        return plain_answer(303, "the token has been stored in a cookie",
                             {{"Set-Cookie", cookie + "; Path=/; HttpOnly; SameSite=Lax" + secure},
                              {"Location", std::string{request.path}}});
     }
@@ -56,8 +55,8 @@ std::optional<HttpAnswer> check_access(const HttpRequest& request, const std::st
                              has_entry(request.header("Cookie").value_or(""), ';', cookie);
     const bool is_open_here = local == LocalAccess::all || request.path == "/metrics";
     if (knows_token || (is_open_here && is_from_here(request))) return std::nullopt;
-    refusals.add(&RefusalCounters::http_without_token, request.address, "the status page needs its token");
-    return plain_answer(401, "a token is needed: anel status --page prints a link that has it",
+    refusals.add(&RefusalCounters::http_without_token, request.address, "the status page requires a token");
+    return plain_answer(401, "a token is required: run anel status --page to get a link that includes it",
                         {{"WWW-Authenticate", "Bearer"}});
 }
 

@@ -1,4 +1,4 @@
-// Decides who may see the status page and the metrics (decision 0024).
+// Decides who may see the status page and the metrics.
 #pragma once
 
 #include <optional>
@@ -10,12 +10,12 @@
 
 namespace anel {
 
-/// What a request from this machine gets without the token.
+/// The endpoints that local requests may access without the token.
 enum class LocalAccess { all, metrics };
 
-/// The answer to a request that is not let in: a refusal, or a redirect that turns the token of a link into a cookie.
-/// None: it is let in.
-[[nodiscard]] std::optional<HttpAnswer> check_access(const HttpRequest& request, const std::string& token,
-                                                     RefusalLog& refusals, LocalAccess local = LocalAccess::all);
+/// Returns nullopt if the request may proceed. Otherwise returns either an error response, or a redirect that moves the
+/// token from the URL into a cookie.
+[[nodiscard]] std::optional<HttpResponse> check_access(const HttpRequest& request, const std::string& token,
+                                                       RefusalLog& refusals, LocalAccess local = LocalAccess::all);
 
 }  // namespace anel

@@ -5,8 +5,7 @@
 namespace anel {
 namespace {
 
-/// The page consists of one document, one script and one style sheet, all from this node. The browser must load nothing
-/// else.
+/// The content security policy restricts the page to this node's own script and style sheet.
 constexpr std::string_view headers_of_all_answers =
     "Cache-Control: no-store\r\n"
     "X-Content-Type-Options: nosniff\r\n"
@@ -16,10 +15,11 @@ constexpr std::string_view headers_of_all_answers =
     "img-src 'self' data:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'\r\n";
 
 HttpOptions page_options(RefusalLog& refusals) {
-    const auto count_malformed = [&refusals](const std::string& address, const std::string&, const HttpAnswer& answer) {
+    const auto count_malformed = [&refusals](const std::string& address, const std::string&,
+                                             const HttpResponse& answer) {
         if (answer.status != 400 && answer.status != 405 && answer.status != 413 && answer.status != 431) return;
         refusals.add(&RefusalCounters::http_malformed, address,
-                     "the status page takes only GET and HEAD of plain HTTP");
+                     "the status page accepts only GET and HEAD requests over plain HTTP");
     };
     return {.connections_max = 48,
             .timeout = std::chrono::seconds{2},
@@ -63,10 +63,10 @@ void PageServer::run_jobs(const std::stop_token& stop, const Handler& handler) {
         auto job = std::move(jobs_.front());
         jobs_.pop_front();
         lock.unlock();
-        HttpAnswer answer;
+        HttpResponse answer;
         try {
             answer = handler(job.path);
-        } catch (const std::exception& error) {  // a page that cannot be made is no reason to end the node
+        } catch (const std::exception& error) {  // a failed request must not crash the node
             answer = plain_answer(500, error.what());
         }
         server_->post([exchange = std::move(job.exchange), answer = std::move(answer)] { exchange->answer(answer); });

@@ -1,4 +1,4 @@
-// Serves the status page of a node, on threads of its own, to those who may see it.
+// The HTTP server for a node's status page. It checks access, and runs on its own threads.
 #pragma once
 
 #include <condition_variable>
@@ -14,11 +14,11 @@ namespace anel {
 /// Accepts GET and HEAD only.
 class PageServer {
 public:
-    using Handler = std::function<HttpAnswer(std::string_view path)>;
+    using Handler = std::function<HttpResponse(std::string_view path)>;
     /// @param hosts  the addresses to listen on, numeric or `*`.
-    /// @param token  Requests from other machines must have it, except those for `/healthz` and `/readyz`. It comes as
-    /// a bearer token or as a cookie. A link with `?token=` sets the cookie.
-    /// @param handler  answers one request at a time, on a thread of the server. All others wait meanwhile.
+    /// @param token  required from remote clients, except for `/healthz` and `/readyz`. Clients send it as a bearer
+    /// token or a cookie. A link with `?token=` sets the cookie.
+    /// @param handler  called on a worker thread, for one request at a time.
     /// @param refusals  must outlive the server.
     [[nodiscard]] static Result<std::unique_ptr<PageServer>> start(const std::vector<std::string>& hosts,
                                                                    std::uint16_t port, std::string token,
@@ -43,7 +43,7 @@ private:
     std::condition_variable_any has_job_;
     std::deque<Job> jobs_;
     std::jthread worker_;   ///< runs the handler, which may block
-    std::jthread serving_;  ///< does all input and output
+    std::jthread serving_;  ///< performs all network I/O
 };
 
 }  // namespace anel

@@ -5,15 +5,16 @@
 #include "common/try.hpp"
 #include "ring/os/clock.hpp"
 #include "ring/services/keys/key_files.hpp"
+#include "ring/services/status/last_round.hpp"
 #include "ring/services/status/page.hpp"
 #include "ring/transport/metrics_asker.hpp"
 
 namespace anel {
 namespace {
 
-/// A little less than the page waits between two requests.
+/// Slightly shorter than the page's polling interval.
 constexpr std::chrono::milliseconds picture_lasts{400};
-/// A node that does not answer in this time is shown as silent. A health check may have to wait this long, too.
+/// A node that misses this deadline is shown as not responding. The wait can also delay a health check.
 constexpr std::chrono::milliseconds answer_timeout_min{400};
 constexpr std::chrono::seconds report_timeout{2};
 constexpr std::size_t lines_shown = 15;
@@ -26,7 +27,8 @@ StatusPage::StatusPage(const ProcessInfo& process, Mailbox<ReportRequest>& reque
       requests_{requests},
       context_{context},
       key_{std::move(key)},
-      ring_{process.settings.node.self, process.settings.nodes_expected} {}
+      ring_{process.settings.node.self, process.settings.nodes_expected,
+            [&process](Sequence newest) { return read_last_round(process.settings.data, newest); }} {}
 
 Result<void> StatusPage::start(RefusalLog& refusals) {
     const auto& settings = process_.settings;
@@ -40,7 +42,7 @@ Result<void> StatusPage::start(RefusalLog& refusals) {
 }
 
 std::optional<Report> StatusPage::ask_loop() {
-    // While the loop hangs, only the first request waits for it.
+    // If the main loop is stuck, only the first request waits for the timeout.
     if (overdue_.valid() && overdue_.wait_for(std::chrono::seconds{0}) != std::future_status::ready)
         return std::nullopt;
     ReportRequest request;
@@ -51,14 +53,14 @@ std::optional<Report> StatusPage::ask_loop() {
     return std::nullopt;
 }
 
-HttpAnswer StatusPage::answer(std::string_view path) {
+HttpResponse StatusPage::answer(std::string_view path) {
     if (path == "/") return {200, "text/html; charset=utf-8", std::string{page::html}};
     if (path == "/page.js") return {200, "text/javascript; charset=utf-8", std::string{page::script}};
     if (path == "/page.css") return {200, "text/css; charset=utf-8", std::string{page::style}};
 
-    // Everything else needs an answer from the main loop, so a health check notices a loop that hangs.
+    // All other paths query the main loop, so health checks fail if the loop is stuck.
     const auto report = ask_loop();
-    if (!report) return plain_answer(503, "the node does not answer");
+    if (!report) return plain_answer(503, "the node is not responding");
     if (path == "/status") return {200, "application/json", status_json(*report, process_) + "\n"};
     if (path == "/metrics") return {200, prometheus_content_type, metrics_text(*report, process_)};
     if (path == "/picture") return {200, "application/json", picture(*report) + "\n"};

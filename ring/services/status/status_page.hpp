@@ -1,7 +1,7 @@
-// Everything that a node serves over HTTP: the status page, metrics and health checks.
+// A node's HTTP endpoints: the status page, metrics and health checks.
 //
-// The page fetches `/picture` twice a second. Only then does this node ask the others for their metrics. All browsers
-// share one picture, so many of them cost the ring hardly more than one.
+// The page polls `/picture`, a JSON snapshot of the ring, twice a second. The node queries its peers only to serve
+// these requests. The snapshot is cached, so additional browsers add almost no load to the ring.
 #pragma once
 
 #include <future>
@@ -9,35 +9,37 @@
 #include "ring/services/status/page_server.hpp"
 #include "ring/services/status/report_text.hpp"
 #include "ring/services/status/ring_picture.hpp"
+#include "ring/transport/mailbox.hpp"
 
 namespace anel {
 
 class StatusPage {
 public:
-    /// @param requests  the main loop answers these   @param key  of this node, for asking the other nodes
+    /// @param requests  the mailbox for requesting reports from the main loop
+    /// @param key  this node's key, used to query its peers
     StatusPage(const ProcessInfo& process, Mailbox<ReportRequest>& requests, zmq::context_t& context, KeyPair key);
     StatusPage(const StatusPage&) = delete;
     StatusPage& operator=(const StatusPage&) = delete;
 
-    /// Listens at the HTTP port of the settings. @param refusals  must outlive the page
+    /// Starts listening on the configured HTTP port. `refusals` must outlive the page.
     [[nodiscard]] Result<void> start(RefusalLog& refusals);
 
 private:
-    [[nodiscard]] HttpAnswer answer(std::string_view path);
-    /// @return none if the main loop does not answer in time.
+    [[nodiscard]] HttpResponse answer(std::string_view path);
+    /// Requests a report from the main loop. Returns nullopt on timeout.
     [[nodiscard]] std::optional<Report> ask_loop();
-    /// The last picture of the ring, or a new one if that is too old.
+    /// Returns the cached snapshot of the ring, refreshing it if it has expired.
     [[nodiscard]] const std::string& picture(const Report& own);
 
     const ProcessInfo& process_;
     Mailbox<ReportRequest>& requests_;
     zmq::context_t& context_;
     KeyPair key_;
-    std::future<Report> overdue_;  ///< a report that the loop did not send in time
+    std::future<Report> overdue_;  ///< the pending result of a request that timed out
     RingPicture ring_;
     std::string picture_;
-    Instant picture_until_{};           ///< when `picture_` is too old
-    std::unique_ptr<PageServer> http_;  ///< last: its thread uses all other members, and is the only one to do so
+    Instant picture_until_{};           ///< when `picture_` expires
+    std::unique_ptr<PageServer> http_;  ///< declared last, because its thread is the sole user of the other members
 };
 
 }  // namespace anel

@@ -25,7 +25,7 @@ int report_usage(const std::string& program, const std::string& why) {
     return exit_usage;
 }
 
-/// Suggests the command that begins with `name`, or else one that a typo or two would explain.
+/// Suggests a command that starts with `name`, or is within two typos of it.
 int report_unknown_command(const std::vector<Command>& commands, const std::string& name) {
     const auto distance = [&](const Command& command) {
         const bool is_meant =
@@ -39,7 +39,7 @@ int report_unknown_command(const std::vector<Command>& commands, const std::stri
     return exit_usage;
 }
 
-/// The parser's error, or the command's hint if that error is about an option of another program.
+/// Returns the parser's error, or a hint if the user tried an option from a similar program.
 std::string explain_usage(const Command& command, const std::string& error) {
     const auto word = error.substr(0, error.find_first_of("= "));
     for (auto [names, hint] : command.hints) {
@@ -64,7 +64,7 @@ void print_program_help(const std::vector<Command>& commands) {
                program_examples);
 }
 
-/// `anel` with nothing but options.
+/// Handles `anel` without a subcommand.
 int run_without_command(const std::vector<Command>& commands, std::span<const std::string> arguments) {
     if (arguments.empty()) {
         print_program_help(commands);

@@ -1,5 +1,4 @@
-// The command line of `anel` as plain data: what each subcommand takes, and what it does. The parser and the completion
-// scripts are both made from it.
+// Describes the subcommands of `anel` as plain data, which drives both the parser and the completion scripts.
 #pragma once
 
 #include <functional>
@@ -31,7 +30,7 @@ struct Command {
 /// Prints the help of the command with this name, or of the program if the name is empty. @return the exit code
 [[nodiscard]] int print_help(const std::vector<Command>& commands, const std::string& name);
 
-/// Parses the arguments and runs the command that they name. @return the exit code
+/// Parses the arguments, runs the selected command, and returns its exit code.
 [[nodiscard]] int run_command_line(const std::vector<Command>& commands, int argc, char** argv);
 
 }  // namespace anel::command

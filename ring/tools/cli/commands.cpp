@@ -38,6 +38,10 @@ std::string variable(const char* name) {
     return value == nullptr ? "" : value;
 }
 
+bool output_is_terminal() { return ::isatty(STDOUT_FILENO) == 1 && variable("TERM") != "dumb"; }
+
+bool output_has_colors() { return output_is_terminal() && variable("NO_COLOR").empty(); }
+
 void add_nodes_option(Command& command, std::string& nodes) {
     constexpr auto help = "Comma-separated host:port list; host:5000..5004 is a port range (default: the local nodes)";
     command.add("--nodes", &nodes, help, "LIST").variable = "ANEL_NODES";
@@ -76,7 +80,7 @@ Result<int> timeout_ms_of(double seconds) {
 
 std::string printable(std::string_view text) {
     std::string line;
-    // Backslashes stay, because parts of the text may be escaped already.
+    // Keep backslashes, because parts of the text may already be escaped.
     for (auto at = text.find('\\'); at != text.npos; at = text.find('\\')) {
         append_escaped(line, text.substr(0, at));
         line += '\\';
@@ -87,16 +91,20 @@ std::string printable(std::string_view text) {
 }
 
 int fail(const char* command, const std::string& text, int exit_code) {
-    // Some errors of anel send have their advice in a second line.
-    const auto advice = text.rfind("\nwhat to do: ");
-    fmt::print(stderr, "anel {}: {}\n", command, printable(text.substr(0, advice)));
-    if (advice != text.npos) fmt::print(stderr, "{}\n", printable(text.substr(advice + 1)));
+    fmt::print(stderr, "anel {}: {}\n", command, printable(text));
+    return exit_code;
+}
+
+int fail(const char* command, const Error& error, int exit_code) {
+    if (!error.hint.has_own_line) return fail(command, error.message(), exit_code);
+    fail(command, error.cause, exit_code);
+    fmt::print(stderr, "what to do: {}\n", printable(error.hint.text));
     return exit_code;
 }
 
 int fail(const char* command, const Error& error) {
     const bool usage = error.code == ErrorCode::bad_configuration || error.code == ErrorCode::folder_unusable;
-    return fail(command, error.message(), usage ? exit_usage : exit_incomplete);
+    return fail(command, error, usage ? exit_usage : exit_incomplete);
 }
 
 bool signalled() { return signal_seen != 0; }
@@ -111,7 +119,7 @@ void catch_signals_while_printing() { set_handler(::isatty(STDOUT_FILENO) == 1 ?
 
 void sleep_for(std::chrono::duration<double> time) {
     using std::chrono::steady_clock;
-    // It sleeps in slices, because a signal does not end the sleep of a thread.
+    // Sleep in short intervals, because signals do not interrupt sleep_for().
     constexpr std::chrono::duration<double> slice = std::chrono::milliseconds{50};
     const auto until = steady_clock::now() + time;
     for (auto left = time; left.count() > 0 && !signalled(); left = until - steady_clock::now()) {

@@ -11,12 +11,12 @@
 
 namespace anel::command {
 
-// Exit codes that all commands have (docs/reference/exit-codes.md). The others are defined with their command.
+// Exit codes shared by all commands (docs/reference/exit-codes.md). The others are defined with their command.
 inline constexpr int exit_success = 0;
 inline constexpr int exit_incomplete = 1;
 inline constexpr int exit_usage = 2;
 
-/// In the order of --help.
+/// Returns the commands in the order that --help lists them.
 [[nodiscard]] std::vector<Command> all_commands();
 Command send_command();
 Command gateway_command();
@@ -44,9 +44,9 @@ Command doctor_command();
 Command key_command();
 Command reader_command();
 
-/// Adds `--nodes`. Its default is ANEL_NODES, or else it stays empty.
+/// Adds `--nodes`, which defaults to ANEL_NODES.
 void add_nodes_option(Command& command, std::string& nodes);
-/// The addresses of `--nodes`; without it, default_nodes() of this folder. `bad_configuration`.
+/// Parses `--nodes`, or returns the folder's default_nodes() if it is empty. Fails with `bad_configuration`.
 [[nodiscard]] Result<std::vector<std::string>> nodes_of(const std::string& option,
                                                         const std::string& folder = default_data_folder());
 /// Adds `--key`. Its default is ANEL_KEY.
@@ -55,26 +55,31 @@ void add_key_option(Command& command, std::string& key_file);
 void add_folder_argument(Command& command, std::string& folder);
 /// Adds `--timeout`, in seconds. Its default is the current value of `seconds`.
 void add_timeout_option(Command& command, double& seconds, const std::string& help);
-/// Converts a `--timeout` to whole milliseconds. `bad_configuration`: it is not from 0.001 to 86400 seconds.
+/// Converts a `--timeout` to milliseconds. Fails with `bad_configuration` unless it is between 0.001 and 86400 seconds.
 [[nodiscard]] Result<int> timeout_ms_of(double seconds);
 /// The value of an environment variable; empty if it is not set.
 [[nodiscard]] std::string variable(const char* name);
+/// Whether standard output is a terminal that understands escape sequences.
+[[nodiscard]] bool output_is_terminal();
+/// Whether standard output is such a terminal, and NO_COLOR is not set.
+[[nodiscard]] bool output_has_colors();
 
-/// Escapes what a terminal or a log would not show as it is. A message may contain file names that others have chosen.
+/// Escapes unprintable characters, since a message may contain untrusted file names.
 [[nodiscard]] std::string printable(std::string_view text);
 /// Prints "anel COMMAND: text" to standard error, and returns `exit_code`.
 int fail(const char* command, const std::string& text, int exit_code);
-/// The same, with the exit code that fits the error: usage for a bad argument or folder, else incomplete.
+int fail(const char* command, const Error& error, int exit_code);
+/// Prints an error. Returns `exit_usage` for a bad argument or folder, and otherwise `exit_incomplete`.
 int fail(const char* command, const Error& error);
 
-/// Whether SIGINT or SIGTERM has come since catch_signals().
+/// Whether SIGINT or SIGTERM has been received since catch_signals().
 [[nodiscard]] bool signalled();
-/// A signal also ends a blocked call with EINTR, such as a write to a pipe that nobody reads.
+/// A signal also interrupts a blocked call with EINTR, such as a write to a pipe that nobody reads.
 void catch_signals();
-/// Makes SIGHUP count for signalled(), unless it is ignored, as under nohup.
+/// Makes signalled() report SIGHUP too, unless the signal is ignored, as under nohup.
 void catch_hangup();
-/// For a command that prints until Ctrl-C. If its output is a terminal, interrupted calls are restarted: a write to a
-/// terminal fails on a signal even if it would not block.
+/// Use this in a command that prints until Ctrl-C. If its output is a terminal, interrupted calls are restarted: a
+/// write to a terminal fails on a signal even if it would not block.
 void catch_signals_while_printing();
 /// Sleeps for this long, or until signalled() is true.
 void sleep_for(std::chrono::duration<double> time);

@@ -18,10 +18,10 @@ struct Offer {
     bool paths = false;
 };
 
-/// The name of the value decides: "start|end|N" offers `start` and `end`, and "FILE" offers paths.
+/// The placeholder determines the completions: "start|end|N" offers `start` and `end`, and "FILE" offers paths.
 Offer offer_for(const Option& option) {
     Offer offer{option.one_of};
-    if (option.name == "command") {  // of anel help
+    if (option.name == "command") {  // the argument of anel help
         for (const auto& command : all_commands()) offer.words.push_back(command.name);
     }
     for (std::string_view rest = option.value_name; !rest.empty();) {
@@ -39,7 +39,7 @@ std::string bash_action(const Option& option) {
     return offer.paths ? "_anel_paths" : ":";
 }
 
-/// Escapes text that goes into the single quotes of an argument of _arguments.
+/// Escapes text for a single-quoted argument to zsh's _arguments.
 std::string zsh_quoted(const std::string& text) {
     std::string quoted;
     for (const char letter : text) {
@@ -69,8 +69,8 @@ std::string zsh_arguments(const std::vector<Option>& options) {
 /// For bash: `source <(anel completion bash)`.
 std::string bash_completion(const std::vector<Command>& commands) {
     std::vector<std::string> names;
-    std::string values;  // the cases for the word after an option
-    std::string words;   // the cases for all other words
+    std::string values;  // the cases for option values
+    std::string words;   // the cases for all other arguments
     for (const auto& command : commands) {
         names.push_back(command.name);
         std::string flags = "-h --help";

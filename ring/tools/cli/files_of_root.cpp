@@ -18,14 +18,14 @@ namespace {
 
 constexpr auto package_user = "anel";
 
-/// @param may_give  whether that gives the new owner nothing but the ring's own files
+/// @param may_give  whether a chown is safe, meaning that it exposes only the ring's own files
 using Visit = std::function<void(int file, const struct stat& owner, bool may_give)>;
 
 bool is_closed_to_others(const struct stat& folder) {
     return folder.st_uid == 0 && (folder.st_mode & (folder.st_gid == 0 ? S_IWOTH : S_IWOTH | S_IWGRP)) == 0;
 }
 
-/// Without this setting, anybody can link to /etc/passwd, and remove that link just before we count the file's names.
+/// Without this setting, anybody can link to /etc/passwd, and remove that link just before we count the file's links.
 bool are_hard_links_protected() {
     int value = 1;
     std::ifstream{"/proc/sys/fs/protected_hardlinks"} >> value;
@@ -41,8 +41,8 @@ struct Visitor {
     const Visit& visit;
     bool trusts_name_count = are_hard_links_protected();
 
-    /// A folder comes after its files, so its new owner cannot change it while we are in there.
-    /// @param is_restored  root has put it there as a part of a ledger
+    /// Visits a folder after its contents, so that its new owner cannot modify it during the walk.
+    /// @param is_restored  root restored this entry as part of a ledger
     void walk(int file, const struct stat& parent, bool is_restored) const {
         struct stat status{};
         if (::fstat(file, &status) != 0) return;
@@ -65,7 +65,7 @@ void visit_files_of_root(const std::filesystem::path& folder, const Visit& visit
     const AsCaller caller;  // from here on only folders are read
     const int data = folders->data.get();
     Visitor visitor{top, visit};
-    if (top.st_uid == 0) {  // as a backup is that root has moved into the package's place
+    if (top.st_uid == 0) {  // for example, a backup that root moved into place
         const auto* user = package_nodes_of(folder).empty() ? nullptr : ::getpwnam(package_user);
         if (user == nullptr || PathWalk{folder}.is_redirectable()) return;
         visitor.owner.st_uid = user->pw_uid;
@@ -75,7 +75,7 @@ void visit_files_of_root(const std::filesystem::path& folder, const Visit& visit
         if (!is_name_of_ring(name)) continue;
         const auto entry = open_entry(data, name);
         const bool is_restored = is_closed_to_others(top) || (name == ledger_folder && ledger_owner(entry.get()) == 0U);
-        // The folder's owner can give any entry a name of the ring, but the only folder that nodes need is the ledger.
+        // The folder's owner can rename any entry to look like a ring file, so skip all folders except the ledger.
         struct stat status{};
         const bool is_folder = ::fstat(entry.get(), &status) == 0 && S_ISDIR(status.st_mode);
         if (is_folder && !is_restored && (name != ledger_folder || status.st_uid == 0)) continue;
@@ -101,7 +101,7 @@ std::size_t give_files_of_root(const std::filesystem::path& folder) {
     visit_files_of_root(folder, [&](int file, const struct stat& owner, bool may_give) {
         if (may_give && ::fchownat(file, "", owner.st_uid, owner.st_gid, AT_EMPTY_PATH) == 0) ++count;
     });
-    leave_data_folder();  // it may have another owner now
+    leave_data_folder();  // the folder may have a new owner
     return count;
 }
 

@@ -1,5 +1,5 @@
-// Files of the ring that root has put into another user's data folder, by restoring a backup for example. The nodes
-// cannot use them, and neither can a command, because it has the rights of that user.
+// Finds root-owned ring files in another user's data folder, such as those left by restoring a backup. Neither nodes
+// nor commands can use them, because both run with that user's permissions.
 #pragma once
 
 #include <cstddef>
@@ -9,13 +9,14 @@ namespace anel::command {
 
 struct FilesOfRoot {
     std::size_t count = 0;
-    std::size_t kept = 0;  ///< of these, how many give_files_of_root() would leave alone
+    std::size_t kept = 0;  ///< how many of these files give_files_of_root() would skip
 };
 [[nodiscard]] FilesOfRoot count_files_of_root(const std::filesystem::path& folder);
 
-/// If root runs this, gives them to the owner of the folder, or to the package's user if it is the package's. A file
-/// that the owner could have moved there to get at its content stays root's, and so does a folder of a later format.
-/// Call it before the data folder is entered. @return how many files it has given
+/// When run as root, transfers these files to the folder's owner, or to the package's user for the package's folder.
+/// Skips files that the owner could have moved there to gain access, and folders with a newer format. Call this before
+/// entering the data folder.
+/// @return the number of files transferred
 [[nodiscard]] std::size_t give_files_of_root(const std::filesystem::path& folder);
 
 }  // namespace anel::command

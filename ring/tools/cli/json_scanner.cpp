@@ -89,7 +89,7 @@ bool JsonScanner::take_code_unit(unsigned& unit) {
     return true;
 }
 
-/// After the backslash.
+/// Call this after consuming the backslash.
 bool JsonScanner::take_escape() {
     if (take_one_of(R"("\/bfnrt)")) return true;
     unsigned unit = 0;
@@ -127,7 +127,7 @@ inline bool JsonScanner::take_scalar() {
     return take("true") || take("false") || take("null") || take_number();
 }
 
-/// A loop and not recursion, because the sender chooses the depth.
+/// Uses a loop instead of recursion, because the sender controls the nesting depth.
 [[gnu::flatten]] bool JsonScanner::take_nested() {
     std::string unclosed;  // the brackets that are still expected
     do {

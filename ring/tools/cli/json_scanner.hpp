@@ -7,21 +7,21 @@
 
 namespace anel::command {
 
-/// Each `take` function skips whitespace, and then consumes what it names if that comes next. It does not check UTF-8.
+/// Each `take` function skips whitespace, and then consumes its token if present. It does not check UTF-8.
 class JsonScanner {
 public:
     struct Rules {
-        int depth_max = 0;  ///< of nested objects and arrays
+        int depth_max = 0;  ///< the maximum nesting of objects and arrays
         /// Allows lone surrogates, NaN, Infinity, and control characters other than a line feed in strings.
         bool is_lenient = false;
     };
     JsonScanner(std::string_view text, Rules rules) : all_{text}, text_{text}, rules_{rules} {}
 
-    /// One of `{}[],:`.
+    /// Consumes one of `{}[],:`.
     bool take_mark(char mark);
-    /// @return the value as it was written; none if it is invalid
+    /// Returns the raw text of the value, or nullopt if it is invalid.
     [[nodiscard]] std::optional<std::string_view> take_value();
-    /// The name of a member and its colon. @return the name as it was written, without its quotes
+    /// Consumes a member name and its colon. Returns the raw name without quotes.
     [[nodiscard]] std::optional<std::string_view> take_key();
     /// Whether only whitespace is left.
     [[nodiscard]] bool is_at_end();
@@ -43,7 +43,7 @@ private:
     bool take_nested();
 
     std::string_view all_;
-    std::string_view text_;  ///< what is left
+    std::string_view text_;  ///< the remaining input
     Rules rules_;
 };
 

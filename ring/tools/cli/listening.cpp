@@ -13,7 +13,7 @@ namespace {
 
 std::string problem_at(const addrinfo& at) {
     const Descriptor socket{::socket(at.ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0)};
-    const int yes = 1;  // as nodes do, so that connections of an ended process in TIME_WAIT do not count
+    const int yes = 1;  // like nodes, ignore old connections in TIME_WAIT
     (void)::setsockopt(socket.get(), SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes);
     const bool bound = ::bind(socket.get(), at.ai_addr, at.ai_addrlen) == 0 && ::listen(socket.get(), 1) == 0;
     return bound ? "" : std::strerror(errno);
@@ -28,13 +28,13 @@ std::string listening_problem(const std::string& host, std::uint16_t port) {
     hints.ai_socktype = SOCK_STREAM;
     hints.ai_flags = AI_NUMERICHOST | AI_NUMERICSERV | (all ? AI_PASSIVE : 0);
     addrinfo* found = nullptr;
-    // Without a host, the system lists the addresses that these words stand for, IPv4 and IPv6.
+    // With a null host, getaddrinfo() returns the loopback or wildcard addresses for both IPv4 and IPv6.
     const int unknown = getaddrinfo(named ? nullptr : host.c_str(), std::to_string(port).c_str(), &hints, &found);
     if (unknown != 0) return gai_strerror(unknown);
     std::string problem;
     for (const auto* at = found; at != nullptr && problem.empty(); at = at->ai_next) {
         problem = problem_at(*at);
-        // It does no harm if this machine has no IPv6.
+        // Missing IPv6 support is not an error.
         if (named && at->ai_family == AF_INET6 && problem != std::strerror(EADDRINUSE)) problem.clear();
     }
     freeaddrinfo(found);

@@ -6,7 +6,7 @@
 
 namespace anel::command {
 
-/// The system's reason why no program can listen there; empty: the port is free.
+/// Returns the error from binding the port, or an empty string if it is free.
 /// @param host  as in a node's settings: a numeric address, "localhost", or "*"
 [[nodiscard]] std::string listening_problem(const std::string& host, std::uint16_t port);
 

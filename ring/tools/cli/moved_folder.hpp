@@ -1,4 +1,4 @@
-// Nothing is added to a folder that `anel migrate` has closed, so the commands that read one say so.
+// A folder closed by `anel migrate` gets no new messages, so commands that read it print a notice.
 #pragma once
 
 #include <fmt/format.h>

@@ -1,5 +1,4 @@
-// Prints JSON to standard output. Bytes that are not UTF-8 are replaced, so that a strange file name cannot end a
-// command.
+// Prints JSON to standard output. Invalid UTF-8 is replaced, so that an unusual file name cannot crash a command.
 #pragma once
 
 #include <fmt/format.h>
@@ -7,7 +6,7 @@
 
 namespace anel::command {
 
-/// @param indentation  for nested values; -1: all in one line
+/// @param indentation  spaces per level, or -1 for a single line
 inline void print_json(const nlohmann::json& json, int indentation = 2) {
     fmt::print("{}\n", json.dump(indentation, ' ', false, nlohmann::json::error_handler_t::replace));
 }

@@ -1,4 +1,4 @@
-// A line on a terminal that tells how far long work has come. It is gone when the work is done.
+// A progress indicator for terminals, which is erased when the work is done.
 #pragma once
 
 #include <fmt/format.h>
@@ -11,7 +11,7 @@
 
 namespace anel::command {
 
-/// It shows nothing if standard error is no terminal, or for work of a second or two.
+/// Shows nothing if standard error is not a terminal, or if the work takes only a second or two.
 class ProgressLine {
 public:
     explicit ProgressLine(const char* command) : command_{command} {}
@@ -30,7 +30,7 @@ public:
     void clear() {
         if (std::exchange(is_shown_, false)) std::fputs("\r\x1b[K", stderr);
     }
-    /// For the ledger's functions. It refers to this object.
+    /// Returns a progress callback, which must not outlive this object.
     [[nodiscard]] Progress callback() {
         return [this](std::string_view step, std::uint64_t done, std::uint64_t total) { show(step, done, total); };
     }

@@ -24,7 +24,7 @@ constexpr auto package_settings = "/etc/anel/aneld.env";
 
 bool path_exists(const fs::path& path) { return ::access(path.c_str(), F_OK) == 0; }
 
-/// Adds the lines NAME=VALUE of one of systemd's environment files.
+/// Adds the NAME=VALUE lines from a systemd environment file.
 Variables with_file(Variables variables, const fs::path& path) {
     std::ifstream file{path};
     for (std::string line; std::getline(file, line);) {
@@ -40,7 +40,7 @@ Variables with_file(Variables variables, const fs::path& path) {
     return variables;
 }
 
-/// As in aneld@.service.
+/// Matches the environment in aneld@.service.
 Variables package_variables() { return with_file({{"ANEL_DATA", "/var/lib/anel"}}, package_settings); }
 
 }  // namespace
@@ -54,7 +54,7 @@ std::string default_data_folder() {
 
 Result<std::string> default_folder_to_change() {
     auto folder = default_data_folder();
-    if (!variable("ANEL_DATA").empty() || fs::path{folder}.is_absolute()) return folder;  // the operator has set it
+    if (!variable("ANEL_DATA").empty() || fs::path{folder}.is_absolute()) return folder;  // explicitly configured
     const auto opened = ANEL_TRY(open_folder_to_read(folder));
     auto names = ANEL_TRY(list_names(opened.data.get(), folder));
     std::erase_if(names, std::not_fn(is_name_of_ring));
@@ -68,7 +68,7 @@ Result<std::string> default_folder_to_change() {
 std::string package_file_of(std::string_view id) { return fmt::format("/etc/anel/aneld-{}.env", id); }
 
 std::vector<Variables> package_nodes() {
-    const AsCaller caller;  // as for systemd, /etc/anel may be closed to the nodes' user
+    const AsCaller caller;  // the nodes' user may not have access to /etc/anel
     std::vector<Variables> nodes;
     if (!path_exists(package_settings)) return nodes;
     const auto shared = package_variables();

@@ -1,5 +1,5 @@
-// Where the ring of this machine is if no option names it: in the environment, in the current folder, or where the
-// Debian package puts it.
+// Locates the local ring when no option specifies it, using the environment, the current folder, or the Debian
+// package's defaults.
 #pragma once
 
 #include <filesystem>
@@ -15,33 +15,33 @@ namespace anel::command {
 /// For --help.
 inline constexpr auto default_folder_help = "default: ANEL_DATA, shared_data, the current folder, or /var/lib/anel";
 
-/// The folder of output.txt if none is named: ANEL_DATA, else ./shared_data, else the current folder if it has an output,
-/// else that of the package.
+/// Returns the first that applies: ANEL_DATA, ./shared_data, the current folder if it contains output, or the package's
+/// folder.
 [[nodiscard]] std::string default_data_folder();
-/// The same for a command that removes or takes over output.txt. `bad_configuration`: the folder is only a guess, and no
-/// ring has been there, so that file may be another program's.
+/// Like default_data_folder(), for commands that delete or adopt output.txt. Fails with `bad_configuration` if the
+/// folder was guessed and has no ledger, because the file may belong to another program.
 [[nodiscard]] Result<std::string> default_folder_to_change();
 
-/// The variables that systemd gives the package's nodes, one set for each node. Empty: the package is not installed.
+/// Returns the environment that systemd gives each of the package's nodes. Empty if the package is not installed.
 [[nodiscard]] std::vector<Variables> package_nodes();
-/// Those of them that have this folder.
+/// Like package_nodes(), but only for nodes that use this folder.
 [[nodiscard]] std::vector<Variables> package_nodes_of(const std::filesystem::path& folder);
 
-/// The file with the settings that only this node of the package has.
+/// Returns the path of the package's per-node settings file.
 [[nodiscard]] std::string package_file_of(std::string_view id);
 
-/// Whether the environment is that of one node: it has ANEL_DATA and PORT.
+/// Whether we are running in a node's environment, where both ANEL_DATA and PORT are set.
 [[nodiscard]] bool is_in_nodes_container();
 
-/// The client ports to try if none are named: in a node's container that node, else the nodes that run on this folder,
-/// else those that the package has for it, else the five of the demonstration.
+/// Returns the default client addresses. In order of preference, these are the node in this container, the nodes
+/// running on this folder, the package's nodes for this folder, or the five demo nodes.
 [[nodiscard]] std::vector<std::string> default_nodes(const std::filesystem::path& folder);
 
-/// The address at which this program reaches a node that calls itself so. Outside of the containers their names are
-/// unknown, and their ports are published on this machine.
+/// Translates a node's advertised address into one that this program can reach. Container names do not resolve on the
+/// host, where their ports are published locally.
 [[nodiscard]] std::string as_seen_from_here(const std::string& address);
 
-/// Whether an entry of a data folder with this name is the ring's: the output, a rotated file, or a ledger.
+/// Whether this name in a data folder belongs to the ring: the output, a rotated file, or a ledger.
 [[nodiscard]] bool is_name_of_ring(std::string_view name);
 
 }  // namespace anel::command

@@ -11,9 +11,9 @@ namespace anel::command::doctor {
 namespace {
 
 constexpr const char* this_machine = "this machine";
-/// A larger jump between two readings is a step: a daemon that slews the clock moves it far less in a second or two.
+/// A larger jump between two readings means that the clock was stepped. Slewing moves it far less in a second or two.
 constexpr std::int64_t step_us = 100'000;
-/// A file may seem this much newer than the clock says, because file systems use the time of the kernel's last tick.
+/// The tolerance for file timestamps, which use the kernel's coarse clock.
 constexpr std::int64_t behind_us = 1'000'000;
 
 bool synchronised() {
@@ -21,7 +21,7 @@ bool synchronised() {
     return ::adjtimex(&state) != TIME_ERROR;
 }
 
-/// When output.txt of this data folder was last written, in microseconds since 1970. None: there is no such file.
+/// Returns the modification time of output.txt in microseconds since 1970, or nullopt if the file is missing.
 std::optional<std::int64_t> last_written_us(const std::string& folder) {
     struct stat status{};
     if (::stat(reachable(folder + "/output.txt").c_str(), &status) != 0) return std::nullopt;

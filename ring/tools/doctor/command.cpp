@@ -31,7 +31,7 @@ struct DoctorOptions {
     bool json = false;
 };
 
-/// The variables of the nodes that are checked: those that the package gives its nodes on this folder, or else ours.
+/// Returns the environments to check: those of the package's nodes on this folder, or otherwise our own.
 std::vector<Variables> variables_of(const DoctorOptions& options) {
     auto own = own_variables();
     if (options.passed_on.contains("--config") || own.contains("ANEL_CONFIG")) return {own};
@@ -43,7 +43,7 @@ std::vector<Variables> variables_of(const DoctorOptions& options) {
     return nodes.empty() ? std::vector{own} : nodes;
 }
 
-/// The settings that each node has: flags override the variables, which override the file.
+/// Resolves each node's settings: flags override the variables, which override the file.
 Result<std::vector<Settings>> settings_of(const DoctorOptions& options, const std::vector<Variables>& nodes) {
     std::vector<std::string> arguments;
     for (const auto& [flag, value] : options.passed_on) arguments.insert(arguments.end(), {flag, value});
@@ -59,7 +59,7 @@ Result<std::vector<Settings>> settings_of(const DoctorOptions& options, const st
     return all;
 }
 
-/// Checks what is wrong only among the package's nodes together, or only for the user that they run as.
+/// Checks for conflicts between the package's nodes, and for problems specific to the user that they run as.
 doctor::Findings check_package(const Settings& settings) {
     using enum doctor::Level;
     doctor::Findings findings;
@@ -83,7 +83,7 @@ doctor::Findings check_package(const Settings& settings) {
                  fmt::format("this node has another data folder, {}, so it is not in this ring: check ANEL_DATA",
                              node["ANEL_DATA"])});
         if (!node.contains("PORT"))
-            findings.push_back({warn, "settings", file, "it has no PORT, so this node may take that of another one"});
+            findings.push_back({warn, "settings", file, "it has no PORT, so this node may take another node's port"});
         else if (const auto [first, is_new] = file_of_port.emplace(node["PORT"], file); !is_new && node["PORT"] != "0")
             findings.push_back(
                 {fail, "settings", file,

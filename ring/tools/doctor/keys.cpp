@@ -9,7 +9,7 @@
 namespace anel::command::doctor {
 namespace {
 
-/// A secret of the platform belongs to root, and a node reads it through its group.
+/// A mounted secret is owned by root, and nodes read it through its group permissions.
 void check_who_reads(const std::filesystem::path& path, Findings& findings) {
     struct stat status{};
     const bool is_mounted = path == secret_ring_key;
@@ -26,7 +26,7 @@ void check_who_reads(const std::filesystem::path& path, Findings& findings) {
 void check_shared_keys(const Folders& folders, const SharedKeys& keys, Findings& findings) {
     const auto data = folders.path.string();
     const auto pair = keys.set.is_closed() ? read_ring_pair(folders, keys.set.server()) : KeyPair{};
-    // The local node reports what other nodes lack, because it knows which of them are alive.
+    // Missing keys on other nodes are reported by the local node, which knows which nodes are alive.
     if (!pair) {
         findings.push_back(
             {Level::fail, "secret key", data, "a node that starts here would serve nobody: " + pair.error().message()});
@@ -42,7 +42,7 @@ void check_shared_keys(const Folders& folders, const SharedKeys& keys, Findings&
 
 Findings check_secret_key(const std::string& data) {
     const auto folders = open_key_folders(data);
-    if (!folders) return {};  // the check of the volume says why
+    if (!folders) return {};  // the volume check reports the error
     Findings findings;
     const auto own = folders->path / ledger_folder / server_secret;
     check_who_reads(own, findings);

@@ -27,7 +27,7 @@
 namespace anel::command::doctor {
 namespace {
 
-/// Why this machine cannot connect there; empty: it can. It sends nothing, because a cluster port only listens to
+/// Returns the connection error, or an empty string on success. Sends no data, because a cluster port accepts only
 /// nodes.
 std::string connecting_problem(const std::string& numeric_address, int timeout_ms) {
     const auto endpoint = parse_endpoint(numeric_address);
@@ -47,7 +47,7 @@ std::string connecting_problem(const std::string& numeric_address, int timeout_m
     return problem;
 }
 
-/// @param is_elsewhere  the node has another folder, so it may not accept this folder's status key
+/// @param is_elsewhere  the node uses a different folder, so it may not accept this folder's status key
 Finding judge_living(const std::string& what, const Registration& at, const NodeAnswer& answer, bool is_elsewhere,
                      int timeout_ms) {
     if (const auto problem = connecting_problem(at.nodes, timeout_ms); !problem.empty()) {
@@ -71,12 +71,13 @@ Finding judge_living(const std::string& what, const Registration& at, const Node
             fmt::format("{}, version {}", field_of(*answer.status, "state"), field_of(*answer.status, "version"))};
 }
 
-/// Checks that as many nodes run on this data folder as should.
-/// @param expected  the highest number that this program or a running node was given
+/// Checks that the expected number of nodes are running on this data folder.
+/// @param expected  the highest value configured for this program or any running node
 Finding judge_number(const Settings& settings, std::size_t running, std::size_t expected) {
     if (::faccessat(AT_FDCWD, reachable(settings.data + "/.anel/nodes").c_str(), R_OK, AT_EACCESS) != 0 &&
         errno != ENOENT) {
-        return {Level::warn, "nodes", settings.data, "only a user who may read there can see them; try anel status"};
+        return {Level::warn, "nodes", settings.data,
+                "listing them requires read access to the folder; try anel status"};
     }
     if (expected == 0) {
         return {Level::ok, "nodes", settings.data,
@@ -105,24 +106,23 @@ Finding judge_client_port(const NodeAnswer& answer) {
                            : fmt::format("takes no messages now: {}", field_of(*answer.status, "refuses_because")))};
 }
 
-/// Checks that the nodes and this program are of the same build.
+/// Checks that the nodes and this program are from the same build.
 Finding judge_versions(const std::vector<NodeAnswer>& answers) {
     const auto versions = versions_of(answers);
     if (versions.empty()) return {Level::ok, "versions", "all nodes", version_text()};
     return {Level::warn, "versions", "all nodes", versions + "; finish the upgrade"};
 }
 
-/// The smallest sufficient number of link ports. It is more than a ring uses at one time, because old links are
-/// closed a little later.
+/// The minimum number of link ports. It exceeds the number in active use, because old links close after a delay.
 constexpr unsigned link_ports_min = 8;
 
-/// The address by which others know this node. It matters only where `bind` does not say where the node listens.
+/// Returns the advertised address, which matters only if `bind` is unset.
 Result<std::string> own_host_of(const Settings& settings) {
     return settings.advertise.empty() ? "127.0.0.1" : resolve_host(settings.advertise);
 }
 
-/// Reports which clients are served. None: there is no ledger yet, or its folders cannot be read, which another check
-/// reports.
+/// Reports which clients are served. Returns nullopt if there is no ledger yet, or its folders cannot be read, which
+/// another check reports.
 std::optional<Finding> judge_keys(const std::string& data, const std::string& listens_at) {
     auto folders = open_folder_to_read(data);
     if (!folders || !open_inner_folders(*folders).value_or(false)) return std::nullopt;
@@ -145,8 +145,8 @@ std::optional<Finding> judge_keys(const std::string& data, const std::string& li
                        : "not needed: the client port is only reachable locally"};
 }
 
-/// Checks this node's own ports: each is free, or a node of the same ring has it.
-/// @param running  names the node that has them if it runs already
+/// Checks that each of this node's ports is either free or used by a node of the same ring.
+/// @param running  the name of that node, if it is already running
 Findings check_ports(const Settings& settings, const std::optional<std::string>& running) {
     const auto host = own_host_of(settings);
     if (!host) {
@@ -158,7 +158,7 @@ Findings check_ports(const Settings& settings, const std::optional<std::string>&
         findings.push_back({Level::fail, "own name", settings.advertise, fits.error().message()});
     }
     const auto check = [&](const std::string& what, const std::string& at, std::uint16_t port) {
-        if (port == 0) return;  // the node takes a free one
+        if (port == 0) return;  // the node picks a free port
         const auto where = to_text({at, port});
         const auto problem = listening_problem(at, port);
         if (problem.empty()) {
@@ -187,7 +187,7 @@ Findings check_ports(const Settings& settings, const std::optional<std::string>&
     return findings;
 }
 
-/// None also if the folder cannot be read, which another check reports.
+/// Also returns nullopt if the folder is unreadable, which another check reports.
 std::optional<Mismatch> mismatch_in(const std::string& data, const std::string& name,
                                     std::optional<LedgerId> on_servers) {
     FileSystem files;
@@ -236,7 +236,7 @@ Findings check_network(const std::vector<Settings>& nodes, const std::vector<std
 Finding check_ledger(const std::string& address, const std::string& data) {
     const auto engine = *parse_engine_address(address);
     const auto where = hide_passwords(address);
-    const auto found = as_caller([&] { return check_servers(engine); });  // it reads the files of the login
+    const auto found = as_caller([&] { return check_servers(engine); });  // reads the credential files
     if (!found) return {Level::fail, "ledger", where, found.error().message()};
     if (const auto mismatch = mismatch_in(data, engine.name, found->ledger)) {
         return {mismatch->passes ? Level::warn : Level::fail, "ledger", where,

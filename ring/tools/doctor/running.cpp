@@ -10,7 +10,7 @@
 namespace anel::command::doctor {
 namespace {
 
-/// Of the nodes that share a folder, the one that would have this node's ports if it runs already.
+/// Returns the running node that corresponds to these settings, if any.
 std::optional<NodeId> running_of(const Settings& settings, const Registrations& living) {
     if (settings.id) return living.contains(*settings.id) ? settings.id : std::nullopt;
     const auto found = std::find_if(living.begin(), living.end(), [&](const auto& node) {
@@ -42,7 +42,7 @@ RunningNodes ask_running(const Settings& settings, int timeout_ms) {
     for (const auto& one : (*status)["living"]) {
         living[node_of(one)] = {{}, field_of(one, "cluster_address"), field_of(one, "address"), {}};
     }
-    // This node is asked where it listens, because what it announces may be wrong. If it is paused, it is not listed.
+    // Query this node at its listen address, because its advertised address may be wrong. A paused node is not listed.
     auto others = living;
     others.erase(own);
     living.try_emplace(own, here.begin()->second);

@@ -1,4 +1,4 @@
-// What `anel doctor` learns from the nodes that run.
+// Collects information from running nodes for `anel doctor`.
 #pragma once
 
 #include "ring/core/node_register.hpp"
@@ -8,13 +8,14 @@ namespace anel::command::doctor {
 
 struct RunningNodes {
     Registrations living;
-    std::vector<NodeAnswer> answers;  ///< of each of them, in the order of their ids
-    std::optional<NodeId> own;        ///< the one that has the ports of these settings
-    /// On several machines: this folder's node has listed the living nodes. The folder's register has only that node.
+    std::vector<NodeAnswer> answers;  ///< one per node, ordered by id
+    std::optional<NodeId> own;        ///< the node that uses the ports in these settings
+    /// In a replicated ring, whether the node list came from the local node. The folder's registry contains only that
+    /// node.
     bool is_from_own_node = false;
 };
 
-/// Finds the living nodes of the ring, and asks each for its status.
+/// Finds the live nodes of the ring, and asks each for its status.
 [[nodiscard]] RunningNodes ask_running(const Settings& settings, int timeout_ms);
 
 /// Adds a finding for each warning of a node, unless another finding has the same text.

@@ -15,7 +15,7 @@
 #include "ring/os/power_cut_risk.hpp"
 #include "ring/services/inspect/audit.hpp"
 #include "ring/services/reading/opened_ledger.hpp"
-#include "ring/services/replicated/local_copy.hpp"
+#include "ring/services/replicated/local_replica.hpp"
 #include "ring/tools/doctor/checks.hpp"
 
 namespace anel::command::doctor {
@@ -25,11 +25,11 @@ constexpr std::uint64_t mib = 1024 * 1024;
 /// With less free space than this a node may refuse to start: an epoch needs a few KiB, and a checkpoint a few files.
 constexpr std::uint64_t free_bytes_min = 1 * mib;
 constexpr std::uint64_t free_files_min = 16;
-/// With free space for fewer segments, the disk soon fills: a node reserves some ahead, and trims a segment only when a
-/// checkpoint covers it.
+/// Warn if fewer segments than this would fit. A node preallocates space, and deletes a segment only once a checkpoint
+/// covers it.
 constexpr std::uint64_t free_segments_min = 4;
 
-/// From linux/magic.h. File systems that a ledger cannot use are named by the ledger's own check.
+/// The numbers come from linux/magic.h. The ledger's own check reports unsupported file systems.
 std::string file_system_named(long magic) {
     switch (static_cast<std::uint64_t>(magic) & 0xffffffffU) {
         case 0xef53: return "ext4";
@@ -68,10 +68,10 @@ Finding free_space_of(const std::string& folder, FileSystem& files, const Folder
     if (bytes < free_bytes_min) {
         return {Level::fail, "space", folder, free + ": free some space; a node may refuse to start"};
     }
-    // Some file systems (btrfs) make files as long as there is free space, and report 0.
+    // Some file systems, such as btrfs, allocate inodes dynamically and report 0.
     if (mount.f_files != 0 && mount.f_favail < free_files_min) {
         return {Level::fail, "space", folder,
-                fmt::format("only {} can be made: remove some", plural(mount.f_favail, "more file"))};
+                fmt::format("only {} can be created: remove some", plural(mount.f_favail, "more file"))};
     }
     if (bytes < free_segments_min * settings.node.segment_bytes) {
         return {Level::warn, "space", folder,
@@ -111,13 +111,13 @@ Finding ledger_in(const std::string& folder, FileSystem& files, const Settings& 
     };
     auto opened = open_to_read(files, folder);
     if (!opened) return failed(opened.error());
-    // A node that runs on a replica has ANEL_LEDGER, even if this program has not.
+    // A node running on a replica must have ANEL_LEDGER set, even if this program does not.
     const bool lacks_log = settings.ledger.empty() && !RegisterFiles::has_node(folder);
     for (const auto& checked : {lacks_log ? check_is_no_replica(opened->folders) : Result<void>{},
                                 check_start(opened->folders, opened->file, opened->mark, opened->output)}) {
         if (checked) continue;
         if (!settings.ledger.empty() && checked.error().code == ErrorCode::modified_externally &&
-            LocalCopy::is_whole_copy(folder).value_or(false)) {
+            LocalReplica::is_whole_copy(folder).value_or(false)) {
             return {Level::ok, "ledger", folder, "a copy; the node takes it over when it starts"};
         }
         return failed(checked.error());

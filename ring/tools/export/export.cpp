@@ -1,4 +1,4 @@
-// `anel export`: turns rotated files of the output into files for other programs.
+// `anel export`: converts rotated output files to JSON Lines or CSV.
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <sys/inotify.h>
@@ -48,7 +48,7 @@ public:
     ReadResult<void> export_rotated() {
         bounds_ = ANEL_TRY(reader_.find({}));
         manifest_ = reader_.manifest();
-        while (manifest_.back().base_round > reader_.last_round().value) manifest_.pop_back();  // begun since find()
+        while (manifest_.back().base_round > reader_.last_round().value) manifest_.pop_back();  // created after find()
         const std::uint64_t exported = ANEL_TRY(target_.newest());
         if (exported != checked_) ANEL_TRY(check_target(exported));
         checked_ = exported;
@@ -56,12 +56,12 @@ public:
         ANEL_TRY(commit_cursor());
         for (std::uint64_t file = 1; file < manifest_.back().number && !(signalled() && flags_.follow); ++file) {
             if (target_.has(file)) continue;
-            // A removed file is no error if it was removed before the first export, or after its own export.
+            // A removed file is not an error if it was removed before the first export, or after its own export.
             const bool is_due = checked_ > 0 && file > checked_;
             if (!is_due && is_away(file)) continue;
             const auto added = target_.add(file, rows_of(file));
             progress_.clear();
-            if (!added && !is_due && is_away(file)) continue;  // it was removed meanwhile
+            if (!added && !is_due && is_away(file)) continue;  // the file was just deleted
             if (!added) return with_way_on(added.error(), file);
             checked_ = std::max(checked_, file);
             ANEL_TRY(commit_cursor());
@@ -91,7 +91,7 @@ public:
     }
 
 private:
-    /// With --reader, commits the cursor after the newest exported file, so retention removes no later one.
+    /// With --reader, commits the cursor after the newest exported file, so retention keeps all later files.
     ReadResult<void> commit_cursor() {
         if (flags_.reader.empty()) return {};
         const Sequence last = manifest_.file(std::min(checked_ + 1, manifest_.back().number)).base_sequence;
@@ -100,14 +100,14 @@ private:
         return {};
     }
 
-    /// Whether a file is removed. One that is being copied back counts as removed until it has all its bytes.
+    /// Whether a file was deleted. A file that is being restored counts as deleted until it is complete.
     [[nodiscard]] bool is_away(std::uint64_t file) {
         if (manifest_.is_trimmed(file) || reader_.output().is_expired(file).value_or(false)) return true;
         const std::filesystem::path folder{flags_.folder};
         const std::uint64_t bytes = manifest_.after(file).base - manifest_.file(file).base;
         const auto status = status_at(AT_FDCWD, (folder / rotated_name(file)).c_str());
         if (status) return seen_removed_.contains(file) && status->bytes < bytes;
-        if (errno != ENOENT) return false;  // reading it will tell why
+        if (errno != ENOENT) return false;  // reading the file will report the error
         const Descriptor archive{open_at(AT_FDCWD, (folder / archive_name(file)).c_str(), O_RDONLY | O_NONBLOCK)};
         if (archive.valid()) {
             const auto is_complete = [&](ArchiveReader reader) { return reader.is_complete(archive.get()); };
@@ -119,9 +119,9 @@ private:
         return true;
     }
 
-    /// Checks that the last row of the target belongs to this history of this ledger. The index tells that, even if the
-    /// text was removed by hand.
-    /// @param file  the newest one of the target
+    /// Checks that the target's last row belongs to this ledger's current history. This uses the index, so it works
+    /// even if the text was deleted manually.
+    /// @param file  the newest file in the target
     ReadResult<void> check_target(std::uint64_t file) {
         const auto has_no_rows = [&] {
             return file < manifest_.back().number &&
@@ -135,10 +135,11 @@ private:
             const auto entry = ANEL_TRY(reader_.round_of(last));
             if (!entry && is_away(file)) return {};  // retention has removed the index, too
             if (!entry) {
-                return read_failure(ReadFault::damaged,
-                                    fmt::format("{} cannot be checked, because {} lacks sequence {}. To go on, put the "
-                                                "index back, or name a new folder",
-                                                name, index_name(file), last.value));
+                return read_failure(
+                    ReadFault::damaged,
+                    fmt::format("{} cannot be checked, because {} lacks sequence {}. To continue, put the "
+                                "index back, or name a new folder",
+                                name, index_name(file), last.value));
             }
             const auto begin = row_begin(flags_.row_format(), last, entry->round, entry->wall_us);
             if (ANEL_TRY(target_.has_line(file, begin))) return {};
@@ -146,7 +147,7 @@ private:
         const auto first = manifest_.file(std::min(file, manifest_.back().number)).base_sequence.next();
         return read_failure(ReadFault::other_history,
                             fmt::format("{} has rows that {} does not have, from sequence {} on or earlier: it is from "
-                                        "another ring, or a backup was restored since. To go on, name a new folder",
+                                        "another ring, or a backup was restored since. To continue, name a new folder",
                                         name, flags_.folder, first.value));
     }
 
@@ -161,7 +162,7 @@ private:
             std::string rows;
             for (Cursor cursor{bounds_.ledger, before}; cursor.sequence < last;) {
                 if (signalled()) return read_failure(ReadFault::shutting_down, "stopped before the end of " + name);
-                const auto batch = ANEL_TRY(reader_.read(cursor, batch_bytes));  // never from two files
+                const auto batch = ANEL_TRY(reader_.read(cursor, batch_bytes));  // a batch never spans two files
                 rows.clear();
                 for (const auto& round : batch.rounds) ANEL_TRY(writer.append(rows, round));
                 ANEL_TRY(take(rows));
@@ -174,7 +175,7 @@ private:
 
     [[nodiscard]] tl::unexpected<ReadError> with_way_on(ReadError error, std::uint64_t file) const {
         if (error.resume.value != 0) {
-            error.text += fmt::format(". To go on without {}, make an empty file {}", rotated_name(file),
+            error.text += fmt::format(". To continue without {}, create an empty file {}", rotated_name(file),
                                       target_.path_of(file).string());
         }
         return tl::unexpected{std::move(error)};
@@ -185,7 +186,7 @@ private:
     FolderReader reader_;
     Bounds bounds_;
     Manifest manifest_;          ///< the last file is not rotated yet
-    std::uint64_t checked_ = 0;  ///< the newest exported file, which is known to fit the output
+    std::uint64_t checked_ = 0;  ///< the newest exported file, which is known to match the output
     std::set<std::uint64_t> seen_removed_;
     bool is_new_target_ = false;
     bool has_name_ = false;

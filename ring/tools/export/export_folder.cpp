@@ -61,7 +61,7 @@ Result<bool> ExportFolder::has_line(std::uint64_t file, std::string_view begin) 
     if (!fd.valid()) return io_failure("read " + path, errno);
     const auto wanted = fmt::format("\n{}", begin);
     Bytes part(step + wanted.size());
-    // From the end, because callers ask for the last line.
+    // Search backward, because callers look for the last line.
     for (std::uint64_t at = ANEL_TRY(status_of(fd.get(), path)).bytes; at > 0;) {
         at -= std::min(at, step);
         const auto text = as_text(part).substr(0, ANEL_TRY(read_at(fd.get(), part, at, path)));

@@ -1,4 +1,4 @@
-// The folder for exported files: each appears complete or not at all.
+// The destination folder of an export. Each file is created atomically.
 #pragma once
 
 #include <filesystem>
@@ -9,26 +9,26 @@
 
 namespace anel::command {
 
-/// Makes the rows of one file of the output, and gives them to its argument, some at a time.
+/// Generates the rows for one output file, and passes them to the callback in batches.
 using RowMaker = std::function<ReadResult<void>(const std::function<Result<void>(std::string_view)>&)>;
 
-/// One process at a time may use it. `file` is always the number of a file of the output.
+/// Only one process can use the folder at a time. `file` is always an output file number.
 class ExportFolder {
 public:
-    /// Makes the folder if only its last part is missing. `bad_configuration`: it cannot be used, or another process
-    /// uses it.
+    /// Creates the folder if necessary, but not its parents. Fails with `bad_configuration` if it is unusable or in
+    /// use.
     /// @param format  `json`, `parsed_json` or `csv`
     [[nodiscard]] static Result<ExportFolder> open(const std::filesystem::path& path, RowFormat format);
 
     [[nodiscard]] std::filesystem::path path_of(std::uint64_t file) const;
     [[nodiscard]] bool has(std::uint64_t file) const;
-    /// The highest file that it has; 0: none.
+    /// Returns the highest exported file number, or 0.
     [[nodiscard]] Result<std::uint64_t> newest() const;
-    /// Whether the exported file is missing or empty. An empty one is how people leave a file out.
+    /// Whether the exported file is missing or empty. Users create an empty file to skip it.
     [[nodiscard]] bool is_empty(std::uint64_t file) const;
     /// Whether a line of the exported file begins with this text.
     [[nodiscard]] Result<bool> has_line(std::uint64_t file, std::string_view begin) const;
-    /// A program that sees the name of the new file reads all of it, even after a power cut.
+    /// Creates the file atomically, so that it is never seen incomplete, even after a power loss.
     [[nodiscard]] ReadResult<void> add(std::uint64_t file, const RowMaker& rows) const;
 
 private:

@@ -12,8 +12,8 @@
 namespace anel::command {
 namespace {
 
-/// An audit event must not be refused because of what its subject has put into it. So the rules are lenient: Go's
-/// encoding/json allows 10,000 levels, JavaScript writes lone surrogates, and Python writes NaN.
+/// The rules are lenient, so that an audited user cannot craft an event that gets rejected. Go's encoding/json allows
+/// 10,000 levels, JavaScript writes lone surrogates, and Python writes NaN.
 constexpr JsonScanner::Rules element_rules{.depth_max = 10'100, .is_lenient = true};
 
 /// Appends a valid JSON value as a line, without the whitespace between its tokens.
@@ -68,7 +68,7 @@ Result<std::string> take_array_member(JsonScanner& json, const std::string& key)
     return std::move(*elements);
 }
 
-/// The members are named like those of `anel read --parse-json`, so each has one type in all messages.
+/// Uses the same field names as `anel read --parse-json`, so that each field has a consistent type.
 std::string with_headers(std::string_view headers, std::string_view event) {
     auto json = fmt::format(R"({{"headers":{},)", headers);
     if (is_json_object(event)) json.append(R"("body":)").append(event);

@@ -15,21 +15,21 @@ namespace anel::command {
 struct BodyFormat {
     enum class Split {
         message,  ///< the body is one event, byte for byte
-        lines,    ///< each line is one, even if it is empty; the last needs no line feed
-        array,    ///< each element of a JSON array is one, without the whitespace between its tokens
+        lines,    ///< each line is an event, even if empty; the final line feed is optional
+        array,    ///< each element of a JSON array is an event, with whitespace removed
     };
     Split split = Split::message;
-    std::string key{};  ///< not empty: the body is an object, and the array is its member of this name
+    std::string key{};  ///< if set, the body is an object, and this member contains the array
     std::optional<Compression> compression{};
-    std::string headers{};  ///< not empty: a JSON object to store with each event
+    std::string headers{};  ///< an optional JSON object to store with each event
 };
 
-/// Hands out its messages in batches, so its memory does not depend on how many there are.
+/// Returns its messages in batches, so that memory use does not depend on their number.
 class Body {
 public:
     /// How many events could not be stored as one well-formed message each.
     struct Irregular {
-        std::uint64_t oversized = 0;     ///< cut into pieces by take()
+        std::uint64_t oversized = 0;     ///< split into pieces by take()
         std::uint64_t invalid_utf8 = 0;  ///< array elements; they are stored unchanged
     };
     struct Batch {
@@ -37,25 +37,25 @@ public:
         std::forward_list<std::string> wrapped;  ///< events with their headers
     };
 
-    /// @param bytes_max  the most that compressed data may expand to
-    /// @return `malformed` or `too_large`, with one line for the sender
+    /// Fails with `malformed` or `too_large`, and a one-line message for the sender.
+    /// @param bytes_max  the size limit after decompression
     [[nodiscard]] static Result<Body> parse(std::string body, BodyFormat format, std::size_t bytes_max);
 
-    /// The next messages. A line or element longer than `message_bytes` is cut into pieces.
-    /// @return `too_large` if the body is a single message that is longer
+    /// Returns the next batch. Lines and elements longer than `message_bytes` are split. Fails with `too_large` if the
+    /// body is a single message that exceeds the limit.
     [[nodiscard]] Result<Batch> take(std::size_t message_bytes);
     [[nodiscard]] bool is_taken() const { return taken_ == text_.size(); }
 
-    /// Whether the unpacked bodies and the headers to store are equal.
+    /// Whether the decompressed bodies and the headers to store are equal.
     [[nodiscard]] bool is_same(const Body& other) const;
     [[nodiscard]] std::size_t bytes() const { return text_.size() + format_.headers.size(); }
     [[nodiscard]] const Irregular& irregular() const { return irregular_; }
 
 private:
     BodyFormat format_;
-    std::string text_;           ///< unpacked; an array is rewritten as one line per element
-    std::size_t json_hash_ = 0;  ///< of the body before that rewrite
-    std::size_t taken_ = 0;      ///< bytes of `text_`
+    std::string text_;           ///< decompressed; an array is rewritten as one line per element
+    std::size_t json_hash_ = 0;  ///< the hash of the body before that rewrite
+    std::size_t taken_ = 0;      ///< the number of bytes consumed from `text_`
     Irregular irregular_;
 };
 

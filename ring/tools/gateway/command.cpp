@@ -1,6 +1,7 @@
 // `anel gateway`: stores the bodies of HTTP requests as messages.
 #include <fmt/format.h>
-#include <netdb.h>
+#include <netinet/in.h>
+#include <sys/socket.h>
 
 #include <csignal>
 
@@ -33,7 +34,7 @@ tl::unexpected<Error> gateway_usage(std::string cause, Hint hint = {}) {
     return failure(ErrorCode::bad_configuration, std::move(cause), std::move(hint));
 }
 
-/// What the ids of the gateway's clients begin with.
+/// Returns the prefix of the gateway's client ids.
 Result<std::string> client_id_prefix(const std::string& key_file) {
     if (key_file.empty()) return "gateway/";
     auto ids = ANEL_TRY(client::read_key(key_file)).id_template;
@@ -43,7 +44,7 @@ Result<std::string> client_id_prefix(const std::string& key_file) {
     return ids;
 }
 
-/// Replaces --bind and --port with the address of a socket from systemd. One that is open to the network has priority.
+/// Replaces --bind and --port with the address of a socket from systemd. Non-loopback sockets take priority.
 Result<void> take_address_of(const std::vector<int>& sockets, GatewayArguments& given) {
     for (const int socket : sockets) {
         sockaddr_storage storage{};
@@ -51,17 +52,15 @@ Result<void> take_address_of(const std::vector<int>& sockets, GatewayArguments& 
         auto* address = reinterpret_cast<sockaddr*>(&storage);
         int listens = 0;
         socklen_t flag_size = sizeof listens;
-        std::array<char, NI_MAXHOST> host{};
-        std::array<char, NI_MAXSERV> port{};
         if (::getsockopt(socket, SOL_SOCKET, SO_ACCEPTCONN, &listens, &flag_size) != 0 || listens == 0 ||
-            ::getsockname(socket, address, &size) != 0 || storage.ss_family == AF_UNIX ||
-            ::getnameinfo(address, size, host.data(), host.size(), port.data(), port.size(),
-                          NI_NUMERICHOST | NI_NUMERICSERV) != 0)
+            ::getsockname(socket, address, &size) != 0 ||
+            (storage.ss_family != AF_INET && storage.ss_family != AF_INET6))
             return gateway_usage("systemd passed a socket that is not a TCP listener",
                                  "use ListenStream=PORT and Accept=no");
         if (socket != sockets.front() && listens_on_network(given.bind)) continue;
-        given.bind = host.data();
-        given.port = parse_number<int>(port.data()).value_or(0);
+        given.bind = numeric_host_of(address);
+        given.port = ntohs(storage.ss_family == AF_INET ? reinterpret_cast<sockaddr_in*>(address)->sin_port
+                                                        : reinterpret_cast<sockaddr_in6*>(address)->sin6_port);
     }
     return {};
 }
@@ -75,7 +74,7 @@ Result<GatewayOptions> gateway_options(const GatewayArguments& given) {
     if (body_bytes < 1024 || body_bytes > std::uint64_t{1} << 30U)
         return gateway_usage(fmt::format("--body-bytes {}: allowed: 1KiB to 1GiB", given.body_bytes));
     if (given.tls_cert.empty() != given.tls_key.empty())
-        return gateway_usage("--tls-cert and --tls-key need each other");
+        return gateway_usage("--tls-cert and --tls-key must be used together");
     if (listens_on_network(given.bind) && given.tokens.empty() && !given.allow_anonymous)
         return gateway_usage("on the address " + given.bind + ", anybody on the network could write",
                              "add --tokens FILE, or --allow-anonymous");
@@ -95,7 +94,7 @@ Result<GatewayOptions> gateway_options(const GatewayArguments& given) {
 
 int run_gateway(GatewayArguments given) {
     start_log("info");
-    std::signal(SIGPIPE, SIG_IGN);  // a log that nobody reads any more must not end it
+    std::signal(SIGPIPE, SIG_IGN);  // a closed log pipe must not kill the gateway
     catch_signals();
     const auto sockets = activated_sockets();
     auto options = take_address_of(sockets, given).and_then([&] { return gateway_options(given); });

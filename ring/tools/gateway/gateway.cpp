@@ -20,8 +20,8 @@
 namespace anel::command {
 namespace {
 
-/// Longer than the 90 s after which Go closes an idle connection. If the server closed it first, a request might be
-/// on its way, and Go does not repeat a POST.
+/// Longer than the 90 s after which Go closes an idle connection. If the server closed it first, a request might be in
+/// flight, and Go does not retry a POST.
 constexpr std::chrono::seconds peer_timeout{120};
 constexpr std::size_t gateway_connections_max = 1280;
 constexpr std::size_t uploads_bytes_min = std::size_t{128} << 20U;
@@ -32,9 +32,10 @@ constexpr const char* unknown_sender = "(unknown)";
 
 Result<void> Gateway::start(GatewayOptions options) {
     allow_all_descriptors();
-    // Beast reserves a body's declared size. That takes no memory only if the pages are fresh, and not recycled by glibc.
+    // Beast reserves a body's declared size. Force fresh pages, which use no memory until written, unlike pages that
+    // glibc recycles.
     ::mallopt(M_MMAP_THRESHOLD, 128 * 1024);
-    // The other half is for the clients, which must be able to reconnect.
+    // Leave half of the descriptors for the ring clients, which must be able to reconnect.
     const auto connections = std::min(gateway_connections_max, static_cast<std::size_t>(::sysconf(_SC_OPEN_MAX)) / 2);
     body_bytes_ = options.body_bytes;
     uploads_bytes_ = std::max(uploads_bytes_min, 4 * body_bytes_);
@@ -52,7 +53,7 @@ Result<void> Gateway::start(GatewayOptions options) {
     tokens_ = std::move(options.tokens);
     server_ = ANEL_TRY(HttpServer::listen(listening_hosts(options.bind), options.port, std::move(http),
                                           std::bind_front(&Gateway::route, this)));
-    // The last fifth of the connections stays free for health checks and retries.
+    // Reserve 20% of the connections for health checks and retries.
     outbox_.emplace(
         *server_, std::move(options.client),
         Outbox::Limits{
@@ -62,7 +63,7 @@ Result<void> Gateway::start(GatewayOptions options) {
 }
 
 void Gateway::run() {
-    (void)outbox_->probe(anonymous_sender);  // so that the log tells of a ring that is away before any request comes
+    (void)outbox_->probe(anonymous_sender);  // connect now, so that an unreachable ring is logged at startup
     server_->post([this] { tick(); });
     server_->run();
     outbox_->close();
@@ -72,7 +73,7 @@ void Gateway::tick() {
     if (signalled()) {
         for (const int number : {SIGINT, SIGTERM}) std::signal(number, SIG_DFL);
         if (const auto held = outbox_->held_requests(); held > 0)
-            log_info("shutting down when the held requests ({}) are durable; a second signal gives them up", held);
+            log_info("shutting down when the held requests ({}) are durable; a second signal abandons them", held);
         return server_->drain();
     }
     outbox_->drop_senders([&](const std::string& name) { return name == anonymous_sender || tokens_->has_name(name); });
@@ -91,9 +92,9 @@ HttpRoute Gateway::route(const HttpRequest& request) {
     return {handler_of(request, std::move(*format), name), name};
 }
 
-HttpAnswer Gateway::page(const HttpRequest& request) {
+HttpResponse Gateway::page(const HttpRequest& request) {
     if (request.method != "GET" && request.method != "HEAD")
-        return plain_answer(405, "this URL takes only GET and HEAD", {{"Allow", "GET, HEAD"}});
+        return plain_answer(405, "this URL accepts only GET and HEAD", {{"Allow", "GET, HEAD"}});
     if (request.path == "/healthz") return plain_answer(200, "ok");
     if (request.path == "/readyz") return readiness();
     const auto sender = sender_of(request);
@@ -110,17 +111,17 @@ HttpHandler Gateway::handler_of(const HttpRequest& request, BodyFormat format, s
     };
 }
 
-/// The rest of the outbox is for the uploads that are under way, and for small requests.
+/// The rest of the outbox is reserved for uploads in progress and for small requests.
 bool Gateway::accepts_upload(const std::string& sender) const {
     return outbox_->held_bytes() + body_bytes_ <= uploads_bytes_ / 2 || outbox_->expects_retry(sender);
 }
 
-/// @return the name of the request's token, or the refusal
-tl::expected<std::string, HttpAnswer> Gateway::sender_of(const HttpRequest& request) {
+/// Returns the name of the request's token, or an error response.
+tl::expected<std::string, HttpResponse> Gateway::sender_of(const HttpRequest& request) {
     if (!tokens_) return anonymous_sender;
     const auto token = token_of(request);
     const auto name = tokens_->name_of(token);
-    // Some senders drop their events after a 401, so that would be the wrong answer to a mistake of the operator.
+    // Do not respond to an operator's mistake with 401, because some senders then drop their events.
     if (!name) return tl::unexpected{retry_later("the gateway cannot read its tokens")};
     if (*name) return **name;
     const auto* why = token.empty() ? "a token is needed: send Authorization: Bearer TOKEN, or use it as the password"
@@ -130,13 +131,13 @@ tl::expected<std::string, HttpAnswer> Gateway::sender_of(const HttpRequest& requ
         plain_answer(401, why, {{"WWW-Authenticate", R"(Basic realm="anel")"}, {"WWW-Authenticate", "Bearer"}})};
 }
 
-/// Anybody may ask, so the reason is only logged. It names nodes.
-HttpAnswer Gateway::readiness() {
+/// This endpoint is unauthenticated, so the reason, which contains node addresses, is only logged.
+HttpResponse Gateway::readiness() {
     return outbox_->probe(anonymous_sender) ? plain_answer(503, "the ring is not reachable")
                                             : plain_answer(200, "ready");
 }
 
-HttpAnswer Gateway::metrics() {
+HttpResponse Gateway::metrics() {
     using prometheus::MetricType;
     std::vector<prometheus::MetricFamily> families;
     const auto family = [&](const std::string& name, MetricType type, const char* help) {
@@ -177,8 +178,8 @@ HttpAnswer Gateway::metrics() {
     return {200, prometheus_content_type, prometheus::TextSerializer{}.Serialize(families)};
 }
 
-/// Many senders drop a refused request without a word, so the operator has to learn of it here.
-void Gateway::count_answer(const std::string& address, const std::string& sender, const HttpAnswer& answer) {
+/// Many senders silently drop rejected requests, so report them to the operator here.
+void Gateway::count_answer(const std::string& address, const std::string& sender, const HttpResponse& answer) {
     ++answers_[answer.status];
     if (answer.status == 200) return;
     if (!sender.empty()) ++senders_[sender].refused[answer.status];

@@ -12,9 +12,9 @@
 namespace anel::command {
 namespace {
 
-/// Several gateways may have the same tokens, and two clients must not have the same id.
+/// A random suffix keeps client ids unique when several gateways share the same tokens.
 constexpr std::size_t id_suffix_digits = 8;
-/// What Client::max_message_bytes() says until a node has answered.
+/// The value of Client::max_message_bytes() until a node has responded.
 constexpr std::size_t unknown_limit = SIZE_MAX;
 
 /// Empty for a durable message.
@@ -39,7 +39,7 @@ client::Expected<Outbox::Sender*> Outbox::sender_named(const std::string& name) 
     if (found != senders_.end()) return &found->second;
     auto options = client_options_;
     options.client_id += fmt::format("{}/{:016x}", name, random_number()).substr(0, name.size() + 1 + id_suffix_digits);
-    options.message_bytes = unknown_limit;  // only the ring limits a message
+    options.message_bytes = unknown_limit;  // only the ring's size limit applies
     options.on_settled = [this, name](const client::Settled& run) {
         server_.post([this, name, run] { settle(name, run); });
     };
@@ -66,8 +66,8 @@ void Outbox::submit(PostedRequest request) {
     push_waiting(**sender);
 }
 
-/// Otherwise each timeout of a sender would add a copy while the ring is away. The first connection is cut, because its
-/// peer might still read an answer, and would then count on two copies.
+/// Merges a retry with its pending request. Otherwise every sender timeout during an outage would add a duplicate. The
+/// first connection is closed, because a peer that read both responses would expect the messages to be stored twice.
 bool Outbox::join(Sender& sender, PostedRequest& retry) {
     for (auto* list : {&sender.pushed, &sender.waiting}) {
         for (auto& held : *list) {
@@ -104,8 +104,8 @@ void Outbox::push_waiting(Sender& sender) {
     answer_settled(sender);
 }
 
-/// @return the refusal if nothing of the request has been pushed, or will be
-std::optional<HttpAnswer> Outbox::push_batch(client::Client& client, Held& held) {
+/// Returns an error response if no part of the request has been or will be pushed.
+std::optional<HttpResponse> Outbox::push_batch(client::Client& client, Held& held) {
     const auto batch = held.request.body.take(client.max_message_bytes());
     if (!batch) return plain_answer(413, batch.error().message());
     const auto taken = client.post(batch->messages);
@@ -151,7 +151,7 @@ void Outbox::answer_settled(Sender& sender) {
     while (!pushed.empty() && pushed.front().receipt.count() == pushed.front().pushed) {
         const auto& held = pushed.front();
         if (held.error.empty()) on_stored_(held.request, held.pushed);
-        // Not 503, which says that nothing was written, and not 500 or 504, after which some senders give up.
+        // Use 502, because 503 implies that nothing was written, and some senders give up after 500 or 504.
         release(pushed, pushed.begin(),
                 held.error.empty()
                     ? held.receipt.answer(held.request.body.irregular(), held.request.wants_all_sequences)
@@ -159,7 +159,7 @@ void Outbox::answer_settled(Sender& sender) {
     }
 }
 
-void Outbox::release(HeldList& list, HeldList::iterator held, const HttpAnswer& answer) {
+void Outbox::release(HeldList& list, HeldList::iterator held, const HttpResponse& answer) {
     held->request.exchange->answer(answer);
     --held_requests_;
     held_bytes_ -= held->bytes;
@@ -169,7 +169,7 @@ void Outbox::release(HeldList& list, HeldList::iterator held, const HttpAnswer& 
 std::optional<std::string> Outbox::probe(const std::string& sender) {
     const auto own = sender_named(sender);
     if (!own) return to_text(own.error());
-    // An idle client is not told of a full disk, for example, so the others are asked, too.
+    // Check the other clients too, because an idle client does not learn about errors such as a full disk.
     for (const auto& [name, other] : senders_) {
         const auto error = other.client->last_error();
         if (error && error->code != client::Code::busy) return to_text(*error);  // a rate limit is not an outage
@@ -192,8 +192,8 @@ void Outbox::drop_senders(const std::function<bool(const std::string&)>& is_need
     std::erase_if(senders_, [&](const auto& named) {
         const auto& [name, sender] = named;
         if (!sender.waiting.empty() || !sender.pushed.empty()) return false;
-        // A client ends if the ring has forgotten its session, and never follows a ring that was reset. The next request
-        // starts a new one.
+        // A client stops if its session has expired, and cannot continue on a ring that was reset. The next request
+        // creates a new client.
         const auto error = sender.client->last_error();
         const bool is_stuck = sender.client->ended() || (error && error->code == client::Code::other_ledger);
         if (is_stuck && error) log_warning("replacing client '{}': {}", sender.client->client_id(), to_text(*error));

@@ -1,7 +1,7 @@
-// Holds the requests of a gateway until their messages are durable, and answers them.
+// Holds the gateway's requests until their messages are durable, and then responds.
 //
-// 1. A request may be turned away only before its first message is pushed.
-// 2. A request stays here when its connection closes, because what was pushed cannot be taken back.
+// 1. A request can be rejected only before its first message is pushed.
+// 2. A request is kept even if its connection closes, because a push cannot be undone.
 // 3. At most one sender gets a 200 for each request that was pushed.
 #pragma once
 
@@ -16,37 +16,37 @@ namespace anel::command {
 
 struct PostedRequest {
     std::string sender;  ///< the name of its token
-    std::string head;    ///< token and URL; a retry has the same
+    std::string head;    ///< the token and URL, used to recognize retries
     Body body;
     bool wants_all_sequences = false;
     std::shared_ptr<HttpExchange> exchange;
 };
 
-/// Runs on the server's thread. Each sender has a client of its own, whose id is `PREFIX/SENDER/RANDOM`.
+/// Runs on the server's thread. Each sender has its own client, whose id is `PREFIX/SENDER/RANDOM`.
 class Outbox {
 public:
     struct Limits {
-        std::size_t requests = 0;     ///< that are held at once
-        std::size_t bytes = 0;        ///< of their bodies
-        std::size_t small_bytes = 0;  ///< in addition, which uploads cannot take
+        std::size_t requests = 0;     ///< the maximum number of pending requests
+        std::size_t bytes = 0;        ///< the maximum total size of their bodies
+        std::size_t small_bytes = 0;  ///< extra space reserved for small requests
     };
-    /// Gets each request that has become durable, with the number of its messages.
+    /// Called with each request that becomes durable, and its message count.
     using OnStored = std::function<void(const PostedRequest&, std::uint64_t messages)>;
 
-    /// @param client  for all clients; its `client_id` is the prefix, with its slash
+    /// @param client  the options for all clients; `client_id` is the prefix, including the slash
     Outbox(HttpServer& server, client::Options client, Limits limits, OnStored on_stored);
-    /// How long a sender's name may be with this prefix.
+    /// Returns the maximum length of a sender name with this prefix.
     [[nodiscard]] static std::size_t name_bytes_max(const std::string& prefix);
 
-    /// Answers at once, or holds the request.
+    /// Responds immediately or queues the request.
     void submit(PostedRequest request);
-    /// Whether the next request of this sender could be a retry that joins a held one.
+    /// Whether this sender's next request could be a retry of a pending one.
     [[nodiscard]] bool expects_retry(const std::string& sender) const;
-    /// Starts this sender's client if it has none. @return why the ring does not serve it now; none if it does
+    /// Starts the sender's client if necessary. Returns an error message if the ring is currently unavailable.
     [[nodiscard]] std::optional<std::string> probe(const std::string& sender);
-    /// Stops the clients of senders that hold no request and are no longer needed.
+    /// Stops the clients of senders that have no pending requests and are no longer needed.
     void drop_senders(const std::function<bool(const std::string& sender)>& is_needed);
-    /// Ends the sessions of all clients, so that the ring can forget them. No request may be held any more.
+    /// Ends the sessions of all clients, so that the ring can forget them. There must be no pending requests.
     void close();
 
     [[nodiscard]] std::size_t held_requests() const { return held_requests_; }
@@ -60,26 +60,26 @@ private:
         PostedRequest request;
         std::size_t bytes = 0;  ///< counted in `held_bytes_`
         std::chrono::steady_clock::time_point since = std::chrono::steady_clock::now();
-        client::Ordinal first{};   ///< of its first message; the others follow without a gap
-        std::uint64_t pushed = 0;  ///< messages
-        Receipt receipt{};         ///< of those that have an outcome
-        std::string error{};       ///< why some message is not known to be durable
+        client::Ordinal first{};   ///< the ordinal of the first message; the rest are consecutive
+        std::uint64_t pushed = 0;  ///< the number of messages pushed
+        Receipt receipt{};         ///< covers the messages that have an outcome
+        std::string error{};       ///< set if any message is not known to be durable
     };
     using HeldList = std::list<Held>;
     struct Sender {
         std::unique_ptr<client::Client> client;
-        HeldList waiting{};  ///< for room in the client's window; the first may be partly pushed
+        HeldList waiting{};  ///< requests waiting for room in the client's window; the first may be partly pushed
         HeldList pushed{};
     };
 
     [[nodiscard]] client::Expected<Sender*> sender_named(const std::string& name);
     [[nodiscard]] bool join(Sender& sender, PostedRequest& retry);
     void push_waiting(Sender& sender);
-    [[nodiscard]] static std::optional<HttpAnswer> push_batch(client::Client& client, Held& held);
+    [[nodiscard]] static std::optional<HttpResponse> push_batch(client::Client& client, Held& held);
     void poll_later();
     void settle(const std::string& name, const client::Settled& run);
     void answer_settled(Sender& sender);
-    void release(HeldList& list, HeldList::iterator held, const HttpAnswer& answer);
+    void release(HeldList& list, HeldList::iterator held, const HttpResponse& answer);
 
     HttpServer& server_;
     const client::Options client_options_;

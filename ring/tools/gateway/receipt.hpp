@@ -15,7 +15,7 @@ public:
     void add(Sequence sequence);
     [[nodiscard]] std::uint64_t count() const { return count_; }
     /// @param lists_all  list the sequences even if that makes the response long
-    [[nodiscard]] HttpAnswer answer(const Body::Irregular& irregular, bool lists_all) const;
+    [[nodiscard]] HttpResponse answer(const Body::Irregular& irregular, bool lists_all) const;
 
 private:
     /// Consecutive sequences, or unknown ones if `first` is 0.
@@ -24,7 +24,7 @@ private:
         std::uint64_t count = 0;
         [[nodiscard]] std::uint64_t at(std::uint64_t index) const { return first == 0 ? 0 : first + index; }
     };
-    /// A generator of the text of the list and the end of the response, as HttpAnswer::rest takes it.
+    /// Returns a generator for HttpResponse::rest that produces the list and the end of the response.
     [[nodiscard]] std::function<std::string()> list() const;
 
     std::vector<Run> runs_;

@@ -31,7 +31,7 @@ bool names_credential(std::string_view header) {
     return std::ranges::any_of(words, [&](const char* word) { return header.find(word) != header.npos; });
 }
 
-/// The headers that the URL names, as a JSON object; empty if it names none.
+/// Returns the headers that the URL selects as a JSON object, or an empty string if it selects none.
 std::string headers_to_store(const HttpRequest& request) {
     const auto names = query_values(request, "headers");
     if (names.empty()) return {};
@@ -70,14 +70,14 @@ std::string token_of(const HttpRequest& request) {
     return colon == decoded.npos ? "" : decoded.substr(colon + 1);
 }
 
-tl::expected<BodyFormat, HttpAnswer> body_format_of(const HttpRequest& request) {
+tl::expected<BodyFormat, HttpResponse> body_format_of(const HttpRequest& request) {
     const auto refusal = [](int status, const char* why, HttpHeaders headers = {}) {
         return tl::unexpected{plain_answer(status, why, std::move(headers))};
     };
     auto format = format_of_path(request.path);
     if (!format) return refusal(404, "not found; post to /message, /lines, /array or /array/KEY");
-    if (request.method != "POST") return refusal(405, "this URL takes only POST", {{"Allow", "POST"}});
-    // A browser adds these to every POST, also for a page whose host name was made to resolve to this machine.
+    if (request.method != "POST") return refusal(405, "this URL accepts only POST", {{"Allow", "POST"}});
+    // Browsers add these headers to every POST, even in a DNS rebinding attack.
     if (request.header("Origin") || request.header("Sec-Fetch-Site"))
         return refusal(403, "requests from web pages are refused");
     const auto encoding = ascii_lower(request.header("Content-Encoding").value_or(""));

@@ -1,4 +1,4 @@
-// What the URL and the headers of a request ask of the gateway.
+// Interprets a request's URL and headers.
 #pragma once
 
 #include "ring/services/http/message.hpp"
@@ -9,8 +9,8 @@ namespace anel::command {
 /// A bearer token, or the password of Basic authentication. Empty if the request has neither.
 [[nodiscard]] std::string token_of(const HttpRequest& request);
 
-/// @return how to read the body, or the refusal for a request that cannot post messages
-[[nodiscard]] tl::expected<BodyFormat, HttpAnswer> body_format_of(const HttpRequest& request);
+/// Returns the body's format, or an error response if the request cannot post messages.
+[[nodiscard]] tl::expected<BodyFormat, HttpResponse> body_format_of(const HttpRequest& request);
 
 /// Whether the URL has `sequences=all`.
 [[nodiscard]] bool wants_all_sequences(const HttpRequest& request);

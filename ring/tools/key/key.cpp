@@ -1,4 +1,4 @@
-// `anel key`: creates, lists and revokes the keys of clients.
+// `anel key`: creates, lists and revokes client keys.
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -26,7 +26,7 @@ namespace {
 struct KeyOptions {
     std::string action;
     std::string name;
-    std::string data;  ///< empty: none was named
+    std::string data;  ///< empty if not specified
     std::string ids;
     std::string rights;
     std::string rate;
@@ -39,14 +39,14 @@ auto refusal(std::string cause, Hint hint = {}) {
     return failure(ErrorCode::bad_configuration, std::move(cause), std::move(hint));
 }
 
-/// A name becomes the name of a file.
+/// The name is used as a file name.
 Result<void> check_client_name(const std::string& name) {
     if (is_client_name(name)) return {};
     return refusal(fmt::format("'{}' is not a valid client name", name),
                    "use 1 to 40 letters, digits, '.', '_' and '-'");
 }
 
-/// The certificate of a new client, with both halves.
+/// Generates a new client's certificate, including its secret key.
 Result<Certificate> make_certificate(const KeyOptions& options) {
     ANEL_TRY(check_client_name(options.name));
     if ((options.ids + options.rights).find_first_of("\"\r\n") != std::string::npos)
@@ -61,7 +61,7 @@ Result<Certificate> make_certificate(const KeyOptions& options) {
     return made;
 }
 
-/// Makes the file that the client needs, durably: once the ring is closed, it is the only way in.
+/// Writes the client's key file durably. Once authentication is enabled, the client cannot connect without it.
 Result<void> write_for_client(FileSystem& files, const std::string& path, const Certificate& certificate) {
     const AsCaller caller;
     if (const std::filesystem::path file{path}; file.has_parent_path()) ANEL_TRY(add_target_folder(file.parent_path()));
@@ -71,13 +71,13 @@ Result<void> write_for_client(FileSystem& files, const std::string& path, const 
     return refusal(why + "; name another file with --out, or print the key with --out -");
 }
 
-/// The keys of the folder's ring, if that is on several machines.
+/// Returns the shared keys if the folder belongs to a replicated ring.
 Result<std::optional<KeySet>> ring_keys_of(const Folders& folders) {
     if (auto shared = ANEL_TRY(read_shared_keys(folders))) return std::move(shared->set);
     if (!ANEL_TRY(is_replica(folders))) return std::nullopt;
-    return refusal(
-        fmt::format("{} belongs to a ring on several machines, whose keys it has not got yet", folders.path.string()),
-        "start its node");
+    return refusal(fmt::format("{} belongs to a ring on several machines, but has not received its keys yet",
+                               folders.path.string()),
+                   "start its node");
 }
 
 /// @param to  where the command prints its result
@@ -96,7 +96,7 @@ auto name_is_taken(const std::string& name) {
                    fmt::format("choose another name, or revoke that key with anel key remove {}", name));
 }
 
-/// @param ring  the keys so far   @return the ring's keys with the new one
+/// Adds a key to the current set `ring`, and returns the updated keys.
 Result<SharedKeys> add_key_to_ring(FileSystem& files, const Folders& folders, const KeySet& ring,
                                    const std::string& name, const Certificate& certificate) {
     if (!ring.key_of(name).empty()) return name_is_taken(name);
@@ -110,7 +110,7 @@ Result<SharedKeys> add_key_to_ring(FileSystem& files, const Folders& folders, co
     if (!keys.set.key_of(name).empty()) return name_is_taken(name);
     return refusal(keys.set.is_closed() && keys.set.server() != server
                        ? "another machine has made the ring's first key meanwhile: run the command again"
-                       : "the ring has not taken the key; the log of this machine's node says why");
+                       : "the ring did not accept the key; the log of this machine's node says why");
 }
 
 Result<std::string> server_key_of(FileSystem& files, const Folders& folders, const std::optional<KeySet>& ring) {
@@ -171,8 +171,8 @@ Result<int> list_keys(const Folders& folders, const KeyOptions& options) {
     for (const auto& file : files) {
         const auto& name = file.name;
         if (!file.rights) {
-            exit_code =
-                fail("key", fmt::format("{} is not let in: {}", name, file.rights.error().message()), exit_incomplete);
+            exit_code = fail("key", fmt::format("{} is not authorized: {}", name, file.rights.error().message()),
+                             exit_incomplete);
             continue;
         }
         const auto& [ids, push, read, rate] = *file.rights;
@@ -205,7 +205,7 @@ auto is_the_last(const std::string& name) {
 
 auto has_no_key(const std::string& name) { return refusal(fmt::format("{} has no key; see anel key list", name)); }
 
-/// @param ring  as the folder's node has last seen it, so a removal that still waits can be asked for again
+/// @param ring  the keys last seen by the local node, so that a pending removal can be repeated
 Result<int> remove_from_ring(FileSystem& files, const Folders& folders, const KeySet& ring, const KeyOptions& options) {
     auto left = ANEL_TRY(with_waiting_changes(folders, ring));
     KeySet change{.removed = {ring.key_of(options.name), left.key_of(options.name)}};
@@ -224,11 +224,11 @@ Result<int> remove_from_ring(FileSystem& files, const Folders& folders, const Ke
 
 Result<int> remove_key(FileSystem& files, const Folders& folders, const KeyOptions& options) {
     const auto all = ANEL_TRY(client_files(folders));
-    // A file that was put there by hand may have any name, and its key has to be revocable, too.
+    // A manually added file can have any name, and its key must still be revocable.
     if (std::ranges::count(all, options.name, &ClientFile::name) == 0) ANEL_TRY(check_client_name(options.name));
     for (const auto& file : all) {
         if (!file.is_secret || file.name != options.name || !file.rights) continue;
-        return refusal(fmt::format("{} is a secret: empty the file that it is made from", file.path.string()));
+        return refusal(fmt::format("{} is a secret: empty its source file", file.path.string()));
     }
     if (const auto ring = ANEL_TRY(ring_keys_of(folders))) return remove_from_ring(files, folders, *ring, options);
     const bool is_last = all.size() == 1 && all.front().name == options.name && !all.front().is_secret;
@@ -241,7 +241,7 @@ Result<int> remove_key(FileSystem& files, const Folders& folders, const KeyOptio
     for (const auto& file : left) {
         if (!file.rights || gone == all.end() || file.key != gone->key) continue;
         return fail("key",
-                    fmt::format("{} is still let in, because {} has the same key: remove that, too", options.name,
+                    fmt::format("{} is still authorized, because {} has the same key: remove that, too", options.name,
                                 file.path.string()),
                     exit_incomplete);
     }
@@ -251,10 +251,11 @@ Result<int> remove_key(FileSystem& files, const Folders& folders, const KeyOptio
 /// @return the exit code
 Result<int> do_action(KeyOptions options) {
     FileSystem files;
-    if (options.action == "list" && options.data.empty()) std::swap(options.name, options.data);  // list has no name
+    // `list` takes no name.
+    if (options.action == "list" && options.data.empty()) std::swap(options.name, options.data);
     if (options.data.empty()) {
         options.data = default_data_folder();
-        // A key that was made in the wrong folder would seem to close a ring that stays open.
+        // A key created in the wrong folder would leave the ring open while the user believes that it is protected.
         if (std::error_code ignored; options.data == "." && !std::filesystem::exists(ledger_folder, ignored))
             return refusal("this folder has no ledger",
                            "name the ring's data folder after the other arguments, or in ANEL_DATA");

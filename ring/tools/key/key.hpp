@@ -1,4 +1,4 @@
-// The parts of `anel key` that lie outside its own file, or that other commands use.
+// The parts of `anel key` that are shared between files or with other commands.
 #pragma once
 
 #include <filesystem>
@@ -9,17 +9,16 @@
 
 namespace anel::command {
 
-/// The keys of a ring on several machines, as they will be when this folder's changes have reached it.
+/// Returns a replicated ring's keys with this folder's pending changes applied.
 [[nodiscard]] Result<KeySet> with_waiting_changes(const Folders& folders, KeySet set);
 
-/// Leaves a change for the node of this folder, and waits until no node serves by older keys.
-/// @return the ring's keys then. `unreachable`: it is not done yet, but stays in the folder; the text says what to do.
-///         Other errors: nothing was changed
+/// Queues a change for the local node, waits until no node uses older keys, and returns the new keys. After
+/// `unreachable`, the change is still queued. After any other error, nothing was changed.
 [[nodiscard]] Result<SharedKeys> change_ring_keys(FileSystem& files, const Folders& folders, const KeySet& change);
 
-/// The clients that a ring on this data folder lets in, for a command that puts a copy to use.
+/// Lists the clients authorized in this data folder, for commands that restore or adopt a backup.
 [[nodiscard]] std::vector<std::string> clients_in(const std::filesystem::path& data);
-/// Prints them with their rights, and what to check.
+/// Prints those clients and their permissions, with a reminder to review them.
 void print_restored_keys(const std::filesystem::path& data);
 
 }  // namespace anel::command

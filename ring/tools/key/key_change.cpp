@@ -1,5 +1,5 @@
-// How `anel key` changes the keys of a ring on several machines: through the node of its folder, which has the
-// connection to the servers.
+// Changes the keys of a replicated ring. `anel key` does this through the local node, which is connected to the
+// servers.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -20,8 +20,8 @@ constexpr std::chrono::seconds servers_timeout{25};
 constexpr std::chrono::seconds key_waits_quietly{3};
 constexpr std::chrono::milliseconds key_poll_interval{20};
 
-/// Calls `awaited` until it returns an empty text, and prints that text once if the wait is long.
-/// @return what is still awaited
+/// Polls `awaited` until it returns an empty string or the timeout expires, and returns its last result. During a long
+/// wait, prints that result once.
 template <class Awaited>
 Result<std::string> wait_for_keys(std::chrono::seconds timeout, Awaited awaited) {
     const auto begun = std::chrono::steady_clock::now();

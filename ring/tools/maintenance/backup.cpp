@@ -1,5 +1,5 @@
-// `anel backup`: copies a whole ledger. The ring may keep running.
-// `anel migrate`: makes such copies of a ring that has stopped, one for each machine that it moves to.
+// `anel backup` copies a whole ledger, even while the ring is running.
+// `anel migrate` copies a stopped ring's ledger once for each destination machine.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -8,8 +8,8 @@
 #include "ring/ledger/last_backup.hpp"
 #include "ring/ledger/markers.hpp"
 #include "ring/os/clock.hpp"
-#include "ring/services/inspect/backup.hpp"
-#include "ring/services/inspect/migrate.hpp"
+#include "ring/services/backup/backup.hpp"
+#include "ring/services/backup/migrate.hpp"
 #include "ring/tools/cli/commands.hpp"
 #include "ring/tools/cli/moved_folder.hpp"
 #include "ring/tools/cli/progress_line.hpp"
@@ -27,15 +27,15 @@ struct BackupFlags {
     bool json = false;
 };
 
-/// Empty for a folder that was moved: the copy is of no use to a ring.
+/// Returns an empty string for a migrated folder, because no ring can run on its backup.
 std::string how_to_restore(const BackupReport& report, const BackupFlags& flags) {
     if (was_moved(flags.folder)) return {};
     return fmt::format("To restore: anel restore {} FOLDER{}", flags.target,
                        report.is_of_replica ? ", with --replica for a node with ANEL_LEDGER" : "");
 }
 
-/// A replica has the acked messages only as far as its node has fetched them, so this waits a little for that node.
-/// @return why the folder may lack messages that were acked before now; empty if it has them all
+/// A replica contains only the messages that its node has fetched, so this briefly waits for the node to catch up.
+/// @return why the folder may lack acked messages, or an empty string if it is up to date
 std::string why_not_current(const std::string& folder) {
     using namespace std::chrono_literals;
     auto folders = open_folder_to_read(folder);
@@ -92,7 +92,8 @@ void print_report(const BackupReport& report, const BackupFlags& flags, bool is_
     fmt::print("verified: the copy {}{}{}\n", state, advice.empty() ? "" : ". ", advice);
 }
 
-/// Tells the nodes of the folder, with the rights of its owner. A backup has no nodes, and stays as it is.
+/// Records the backup time for the folder's nodes, using the owner's permissions. Does nothing if the source is itself
+/// a backup.
 Result<void> record_backup(const std::string& folder, std::chrono::sys_seconds begun) {
     FileSystem files;
     auto folders = ANEL_TRY(open_folder_to_read(folder));

@@ -1,4 +1,4 @@
-// `anel prune`: retention by hand.
+// `anel prune`: applies retention manually.
 #include "ring/services/retention/prune.hpp"
 
 #include <fmt/format.h>
@@ -27,7 +27,8 @@ struct PruneFlags {
     [[nodiscard]] bool has_limits() const { return !bytes.empty() || !days.empty(); }
 };
 
-/// The ledger's limits count only if no flag is given: otherwise its other limit would remove more than the flag asks for.
+/// The ledger's limits apply only if no flag is given. Otherwise its second limit could delete more than the user asked
+/// for.
 Result<RetentionLimits> retention_limits_of(const PruneFlags& flags) {
     Values given;
     if (!flags.bytes.empty()) given["retention_bytes"] = flags.bytes;
@@ -51,7 +52,7 @@ Result<PruneReport> prune_by_hand(const PruneFlags& flags, RetentionLimits limit
     const auto locked = ANEL_TRY(open_folder_to_read(flags.folder));
     ANEL_TRY(share_folder_lock(locked.data.get(), locked));
     FileSystem files;
-    // A file that was rotated just now, by `anel rotate` for example, gets its checkpoint a moment later.
+    // Wait briefly for a checkpoint, in case a file was just rotated, for example by `anel rotate`.
     const PruneOptions trial{.limits = options.limits, .now_us = options.now_us, .dry_run = true};
     for (const auto until = steady_now() + 2s; steady_now() < until; sleep_for(20ms)) {
         if (ANEL_TRY(prune(files, flags.folder, trial)).obstacle != PruneReport::Obstacle::checkpoint) break;
@@ -59,7 +60,7 @@ Result<PruneReport> prune_by_hand(const PruneFlags& flags, RetentionLimits limit
     return prune(files, flags.folder, options);
 }
 
-/// Empty: the folder is within its limits.
+/// Returns an empty string if the folder is within its limits.
 std::string obstacle_text(const PruneReport& report, RetentionLimits limits) {
     switch (report.obstacle) {
         case PruneReport::Obstacle::none: break;
@@ -71,7 +72,7 @@ std::string obstacle_text(const PruneReport& report, RetentionLimits limits) {
                 "the next file",
                 rotated_name(report.oldest));
         case PruneReport::Obstacle::compression:
-            return "files wait to be compressed, and may fit then: run this again when a node has done that, or see in "
+            return "files wait to be compressed, and may fit then: run this again once they are compressed, or see in "
                    "anel status why it cannot";
         case PruneReport::Obstacle::not_rotated:
             return "output.txt alone is beyond the limit, and only rotated files are removed: run anel rotate, and "
@@ -80,7 +81,7 @@ std::string obstacle_text(const PruneReport& report, RetentionLimits limits) {
     return {};
 }
 
-/// The age of the oldest message that stays, in whole days; 0: there is none, or it cannot be read.
+/// Returns the age in days of the oldest remaining message, or 0 if there is none or it is unreadable.
 std::uint64_t oldest_age_days(const std::string& folder, const PruneReport& report) {
     FolderReader reader{folder};
     const auto bounds = reader.find({});

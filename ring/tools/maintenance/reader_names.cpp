@@ -41,7 +41,7 @@ Result<void> print_readers(FileSystem& files, OpenedLedger opened, const ReaderF
 }
 
 Result<void> do_reader_action(ReaderFlags flags) {
-    if (flags.action == "list" && flags.data.empty()) std::swap(flags.name, flags.data);  // list has no name
+    if (flags.action == "list" && flags.data.empty()) std::swap(flags.name, flags.data);  // `list` takes no name
     if (flags.data.empty()) flags.data = default_data_folder();
     if ((flags.action == "list") != flags.name.empty()) {
         return failure(ErrorCode::bad_configuration, "remove takes the NAME of a reader, and list takes none");
@@ -54,7 +54,7 @@ Result<void> do_reader_action(ReaderFlags flags) {
     if (check_reader_name(flags.name) && ANEL_TRY(remove_reader(files, opened.folders, flags.name))) return {};
     return failure(
         ErrorCode::bad_configuration,
-        fmt::format("{} has no reader '{}'; anel reader list shows those that it has", flags.data, flags.name));
+        fmt::format("{} has no reader '{}'; anel reader list shows the existing readers", flags.data, flags.name));
 }
 
 }  // namespace

@@ -55,7 +55,8 @@ int run(const RepairFlags& flags) {
     if (environment.contains("format")) options.format = settings->format;
     options.settings = settings->output;
     if (FileSystem files; !flags.dry_run) {
-        // An unfinished update has files with two names, which are not given away. The repair reports any error.
+        // Settle an interrupted backup update first, because we never chown its hard-linked files. The repair reports
+        // any error.
         static_cast<void>(settle_restored_backup(files, options.folder));
         leave_data_folder();
     }

@@ -15,11 +15,11 @@ namespace anel::command {
 namespace {
 
 struct ResetFlags {
-    std::string folder;  ///< empty: none was named
+    std::string folder;  ///< empty if not specified
     bool yes = false;
 };
 
-/// The ledger comes last. So a reset that is interrupted leaves no folder on which a node would start.
+/// Lists the ledger last, so that nodes refuse to start after an interrupted reset.
 Result<std::vector<std::string>> names_of_ring(const Folders& folders) {
     auto names = ANEL_TRY(list_names(folders.data.get(), "the data folder"));
     std::erase_if(names, std::not_fn(is_name_of_ring));
@@ -27,7 +27,7 @@ Result<std::vector<std::string>> names_of_ring(const Folders& folders) {
     return names;
 }
 
-/// False also if that cannot be read. A node leaves such a replica if the log does not reach back to its first round.
+/// Returns false if the folder is unreadable. A new replica stays empty if the log no longer contains the first round.
 bool has_no_message(const std::string& folder) {
     FolderReader reader{folder};
     return reader.refresh() && reader.end() == Sequence{};
@@ -53,7 +53,7 @@ Result<int> reset(ResetFlags flags) {
                                 flags.folder),
                     exit_incomplete);
     }
-    Result<void> kept;  // a folder that may not be the ring's does not stop us halfway
+    Result<void> kept;  // keep going if a folder may not belong to the ring
     for (const auto& name : names) {
         const auto removed = remove_tree(folders.path, name);
         if (!removed && removed.error().error_number == ENOTEMPTY) kept = removed;

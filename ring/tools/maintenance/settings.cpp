@@ -24,15 +24,15 @@ struct SettingsFlags {
     bool json = false;
 };
 
-/// What the command has found and done.
+/// The result of the command.
 struct SettingsChange {
     OutputFormat format = OutputFormat::classic;
     OutputSettings before{};
-    OutputSettings after{};  ///< the same, if nothing was stored
-    DueText due{};           ///< what the new limits remove at most; nothing if they are no lower
+    OutputSettings after{};  ///< equals `before` if nothing was stored
+    DueText due{};           ///< the most that the new limits can delete; empty unless they are lower
     bool is_replica = false;
-    bool has_old_node = false;  ///< one of release 1.0 runs on the folder
-    std::string needs_yes{};    ///< why nothing was stored; empty: it was, or there was nothing to store
+    bool has_old_node = false;  ///< a 1.0 node is running on the folder
+    std::string needs_yes{};    ///< set if the change was not stored because it requires --yes
 
     [[nodiscard]] bool changes_rotation() const { return after.rotation_in_force() != before.rotation_in_force(); }
     [[nodiscard]] bool needs_restart() const { return changes_rotation() && (is_replica || has_old_node); }
@@ -52,7 +52,7 @@ std::string text_of(const DueText& due) {
     return fmt::format("up to {}{}", plural(due.messages, "message"), due.unnumbered_bytes > 0 ? adopted : "");
 }
 
-/// Why a change needs --yes; empty: it does not.
+/// Returns why a change requires --yes, or an empty string if it does not.
 std::string risk_of(const SettingsChange& change, const OutputSettings& wanted) {
     if (change.due.any()) {
         return fmt::format("these limits would remove {} now; to confirm, add --yes", text_of(change.due));

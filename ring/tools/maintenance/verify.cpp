@@ -18,7 +18,7 @@ constexpr int exit_differs = 1;
 
 struct VerifyFlags {
     std::string folder;
-    std::optional<std::string> public_key;  ///< an empty one, from a variable that is not set, must not pass for none
+    std::optional<std::string> public_key;  ///< optional, so that an empty shell variable cannot skip the check
     std::string heads;
     std::string proof;
     std::optional<std::string> from;
@@ -55,20 +55,20 @@ nlohmann::json report_as_json(const AuditReport& report) {
             {"last_round_pending", report.last_round_pending}};
 }
 
-/// Hints assume an accident, and say how to overwrite its traces. Neither is right for what may be evidence of a forgery.
+/// Hints assume accidental damage, and following them could destroy evidence of tampering.
 void drop_hints(AuditReport& report) {
     for (auto& finding : report.findings) finding.hint.clear();
     const auto fault = std::ranges::find_if(report.findings, &AuditFinding::is_fault);
     if (fault != report.findings.end()) report.difference = fault->line();
 }
 
-/// @param key  none: only the ledger's own checksums are checked
+/// @param key  if unset, only the ledger's checksums are verified
 int verify_folder(const VerifyFlags& flags, const std::optional<signing::PublicKey>& key) {
     const auto folder = flags.folder.empty() ? default_data_folder() : flags.folder;
     if (const auto entered = enter_data_folder(folder); !entered) return fail("verify", entered.error());
     const auto scope = flags.journal ? AuditScope::journal : key ? AuditScope::all_of_any_copy : AuditScope::checksums;
     auto report = audit(folder, scope, ProgressLine{"verify"}.callback());
-    // The heads say that there was a ledger, so a folder without one has lost all that they cover.
+    // The heads prove that a ledger existed, so a missing ledger means that all signed messages are lost.
     if (std::error_code ignored; key && !report && report.error().code == ErrorCode::folder_unusable &&
                                  std::filesystem::is_directory(reachable(folder), ignored)) {
         AuditReport lost;

@@ -25,7 +25,7 @@ int run_mirror(const MirrorFlags& flags) {
     if (!mirror) return fail("mirror", mirror.error());
     std::string last_error;
     for (int updates = 1;; ++updates) {
-        const bool is_last = signalled();  // one more update after the signal brings the last acked messages
+        const bool is_last = signalled();  // a final update after the signal copies the last acked messages
         const auto done = (*mirror)->update();
         if (is_last && done.value_or(false)) return exit_success;
         if (is_last) return fail("mirror", done ? "stopped before the end" : done.error().text, exit_incomplete);

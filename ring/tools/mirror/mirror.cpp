@@ -22,7 +22,7 @@ namespace {
 constexpr TextFormat state_format{"mirror", 1};
 constexpr std::uint64_t chunk_bytes = 1024 * 1024;
 constexpr std::uint64_t update_bytes_max = 64 * chunk_bytes;
-/// A start compares about this much at most.
+/// Roughly the most that has to be compared again after a restart.
 constexpr std::uint64_t unsaved_bytes_max = 4 * chunk_bytes;
 
 tl::unexpected<Error> refuse_target(const std::filesystem::path& target, std::string_view why) {
@@ -98,14 +98,14 @@ ReadResult<bool> Mirror::update() {
     const auto bounds = ANEL_TRY(reader_.find({}));
     const auto text_end = ANEL_TRY(reader_.text_end());
     if (!text_end) return read_failure(ReadFault::no_ledger, "no node has recovered the output yet");
-    ANEL_TRY(reader_.make_durable_here());  // after a power cut the copy must not be longer than the folder's text
+    ANEL_TRY(reader_.make_durable_here());  // the mirror must not be ahead of its source after a power loss
     if (!ANEL_TRY(has_same_history())) ANEL_TRY(set_aside("is not a copy of this ledger"));
     const auto cursor = ANEL_TRY(reader_.read({bounds.ledger, reader_.end()}, 0)).next;
     const auto oldest = ANEL_TRY(reader_.output().oldest()).number;
     if (!state_) {
         state_ = {cursor, oldest, 0};
         const auto saved = save();
-        if (!saved) state_.reset();  // nothing may be copied before a state is on disk, so the next update starts over
+        if (!saved) state_.reset();  // copying requires a saved state, so the next update starts over
         ANEL_TRY(saved);
     }
     state_->cursor = cursor;
@@ -128,7 +128,7 @@ Result<void> Mirror::set_aside(std::string_view why) {
     const AsCaller caller;
     state_.reset();
     oldest_ = complete_ = 0;
-    ANEL_TRY(save());  // first, or a start after a kill would trust the files that are left
+    ANEL_TRY(save());  // save first, or a restart after a crash would trust the remaining files
     auto names = ANEL_TRY(list_names(target_.get(), path_.native()));
     std::erase_if(names, [&](const std::string& name) {
         if (name != output_name) return !rotated_number(name);
@@ -149,13 +149,13 @@ Result<void> Mirror::set_aside(std::string_view why) {
             return io_failure(fmt::format("move {} to {}", name, (path_ / aside).string()), errno);
         }
     }
-    warn_(fmt::format("the text in {} {}; it is in {} now, and the copy begins anew", path_.string(), why,
+    warn_(fmt::format("the text in {} {}; it is in {} now, and the mirror is starting over", path_.string(), why,
                       (path_ / aside).string()));
     return sync(aside).and_then([&] { return sync("."); });
 }
 
 Result<Mirror::Copied> Mirror::copy_files(std::uint64_t end) {
-    // Somebody may have removed a rotated file while no mirror ran.
+    // A rotated file may have been deleted while the mirror was stopped.
     for (complete_ = std::max(complete_, oldest_ - 1); complete_ + 1 < state_->file; ++complete_) {
         std::uint64_t right = UINT64_MAX;
         const auto copied = ANEL_TRY(copy_file(complete_ + 1, rotated_name(complete_ + 1), end, right));
@@ -169,7 +169,7 @@ Result<Mirror::Copied> Mirror::copy_files(std::uint64_t end) {
             if (copied != Copied::all || !is_rotated) return copied;
             ANEL_TRY(rotate());
         }
-        // A rotated file may be removed at any time, so only the state records which file output.txt is.
+        // A rotated file may be removed at any time, so only the state records the file number of output.txt.
         const auto before = *state_;
         state_ = {before.cursor, std::max(before.file + 1, oldest_), 0};
         ANEL_TRY(save().map_error([&](Error error) { return state_ = before, error; }));
@@ -183,15 +183,15 @@ Result<Mirror::Copied> Mirror::copy_file(std::uint64_t number, const std::string
     if (ANEL_TRY(output.is_removed(file))) return Copied::all;
     const std::uint64_t wanted = std::clamp(end, file.base, output.end_of(number)) - file.base;
     const auto path = (path_ / name).string();
-    // It is opened anew each time, because some shares show a write to the host only when the file is closed.
+    // Reopen the file each time, because some shared folders make writes visible to the host only on close.
     const AsCaller caller;
     const Descriptor copy{open_at(target_.get(), name.c_str(), O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0666)};
     if (!copy.valid()) return io_failure("write " + path, errno);
     const std::uint64_t size = ANEL_TRY(status_of(copy.get(), path)).bytes;
     if (size > wanted) return Copied::differs;
     if (size < std::min(right, wanted)) {
-        right = 0;                               // somebody has changed the file, perhaps not only at its end
-        if (name == output_name) complete_ = 0;  // and perhaps the other files
+        right = 0;                               // the file was modified, possibly not only at the end
+        if (name == output_name) complete_ = 0;  // other files may have been modified too
     }
     Bytes text;
     Bytes there;
@@ -199,7 +199,7 @@ Result<Mirror::Copied> Mirror::copy_file(std::uint64_t number, const std::string
         if (budget_ == 0) return Copied::some;
         text.resize(std::min({chunk_bytes, budget_, (right < size ? size : wanted) - right}));
         text.resize(ANEL_TRY(as_owner([&] { return output.read(text, file.base + right); })));
-        // The newest round may be durable a moment before its text is written.
+        // The newest round may be durable shortly before its text is written.
         if (text.empty() && output.end_of(number) > end) return Copied::some;
         if (text.empty()) break;
         budget_ -= text.size();
@@ -213,9 +213,9 @@ Result<Mirror::Copied> Mirror::copy_file(std::uint64_t number, const std::string
     }
     const AsOwner reading;
     if (right < wanted && !ANEL_TRY(output.is_removed(file))) {
-        warn_(
-            fmt::format("{} is cut or damaged in the data folder, so its copy has only {} of {} bytes: run anel verify",
-                        output.name_of(file), right, wanted));
+        warn_(fmt::format(
+            "{} is truncated or damaged in the data folder, so its copy has only {} of {} bytes: run anel verify",
+            output.name_of(file), right, wanted));
     }
     return Copied::all;
 }

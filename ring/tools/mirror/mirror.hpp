@@ -1,5 +1,4 @@
-// Keeps a copy of the files of the output in a folder that cannot hold a ledger, such as one that a Mac shares with its
-// containers (docs/decisions/0048).
+// Mirrors the output files to a folder that cannot hold a ledger, such as one that a Mac shares with its containers.
 #pragma once
 
 #include <filesystem>
@@ -9,50 +8,50 @@
 
 namespace anel::command {
 
-/// The copy has the same files as the data folder, under the same names and never compressed, as far as their text is
-/// durable. No byte of it is ever overwritten: a copy that does not fit the ledger is moved into a new folder.
+/// The mirror contains the durable text of the output files, uncompressed and under the same names. It is never
+/// overwritten: files that do not match the ledger are moved to a new folder.
 ///
-/// The process may be killed at any moment. One process at a time may use a target.
+/// The process can be killed at any time. Only one process can use a target at a time.
 class Mirror {
 public:
     using Warn = std::function<void(const std::string&)>;
-    /// Makes the target if only its last part is missing. `bad_configuration`: it cannot be written, is a data folder,
-    /// or another mirror uses it.
+    /// Creates the target if necessary, but not its parents. Fails with `bad_configuration` if the target is not
+    /// writable, is a data folder, or is used by another mirror.
     [[nodiscard]] static Result<std::unique_ptr<Mirror>> open(const std::filesystem::path& folder,
                                                               const std::filesystem::path& target, Warn warn);
 
-    /// Copies what is new, at most 64 MiB. After an error it may be called again. @return whether nothing is left
+    /// Copies up to 64 MiB of new text, and returns whether the mirror is up to date. Safe to retry after an error.
     [[nodiscard]] ReadResult<bool> update();
-    /// `bad_configuration`: the target has become a data folder, or was removed. Then no update works any more.
+    /// Fails with `bad_configuration` if the target was deleted or has become a data folder. This error is permanent.
     [[nodiscard]] Result<void> check_target() const;
 
 private:
-    /// What the state file says. It is written now and then, and spares the next start from comparing everything.
+    /// The contents of the state file. It is saved periodically, so that a restart need not compare everything.
     struct State {
-        Cursor cursor;            ///< the history that the copy belongs to
-        std::uint64_t file = 0;   ///< the number of the file whose text the copy's output.txt has
-        std::uint64_t bytes = 0;  ///< this many bytes of it are known to be right
+        Cursor cursor;            ///< identifies the mirrored history
+        std::uint64_t file = 0;   ///< the file number of the mirror's output.txt
+        std::uint64_t bytes = 0;  ///< the length of that file's verified prefix
     };
     enum class Copied {
         all,
         some,     ///< the rest has to wait for the next update
-        differs,  ///< the copy has other bytes, or too many
+        differs,  ///< the mirrored file differs or is too long
     };
 
     Mirror(const std::filesystem::path& folder, std::filesystem::path target, Descriptor locked, Warn warn);
-    /// None: there is no state, or it is damaged. `unsupported`: a later release has written it.
+    /// Returns nullopt if the state is missing or damaged. Fails with `unsupported` if a later release wrote it.
     [[nodiscard]] Result<std::optional<State>> load();
     [[nodiscard]] Result<void> save();
     [[nodiscard]] ReadResult<bool> has_same_history();
-    /// Moves all files of the copy into a new folder, and forgets the state.
+    /// Moves all mirrored files to a new folder, and resets the state.
     [[nodiscard]] Result<void> set_aside(std::string_view why);
-    /// @param end  offset of the output up to which it is durable
+    /// @param end  the end offset of the durable output
     [[nodiscard]] Result<Copied> copy_files(std::uint64_t end);
-    /// Compares the file `name` of the copy with file `number` of the output, and appends what it lacks.
-    /// @param right  bytes that need no comparison; it grows with the copy
+    /// Compares the mirrored file `name` with output file `number`, and appends any missing text.
+    /// @param right  the length of the verified prefix, updated as text is copied
     [[nodiscard]] Result<Copied> copy_file(std::uint64_t number, const std::string& name, std::uint64_t end,
                                            std::uint64_t& right);
-    /// Gives output.txt its number, or removes it if the data folder no longer has that file.
+    /// Renames output.txt to its rotated name, or deletes it if the data folder no longer contains that file.
     [[nodiscard]] Result<void> rotate();
     [[nodiscard]] Result<void> remove_before(std::uint64_t oldest);
     [[nodiscard]] Result<void> sync(const std::string& name);
@@ -62,10 +61,10 @@ private:
     Descriptor target_;
     Warn warn_;
     FileSystem files_;
-    std::optional<State> state_;  ///< none: nothing in the target is known to be ours
+    std::optional<State> state_;  ///< unset if nothing in the target is known to be ours
     std::uint64_t saved_bytes_ = 0;
-    std::uint64_t oldest_ = 0;    ///< the copy has no file before this one
-    std::uint64_t complete_ = 0;  ///< rotated files up to this one were seen to be complete since the start
+    std::uint64_t oldest_ = 0;    ///< the mirror contains no files before this one
+    std::uint64_t complete_ = 0;  ///< files up to this one have been verified as complete since startup
     std::uint64_t budget_ = 0;    ///< bytes that this update may still copy
 };
 

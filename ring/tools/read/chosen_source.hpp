@@ -1,4 +1,4 @@
-// Where a command reads messages: in a data folder, or at the feeds of nodes.
+// Selects a command's message source: a data folder or the nodes' feeds.
 #pragma once
 
 #include <filesystem>
@@ -14,13 +14,13 @@ namespace anel::command {
 
 struct ChosenSource {
     std::unique_ptr<MessageSource> source;
-    std::optional<std::filesystem::path> folder;  ///< none: it reads from feeds
+    std::optional<std::filesystem::path> folder;  ///< unset when reading from feeds
 };
 
 /// Adds the positional arguments that name a folder or feeds.
 void add_where_option(Command& command, std::vector<std::string>& where);
-/// `bad_configuration`: the words are neither a folder nor feeds, or the key cannot be read.
-/// @param key_file  for feeds; empty: none
+/// Fails with `bad_configuration` if the arguments are neither a folder nor feed addresses, or the key is unreadable.
+/// @param key_file  an optional key for the feeds
 [[nodiscard]] Result<ChosenSource> open_source(const std::vector<std::string>& words, const std::string& key_file);
 
 }  // namespace anel::command

@@ -10,16 +10,17 @@ namespace anel::command {
 
 class MatchContext {
 public:
-    /// Prints messages in a row. It is also called with none while the source is silent. @return false to stop
+    /// Prints consecutive messages, and returns false to stop. It is also called with no messages while the source is
+    /// idle.
     using Print = std::function<ReadResult<bool>(const RoundText&)>;
 
-    /// @param waits  for feeds that are unreachable
+    /// @param waits  whether to wait for unreachable feeds
     MatchContext(std::unique_ptr<MessageSource> source, std::uint64_t before, std::uint64_t after, bool waits)
         : source_{std::move(source)}, before_{before}, after_{after}, waits_{waits} {}
 
-    /// Prints what belongs between the previous match and this one, which the caller then prints.
+    /// Prints the context between the previous match and this one. The caller prints the match itself.
     [[nodiscard]] ReadResult<void> lead_to(const Cursor& match, const Print& print);
-    /// Prints what follows the previous match, up to this message at most. It waits for those that are not there yet.
+    /// Prints the context after the previous match, up to `last`. Waits for messages that have not arrived yet.
     [[nodiscard]] ReadResult<void> follow_up_to(Sequence last, const Print& print);
 
 private:

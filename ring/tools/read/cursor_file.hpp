@@ -8,21 +8,22 @@
 
 namespace anel::command {
 
-/// One process at a time may use it, because two would both show the same messages.
+/// Only one process can use the file at a time, because two would print the same messages.
 class CursorFile {
 public:
-    /// `bad_configuration`: it cannot be read, has something else than a cursor, or another process uses it.
+    /// Fails with `bad_configuration` if the file is unreadable, does not contain a cursor, or is in use.
     [[nodiscard]] static Result<CursorFile> open(std::filesystem::path path);
 
     [[nodiscard]] std::string name() const { return path_.string(); }
-    /// What it had when it was opened; none: there was no such file, or it was empty.
+    /// The cursor read by open(), or nullopt if the file was missing or empty.
     [[nodiscard]] const std::optional<Cursor>& found() const { return found_; }
-    /// Replaces the file. After a crash or a power cut it has this cursor or an earlier one. `io_failed`.
+    /// Replaces the file atomically. After a crash or power loss, it contains this cursor or an earlier one. Fails with
+    /// `io_failed`.
     [[nodiscard]] Result<void> save(const Cursor& cursor);
 
 private:
     std::filesystem::path path_;
-    Descriptor locked_;  ///< the file that has the name now; invalid: there is none yet
+    Descriptor locked_;  ///< the current file; invalid if it does not exist yet
     std::optional<Cursor> found_;
 };
 

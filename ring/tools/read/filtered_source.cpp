@@ -6,14 +6,14 @@
 namespace anel::command {
 namespace {
 
-/// Each task unpacks the frames at its ends once more than necessary, and may keep all its text in memory.
+/// A trade-off: frames at chunk boundaries are decompressed twice, but a task may hold its whole chunk in memory.
 constexpr std::uint64_t chunk_bytes = 4 << 20;
 constexpr std::size_t scan_bytes = 256 * 1024;
 constexpr unsigned scan_threads_max = 16;
-/// After passing over this many archives, the caller gets to save its cursor and to check for signals.
+/// Return after skipping this many archives, so that the caller can save its cursor and check for signals.
 constexpr int skipped_files_max = 64;
 
-/// The runs of messages that pass. It is the whole round if that cannot be parsed, so that the caller reports it.
+/// Returns the runs of matching messages. An unparsable round is returned whole, so that the caller reports the error.
 std::vector<RoundText> matching_parts(MessageFilter& filter, const RoundText& round) {
     std::vector<RoundText> parts;
     MessageParser parser{round};
@@ -35,7 +35,7 @@ void FilteredSource::search_up_to(Sequence last, const std::filesystem::path& fo
     last_ = last;
     planner_.emplace(folder);
     const unsigned threads = std::clamp(std::thread::hardware_concurrency(), 1U, scan_threads_max);
-    // One more, so that no core idles while the oldest task holds up the others.
+    // Use one extra reader, so that no core idles while the oldest task holds up the others.
     while (readers_.size() <= threads) readers_.emplace_back(folder);
 }
 
@@ -43,7 +43,7 @@ ReadResult<std::optional<ReadBatch>> FilteredSource::read(const Cursor& cursor, 
                                                           std::chrono::milliseconds wait) {
     if (bytes == 0) return source_.read(cursor, bytes, wait);
     if (cursor.sequence >= last_) {
-        // A watch goes on for ever, and open files keep their space after retention has removed them.
+        // A watch runs indefinitely, so close the files to let retention free their space.
         tasks_.clear();
         readers_.clear();
         planner_.reset();
@@ -73,14 +73,14 @@ void FilteredSource::start_tasks() {
         const auto chunk = plan_chunk(planned_);
         if (!chunk) return;
         auto& reader = readers_[started_++ % readers_.size()];
-        // If no thread can be started, the task runs when its answers are needed.
+        // If no thread can be started, the task runs when its results are needed.
         tasks_.push_back({planned_, std::async(scan, std::ref(reader), filter_, *chunk, last_)});
         planned_ = chunk->end;
     }
 }
 
 ReadResult<FilteredSource::Chunk> FilteredSource::plan_chunk(const Cursor& begin) {
-    planner_end_ = ANEL_TRY(planner_->read(begin, 0)).end;  // the indexes have to be of the cursor's history
+    planner_end_ = ANEL_TRY(planner_->read(begin, 0)).end;  // checks that the cursor belongs to this history
     Chunk chunk{begin, begin, begin};
     const Sequence last = skip_blocks(chunk.scan_from);
     chunk.end = chunk.scan_from;

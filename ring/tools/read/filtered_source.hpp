@@ -1,10 +1,10 @@
-// Speeds up a filtered read of a data folder: it passes over the messages that do not match (docs/decisions/0060).
+// Speeds up a filtered read of a data folder by skipping messages that do not match.
 //
-// The word indexes rule out most rounds of archives. The others are read, checked and searched on all cores, a few
-// chunks ahead of the caller. Its batches have gaps, and one without rounds moves the cursor over what was passed over.
+// The word indexes rule out most archived rounds. The rest are read, verified and searched on all cores, a few chunks
+// ahead of the caller. Batches can have gaps, and an empty batch advances the cursor past skipped messages.
 //
-// It reports no error itself. Where anything fails, it asks the plain source, so the caller gets the same messages and
-// errors in the same order as without it, except for damage in rounds that an index has ruled out.
+// On any failure, this class falls back to the underlying source. The caller therefore sees the same messages and
+// errors in the same order, except for damage in rounds that an index has ruled out.
 #pragma once
 
 #include <deque>
@@ -17,11 +17,11 @@ namespace anel::command {
 
 class FilteredSource final : public MessageSource {
 public:
-    /// @param source  outlives this
+    /// @param source  must outlive this object
     FilteredSource(MessageSource& source, MessageFilter filter) : source_{source}, filter_{std::move(filter)} {}
 
-    /// From now on, passes over rounds up to this durable message. Before this call, and after that message, it only
-    /// hands requests on. @param folder  that the source reads
+    /// Enables skipping up to the durable message `last`. All other reads are forwarded to the source unchanged.
+    /// @param folder  the folder that the source reads
     void search_up_to(Sequence last, const std::filesystem::path& folder);
 
     [[nodiscard]] ReadResult<std::optional<ReadBatch>> read(const Cursor& cursor, std::size_t bytes,
@@ -42,11 +42,11 @@ private:
         Cursor scan_from;
         Cursor end;
     };
-    /// The answers to the reads within a chunk. They end early where a read has failed.
+    /// The results of the reads within a chunk, up to the first failure.
     struct Answers {
-        Cursor at;  ///< the first of `batches` continues here
+        Cursor at;  ///< where the first batch starts
         std::deque<ReadBatch> batches{};
-        std::deque<std::string> texts{};  ///< of their rounds
+        std::deque<std::string> texts{};  ///< owns the text of the batches' rounds
     };
     struct Task {
         Cursor begin;
@@ -56,7 +56,8 @@ private:
     /// Starts tasks until each reader has one.
     void start_tasks();
     [[nodiscard]] ReadResult<Chunk> plan_chunk(const Cursor& begin);
-    /// Moves the cursor over blocks that cannot match. @return the last message of the blocks after it that may
+    /// Advances the cursor past blocks that cannot match. Returns the last sequence of the candidate blocks that
+    /// follow.
     [[nodiscard]] Sequence skip_blocks(Cursor& cursor);
     [[nodiscard]] static Answers scan(FolderReader& reader, MessageFilter filter, const Chunk& chunk, Sequence last);
 
@@ -64,13 +65,13 @@ private:
     MessageFilter filter_;
     WordQuery query_ = filter_.query();
     Sequence last_;
-    std::optional<FolderReader> planner_;  ///< of the caller's thread
-    Sequence planner_end_;                 ///< the last durable message, as that reader knows it
+    std::optional<FolderReader> planner_;  ///< used on the caller's thread
+    Sequence planner_end_;                 ///< the last durable message known to `planner_`
     std::uint64_t indexed_file_ = 0;
-    std::optional<WordIndex> index_;  ///< of that file
+    std::optional<WordIndex> index_;  ///< that file's word index
     Cursor planned_;                  ///< where the last task ends
     Answers answers_;
-    std::deque<FolderReader> readers_;  ///< the tasks take them in turn
+    std::deque<FolderReader> readers_;  ///< assigned to tasks round-robin
     std::size_t started_ = 0;
     std::deque<Task> tasks_;  ///< after `readers_`, because destroying a task waits for its thread
 };

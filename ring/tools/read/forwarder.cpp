@@ -23,8 +23,7 @@
 namespace anel::command {
 namespace {
 
-/// A file in memory, and not a pipe: if we are killed, the command still reads the whole batch, and never takes a part
-/// of it for the whole.
+/// Uses an in-memory file rather than a pipe, so that the command never sees a truncated batch if we are killed.
 Result<Descriptor> input_with(std::string_view rows) {
     Descriptor input{::memfd_create("anel-batch", MFD_CLOEXEC)};
     if (!input.valid()) return io_failure("store the batch", errno);
@@ -48,7 +47,7 @@ Result<pid_t> start_shell(std::string command, std::vector<std::string> variable
     const std::array<char*, 4> arguments{shell.data(), option.data(), command.data(), nullptr};
     posix_spawn_file_actions_t actions;
     ::posix_spawn_file_actions_init(&actions);
-    // A new session, and not only a new group: a background group would stop forever at a password prompt.
+    // Start a new session, because a background process group would hang forever at a password prompt.
     posix_spawnattr_t attributes;
     ::posix_spawnattr_init(&attributes);
     ::posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSID);
@@ -62,7 +61,8 @@ Result<pid_t> start_shell(std::string command, std::vector<std::string> variable
     return child;
 }
 
-/// Reaps all children that have exited, including orphans of earlier commands. @return the status of `shell`, if it is one
+/// Reaps all children that have exited, including orphans of earlier commands.
+/// @return the status of `shell`, if it has exited
 std::optional<int> reap_children(pid_t shell) {
     std::optional<int> found;
     int status = 0;
@@ -73,7 +73,7 @@ std::optional<int> reap_children(pid_t shell) {
 }
 
 /// Polls, because a signal may go to another thread or arrive just before a blocking call.
-/// @return none: a stop was requested first
+/// @return nullopt if a stop was requested first
 std::optional<int> wait_for_shell(pid_t shell) {
     using namespace std::chrono_literals;
     for (std::chrono::microseconds pause = 50us; !signalled(); pause = std::min(pause * 17 / 16, 20'000us)) {
@@ -83,7 +83,7 @@ std::optional<int> wait_for_shell(pid_t shell) {
     return std::nullopt;
 }
 
-/// Returns when no process of the group is left.
+/// Returns once every process in the group has exited.
 void terminate_group(pid_t group) {
     using namespace std::chrono_literals;
     for (const int number : {SIGTERM, SIGCONT}) ::kill(-group, number);
@@ -151,7 +151,7 @@ std::string Forwarder::advice() const {
 
 Result<int> Forwarder::run_command(const Batch& batch) const {
     const AsCaller caller;
-    std::signal(SIGCHLD, SIG_DFL);       // if our parent ignores it, there would be no exit status
+    std::signal(SIGCHLD, SIG_DFL);       // an inherited SIG_IGN would discard the exit status
     ::prctl(PR_SET_CHILD_SUBREAPER, 1);  // a container's init may not reap orphans, and zombies keep their group alive
     const auto input = ANEL_TRY(input_with(batch.text));
     std::vector variables{fmt::format("ANEL_BATCH_FIRST={}", batch.rows.front().after.sequence.value),

@@ -1,4 +1,4 @@
-// `--exec`: gathers rows into batches, and runs a command for each. Its exit code 0 is the ack (docs/decisions/0061).
+// `--exec`: gathers rows into batches, and runs a command for each. Exit status 0 acknowledges the batch.
 #pragma once
 
 #include <chrono>
@@ -13,11 +13,11 @@
 namespace anel::command {
 
 struct ForwardOptions {
-    std::string command{};  ///< for /bin/sh; empty: rows go to standard output
+    std::string command{};  ///< run by /bin/sh; if empty, rows go to standard output
     std::uint64_t messages_max = 1000;
-    std::uint64_t bytes_max = 1 << 20;  ///< a larger row makes a batch of its own
+    std::uint64_t bytes_max = 1 << 20;  ///< a larger row gets its own batch
     std::uint64_t delay_ms = 200;       ///< how long the first row of a batch waits for more
-    std::vector<Cursor> skipped{};      ///< the positions after the messages of --skip, without a ledger
+    std::vector<Cursor> skipped{};      ///< the cursors after the --skip messages, without a ledger id
 };
 
 class Forwarder {
@@ -25,20 +25,21 @@ public:
     explicit Forwarder(ForwardOptions options) : options_{std::move(options)} {}
 
     /// @param after  the cursor after the row's message
-    /// @return false: the operator has chosen to skip this message
+    /// @return false if the operator has chosen to skip this message
     [[nodiscard]] bool add(std::string_view row, const Cursor& after, Instant now);
     [[nodiscard]] bool is_empty() const { return batches_.empty(); }
 
-    // These are about the oldest batch, so there has to be one.
-    /// How much longer it may wait for rows; 0: it is due.
+    // The following functions operate on the oldest batch, which must exist.
+    /// Returns how much longer the batch may wait for rows, or 0 if it is due.
     [[nodiscard]] std::chrono::milliseconds time_left(Instant now) const;
-    /// Runs the command once, with the caller's rights, and waits for it.
-    /// After a failure, SIGINT or SIGTERM, it terminates the command's whole process group before it returns.
-    /// @return the cursor after the batch, which is then dropped. `io_failed`: the batch stays
+    /// Runs the command once, with the caller's permissions, and waits for it. After a failure, SIGINT or SIGTERM, it
+    /// terminates the command's whole process group before it returns.
+    /// @return the cursor after the batch, which is then dropped. On `io_failed`, the batch is kept
     [[nodiscard]] Result<Cursor> deliver();
-    /// Halves a batch that keeps failing, to find a message that the command always refuses. @return whether it did
+    /// Splits a repeatedly failing batch in half to isolate a message that the command rejects. Returns whether it was
+    /// split.
     bool narrow();
-    /// What the operator can do about a batch that has failed.
+    /// Returns a hint for the operator about a failed batch.
     [[nodiscard]] std::string advice() const;
     /// Whether narrow() has reached a single message.
     [[nodiscard]] bool is_narrowed() const { return batches_.front().failures >= failures_to_narrow; }
@@ -51,7 +52,7 @@ private:
     };
     struct Batch {
         Instant begun;
-        std::uint64_t failures = 0;  ///< including those of the batch that it was cut from
+        std::uint64_t failures = 0;  ///< includes failures from before the batch was split
         std::vector<Row> rows{};
         std::string text{};
     };

@@ -1,4 +1,4 @@
-// Puts a payload that is a JSON object into a row as it is, so that no number or key changes.
+// Embeds a JSON payload in a row verbatim, so that its numbers and keys are preserved.
 #pragma once
 
 #include <string>
@@ -7,11 +7,11 @@
 namespace anel::command {
 
 /// Whether the payload is one JSON object (RFC 8259) that common tools can read: it is UTF-8, has no unpaired
-/// surrogate, and has at most 100 levels. A single row that jq or DuckDB refuses would end the whole query.
+/// surrogate, and has at most 100 levels. A single row that jq or DuckDB rejects would abort the whole query.
 [[nodiscard]] bool is_json_object(std::string_view payload);
 
-/// Appends such an object on one line: line breaks between its tokens become blanks. Control characters and line
-/// separators in its strings get escapes, as in the output.
+/// Appends such an object on one line: line breaks between its tokens become spaces. Control characters and line
+/// separators in its strings are escaped, as in the output.
 void append_json_object(std::string& row, std::string_view object);
 
 }  // namespace anel::command

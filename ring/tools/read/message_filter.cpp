@@ -44,7 +44,7 @@ bool TextPattern::any_match(std::string_view text, const auto& stops) const {
 }
 
 bool TextPattern::may_be_in(std::string_view output) const {
-    static const Needle backslash{R"(\\)"};  // in a payload, it might hide a match
+    static const Needle backslash{R"(\\)"};  // an escape in the payload might hide a match
     return (output.starts_with('{') ? in_jsonl_ : in_classic_).is_in(output) || backslash.is_in(output);
 }
 
@@ -87,7 +87,8 @@ bool MessageFilter::has_client(const ParsedMessage& message) {
     if (!message.client) return false;
     if (message.client->client_id != last_id_) {
         const auto& id = last_id_.emplace(message.client->client_id);
-        // fnmatch() stops at a NUL, and would take "admin\0x" for "admin". No word of the index has the stand-in either.
+        // Replace NULs, or fnmatch() would treat "admin\0x" as "admin". The replacement never occurs in an indexed word
+        // either.
         auto whole = id;
         std::ranges::replace(whole, '\0', '\x01');
         const auto matches = [&](const std::string& glob) {

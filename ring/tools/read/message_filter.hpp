@@ -1,4 +1,4 @@
-// Chooses messages by their client ids and by text in their payloads.
+// Filters messages by client id and payload text.
 #pragma once
 
 #include <optional>
@@ -15,20 +15,20 @@ namespace anel::command {
 struct FilterOptions {
     std::vector<std::string> clients{};  ///< shell globs, in which `*` also matches `/`; one must match, unless empty
     std::vector<std::string> excluded_clients{};
-    std::vector<std::string> texts{};  ///< all must be in the payload, as it is or without_json_escapes()
+    std::vector<std::string> texts{};  ///< all must occur in the payload, either raw or after without_json_escapes()
     std::vector<std::string> excluded_texts{};
     bool whole_words = false;
-    bool ignores_case = false;  ///< of texts
+    bool ignores_case = false;  ///< applies only to the text patterns
 
     [[nodiscard]] bool names_clients() const { return !clients.empty() || !excluded_clients.empty(); }
 };
 
-/// One text of `--grep` or `--exclude`.
+/// A single `--grep` or `--exclude` pattern.
 class TextPattern {
 public:
     TextPattern(std::string_view text, const FilterOptions& options);
     [[nodiscard]] bool is_in(const ParsedMessage& message) const;
-    /// Rules out messages by their text in the output, without decoding them. Not for payloads in base64.
+    /// Rules out messages by their text in the output, without decoding them. This does not work for base64 payloads.
     [[nodiscard]] bool may_be_in(std::string_view output) const;
     /// Sets the flag of each byte of the payload that is part of a match.
     void mark(std::string_view payload, std::vector<bool>& is_match) const;
@@ -40,22 +40,22 @@ private:
     bool whole_words_;
     bool folds_unicode_;
     Needle needle_;
-    // The longest plain part of the text, as each format writes it.
+    // The longest literal part of the pattern, as encoded in each format.
     Needle in_classic_;
     Needle in_jsonl_;
 };
 
-/// For one thread. Each other thread needs a copy.
+/// Not thread-safe. Give each thread its own instance.
 class MessageFilter {
 public:
     explicit MessageFilter(FilterOptions options);
     [[nodiscard]] bool passes_all() const { return !options_.names_clients() && texts_.empty() && excluded_.empty(); }
     [[nodiscard]] bool passes(const ParsedMessage& message);
-    /// False if no message of this round passes. This is much faster than parsing it.
+    /// Returns false if no message in the round can match. This is much faster than parsing the round.
     [[nodiscard]] bool may_pass(const RoundText& round) const;
-    /// For each byte of the payload, whether it is part of a text that was searched for.
+    /// Returns a flag for each payload byte that shows whether it is part of a match.
     [[nodiscard]] std::vector<bool> matches_in(std::string_view payload) const;
-    /// The keys of the word index that every message has if it passes.
+    /// Returns the word index keys that every matching message must have.
     [[nodiscard]] WordQuery query() const;
 
 private:

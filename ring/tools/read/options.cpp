@@ -35,7 +35,7 @@ struct ReadFlags {
     bool nul = false;
     bool json = false;
     bool parse_json = false;
-    ReadOptions options;  ///< with those that need no check
+    ReadOptions options;  ///< receives the options that need no validation
 };
 
 template <class... Args>
@@ -43,7 +43,7 @@ tl::unexpected<Error> misuse(fmt::format_string<Args...> text, Args&&... args) {
     return failure(ErrorCode::bad_configuration, fmt::format(text, std::forward<Args>(args)...));
 }
 
-/// N, N..M or N..
+/// Parses "N", "N..M" or "N..".
 Result<void> choose_sequences(std::string_view text, Selection& selection) {
     const auto dots = text.find("..");
     const auto rest = dots == text.npos ? text : text.substr(dots + 2);
@@ -69,8 +69,7 @@ Result<void> choose_messages(const ReadFlags& flags, ReadOptions& options) {
     selection.search = {ANEL_TRY(choose_time("--since", flags.since)), ANEL_TRY(choose_time("--until", flags.until)),
                         flags.offset.value_or(0)};
     if (selection.search.is_late(selection.search.since)) return misuse("--since is later than --until");
-    // A named reader whose cursor was lost with its folder must repeat messages, not skip them. So it begins with the
-    // oldest.
+    // Named readers default to the oldest message, so that losing a cursor repeats messages instead of skipping them.
     const bool names_start = flags.since || flags.offset || options.last_messages || flags.reader;
     if (flags.from == "end" || (flags.from.empty() && selection.follow && !names_start))
         selection.start = Selection::End{};
@@ -149,7 +148,7 @@ int run(ReadFlags& flags) {
     return chosen ? read_messages(std::move(options)) : fail(options.command, chosen.error());
 }
 
-/// For an option whose empty value differs from a missing one.
+/// Use this for options that distinguish an empty value from a missing one.
 std::function<void(const std::string&)> into(std::optional<std::string>& value) {
     return [&value](const std::string& text) { value = text; };
 }

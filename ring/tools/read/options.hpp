@@ -1,4 +1,4 @@
-// What `anel read` and `anel watch` are asked to do. They are one command with two names.
+// The options of `anel read` and `anel watch`, which share one implementation.
 #pragma once
 
 #include <filesystem>
@@ -17,7 +17,7 @@ namespace anel::command {
 struct ReadOptions {
     const char* command = "read";
     std::unique_ptr<MessageSource> source;
-    std::optional<std::filesystem::path> folder;  ///< of the source; none: it reads from feeds
+    std::optional<std::filesystem::path> folder;  ///< the source folder; unset when reading from feeds
     Selection selection;
     std::optional<std::uint64_t> last_messages;  ///< begin this many messages before the end of the selection
     std::optional<std::uint64_t> messages_max;
@@ -25,21 +25,21 @@ struct ReadOptions {
     FilterOptions filter;
     std::optional<MatchContext> context;
     ForwardOptions forward;
-    bool retries_command = false;  ///< a command of `forward` that fails is run again
+    bool retries_command = false;  ///< retry the `forward` command if it fails
     RowFormat format = RowFormat::text;
     bool is_short = false;     ///< print ShortRows instead of `format`
     bool only_counts = false;  ///< print only the number of messages
     bool show_cursor = false;
-    bool position = false;  ///< only print which messages there are
+    bool position = false;  ///< print only the range of available messages
     std::optional<CursorFile> cursor_file;
-    std::string reader;  ///< the name under which the cursor is committed; empty: none
+    std::string reader;  ///< the name under which the cursor is committed, if any
 };
 
 /// @return the exit code
 [[nodiscard]] int read_messages(ReadOptions options);
 
-/// Prints the error with a hint on how to continue. @return the exit code
-/// @param has_begun  the ledger was there at first
+/// Prints the error with a hint on how to continue, and returns the exit code.
+/// @param has_begun  whether the ledger existed when reading started
 [[nodiscard]] int report_read_error(const ReadOptions& options, const ReadError& error, bool has_begun);
 
 }  // namespace anel::command

@@ -24,9 +24,9 @@ using namespace std::chrono_literals;
 
 /// After waiting this long, the program checks for a signal and for a closed standard output.
 constexpr auto read_slice = 200ms;
-/// One machine's copy of a replicated ledger has a message a little after its ack.
-constexpr auto copy_timeout = 3s;
-/// A sync for each batch would be slow. So after a crash the messages of this much time may be shown again.
+/// A message may reach a replica shortly after its ack.
+constexpr auto replica_timeout = 3s;
+/// Syncing after every batch would be slow, so a crash may repeat the messages from one such interval.
 constexpr auto save_cursor_every = 200ms;
 /// The backoff of a watch whose command fails.
 constexpr auto command_backoff_min = 100ms;
@@ -57,7 +57,7 @@ public:
         if (!undelivered_.empty()) return fail(options_.command, undelivered_, exit_incomplete);
         if (options_.folder) warn_if_moved(options_.command, *options_.folder);
         if (is_complete_ && !is_cut_) return exit_code_;
-        if (has_lost_reader()) std::raise(SIGPIPE);  // as the next write would
+        if (has_lost_reader()) std::raise(SIGPIPE);  // the next write would raise it anyway
         if (is_cut_ && !signalled())
             return fail(options_.command, "standard output cannot be written", exit_incomplete);
         const bool had_no_end = selection_.follow && !selection_.last && !options_.messages_max && !options_.rounds_max;
@@ -71,8 +71,8 @@ private:
 
     [[nodiscard]] bool must_stop() const { return signalled() || is_cut_ || has_lost_reader(); }
 
-    /// Asks until there is an answer. A watch also waits for nodes to come back, and for a ring's first start.
-    /// @return none: the program has to stop
+    /// Retries until there is a result. A watch also waits for nodes to recover and for a new ring to start. Returns
+    /// nullopt if the program must stop.
     template <class Ask>
     auto retry(const Ask& ask) -> std::invoke_result_t<Ask> {
         while (!must_stop()) {
@@ -81,7 +81,7 @@ private:
             const bool may_recover = !answer && (answer.error().fault == ReadFault::unreachable ||
                                                  (answer.error().fault == ReadFault::no_ledger && !shown_));
             if (!may_recover || !selection_.follow || options_.position) return answer;
-            // All messages of a ring that has not started yet are new.
+            // If the ring has not started yet, all of its messages will be new.
             if (answer.error().fault == ReadFault::no_ledger &&
                 std::holds_alternative<Selection::End>(selection_.start))
                 selection_.start = Sequence{1};
@@ -95,7 +95,8 @@ private:
     ReadResult<std::optional<Bounds>> find(const Search& search) {
         return retry([&] { return options_.source->find(search, read_slice); });
     }
-    /// @param last  of the tailer's selection   @return false: the program has to stop
+    /// Returns false if the program must stop.
+    /// @param last  the end of the tailer's selection
     ReadResult<bool> start(Tailer& tailer, FilteredSource& source, std::optional<Sequence> last) {
         if (!ANEL_TRY(retry([&] { return tailer.start(read_slice); }))) return false;
         const Sequence found = std::min(tailer.bounds().last, tailer.bounds().end);
@@ -103,12 +104,12 @@ private:
             source.search_up_to(std::min(found, last.value_or(found)), *options_.folder);
         return true;
     }
-    /// The next messages, perhaps none yet; nothing: the program has to stop.
+    /// Returns the next rounds, which may be empty, or nullopt if the program must stop.
     ReadResult<std::optional<std::span<const RoundText>>> next(Tailer& tailer) {
         if (forwarder_ && !forwarder_->is_empty() && !must_stop()) {
             if (const auto rounds = tailer.next(std::min(read_slice, forwarder_->time_left(steady_now()))))
                 return *rounds;
-            // The messages before an error are delivered first. The tailer then reports it again.
+            // Deliver the messages that precede the error. The tailer then reports the error again.
             if (!ANEL_TRY(deliver(Batches::all))) return std::nullopt;
         }
         return retry([&]() -> ReadResult<std::optional<std::span<const RoundText>>> {
@@ -133,7 +134,7 @@ private:
         return {};
     }
 
-    /// The highest sequence that has to be there for the selection to make sense.
+    /// Returns the highest sequence that must exist for the selection to be valid.
     [[nodiscard]] Sequence named_sequence() const {
         if (const auto* cursor = std::get_if<Cursor>(&selection_.start)) return cursor->sequence;
         const auto* first = std::get_if<Sequence>(&selection_.start);
@@ -143,7 +144,7 @@ private:
     ReadResult<void> read_all() {
         const Sequence needed = named_sequence();
         auto bounds = ANEL_TRY(find({}));
-        for (const auto until = steady_now() + copy_timeout;
+        for (const auto until = steady_now() + replica_timeout;
              bounds && bounds->is_copy && bounds->end < needed && steady_now() < until;) {
             sleep_for(20ms);
             bounds = ANEL_TRY(find({}));
@@ -185,7 +186,7 @@ private:
     }
 
     /// Applies `-n`, and moves the start of a time window up to the oldest retained message.
-    /// @return whether messages that are gone might have been part of the answer
+    /// @return whether deleted messages might have matched
     ReadResult<bool> choose_start() {
         if (std::holds_alternative<Cursor>(selection_.start)) return false;
         bool is_cut_off = false;
@@ -199,7 +200,7 @@ private:
         return is_cut_off && !has_all;
     }
 
-    /// An error if the user asked for that time, and otherwise a note for people who search.
+    /// Reports deleted messages as an error if the user requested that time range, and otherwise as a note on a search.
     void report_removed(Sequence oldest) {
         progress_.clear();
         const auto text = fmt::format("the log starts at sequence {}; older messages were removed", oldest.value);
@@ -207,12 +208,12 @@ private:
         else if (!filter_.passes_all() && isatty(STDERR_FILENO) == 1) warn(text);
     }
 
-    /// Lets the selection begin with the last `count` of its messages. If some messages do not pass, it reads ever
-    /// larger ranges before the end, until those have enough. @return whether there are that many
+    /// Starts the selection at its last `count` messages. With a filter, reads increasingly large ranges from the end
+    /// until it has enough matches. Returns whether it found that many.
     ReadResult<bool> go_back(std::uint64_t count) {
         const auto bounds = ANEL_TRY(find(selection_.search));
         if (!bounds) return false;
-        // Messages that arrive from now on would be too many.
+        // Exclude new messages, which would exceed the count.
         if (!selection_.follow) selection_.last = std::min(bounds->last, selection_.last.value_or(bounds->last));
         const auto* named = std::get_if<Sequence>(&selection_.start);
         const auto& search = selection_.search;
@@ -264,7 +265,7 @@ private:
         bool is_moved = false;
         bool was_over = false;
         while (!tailer.is_done() && !has_enough()) {
-            // No round of that time can come any more, unless the ring's clock is behind this one.
+            // No more rounds can fall within the time window, unless the ring's clock is behind ours.
             const bool is_over = selection_.search.is_late(moment_now().wall_us - WallTime{1'000'000});
             const auto rounds = ANEL_TRY(next(tailer));
             if (!rounds) return {};
@@ -279,10 +280,10 @@ private:
             if (steady_now() >= save_at_ && !options_.only_counts) ANEL_TRY(save_cursor());
             if (shows_progress)
                 progress_.show("reading", shown_->sequence.value - begin, tailer.bounds().last.value - begin);
-            // The end that the source has named may be from before a slow consumer held us up, so we read once more.
+            // The reported end may be stale if a slow consumer blocked us, so read once more.
             if (is_over && tailer.has_caught_up() && std::exchange(was_over, true)) break;
             if (!selection_.follow || !options_.folder || !rounds->empty() || !tailer.has_caught_up()) continue;
-            // The last messages may have come just before the marker, so we read once more before we stop.
+            // The last messages may have arrived just before the marker, so we read once more before we stop.
             if (std::exchange(is_moved, was_moved(*options_.folder))) {
                 exit_code_ = exit_incomplete;
                 break;
@@ -294,8 +295,8 @@ private:
         return {};
     }
 
-    /// Runs the command of --exec for batches, and commits the cursor after each. If no batch is left, or there is no
-    /// command, all that was examined counts as shown. @return false: the program has to stop
+    /// Runs the --exec command on each batch, and commits the cursor after it. If no batches remain or there is no
+    /// command, all examined messages count as shown. Returns false if the program must stop.
     ReadResult<bool> deliver(Batches which) {
         auto backoff = command_backoff_min;
         while (forwarder_ && !forwarder_->is_empty()) {
@@ -308,7 +309,7 @@ private:
                 backoff = command_backoff_min;
                 shown_ = *delivered;
                 ANEL_TRY(save_cursor());
-                // The next command may take long, or fail for hours, so this commit is not left for later.
+                // Commit now, because the next command may be slow or keep failing for hours.
                 if (named_) ANEL_TRY(retry([&] { return named_->commit_cursor(*shown_, read_slice); }));
                 continue;
             }
@@ -330,8 +331,8 @@ private:
         return true;
     }
 
-    /// Prints rounds until there is enough, and moves `examined_` over what it has printed or passed over.
-    /// @return whether that is all of them
+    /// Prints rounds up to the limit, and advances `examined_` past printed and skipped messages. Returns whether all
+    /// rounds were consumed.
     ReadResult<bool> print(RowWriter& writer, std::span<const RoundText> rounds) {
         ReadResult<bool> took_all = true;
         for (const auto& whole : rounds) {
@@ -349,7 +350,7 @@ private:
         return took_all;
     }
 
-    /// Adds the messages of a round that pass, as many as may be shown. @return whether all were examined
+    /// Appends a round's matching messages, up to the limit. Returns whether the whole round was examined.
     ReadResult<bool> append(RowWriter& writer, const RoundText& whole) {
         const auto examine = [&](Sequence last) {
             examined_ = {examined_.ledger, last, whole.hash};
@@ -411,7 +412,7 @@ private:
         if ((options_.cursor_file || named_) && shown_ != saved_) {
             saved_ = shown_;
             save_at_ = steady_now() + save_cursor_every;
-            // A power cut must not persist the cursor and lose the messages before it.
+            // Sync the output first, so that a power loss cannot keep the cursor but lose the messages before it.
             if (!sync_out()) {
                 is_cut_ = true;
                 named_.reset();
@@ -426,11 +427,11 @@ private:
         return {};
     }
 
-    /// Creates the named reader if it is new, and checks that it can commit its cursor.
-    /// @return false: the program has to stop
+    /// Creates the named reader if it is new, and checks that it can commit its cursor. Returns false if the program
+    /// must stop.
     ReadResult<bool> take_name(const Cursor& start, const Bounds& bounds) {
         const bool is_new = !named_->committed();
-        // The folder would store its own end instead. Only a reader that comes from another replica may be ahead.
+        // The folder would clamp a cursor that is past its end. Only a reader coming from another replica may be ahead.
         if (start.sequence > bounds.end && !(bounds.is_copy && (start.hash != 0 || !is_new))) {
             return read_failure(ReadFault::malformed,
                                 fmt::format("the reader {} cannot begin with sequence {}: {}", named_->name(),
@@ -444,7 +445,7 @@ private:
         return true;
     }
 
-    /// Waits until the last cursor is committed, also after Ctrl-C. A silent feed ends that wait with an error.
+    /// Waits until the last cursor is committed, even after Ctrl-C. Fails if the feed does not respond.
     ReadResult<void> leave_name() {
         while (named_ && shown_) {
             auto committed = named_->commit_cursor(*shown_, read_slice);
@@ -462,21 +463,21 @@ private:
     MessageFilter filter_;
     std::optional<ShortRows> short_rows_;
     std::optional<Forwarder> forwarder_;
-    std::string undelivered_;  ///< why the last command failed; empty: it did not
+    std::string undelivered_;  ///< why the last command failed; empty on success
     std::optional<NamedReader> named_;
     ProgressLine progress_{options_.command};
-    std::string rows_;  ///< not written yet
-    Cursor examined_;   ///< everything before it was printed, passed over or put into a batch
-    std::optional<Cursor>
-        shown_;  ///< the same, but batches count only once they are delivered; none: reading has not begun
+    std::string rows_;  ///< buffered output
+    Cursor examined_;   ///< all earlier messages were printed, skipped or batched
+    /// Like `examined_`, but excludes undelivered batches. Unset until reading starts.
+    std::optional<Cursor> shown_;
     std::optional<Cursor> saved_;
     Instant save_at_{};
-    std::uint64_t messages_ = 0;  ///< that were shown
+    std::uint64_t messages_ = 0;  ///< the number of messages shown
     std::uint64_t rounds_ = 0;
     Round last_round_;
-    bool is_inside_round_ = false;  ///< messages of `last_round_` were shown, and a feed may have more of them
-    bool has_warned_ = false;       ///< about the current error
-    bool is_cut_ = false;           ///< standard output has not taken all that was written
+    bool is_inside_round_ = false;  ///< a feed may have delivered only part of `last_round_` so far
+    bool has_warned_ = false;       ///< the current error has been reported
+    bool is_cut_ = false;           ///< a write to standard output was incomplete
     bool is_complete_ = false;
     int exit_code_ = exit_success;
 };

@@ -1,4 +1,4 @@
-// Tells the user why a read cannot go on, and how to continue.
+// Reports why a read failed, and how to continue.
 #include <fmt/format.h>
 
 #include "ring/tools/cli/commands.hpp"
@@ -15,19 +15,20 @@ int report_read_error(const ReadOptions& options, const ReadError& error, bool h
         case ReadFault::damaged:
             if (!options.reader.empty() && !options.cursor_file) {
                 return fail(options.command,
-                            fmt::format("{}. To go on after that, run it once with --cursor :{}:", error.text,
+                            fmt::format("{}. To continue past this point, run it once with --cursor :{}:", error.text,
                                         error.resume.value - 1),
                             exit_incomplete);
             }
-            return fail(
-                options.command,
-                fmt::format("{}. To go on after that, {}use --sequence {}..", error.text, forget, error.resume.value),
-                exit_incomplete);
+            return fail(options.command,
+                        fmt::format("{}. To continue past this point, {}use --sequence {}..", error.text, forget,
+                                    error.resume.value),
+                        exit_incomplete);
         case ReadFault::other_ledger:
         case ReadFault::other_history:
-            return fail(options.command,
-                        fmt::format("{}. To go on, {}choose a position with --sequence or --since", error.text, forget),
-                        exit_incomplete);
+            return fail(
+                options.command,
+                fmt::format("{}. To continue, {}choose a position with --sequence or --since", error.text, forget),
+                exit_incomplete);
         case ReadFault::malformed: return fail(options.command, error.text, exit_usage);
         case ReadFault::no_ledger: return fail(options.command, error.text, has_begun ? exit_incomplete : exit_usage);
         case ReadFault::unreachable: return fail(options.command, error.text, exit_no_answer);

@@ -10,20 +10,20 @@
 namespace anel::command {
 namespace {
 
-/// Appends a short text with numbers in it.
+/// Appends a short formatted string.
 void append_short(std::string& rows, auto format, const auto&... values) {
     std::array<char, 256> buffer;
     const char* end = fmt::format_to(buffer.data(), format, values...);
     rows.append(buffer.data(), static_cast<std::size_t>(end - buffer.data()));
 }
 
-/// Appends two cells, of which one is empty: the bytes if they are UTF-8, or else their base64.
+/// Appends a text cell and a base64 cell. Valid UTF-8 goes in the first, and anything else in the second.
 void append_cells(std::string& rows, std::string_view bytes) {
     if (!is_utf8(bytes)) {
         rows += ',';
         return append_base64(rows, bytes);
     }
-    // Always quoted, so that programs neither trim it nor take an empty one for NULL.
+    // Always quote the cell, so that consumers neither trim it nor treat an empty string as NULL.
     rows += '"';
     for (auto quote = bytes.find('"'); quote != std::string_view::npos; quote = bytes.find('"')) {
         rows.append(bytes.substr(0, quote + 1));
@@ -97,7 +97,7 @@ void RowWriter::append_json(std::string& rows, const RoundText& round, const Par
                      round.round.value, time_of(round), message.node.value);
     }
     if (format_ == RowFormat::parsed_json) {
-        // A client id cannot have this, because its quotation marks follow a backslash.
+        // This pattern cannot occur inside a client id, where quotation marks are escaped.
         if (message.client) rows.append(message.text.substr(0, message.text.find(R"(,"message)") + 1));
         append_parsed(rows, payload);
     } else if (message.client) {

@@ -9,21 +9,22 @@
 namespace anel::command {
 
 enum class RowFormat {
-    text,         ///< as the output has it
+    text,         ///< as it appears in the output
     raw,          ///< the payload and a line feed
     nul,          ///< the payload and NUL
-    json,         ///< an object on a line. For the format `jsonl` that is the line of the output
-    parsed_json,  ///< the same, but `message` is the payload's own JSON object. Other text is in `message_text`
+    json,         ///< one object per line, identical to the output for `jsonl`
+    parsed_json,  ///< like `json`, but embeds JSON objects in `message` and puts other text in `message_text`
     csv,          ///< RFC 4180, with line feeds; the columns are the keys of `json`
 };
 
 /// The first line of a CSV file.
 [[nodiscard]] std::string_view csv_head(OutputFormat format);
 
-/// How the row of a message begins in JSON or CSV. With the time in it, no other history has the same.
+/// Returns the prefix of a message's JSON or CSV row. It includes the timestamp, so it is unique to this history.
 [[nodiscard]] std::string row_begin(RowFormat format, Sequence sequence, Round round, WallTime wall_us);
 
-/// `sequence:hash`, with the hash of the message's round. A restore reuses sequences, but never a key, and changes none.
+/// `sequence:hash`, with the hash of the message's round. A restore can reuse sequences, but never reuses or changes a
+/// key.
 [[nodiscard]] std::string message_key(Sequence sequence, std::uint64_t round_hash);
 
 class RowWriter {
@@ -33,9 +34,9 @@ public:
     explicit RowWriter(RowFormat format, std::optional<LedgerId> cursors_of = std::nullopt, bool has_keys = false)
         : format_{format}, cursors_of_{cursors_of}, has_keys_{has_keys || cursors_of} {}
 
-    /// Whether the rows of a round are its text, so that it need not be parsed.
+    /// Whether the round's text can be used as its rows without parsing.
     [[nodiscard]] bool is_verbatim(const RoundText& round) const;
-    /// @return false: the payload cannot be decoded, and nothing was appended
+    /// Returns false and appends nothing if the payload cannot be decoded.
     [[nodiscard]] bool append(std::string& rows, const RoundText& round, const ParsedMessage& message);
     /// Appends all messages of the round.
     [[nodiscard]] ReadResult<void> append(std::string& rows, const RoundText& round);

@@ -1,4 +1,4 @@
-// `--short`: one line per message for people, with its local time, sequence, sender and text.
+// `--short`: one human-readable line per message, with its local time, sequence, sender and text.
 #pragma once
 
 #include "ring/tools/read/message_filter.hpp"
@@ -7,10 +7,10 @@ namespace anel::command {
 
 class ShortRows {
 public:
-    /// @param filter  outlives this; its matches are highlighted if standard output is a terminal with colors
+    /// @param filter  must outlive this object; its matches are highlighted if standard output is a color terminal
     /// @param marks_gaps  print `--` where messages are left out, as grep does between groups of context
     ShortRows(const MessageFilter& filter, bool marks_gaps);
-    /// Escapes all control characters. @return false: the payload cannot be decoded, and nothing was appended
+    /// Escapes all control characters. Returns false and appends nothing if the payload cannot be decoded.
     [[nodiscard]] bool append(std::string& rows, const RoundText& round, const ParsedMessage& message);
 
 private:

@@ -1,4 +1,4 @@
-// Standard output as a reader needs it. Unlike stdio, it lets a signal end a write that is blocked.
+// Writes to standard output. Unlike stdio, these functions let a signal interrupt a blocked write.
 #pragma once
 
 #include <poll.h>
@@ -12,14 +12,14 @@
 
 namespace anel::command {
 
-/// Whether it is a pipe that nobody reads any more.
+/// Whether standard output is a pipe whose reader has closed it.
 [[nodiscard]] inline bool has_lost_reader() {
     pollfd output{STDOUT_FILENO, 0, 0};
     return ::poll(&output, 1, 0) > 0 && (output.revents & (POLLERR | POLLHUP)) != 0;
 }
 
-/// After a signal it goes on while the other end takes something each second, so that no message is cut without need.
-/// @return false: not all of the text was written
+/// Returns false if the write was incomplete. To avoid truncating a message, it continues after a signal as long as the
+/// consumer makes progress every second.
 [[nodiscard]] inline bool write_out(std::string_view text) {
     constexpr int timeout_ms = 1000;
     pollfd output{STDOUT_FILENO, POLLOUT, 0};
@@ -34,7 +34,7 @@ namespace anel::command {
     return true;
 }
 
-/// Makes what was written durable, if it went to a file. @return false: that has failed
+/// Syncs standard output if it is a file. Returns false on failure.
 [[nodiscard]] inline bool sync_out() { return ::fdatasync(STDOUT_FILENO) == 0 || errno == EINVAL || errno == EROFS; }
 
 }  // namespace anel::command

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "common/lines.hpp"
+#include "ring/node/settings/quantity.hpp"
 
 namespace anel::command {
 namespace {
@@ -14,18 +15,11 @@ constexpr WallTime second_us = 1'000'000;
 
 /// -10m, 10m, 10min or "10 minutes ago".
 std::optional<WallTime> parse_ago(std::string_view text, WallTime now) {
-    constexpr std::array<std::pair<std::string_view, WallTime>, 5> units{
-        {{"seconds", 1}, {"minutes", 60}, {"hours", 3600}, {"days", 86'400}, {"weeks", 604'800}}};
     if (text.starts_with('-')) text.remove_prefix(1);
     else if (text.ends_with(" ago")) text.remove_suffix(4);
-    const auto digits = text.substr(0, text.find_first_not_of("0123456789"));
-    const auto count = parse_number<std::uint32_t>(digits);
-    const auto unit = trimmed(text.substr(digits.size()));
-    for (const auto& [name, seconds] : units) {
-        if (count && !unit.empty() && name.starts_with(unit))
-            return now - std::min(WallTime{*count} * seconds, now / second_us) * second_us;
-    }
-    return std::nullopt;
+    const auto seconds = parse_duration(text, std::chrono::seconds{1});
+    if (!seconds || parse_number(text)) return std::nullopt;  // a unit is required
+    return now - std::min(static_cast<WallTime>(*seconds), now / second_us) * second_us;
 }
 
 std::string local_date(WallTime now, int days_ago) {
@@ -38,7 +32,7 @@ std::string local_date(WallTime now, int days_ago) {
     return {text.data(), std::strftime(text.data(), text.size(), "%F", &fields)};
 }
 
-/// Removes the start of `text` if it has this shape, in which a 0 stands for any digit. @return what was removed
+/// Consumes and returns a prefix of `text` that matches `shape`, where 0 stands for any digit.
 std::string_view take(std::string_view& text, std::string_view shape) {
     const auto start = text.substr(0, shape.size());
     const auto fits = [](char wanted, char found) {
@@ -59,7 +53,7 @@ int digits_at(std::string_view part, std::size_t at, std::size_t count = 2) {
     return at < part.size() ? parse_number<int>(part.substr(at, count)).value_or(0) : 0;
 }
 
-/// A date, a time and a zone as in RFC 3339. Seconds, time and zone may be left out; without a zone it is local time.
+/// Parses an RFC 3339 timestamp. The seconds, time and zone are optional, and the default zone is local time.
 std::optional<WallTime> parse_date(std::string_view text) {
     const auto date = take(text, "0000-00-00");
     const auto time = take_any(text, {"T00:00", "t00:00", " 00:00"});

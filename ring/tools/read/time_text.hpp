@@ -1,4 +1,4 @@
-// Times as people write them on a command line.
+// Parses times given on the command line.
 #pragma once
 
 #include <optional>
@@ -12,7 +12,7 @@ inline constexpr std::string_view time_forms =
     R"("2026-12-26 14:00" (local time), 2026-12-26T14:00:05Z (RFC 3339), 14:00, now, today, yesterday, or 10m for ten minutes ago (s, m, h, d, w))";
 
 /// Reads one of `time_forms`. Seconds, their fraction, and the whole time of day may be left out.
-/// @return microseconds since 1970, at least 1; none: it is no such time
+/// @return microseconds since 1970, at least 1, or nullopt if the text is invalid
 [[nodiscard]] std::optional<WallTime> parse_time(std::string_view text, WallTime now);
 
 }  // namespace anel::command

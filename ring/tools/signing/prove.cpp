@@ -1,4 +1,4 @@
-// `anel prove`: prints the proof that one message is in a signed tree, or that a head continues an older one.
+// `anel prove`: prints the proof that one message is in a signed tree, or that a head extends an older one.
 #include <fmt/format.h>
 
 #include "common/lines.hpp"
@@ -17,7 +17,7 @@ namespace anel::command {
 namespace {
 
 struct ProveFlags {
-    std::string sequence;  ///< with --from, the first word of `where`
+    std::string sequence;  ///< with --from, this is the first argument of `where`
     std::vector<std::string> where;
     std::string from;
     std::string to;
@@ -39,7 +39,7 @@ Result<signing::Prover> await_head(const ProveFlags& flags, std::uint64_t sequen
     }
     return failure(
         ErrorCode::malformed,
-        fmt::format("no head in {} covers sequence {}: there is no such message, or anel sign has not got to it",
+        fmt::format("no head in {} covers sequence {}: there is no such message, or anel sign has not reached it yet",
                     flags.heads, sequence));
 }
 

@@ -1,4 +1,4 @@
-// The exit code of a command that cannot read on.
+// Maps a read error to an exit code.
 #pragma once
 
 #include "common/reading/source.hpp"

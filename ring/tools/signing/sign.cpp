@@ -1,4 +1,4 @@
-// `anel sign`: tails a ring's output as a named reader, and writes signed heads. It also makes the key for that.
+// `anel sign`: tails a ring's output as a named reader, and writes signed heads. It also generates signing keys.
 #include <fcntl.h>
 #include <fmt/format.h>
 
@@ -39,8 +39,8 @@ Result<void> make_signing_key(const SignFlags& flags) {
     const std::string secret_file = ANEL_TRY(add_target_file(flags.signing_key));
     const auto public_file = secret_file + ".pub";
     const auto already_exists = [](const std::string& path) {
-        return failure(ErrorCode::bad_configuration, fmt::format("{} is there already, and no key is replaced", path),
-                       "name another file");
+        return failure(ErrorCode::bad_configuration,
+                       fmt::format("{} already exists, and will not be overwritten", path), "name another file");
     };
     if (ANEL_TRY(is_named(AT_FDCWD, public_file))) return already_exists(public_file);
     const auto public_text = key.public_key().text();
@@ -67,7 +67,7 @@ Result<signing::Signer> open_signer(FileSystem& files, const SignFlags& flags) {
     if (!key) {
         return refuse(
             fmt::format("--signing-key {}; allowed: the secret file that anel sign --new-key makes",
-                        key_text ? flags.signing_key + ": it is no signing key" : key_text.error().message()));
+                        key_text ? flags.signing_key + ": it is not a signing key" : key_text.error().message()));
     }
     ANEL_TRY(add_target_folder(flags.heads));
     if (const auto error = make_durable_folder(flags.heads)) {
@@ -90,8 +90,8 @@ public:
     int run() {
         catch_signals();
         const auto tailed = tail();
-        // What was read was durable. It is signed even if the ledger has lost it since, so that the heads show the
-        // loss.
+        // Everything that we read was durable. Sign it even if the ledger has since lost it, so that the heads reveal
+        // the loss.
         if (const auto written = signer_.sign(); !written) return fail("sign", written.error());
         if (!tailed) return report(tailed.error());
         if (end_) commit_cursor();
@@ -115,7 +115,7 @@ private:
             ANEL_TRY(sign_if_due());
             if (stepped) continue;
             const auto fault = stepped.error().fault;
-            // It may be our ledger under a new name, which start() finds out.
+            // Our ledger may have been adopted under a new id, which start() detects.
             if (fault == ReadFault::other_ledger && std::exchange(end_, std::nullopt)) continue;
             if (fault == ReadFault::name_refused && has_started_) {
                 give_up_name();
@@ -128,8 +128,8 @@ private:
         return {};
     }
 
-    /// Checks that the ledger has all that was signed, and commits the cursor so that retention spares the rest. Sets
-    /// `end_` when that is done.
+    /// Checks that the ledger contains all signed messages, and commits the cursor so that retention keeps the unsigned
+    /// ones. Sets `end_` on completion.
     ReadResult<void> start() {
         if (!has_found_) {
             const auto bounds = ANEL_TRY(chosen_.source->find({}, slice));
@@ -156,7 +156,7 @@ private:
     ReadResult<void> read_on() {
         const auto due_in = std::chrono::ceil<std::chrono::milliseconds>(sign_at_ - steady_now());
         const auto wait = has_unsigned() ? std::clamp(due_in, std::chrono::milliseconds{1}, slice) : slice;
-        // The last messages may have come just before the folder was closed, so we check that before we read.
+        // Check before reading, because the last messages may have arrived just before the folder was closed.
         const bool is_closed = is_idle_ && chosen_.folder && was_moved(*chosen_.folder);
         const auto batch = ANEL_TRY(chosen_.source->read(signer_.cursor(), batch_bytes, wait));
         if (batch) ANEL_TRY(signer_.take(*batch));
@@ -175,16 +175,16 @@ private:
         return signer_.sign();
     }
 
-    /// Whoever can write the data folder can remove our name. That must not end the signing.
+    /// Anyone who can write to the data folder can remove our reader name, but that must not stop the signer.
     void give_up_name() {
         is_named_ = false;
         fmt::print(stderr,
-                   "anel sign: the reader {} was removed; signing goes on, but retention does not wait for it until "
+                   "anel sign: the reader {} was removed; signing continues, but retention does not wait for it until "
                    "the next start\n",
                    flags_.reader);
     }
 
-    /// If this fails, retention only waits until the next run.
+    /// A failure here only delays retention until the next run.
     void commit_cursor() {
         if (!is_named_) return;
         const auto confirmed = named_.commit_cursor(signer_.signed_cursor(), 10 * slice);
@@ -193,7 +193,7 @@ private:
                    confirmed ? "no node answers" : confirmed.error().text);
     }
 
-    /// Prints an error once, when it begins. An empty text means that it is over.
+    /// Prints an error only when it first occurs. An empty string clears the error.
     void warn(const std::string& error) {
         const bool had_error = std::exchange(has_error_, !error.empty());
         if (has_error_ && !had_error) fmt::print(stderr, "anel sign: {}; still trying\n", error);
@@ -220,9 +220,9 @@ private:
                 : std::string{"begin the tree later"};
         std::string way;
         if (error.resume.value != 0)
-            way = fmt::format(". To go on after that, {}: --first {}", anew, error.resume.value);
+            way = fmt::format(". To continue past this point, {}: --first {}", anew, error.resume.value);
         if (error.fault == ReadFault::other_ledger || error.fault == ReadFault::other_history) {
-            way = ". Nothing of this history was signed. To go on, " + anew;
+            way = ". Nothing of this history was signed. To continue, " + anew;
         }
         if (error.fault == ReadFault::name_refused) way = ". With --unnamed, retention does not wait for the signer";
         return fail("sign", error.text + way, read_exit_code(error));
@@ -232,10 +232,10 @@ private:
     ChosenSource& chosen_;
     signing::Signer& signer_;
     NamedReader named_;
-    std::optional<Sequence> end_;  ///< of the ledger at the start; none: the start is not done
+    std::optional<Sequence> end_;  ///< the end of the ledger at startup; unset until start() completes
     Instant sign_at_{};
-    bool has_found_ = false;    ///< the first step of the start is done
-    bool has_started_ = false;  ///< the start was done once; after an adoption it is done again
+    bool has_found_ = false;    ///< the first step of start() has completed
+    bool has_started_ = false;  ///< start() has completed at least once; it runs again after an adoption
     bool is_named_ = !flags_.unnamed;
     bool has_error_ = false;
     bool is_idle_ = false;

@@ -30,11 +30,11 @@ Result<signing::PublicKey> public_key_from(const std::string& given) {
     if (const auto key = signing::PublicKey::parse(given)) return *key;
     const auto text = signing::read_whole(given);
     if (const auto key = signing::PublicKey::parse(text.value_or(""))) return *key;
-    // The line does not repeat what was given, which may be the secret key.
+    // Do not echo the argument, which may be the secret key.
     return failure(ErrorCode::bad_configuration,
                    fmt::format("--public-key: {}; allowed: NAME+ID+KEY, as anel sign --new-key printed it, or the file "
                                "that ends in .pub",
-                               text ? "the file has no public key" : "it is no key, and no file that can be read"));
+                               text ? "the file has no public key" : "it is neither a key nor a readable file"));
 }
 
 nlohmann::json heads_as_json(const signing::HeadsReport& report) {

@@ -35,7 +35,7 @@ void read_answer(const Result<std::optional<ClientReply>>& reply, NodeAnswer& an
     else answer.problem = "its status is not a JSON object";
 }
 
-/// libzmq connects again and again until the time is over, and the question is asked on each connection.
+/// libzmq reconnects until the timeout expires, and we resend the request on each connection.
 Asked ask(zmq::context_t& context, const std::string& address, int timeout_ms, const std::optional<client::Key>& key) {
     Asked asked{{address, std::nullopt, "no answer", Cause::silence}};
     const auto endpoint = client::resolve_now(*client::parse_address(address));
@@ -53,7 +53,7 @@ Asked ask(zmq::context_t& context, const std::string& address, int timeout_ms, c
             zmq::poll(items, left);
             if (zmq::message_t frame; dealer.socket().recv(frame, zmq::recv_flags::dontwait)) {
                 const auto reply = decode_reply({frame.data<std::byte>(), frame.size()});
-                if (reply && !*reply) continue;  // a kind that a later release has added
+                if (reply && !*reply) continue;  // a reply type from a later release
                 read_answer(reply, asked.answer);
                 break;
             }
@@ -91,7 +91,7 @@ std::vector<NodeAnswer> ask_all(const std::vector<std::string>& addresses, int t
     const auto key = access.key ? access.key : key_in(access.data);
     const auto ask_one = [&](const std::string& address) {
         auto asked = ask(context, address, timeout_ms, key);
-        // The folder may be that of another ring than the one that is asked.
+        // The folder's key may belong to a different ring, so retry without it.
         if (asked.wrong_way && key && !access.key) asked = ask(context, address, timeout_ms, std::nullopt);
         if (const auto& status = asked.answer.status) {
             const auto now_ms = moment_now().wall_us / 1000;

@@ -12,15 +12,15 @@ namespace anel::command {
 
 /// The credentials for a ring that has keys.
 struct StatusAccess {
-    std::filesystem::path data{};      ///< its data folder, which has a key for this; empty: none
-    std::optional<client::Key> key{};  ///< the key of a client, which is used instead
+    std::filesystem::path data{};      ///< an optional data folder that contains a status key
+    std::optional<client::Key> key{};  ///< a client key, which takes precedence
 };
 
-/// @param key_file  empty: none   @return `bad_configuration`: that file cannot be used
+/// `key_file` may be empty. Fails with `bad_configuration` if the file is unusable.
 [[nodiscard]] Result<StatusAccess> status_access(const std::filesystem::path& data, const std::string& key_file);
 
-/// One answer for each address (host:port), in the same order. If a node is silent for `timeout_ms`, its
-/// answer says so.
+/// Returns one result per address (host:port), in order. A node that does not respond within `timeout_ms` gets an error
+/// result.
 [[nodiscard]] std::vector<NodeAnswer> ask_all(const std::vector<std::string>& addresses, int timeout_ms,
                                               const StatusAccess& access = {});
 

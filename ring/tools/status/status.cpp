@@ -35,7 +35,7 @@ struct StatusOptions {
     int interval_ms = 1000;
 };
 
-/// For programs; name_of() is for people.
+/// Returns the machine-readable name. See name_of() for the display name.
 const char* code_of(Health health) {
     switch (health) {
         case Health::healthy: return "healthy";
@@ -59,7 +59,7 @@ nlohmann::json answers_as_json(const std::vector<NodeAnswer>& answers, Health he
     return json;
 }
 
-/// The highest ledger sequence that any node names; none: no node names one.
+/// Returns the highest sequence reported by any node, if there is one.
 std::optional<std::uint64_t> sequence_of(const std::vector<NodeAnswer>& answers) {
     std::optional<std::uint64_t> highest;
     for (const auto& answer : answers) {
@@ -98,41 +98,41 @@ private:
     static constexpr const char* green = "\x1b[32m";
     static constexpr const char* yellow = "\x1b[33m";
 
-    /// Messages a second since the last frame, or "-".
+    /// Returns the messages per second since the last frame, or "-".
     std::string next_rate(const std::vector<NodeAnswer>& answers) {
         const auto before = std::exchange(sequence_, sequence_of(answers));
         const auto now = steady_clock::now();
         const std::chrono::duration<double> passed = now - std::exchange(drawn_at_, now);
-        // The sequence goes back if the nodes that knew most are silent now.
+        // The sequence can decrease if the most up-to-date nodes stop responding.
         if (!before || sequence_ < before || passed.count() <= 0) return "-";
         return fmt::format("{:.0f}", static_cast<double>(*sequence_ - *before) / passed.count());
     }
 
     void print_line(std::string line, const char* colour) const {
         if (terminal_) {
-            // A wrapped line cannot be drawn over, so it is cut to the width that the window has now.
+            // Truncate to the current window width, because wrapped lines cannot be redrawn.
             winsize size{};
             const bool known = ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_col > 0;
             line = line.substr(0, known ? size.ws_col : 80);
-            if (colour != nullptr && variable("NO_COLOR").empty()) line = colour + line + "\x1b[0m";
-            line += "\x1b[K";  // clears the rest of a longer line of the last frame
+            if (colour != nullptr && output_has_colors()) line = colour + line + "\x1b[0m";
+            line += "\x1b[K";  // clears any leftover text from the previous frame
         }
         fmt::print("{}\n", line);
     }
 
-    bool terminal_ = isatty(STDOUT_FILENO) == 1 && variable("TERM") != "dumb";
-    std::size_t lines_ = 0;  ///< of the last frame
+    bool terminal_ = output_is_terminal();
+    std::size_t lines_ = 0;  ///< the height of the last frame
     std::optional<std::uint64_t> sequence_;
     steady_clock::time_point drawn_at_;
 };
 
-/// Asks the nodes of --nodes. Without that option it asks those that it can find, and then all others that they know.
+/// Queries the nodes in --nodes. By default, queries the local nodes and then all other nodes that they report.
 Result<std::vector<NodeAnswer>> ask_ring(const StatusOptions& options, const StatusAccess& access) {
     const auto timeout_ms = ANEL_TRY(timeout_ms_of(options.timeout_s));
     auto found = ask_all(ANEL_TRY(nodes_of(options.nodes, options.data)), timeout_ms, access);
     const auto knows = [](const NodeAnswer& one) { return one.status && one.status->contains("living"); };
     const auto first = std::ranges::find_if(found, knows);
-    // A container's health check is about its own node.
+    // A container's health check covers only its own node.
     if (!options.nodes.empty() || first == found.end() || (options.healthy && is_in_nodes_container())) return found;
     std::vector<std::string> others;
     for (const auto& living : first->status->at("living")) {
@@ -170,13 +170,13 @@ int watch(const StatusOptions& options, const StatusAccess& access) {
         } else {
             screen.draw(answers, std::chrono::system_clock::to_time_t(wall));
         }
-        if (std::fflush(stdout) != 0) break;  // main() reports it
+        if (std::fflush(stdout) != 0) break;  // main() reports the error
         sleep_for(due - steady_clock::now());
     }
     return exit_success;
 }
 
-/// Prints where the status page of each node is, with the token that lets a browser in from anywhere.
+/// Prints the URL of each node's status page, including the token for remote access.
 int print_pages(const StatusOptions& options, const std::vector<NodeAnswer>& answers) {
     FileSystem files;
     const auto token = page_token(files, options.data);
@@ -204,7 +204,8 @@ std::string warnings_of(const std::vector<NodeAnswer>& answers, const std::strin
     return lines;
 }
 
-/// For --healthy. A node that has ended is not found and so not asked, but it must be missed if nobody named the nodes.
+/// Implements --healthy. Discovery does not find nodes that have exited, so without --nodes we also check the ring's
+/// size.
 bool all_serve(const StatusOptions& options, const std::vector<NodeAnswer>& answers) {
     const bool is_whole_ring = options.nodes.empty() && !is_in_nodes_container();
     const auto serves = [&](const NodeAnswer& one) {

@@ -36,7 +36,8 @@ std::size_t size_of(const nlohmann::json& status, const char* key) {
 
 bool is_operational(const nlohmann::json& status) { return field_of(status, "state") == "operational"; }
 
-/// Whether a node is in a view that does not have the other process. Two rings may well have the same ids and epochs.
+/// Whether a node's view excludes the other process. Compares incarnations, because two rings can have the same ids and
+/// epochs.
 bool is_without(const nlohmann::json& status, const nlohmann::json& other) {
     if (!is_operational(status) || size_of(status, "incarnations") == 0) return false;
     const auto& members = status.at("incarnations");
@@ -48,14 +49,15 @@ std::string difference_of(const NodeAnswer& one, const NodeAnswer& other) {
     const auto ledger = field_of(*one.status, "ledger");
     if (const auto second = field_of(*other.status, "ledger"); second != ledger) {
         return fmt::format(
-            "two rings: {} has ledger {} in {}, and {} has ledger {} in {}; leave out the address that is not of your "
+            "two rings: {} has ledger {} in {}, and {} has ledger {} in {}; leave out the address that is not part of "
+            "your "
             "ring, or give that node the right ANEL_DATA or ANEL_LEDGER\n",
             one.address, ledger, field_of(*one.status, "data"), other.address, second, field_of(*other.status, "data"));
     }
-    // While a node joins, one of the two has the other in its view already.
+    // During a join, one of the two nodes already has the other in its view.
     if (!is_without(*one.status, *other.status) || !is_without(*other.status, *one.status)) return {};
     return fmt::format(
-        "two rings: {} and {} both write ledger {}, each without the other; if that stays so, one runs on a copy: stop "
+        "two rings: {} and {} both write ledger {}, each without the other; if this persists, one runs on a copy: stop "
         "its nodes, and keep its folder, which may have messages of its own\n",
         one.address, other.address, ledger);
 }
@@ -64,7 +66,7 @@ bool are_far_apart(std::int64_t one_s, std::int64_t other_s) {
     return std::abs(one_s - other_s) > clock_wrong_from_us / 1'000'000;
 }
 
-/// Empty: the node's clock agrees with that of this machine.
+/// Returns an empty string if the node's clock agrees with ours.
 std::string clock_warning(const NodeAnswer& answer) {
     if (!are_far_apart(answer.clock_ahead_s, 0)) return {};
     const auto minutes = (std::abs(answer.clock_ahead_s) + 30) / 60;
@@ -179,7 +181,7 @@ std::string versions_of(const std::vector<NodeAnswer>& answers) {
     return fmt::to_string(fmt::join(parts, "; "));
 }
 
-/// One line if all nodes have the same settings. On several machines each folder may have its own.
+/// Returns a single line if all nodes have the same settings. On several machines each folder may have its own.
 static std::vector<std::string> settings_lines(const std::vector<NodeAnswer>& answers) {
     std::set<std::string> summaries;
     std::vector<std::string> lines;

@@ -17,7 +17,7 @@ namespace anel::command {
 namespace {
 
 [[noreturn]] void exec_child(char* const* arguments, char* const* environment, int log, pid_t parent) {
-    // The child has a process group of its own. So Ctrl-C reaches only the parent, which stops all children in order.
+    // Give the child its own process group, so that Ctrl-C reaches only the parent, which stops the children in order.
     ::setpgid(0, 0);
     ::prctl(PR_SET_PDEATHSIG, SIGTERM);
     if (::getppid() != parent) ::_exit(127);  // the parent died before prctl() was called
@@ -52,7 +52,7 @@ std::vector<char*> pointers(std::vector<std::string>& texts) {
 }  // namespace
 
 std::string Children::start(const Spec& spec) {
-    const AsCaller caller;  // each node takes the rights of its folder by itself
+    const AsCaller caller;  // each node drops its own privileges
     if (::access(spec.arguments.front().c_str(), X_OK) != 0) {
         return fmt::format("{} cannot be started: {}", spec.arguments.front(), std::strerror(errno));
     }

@@ -1,4 +1,4 @@
-// Child processes that end when their parent does.
+// Manages child processes that exit with their parent.
 #pragma once
 
 #include <sys/types.h>
@@ -25,15 +25,15 @@ public:
         std::filesystem::path log;
         pid_t pid = 0;
         bool running = true;
-        std::string ending{};  ///< "exit code 0" or "signal 9", after it has ended
-        int exit_code = -1;    ///< -1: it did not end by exit()
+        std::string ending{};  ///< "exit code 0" or "signal 9", once the child has terminated
+        int exit_code = -1;    ///< -1 unless the child exited normally
     };
 
     ~Children() { stop("", std::chrono::milliseconds{0}); }
 
-    /// @return an error for people; empty: the child runs.
+    /// Returns an error message, or an empty string on success.
     [[nodiscard]] std::string start(const Spec& spec);
-    /// Checks which children have ended, and calls `each` for every one of them.
+    /// Reaps the children that have exited, and calls `each` for every one.
     void reap(const std::function<void(const Child&)>& each);
     /// Sends SIGTERM to the children whose names have this prefix, and SIGKILL to those still running after `timeout`.
     void stop(const std::string& name_prefix, std::chrono::milliseconds timeout);

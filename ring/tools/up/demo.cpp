@@ -1,4 +1,4 @@
-// `anel demo`: one client of the demonstration, which behaves like those of the reference system.
+// `anel demo`: a demo client that behaves like the clients of the reference system.
 #include <fmt/format.h>
 
 #include <random>
@@ -31,11 +31,11 @@ struct DemoOptions {
 
 microseconds wall() { return microseconds{moment_now().wall_us}; }
 
-/// Waits for the outcome as long as that takes. None: a signal came first.
+/// Waits indefinitely for the outcome. Returns nullopt if interrupted by a signal.
 std::optional<client::Outcome> wait_for(std::future<client::Outcome>& outcome) {
     while (outcome.wait_for(50ms) != std::future_status::ready) {
         if (signalled()) {
-            // The ring may be ending, too, and the ack may be on its way, so it waits a moment longer.
+            // Wait a little longer, because the ring may also be shutting down with the ack in flight.
             if (outcome.wait_for(500ms) == std::future_status::ready) break;
             return std::nullopt;
         }
@@ -43,8 +43,8 @@ std::optional<client::Outcome> wait_for(std::future<client::Outcome>& outcome) {
     return outcome.get();
 }
 
-/// The addresses as numbers, as far as their names are known now. With Podman, a client that looked the names up for
-/// each question of wait_for_others() was held up for seconds, and missed the common start.
+/// Resolves the addresses in advance where possible. Under Podman, a lookup for every poll in wait_for_others() delayed
+/// clients by seconds, and they missed the synchronized start.
 std::vector<std::string> as_numbers(std::vector<std::string> nodes) {
     for (auto& node : nodes) {
         const auto address = *client::parse_address(node);
@@ -54,7 +54,7 @@ std::vector<std::string> as_numbers(std::vector<std::string> nodes) {
 }
 
 /// Waits until the nodes know `wanted` clients and have decided all their hellos.
-/// @return the last round then; none: they did not come within 15 seconds.
+/// @return the last round at that point, or nullopt after 15 seconds.
 std::optional<Round> wait_for_others(const std::vector<std::string>& nodes, const StatusAccess& access,
                                      std::uint64_t wanted) {
     for (const auto until = steady_now() + 15s; !signalled() && steady_now() < until; sleep_for(50ms)) {
@@ -84,11 +84,11 @@ int run(const DemoOptions& options) {
     if (!options.key_file.empty()) wanted.key_file = options.key_file;
     else if (options.id.empty()) wanted.client_id = fmt::format("client-{}", options.client);
     wanted.first_node = options.first_node;
-    wanted.stay = true;         // so that the output shows each client at a node of its own
-    wanted.batch_messages = 1;  // or the second of two messages would wait for the ack of the first
+    wanted.stay = true;         // so that the output shows each client on a different node
+    wanted.batch_messages = 1;  // otherwise a second message would wait for the first one's ack
     catch_signals_while_printing();
-    const auto asked =
-        options.together > 0 ? as_numbers(*nodes) : *nodes;  // before its hello, which the others wait for
+    // Resolve before sending the hello that the other clients wait for.
+    const auto asked = options.together > 0 ? as_numbers(*nodes) : *nodes;
     auto started = client::Client::start(std::move(wanted));
     if (!started) return fail("demo", started.error().text, exit_usage);
     auto& client = **started;

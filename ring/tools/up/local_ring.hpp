@@ -10,33 +10,33 @@
 
 namespace anel::command {
 
-/// The folder of the running program, where `aneld` is, too. Empty: it cannot be found.
+/// Returns the folder that contains this program and `aneld`, or an empty path if it is unknown.
 [[nodiscard]] std::filesystem::path program_folder();
 
 class LocalRing {
 public:
     struct Options {
         std::uint64_t nodes = 5;
-        std::uint64_t base_port = 5000;    ///< client port of node 0; the others follow
-        std::uint64_t http_base_port = 0;  ///< status page of node 0; the others follow; 0: none
-        std::uint64_t feed_base_port = 0;  ///< the same for the feeds
-        std::string format{};              ///< of a new ledger; empty: as the environment says
+        std::uint64_t base_port = 5000;    ///< the client port of node 0; node N adds N
+        std::uint64_t http_base_port = 0;  ///< the status page port of node 0; 0 disables the pages
+        std::uint64_t feed_base_port = 0;  ///< the feed port of node 0; 0 disables the feeds
+        std::string format{};              ///< the format of a new ledger; if empty, taken from the environment
         std::filesystem::path data{};
         std::filesystem::path logs{};
         std::uint64_t linger_ms = 0;
-        std::uint64_t output_bytes = 0;  ///< size of a file of the output; 0: as the environment says
+        std::uint64_t output_bytes = 0;  ///< the rotation size; if 0, taken from the environment
     };
     LocalRing(Options options, Children& children) : options_{std::move(options)}, children_{children} {}
 
-    /// What is wrong with the options, for people; empty: nothing. This includes a port that another program uses.
+    /// Validates the options and checks that the ports are free. Returns an error message or an empty string.
     [[nodiscard]] static std::string problem_of(const Options& options);
-    /// @return an error for people; empty: all nodes were started.
+    /// Returns an error message, or an empty string on success.
     [[nodiscard]] std::string start();
     [[nodiscard]] std::string start_node(std::uint64_t node);
-    /// Waits until every node takes pushes, a signal comes, no node is left, or the time is up. Calls `ended` for
-    /// each child that ends meanwhile. @return whether all nodes take pushes.
+    /// Returns true once every node accepts pushes. Gives up on a signal, on timeout, or if all nodes exit. Calls
+    /// `ended` for each child that exits in the meantime.
     bool wait_serving(std::chrono::milliseconds timeout, const std::function<void(const Children::Child&)>& ended);
-    /// "127.0.0.1:5000..5004"
+    /// Returns the client addresses, for example "127.0.0.1:5000..5004".
     [[nodiscard]] std::string addresses() const;
 
 private:

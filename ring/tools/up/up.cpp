@@ -56,18 +56,19 @@ std::string format_problem(const UpOptions& options) {
         options.data, name_of(ledger->file.identity().format), wanted, options.data);
 }
 
-/// Completes the options of the ring: checks them, and makes the data folder and one for the logs.
-/// @return an error for people; empty: none.
+/// Validates and completes the options, and creates the data and log folders. Returns an error message or an empty
+/// string.
 std::string prepare(UpOptions& options) {
     auto& ring = options.ring;
     const auto linger =
         DemoStep::linger(std::chrono::milliseconds{std::min<std::uint64_t>(options.interval_ms, 60'000)});
     ring.linger_ms = options.linger_ms.value_or(in_step(options) ? static_cast<std::uint64_t>(linger / 1ms) : 0);
-    // The usual ring has the usual feeds, if they are free. A second ring beside it has none.
+    // A ring on the default ports also gets the default feed ports if they are free. Other rings have no feeds by
+    // default.
     ring.feed_base_port = options.feed_base_port.value_or(ring.base_port == LocalRing::Options{}.base_port ? 7000 : 0);
     if (!options.feed_base_port && !LocalRing::problem_of(ring).empty()) ring.feed_base_port = 0;
     if (auto problem = LocalRing::problem_of(ring); !problem.empty()) return problem;
-    if (program_folder().empty()) return "its own program cannot be found";
+    if (program_folder().empty()) return "cannot locate the anel executable";
     std::error_code error;
     ring.data = std::filesystem::absolute(options.data, error);
     if (const auto entered = enter_data_folder(ring.data); !entered) return entered.error().message();
@@ -94,12 +95,12 @@ public:
 
     int run() {
         catch_signals_while_printing();
-        // Only new messages are shown. A folder that has no ledger yet has no others.
+        // Show only new messages. If there is no ledger yet, all messages are new.
         const auto before = source_.find({}, {});
         const Sequence first = before && *before ? (*before)->end.next() : Sequence{1};
         tailer_.emplace(source_, Selection{.start = first, .follow = true});
         if (const auto problem = ring_.start(); !problem.empty()) return fail("up", problem, exit_incomplete);
-        // Waits, so that each client finds its own node. If a node is late, the ring works without it.
+        // Wait for the nodes, so that each client finds its own node. If a node is late, the ring works without it.
         (void)ring_.wait_serving(form_timeout, report_end);
         if (const auto problem = start_clients(); !problem.empty()) return fail("up", problem, exit_incomplete);
         while (!signalled() && (options_.seconds <= 0 || seconds() < options_.seconds) &&

@@ -16,15 +16,15 @@ namespace {
 
 using std::chrono::milliseconds;
 
-/// An upper bound of the descriptors that are not connections of clients or readers.
+/// An upper bound on the descriptors used for anything other than clients and readers.
 constexpr std::size_t own_descriptors_max = 4096;
-/// All ports together have fewer connections than this many ports for clients.
+/// The total number of connections on all ports stays below this multiple of the client limit.
 constexpr std::size_t ports_worth = 2;
-/// More than clients on this machine can send. So memory cannot reach its limit before the next check.
+/// An upper bound on the rate of local clients, used to schedule the next check before memory can reach its limit.
 constexpr std::uint64_t bytes_per_millisecond = 2'000'000;
 constexpr milliseconds check_soonest{10};
 constexpr milliseconds check_latest{1000};
-constexpr std::size_t handshakes_per_millisecond = 50;  ///< keeps the cost of checking them to a few percent of a core
+constexpr std::size_t handshakes_per_millisecond = 50;  ///< keeps the cost of checks to a few percent of a core
 
 }  // namespace
 
@@ -41,7 +41,7 @@ std::uint64_t resident_bytes() {
 
 Guard::Guard(ClientBounds bounds)
     : bounds_{bounds}, spoken_(ports_worth * bounds.connections + own_descriptors_max), thread_{[this] { run(); }} {
-    static_cast<void>(resident_bytes());  // opens its file
+    static_cast<void>(resident_bytes());  // opens /proc/self/statm early
 }
 
 Guard::~Guard() {
@@ -76,7 +76,8 @@ void Guard::run() {
         set.clear();
         set.add(wake_.descriptor(), woken);
         for (auto* port : ports_) port->watch(set);
-        // Without clients and readers nothing can grow. But after the last one was cut, its memory must be given back.
+        // Memory cannot grow without clients or readers. However, keep checking until the memory of closed connections
+        // is released.
         const auto checks = [this] {
             return has_too_much_ || std::ranges::any_of(ports_, &GuardedPort::may_take_memory);
         };
@@ -105,7 +106,7 @@ milliseconds Guard::check_handshakes() {
 milliseconds Guard::check_memory() {
     auto resident = resident_bytes();
     if (resident > bounds_.memory_bytes) {
-        malloc_trim(0);  // give freed memory back first: it should not count against clients
+        malloc_trim(0);  // release freed memory first, so that it does not count against clients
         resident = resident_bytes();
     }
     const bool had_too_much = std::exchange(has_too_much_, resident > bounds_.memory_bytes);

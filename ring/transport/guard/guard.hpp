@@ -1,19 +1,18 @@
-// Limits what peers can make libzmq keep in memory. One thread watches all ports of a node (guarded_port.hpp).
+// Limits how much memory peers can consume in libzmq. One thread monitors all of a node's ports (guarded_port.hpp).
 //
-// libzmq limits the number of whole messages that wait for one connection. It limits neither their bytes nor the
-// connections, and it does not count a message whose frames never end. So the thread checks the memory of this process.
-// When that is above its limit, it cuts the connections of all clients and readers. They connect and send again, as
-// after any lost connection.
+// libzmq limits the number of complete messages queued per connection. It does not limit their size or the number of
+// connections, and it does not count unfinished multipart messages. The thread therefore monitors the process's memory,
+// and disconnects all clients and readers if it exceeds the limit. They then reconnect and resend as usual.
 //
-// On an encrypted port, a connection that has not authenticated yet may send only a few kilobytes. Such connections are
-// also the first to be cut when memory is at its limit, so a stranger does not cost the clients their connections.
+// On an encrypted port, an unauthenticated connection may send only a few kilobytes. Such connections are also closed
+// first at the memory limit, so that an attacker cannot get legitimate clients disconnected.
 //
-// If the clients all came back at once, they could fill the memory again before any of them had finished a message. So they
-// are let in by degrees: at first as many as the memory allows with a full window each, and twice as many with every
+// If all clients reconnected at once, they could fill the memory again before completing any message. They are
+// therefore admitted gradually. The limit starts at the number of full windows that fit in memory, and doubles every
 // second.
 //
-// For example, 1000 clients send 8 MiB each at the same moment, and the node has memory for 60 such windows. It cuts
-// all 1000. In the next second it serves 60 of them, then 120, and after five seconds all again.
+// For example, 1000 clients each send 8 MiB at the same time, and the node has memory for 60 such windows. It
+// disconnects all 1000. It then serves 60 in the first second, 120 in the next, and all of them after five seconds.
 #pragma once
 
 #include <atomic>
@@ -31,26 +30,26 @@
 namespace anel {
 
 struct ClientBounds {
-    std::size_t connections = 16'384;                      ///< of the port for clients, at one time
-    std::size_t connections_after_cut = 64;                ///< of each port, in the first second after all were cut
-    std::uint64_t memory_bytes = std::uint64_t{1} << 30U;  ///< all are cut when this whole process has more
+    std::size_t connections = 16'384;        ///< the maximum number of concurrent client connections
+    std::size_t connections_after_cut = 64;  ///< the per-port limit in the first second after a mass disconnect
+    std::uint64_t memory_bytes = std::uint64_t{1} << 30U;  ///< the process-wide limit that triggers a mass disconnect
     std::uint64_t handshake_bytes = 16 * 1024;  ///< the most that a connection may send before it has authenticated
     std::chrono::milliseconds time_to_free{
-        100};  ///< for libzmq to free the memory of strangers, before clients are cut
+        100};  ///< how long libzmq gets to free the memory of unauthenticated peers before clients are disconnected
 };
 
 class GuardedPort;
 
-/// It must outlive its ports. Its public functions may be called on any thread.
+/// The guard must outlive its ports. Its public functions are thread-safe.
 class Guard {
 public:
     explicit Guard(ClientBounds bounds);
     ~Guard();
 
-    /// The node has read a message from this connection.
+    /// Records that the node has read a message from this connection.
     void heard(int descriptor) { has_spoken(descriptor).store(true, std::memory_order_relaxed); }
     [[nodiscard]] GuardCounters counters() const { return {.refused = refused_, .cut = cut_}; }
-    /// One for the whole node, so that an address is logged only once however many ports it tries.
+    /// Shared by all ports, so that each address is logged only once.
     [[nodiscard]] RefusalLog& refusals() { return refusals_; }
 
 private:
@@ -65,27 +64,27 @@ private:
     [[nodiscard]] std::chrono::milliseconds check_memory();
     /// @return the time until the next check
     [[nodiscard]] std::chrono::milliseconds check_handshakes();
-    /// How many connections a port for clients or readers may have now, if it usually may have `most`.
+    /// Returns the current connection limit for a client or feed port whose normal limit is `most`.
     [[nodiscard]] std::size_t connections_allowed(std::size_t most) const;
 
     ClientBounds bounds_;
-    std::vector<std::atomic<bool>> spoken_;  ///< by descriptor
+    std::vector<std::atomic<bool>> spoken_;  ///< indexed by descriptor
     std::atomic<std::uint64_t> refused_{0};
     std::atomic<std::uint64_t> cut_{0};
     RefusalLog refusals_;
 
     std::mutex gate_;   ///< keeps the thread from taking `mutex_` again while pause() waits for it
-    std::mutex mutex_;  ///< guards what follows. The thread holds it even while it sleeps
+    std::mutex mutex_;  ///< guards the members below; the thread holds it even while sleeping
     Mailbox<std::monostate> wake_;
     std::vector<GuardedPort*> ports_;
     std::optional<Clock::time_point> cut_at_;  ///< the last time that memory was above its limit
-    Clock::time_point stranger_cut_at_{};      ///< the last time that an unauthenticated connection was cut
-    bool has_too_much_ = false;                ///< at the last check
+    Clock::time_point stranger_cut_at_{};      ///< when an unauthenticated connection was last closed
+    bool has_too_much_ = false;                ///< memory exceeded the limit at the last check
     bool stop_ = false;
-    std::thread thread_;  ///< last, because it uses all the others
+    std::thread thread_;  ///< declared last because it uses the other members
 };
 
-/// The memory of this process, in bytes (resident).
+/// Returns this process's resident memory in bytes.
 [[nodiscard]] std::uint64_t resident_bytes();
 
 }  // namespace anel

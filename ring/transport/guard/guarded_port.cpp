@@ -8,9 +8,9 @@ constexpr auto wrong_socket_hint =
     "arrived: "
     "a ZeroMQ socket must be REQ or DEALER, not PUSH or PUB";
 
-/// libzmq does not report which connection has authenticated, but the node's own traffic shows it. A stranger gets at most a
-/// greeting (64 bytes), a WELCOME (170) and an ERROR (12). An admitted peer gets a READY (at least 32) instead of the ERROR.
-/// The sizes are those of ZeroMQ's RFCs 23 and 26.
+/// libzmq does not report which connection has authenticated, so we infer that from the bytes sent to it. An
+/// unauthenticated peer gets at most a greeting (64 bytes), a WELCOME (170) and an ERROR (12). An admitted peer gets a
+/// READY (at least 32) instead of the ERROR. The sizes come from ZeroMQ's RFCs 23 and 26.
 constexpr std::uint64_t bytes_to_stranger_max = 256;
 
 }  // namespace
@@ -36,7 +36,7 @@ GuardedPort::~GuardedPort() {
 
 void GuardedPort::when_ended(int descriptor, std::function<void()> ended) {
     const auto lock = guard_.pause();
-    has_events_ = true;  // events that wait may be about an earlier connection with this descriptor
+    has_events_ = true;  // pending events may refer to an earlier connection with this descriptor
     read_events();
     watched_ = descriptor;
     watched_ended_ = std::move(ended);
@@ -51,8 +51,9 @@ void GuardedPort::read_events() {
             case ConnectionEvent::opened: opened(event->descriptor); break;
             case ConnectionEvent::closed: closed(event->descriptor); break;
             case ConnectionEvent::bad_handshake: refusal_ = why_refused(); break;
-            case ConnectionEvent::left_handshake:  // as a client without a key does if it sees the mismatch first
-                if (is_public() && encrypted_) refusal_ = "this ring needs a key, and it left before it showed one";
+            case ConnectionEvent::left_handshake:  // a keyless client does this if it detects the mismatch first
+                if (is_public() && encrypted_)
+                    refusal_ = "this ring needs a key, and the peer disconnected without presenting one";
                 break;
             case ConnectionEvent::greeted: ungreeted_ -= std::min<std::size_t>(ungreeted_, 1); break;
             case ConnectionEvent::failed: break;
@@ -64,11 +65,11 @@ void GuardedPort::read_events() {
 const char* GuardedPort::why_refused() const {
     if (!is_public()) return "it has the wrong kind of security for a port of nodes, or the key of another ring";
     return encrypted_ ? "this ring needs a key, and it has none or that of another ring"
-                      : "this ring has no keys, and it came with one or broke the handshake";
+                      : "this ring has no keys, and the peer presented one or failed the handshake";
 }
 
 void GuardedPort::opened(int descriptor) {
-    closed(descriptor);  // if the end of the last connection with this descriptor was not reported
+    closed(descriptor);  // in case the previous connection's close was not reported
     connections_.emplace(descriptor, Known{++last_serial_, peer_address(descriptor)});
     silent_.emplace(last_serial_, descriptor);
     if (encrypted_) unauthenticated_.insert(descriptor);
@@ -90,7 +91,7 @@ void GuardedPort::closed(int descriptor) {
     const auto address = gone.mapped().serial <= confirmed_serial_ ? gone.mapped().address : unknown_address;
     if (refusal != nullptr && !gone.mapped().cut)
         guard_.refusals().add(&RefusalCounters::bad_handshakes, address, refusal);
-    // libzmq does not say which connection has finished its handshake, nor that one had the wrong type of socket.
+    // libzmq reports neither which connection finished its handshake nor a socket type mismatch.
     if (ungreeted_ > 0 && !guard_.has_spoken(descriptor)) {
         --ungreeted_;
         if (is_public() && refusal == nullptr && !gone.mapped().cut)
@@ -122,7 +123,7 @@ std::size_t GuardedPort::cut_unauthenticated(std::optional<std::uint64_t> allowe
             auto& known = connections_.at(descriptor);
             if (allowed)
                 guard_.refusals().add(&RefusalCounters::bad_handshakes, known.address,
-                                      "it sent too much before it showed a key");
+                                      "it sent too much data before authenticating");
             give_up(descriptor, known);
             reset_connection(descriptor, port_);
             guard_.stranger_cut_at_ = Guard::Clock::now();

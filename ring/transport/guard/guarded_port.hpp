@@ -1,8 +1,7 @@
-// Binds a socket to a port, and limits the number of connections there.
+// Binds a socket to a port, and limits its number of connections.
 //
-// When one peer too many connects, the oldest connection that has sent no message is cut. That is the new one if all
-// others have sent one. So a client that is being served stays, and strangers cannot hold a port with connections that
-// say nothing.
+// At the limit, the oldest connection that has never sent a message is closed, which may be the new connection itself.
+// Active clients therefore stay connected, and attackers cannot exhaust the port with idle connections.
 #pragma once
 
 #include <atomic>
@@ -20,7 +19,8 @@ class GuardedPort {
 public:
     /// Throws zmq::error_t if the address cannot be bound.
     /// @param of  must outlive this object
-    /// @param open  counts the open connections. Null: this is a port for other nodes, which are trusted with memory
+    /// @param open  counts the open connections. Pass null for a port between nodes, which is exempt from the memory
+    ///     limit
     GuardedPort(Guard& guard, zmq::context_t& context, Socket& of, const Endpoint& at, std::size_t connections_max,
                 std::atomic<std::uint64_t>* open);
     GuardedPort(const GuardedPort&) = delete;
@@ -29,12 +29,12 @@ public:
 
     /// The bound port, which the system may have chosen.
     [[nodiscard]] std::uint16_t port() const { return port_; }
-    /// Calls `ended` on the guard's thread when the connection that has this descriptor now ends, or at once if it has
-    /// ended. A port does this for one connection only, and never cuts it to admit another. Called on any thread.
+    /// Calls `ended` on the guard's thread when this descriptor's current connection closes, or immediately if it is
+    /// already closed. A port tracks only one such connection, and never evicts it. Thread-safe.
     void when_ended(int descriptor, std::function<void()> ended);
 
 private:
-    friend class Guard;  // whose thread calls everything below
+    friend class Guard;  // the guard's thread calls everything below
     struct Known {
         std::uint64_t serial = 0;  ///< higher for a newer connection
         std::string address;
@@ -46,34 +46,35 @@ private:
     [[nodiscard]] bool has_handshakes() const { return !unauthenticated_.empty(); }
     [[nodiscard]] bool may_take_memory() const { return has_handshakes() || (is_public() && !connections_.empty()); }
     void read_events();
-    /// Also drops what these connections have sent and libzmq has not read yet. @return how many there were
+    /// Closes all connections, discards their unread data, and returns how many were closed.
     std::size_t cut_all();
-    /// The same for the connections that have not authenticated.
-    /// @param allowed  spares those that have sent no more bytes than this
+    /// Like cut_all(), but only for unauthenticated connections.
+    /// @param allowed  keeps connections that have sent at most this many bytes
     std::size_t cut_unauthenticated(std::optional<std::uint64_t> allowed);
 
     [[nodiscard]] const char* why_refused() const;
     void opened(int descriptor);
     void closed(int descriptor);
-    /// The connection does not count against the limit any more.
+    /// Stops counting the connection against the limit.
     void give_up(int descriptor, Known& known);
 
     Guard& guard_;
     std::size_t connections_max_;
     std::atomic<std::uint64_t>* open_;
     bool encrypted_;
-    Monitor monitor_;  ///< before the port is bound, so that it misses no connection
+    Monitor monitor_;  ///< created before binding, so that it sees every connection
     std::uint16_t port_;
     std::map<int, Known> connections_;
     std::size_t uncut_ = 0;
     std::size_t ungreeted_ = 0;  ///< how many connections have not finished their handshake
     std::uint64_t last_serial_ = 0;
-    /// Connections up to this one were still open after their address was read, for libzmq reports an end before it
-    /// closes the descriptor. The address of a later one may be that of the next connection with its descriptor.
+    /// Connections up to this serial were still open after we read their address, because libzmq reports a disconnect
+    /// before closing the descriptor. For later connections, the descriptor may have been reused, so the address may be
+    /// wrong.
     std::uint64_t confirmed_serial_ = 0;
-    std::map<std::uint64_t, int> silent_;  ///< uncut connections that may not have sent anything yet, by their serial
-    std::set<int>
-        unauthenticated_;  ///< uncut connections of an encrypted port, until their handshake is seen to be done
+    std::map<std::uint64_t, int> silent_;  ///< open connections that may not have sent anything yet, by serial
+    /// Open connections on an encrypted port that are not known to have completed their handshake.
+    std::set<int> unauthenticated_;
     const char* refusal_ = nullptr;  ///< why the connection that closes next failed its handshake
     int watched_ = -1;
     std::function<void()> watched_ended_;

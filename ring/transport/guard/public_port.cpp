@@ -8,9 +8,9 @@
 namespace anel {
 namespace {
 
-/// Messages that are refused or dropped count, too. So nobody can keep the thread from its other work.
+/// Rejected and dropped messages count too, so that no peer can monopolize the thread.
 constexpr int reads_per_turn = 256;
-/// libzmq closes a socket on its own threads, mostly within a millisecond. Only then its address is free.
+/// libzmq closes sockets asynchronously, usually within a millisecond. The address is in use until then.
 constexpr std::chrono::seconds closing_max{1};
 constexpr std::chrono::milliseconds closing_step{2};
 
@@ -32,7 +32,7 @@ const KnownClient* PublicPort::client_of(const std::string& key) const {
     return options_.kind == SocketKind::feed_port ? keys_.at_feed(key) : keys_.at_client_port(key);
 }
 
-/// A port whose key pair cannot be read any more goes on with the one that it has.
+/// If the key pair becomes unreadable, the port keeps using the one that it has loaded.
 bool PublicPort::speaks_as_it_should() const {
     return bound_ && bound_->own.has_value() == keys_.needed && (!keys_.own || keys_.own == bound_->own);
 }
@@ -81,12 +81,12 @@ std::optional<PublicPort::Message> PublicPort::receive() {
         auto address = std::move(received->address);
         options_.guard.heard(descriptor);
         const auto* client = client_of(received->key);
-        if (keys_.needed && client == nullptr) {  // its key was removed since it connected
+        if (keys_.needed && client == nullptr) {  // the key was revoked after the client connected
             refusals().add(&RefusalCounters::unknown_key, address, "the key was removed or changed");
             cut_connection(descriptor, port());
             continue;
         }
-        // Answers are routed by id and not by key, so we refuse routing ids that another client could guess.
+        // Replies are routed by id and not by key, so we refuse routing ids that another client could guess.
         if (keys_.needed && has_chosen_routing_id(*received)) {
             refusals().add(&RefusalCounters::wrong_name, address, "a client with a key must not set a routing id");
             cut_connection(descriptor, port());

@@ -1,5 +1,5 @@
-// The ROUTER socket for clients, or the one for readers of the feed. While no client has a key it speaks plain ZeroMQ.
-// With keys it speaks CURVE and nothing else, and knows whose key each connection has.
+// The ROUTER socket for clients or feed readers. It uses plain ZeroMQ until a client key exists. After that, it
+// requires CURVE and tracks the key of each connection.
 #pragma once
 
 #include <map>
@@ -7,7 +7,7 @@
 #include <string>
 
 #include "ring/core/io.hpp"
-#include "ring/services/keys/client_keys.hpp"
+#include "ring/transport/client_keys.hpp"
 #include "ring/transport/guard/guarded_port.hpp"
 
 namespace anel {
@@ -19,10 +19,10 @@ public:
         std::size_t frame_bytes_max;
         Guard& guard;  ///< must outlive the port
         std::size_t connections_max;
-        std::atomic<std::uint64_t>& connections;  ///< counts the open ones; it must outlive the port, too
+        std::atomic<std::uint64_t>& connections;  ///< counts open connections; must outlive the port
     };
     struct Message {
-        std::optional<ClientArrived> request;  ///< none: the message has the wrong shape
+        std::optional<ClientArrived> request;  ///< unset if the framing is invalid
         const KnownClient* client;             ///< null without keys; valid until the next clients_are()
         std::string address;                   ///< the sender's numeric host
     };
@@ -30,22 +30,22 @@ public:
     /// Throws zmq::error_t if the address cannot be bound.
     PublicPort(zmq::context_t& context, Endpoint at, const Options& options, ClientKeys keys);
 
-    /// Sets the clients that have keys, and ends the connections of those that have no key or right any more. If the
-    /// port's encryption or key pair has to change, it is bound again, which ends all connections.
-    /// @return why the port is closed. The next call tries again.
+    /// Updates the client keys, and disconnects clients that are no longer authorized. If the encryption mode or key
+    /// pair changes, the port is rebound, which closes all connections. After an error, the port stays closed until a
+    /// later call succeeds.
     [[nodiscard]] Result<void> clients_are(const ClientKeys& keys);
     [[nodiscard]] bool keys_needed() const { return keys_.needed; }
     [[nodiscard]] bool has_stale_keys() const { return keys_.are_stale(); }
     [[nodiscard]] std::uint16_t port() const { return at_.port; }
 
-    /// Begins a cycle of the loop.
+    /// Call this at the start of each loop cycle.
     void watch(PollSet& set);
     [[nodiscard]] bool readable() const { return readable_; }
-    /// @return none if no message waits, or enough were read in this cycle.
+    /// Returns nullopt if no message is available or this cycle's limit has been reached.
     [[nodiscard]] std::optional<Message> receive();
-    /// Never waits. @return false: the peer is gone, or does not read
+    /// Never blocks. Returns false if the peer has disconnected or is not reading.
     [[nodiscard]] bool send(const Connection& to, Blob frame);
-    /// After the socket is closed, answers that are on their way are still sent for this long.
+    /// Sets how long queued replies may still be sent after the socket is closed.
     void finish(std::chrono::milliseconds linger);
 
 protected:
@@ -55,24 +55,24 @@ private:
     struct Bound {
         explicit Bound(const PublicPort& port);
 
-        std::optional<KeyPair> own;  ///< none: it is not encrypted
+        std::optional<KeyPair> own;  ///< unset if the port is not encrypted
         Socket socket;
         GuardedPort guarded;  ///< destroyed before the socket
     };
     [[nodiscard]] bool speaks_as_it_should() const;
     [[nodiscard]] Result<void> bind_again();
-    /// Null: this key may not use the port.
+    /// Returns null if the key is not authorized for this port.
     [[nodiscard]] const KnownClient* client_of(const std::string& key) const;
 
     zmq::context_t& context_;
     Endpoint at_;
     Options options_;
     ClientKeys keys_;
-    std::optional<Bound> bound_;  ///< none: the port is closed
+    std::optional<Bound> bound_;  ///< unset while the port is closed
     std::chrono::steady_clock::time_point closed_at_{};
-    std::map<int, std::string> speakers_;  ///< the key of the last sender, by the descriptor of the connection
+    std::map<int, std::string> speakers_;  ///< maps each descriptor to the key of its last sender
     bool readable_ = false;
-    int reads_left_ = 0;  ///< in this cycle
+    int reads_left_ = 0;  ///< the remaining budget for this cycle
 };
 
 }  // namespace anel

@@ -1,7 +1,7 @@
-// Counts the refusals at all ports of a node, and logs them at a limited rate.
+// Counts the rejections on all of a node's ports, and logs them at a limited rate.
 //
-// For example, 192.0.2.7 sends a thousand requests without a key, and then tries the cluster port. All 1001 refusals
-// are counted, and only the first is logged. If 192.0.2.8 is refused in between, it gets a line of its own.
+// For example, 192.0.2.7 sends a thousand requests without a key, and then tries the cluster port. All 1001 rejections
+// are counted, and only the first is logged. If 192.0.2.8 is rejected in between, it gets its own line.
 #pragma once
 
 #include <chrono>
@@ -18,29 +18,30 @@
 
 namespace anel {
 
-/// Its functions may be called on any thread. The lines wait here for the node's loop, because writing one may block,
-/// and the guard and the HTTP server must go on.
+/// Thread-safe. Lines are queued for the main loop, because logging may block and must not stall the guard or the HTTP
+/// server.
 class RefusalLog {
 public:
     using Clock = std::chrono::steady_clock;
     using Reason = std::uint64_t RefusalCounters::*;
 
-    /// Counts a refusal. Logs it, unless this address or ten others were logged in the last minute.
+    /// Counts a rejection, and logs it unless this address or ten others were logged in the last minute.
     /// @param address  numeric, without a port
-    /// @param why  for the operator. It must not contain anything that the peer has sent
+    /// @param why  the reason to log, which must not contain data from the peer
     void add(Reason reason, std::string_view address, std::string_view why, Clock::time_point now = Clock::now());
-    /// Logs a line about a peer that may be harmless, so it is not counted. Only once for an address, and for 64 at most.
+    /// Logs a hint about a possibly harmless peer without counting a rejection. Logs once per address, for up to 64
+    /// addresses.
     void add_hint(std::string_view address, std::string_view hint);
     [[nodiscard]] RefusalCounters counters() const;
-    /// Readable while lines wait.
+    /// Readable while lines are queued.
     [[nodiscard]] int descriptor() const { return lines_.descriptor(); }
     [[nodiscard]] std::vector<std::string> take_lines() { return lines_.take(); }
 
 private:
     Mailbox<std::string> lines_;
-    mutable std::mutex mutex_;  ///< guards what follows
+    mutable std::mutex mutex_;  ///< guards the members below
     RefusalCounters counters_;
-    std::map<std::string, Clock::time_point> logged_;  ///< the addresses of the last minute's lines, and when
+    std::map<std::string, Clock::time_point> logged_;  ///< when each address was logged in the last minute
     std::set<std::string> hinted_;
     std::uint64_t left_out_ = 0;  ///< refusals since the last line
 };

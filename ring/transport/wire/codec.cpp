@@ -23,7 +23,7 @@ Bytes encode_message(const Message& message, const auto&... address) {
     return writer.take();
 }
 
-/// Reads the fields of the message that has this kind. @return false: the variant has no such message.
+/// Decodes the message type that matches `kind`. Returns false if the variant has no such type.
 template <class... Message>
 bool get_any(Reader& reader, std::string_view kind, std::uint32_t field_count, std::variant<Message...>& out) {
     const auto get = [&](auto& message) {

@@ -1,5 +1,5 @@
-// The messages between nodes, as bytes. These are pure functions. What comes in is read with limits and never
-// trusted: one wrong byte makes the whole message invalid.
+// Pure functions that encode and decode the messages between nodes. Input is untrusted and size-limited, and any error
+// invalidates the whole message.
 #pragma once
 
 #include <variant>
@@ -15,8 +15,8 @@ namespace anel {
 
 // --- control port: one frame each ----------------------------------------------------------------
 
-/// A message of the core, with the id and the incarnation of its sender, and the incarnation of the node that it is
-/// for: another node may have that node's address by now.
+/// A core message with its sender's id and incarnation. It also carries the recipient's incarnation, because another
+/// node may have taken over that address.
 struct ControlEnvelope {
     NodeId from;
     Incarnation incarnation;
@@ -29,7 +29,7 @@ struct AskMetrics {
     std::uint64_t nonce = 0;
     friend bool operator==(const AskMetrics&, const AskMetrics&) = default;
 };
-/// One JSON document, for people only.
+/// A JSON document, used only for display.
 struct Metrics {
     std::uint64_t nonce = 0;
     NodeId id;
@@ -43,8 +43,8 @@ using ControlFrame = std::variant<ControlEnvelope, AskMetrics, Metrics>;
 
 // --- links: one frame each -----------------------------------------------------------------------
 //
-// libzmq 4.3 ends the process when a socket is closed while a message of several frames is half on its way (its issue
-// 3442), and links are closed while large tokens are on their way.
+// libzmq 4.3 aborts if a socket is closed in the middle of a multipart message (its issue 3442), and links are closed
+// while large tokens are in flight.
 
 /// Joins the chunks of each bid.
 [[nodiscard]] Bytes encode_link(const LinkMessage& message);

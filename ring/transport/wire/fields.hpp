@@ -1,7 +1,7 @@
-// The messages of the ring as lists of fields: for each message its kind on the wire, and how many fields it has.
+// Defines the wire name and field count of each ring message.
 //
-// All fields travel, in the order in which they are declared. If a field is added and the number here is not changed,
-// the code does not compile. Another number or another order needs another ring_protocol_version.
+// All fields are sent in declaration order. Adding a field without updating its count here is a compile error. Changing
+// the count or the order requires a new ring_protocol_version.
 #pragma once
 
 #include <cstdint>
@@ -14,7 +14,7 @@ namespace anel::wire {
 
 struct Shape {
     std::uint32_t fields = 0;
-    std::string_view kind;  ///< empty: it is only a part of other messages
+    std::string_view kind;  ///< empty for types that are only nested in other messages
 };
 // clang-format off
 template <class Message> inline constexpr Shape shape_of{};

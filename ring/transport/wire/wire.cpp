@@ -5,7 +5,7 @@
 namespace anel::wire {
 namespace {
 
-/// Whether every entry has bytes, and all entries together have exactly this many.
+/// Whether all entries are non-empty and their sizes add up to `bytes`.
 bool entries_fill(const std::vector<BidEntry>& entries, std::uint64_t bytes) {
     for (const auto& entry : entries) {
         if (entry.bytes == 0 || entry.bytes > bytes) return false;
@@ -14,7 +14,8 @@ bool entries_fill(const std::vector<BidEntry>& entries, std::uint64_t bytes) {
     return bytes == 0;
 }
 
-// Numbers of variable length (LEB128): seven bits in each byte, the lowest first. The high bit says that more follow.
+// Variable-length integers (LEB128) store seven bits per byte, least significant first. The high bit marks
+// continuation.
 
 constexpr std::size_t varint_bytes_max = 10;
 
@@ -24,7 +25,7 @@ char* put_varint(char* at, std::uint64_t number) {
     return at;
 }
 
-/// Removes the number from the start of `bytes`. @return false: none is there
+/// Consumes a varint from the start of `bytes`. Returns false if there is no valid varint.
 bool take_varint(std::string_view& bytes, std::uint64_t& number) {
     number = 0;
     for (unsigned shift = 0; shift < 64 && !bytes.empty(); shift += 7) {

@@ -1,4 +1,4 @@
-// Writes the fields of ring messages as msgpack, and reads them again. The reader trusts nothing.
+// Encodes and decodes the fields of ring messages as msgpack. The reader treats all input as untrusted.
 #pragma once
 
 #include <limits>
@@ -47,7 +47,7 @@ public:
         fields(*this, message);
     }
     void put(const Bid& bid);
-    /// Where the messages of clients alternate, there is a run for each, and every hop pays for it. So runs are packed.
+    /// Runs are packed, because interleaved clients produce one run per message, which adds to the cost of every hop.
     void put(const SequenceRuns& runs);
 
     [[nodiscard]] Bytes take() { return std::move(sink_.bytes); }

@@ -242,8 +242,8 @@ class Keys(unittest.TestCase):
         original = self.path("data", ".anel", "clients", "alice.key")
         for copy in "alice-old.key", "a-copy.key":  # files are read in the order of their names
             copied = shutil.copy(original, original.replace("alice.key", copy))
-            self.assertRegex(self.anel("key", "list", code=1), "is not let in: .* has the same key as")
-            self.assertRegex(self.anel("key", "remove", "alice", code=1), f"alice is still let in, because .*/{copy}")
+            self.assertRegex(self.anel("key", "list", code=1), "is not authorized: .* has the same key as")
+            self.assertRegex(self.anel("key", "remove", "alice", code=1), f"alice is still authorized, because .*/{copy}")
             os.rename(copied, original)
 
     def test_a_link_to_a_key_file_lets_nobody_in(self):
@@ -258,7 +258,7 @@ class Keys(unittest.TestCase):
         text = file.read_text()
         for name in "right", "Rights":
             file.write_text(text.replace("rights =", f"{name} ="))
-            self.assertIn(f"alice is not let in: '{name}' is unknown in the metadata; allowed: ids, rights, rate",
+            self.assertIn(f"alice is not authorized: '{name}' is unknown in the metadata; allowed: ids, rights, rate",
                           self.anel("key", "list", code=1))
         # What zmakecert of CZMQ writes is no mistake.
         names = "name", "email", "organization", "created-by", "date-created"

@@ -44,8 +44,9 @@ std::set<std::uint64_t> FolderWatch::rotated_files() const {
 void FolderWatch::saw(const Program& program, const FileCall& call, const SharedFile& file) {
     if (call.kind == FileCall::exchange) {
         // A seal sets the highest bit.
-        const bool decides = offset_of_word(call) == 0 && *call.word >> 63U == 0 && read_segment_head(file->bytes);
-        if (decides) decided(program, file, *call.word);
+        const bool decides =
+            offset_of_counter(call) == 0 && *call.counter >> 63U == 0 && read_segment_head(file->bytes);
+        if (decides) decided(program, file, *call.counter);
     } else if (call.kind == FileCall::write) {
         // Not every file system can sync or recover such a file.
         if (file->name == SimFile::no_name)

@@ -147,7 +147,8 @@ SharedFile Disk::opened(int fd) const {
 }
 
 SharedFile Disk::subject_of(const FileCall& call) {
-    if (call.word != nullptr) return pages_.at(reinterpret_cast<std::uintptr_t>(call.word) - offset_of_word(call));
+    if (call.counter != nullptr)
+        return pages_.at(reinterpret_cast<std::uintptr_t>(call.counter) - offset_of_counter(call));
     return opened(call.folder != -1 ? call.folder : call.fd);
 }
 
@@ -250,7 +251,7 @@ std::int64_t Disk::perform(const FileCall& call, const std::function<std::int64_
             break;
         case FileCall::map: pages_[static_cast<std::uintptr_t>(result)] = file; break;
         case FileCall::exchange:
-            if (result == 1) write_to(*file, offset_of_word(call), {reinterpret_cast<const char*>(call.word), 8});
+            if (result == 1) write_to(*file, offset_of_counter(call), {reinterpret_cast<const char*>(call.counter), 8});
             break;
         default: break;
     }

@@ -137,8 +137,8 @@ private:
 };
 
 /// Where in its file the word of a `load` or an `exchange` is.
-[[nodiscard]] inline std::size_t offset_of_word(const FileCall& call) {
-    return reinterpret_cast<std::uintptr_t>(call.word) % 4096;
+[[nodiscard]] inline std::size_t offset_of_counter(const FileCall& call) {
+    return reinterpret_cast<std::uintptr_t>(call.counter) % 4096;
 }
 [[nodiscard]] std::size_t bytes_to_write(const FileCall& call);
 

@@ -44,9 +44,10 @@ std::string describe_call(const FileCall& call, const std::string& file) {
         case FileCall::watch: return "watch";
         case FileCall::wake: return "wake the readers";
         case FileCall::map: return "map " + file;
-        case FileCall::load: return fmt::format("load word {} of {}", offset_of_word(call) / 8, file);
+        case FileCall::load: return fmt::format("load word {} of {}", offset_of_counter(call) / 8, file);
         case FileCall::exchange:
-            return fmt::format("compare-and-set word {} of {}, now {}", offset_of_word(call) / 8, file, *call.word);
+            return fmt::format("compare-and-set word {} of {}, now {}", offset_of_counter(call) / 8, file,
+                               *call.counter);
     }
     return "?";
 }
@@ -114,7 +115,7 @@ int Kernel::error_for(const FileCall& what) {
         for (auto* program : programs_on(machine)) program->outlived_failed_write = true;
         return EIO;
     }
-    const bool may_fail = what.word == nullptr && what.kind != FileCall::lock && what.kind != FileCall::drop_cache;
+    const bool may_fail = what.counter == nullptr && what.kind != FileCall::lock && what.kind != FileCall::drop_cache;
     return may_fail && world_.fault(world_.plan.call_failure, Fault::call_failed) ? EIO : 0;
 }
 
@@ -168,7 +169,7 @@ void Kernel::after_call(const FileCall& what, std::int64_t result) {
         world_.events.after(world_.random.between(0us, world_.random.chance(0.5) ? 100us : 10ms), machine.cut_power);
     }
     // The worst moment to lose a page is while a process that has just decided or sealed is paused.
-    const bool counts = what.kind == FileCall::exchange && offset_of_word(what) == 0;
+    const bool counts = what.kind == FileCall::exchange && offset_of_counter(what) == 0;
     if (counts && program_->role == Program::Role::node && world_.fault(world_.plan.pages_lost_at_word)) {
         freeze(*program_, world_.random.between(1ms, 1500ms));
         world_.events.after(world_.random.between(0us, 1ms), machine.lose_pages);

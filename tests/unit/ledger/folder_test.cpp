@@ -14,7 +14,7 @@
 #include <iostream>
 #include <thread>
 
-#include "ring/services/inspect/backup.hpp"
+#include "ring/services/backup/backup.hpp"
 #include "tests/unit/ledger/world/world.hpp"
 
 using namespace anel;
@@ -219,9 +219,8 @@ BOOST_AUTO_TEST_CASE(a_data_folder_is_refused_if_a_part_of_it_is_a_mount_of_its_
             return;
         }
         has(refusal(options_for(folder), ErrorCode::folder_unusable),
-            fmt::format(
-                "{} is a mount of its own, but a ledger must be on one mount: mount the whole folder {} instead",
-                at.string(), folder.path().string()));
+            fmt::format("{} is a separate mount, but a ledger must be on one mount: mount the whole folder {} instead",
+                        at.string(), folder.path().string()));
     }
     // The folder itself is one, as with every volume.
     const Folder folder;

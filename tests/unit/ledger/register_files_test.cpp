@@ -86,7 +86,7 @@ BOOST_AUTO_TEST_CASE(an_id_that_a_living_node_has_is_refused) {
     const auto refused = twin->take_id(NodeId{1});
     BOOST_REQUIRE(!refused);
     BOOST_TEST((refused.error().code == ErrorCode::id_taken));
-    BOOST_TEST(refused.error().message().starts_with("id = 1: a living node has it"));
+    BOOST_TEST(refused.error().message().starts_with("id = 1: already used by a running or paused node"));
 }
 
 // The trap: a node that died is waited for, or one that was started is not seen.

@@ -47,7 +47,7 @@ BOOST_FIXTURE_TEST_CASE(a_holder_of_an_older_epoch_is_refused, TwoMachines) {
     one.lead();
     one.must_write();
     two.lead();
-    BOOST_TEST((one.write().error().code == ErrorCode::fenced));
+    BOOST_TEST((one.write().error().code == ErrorCode::epoch_must_end));
     BOOST_TEST((one.ledger->grant({1}).error().code == ErrorCode::newer_epoch));
     two.must_write();
     BOOST_TEST(one.tip().round.value == 2U);
@@ -254,7 +254,7 @@ BOOST_FIXTURE_TEST_CASE(parts_of_a_fenced_holder_that_got_in_after_the_grant_cou
     static_cast<void>(one.tip());
     one.log->deaf = true;
     two.segment = two.ledger->grant({1}).value().segment;
-    BOOST_TEST((one.write(1'500'000).error().code == ErrorCode::fenced));
+    BOOST_TEST((one.write(1'500'000).error().code == ErrorCode::epoch_must_end));
     BOOST_REQUIRE_EQUAL(decode_log_entry(engine.entries.back().bytes())->part, 1U);
     two.must_write(1'600'000);
     for (const auto* machine : {&one, &two}) {
@@ -293,7 +293,7 @@ BOOST_FIXTURE_TEST_CASE(not_more_than_a_limit_waits_for_the_disk, TwoMachines) {
     std::future<bool> written;
     {
         const HangingDisk disk;
-        one.must_write(CopyThread::waiting_bytes_max);
+        one.must_write(ReplicaThread::waiting_bytes_max);
         written = std::async(std::launch::async, [&] { return one.write().has_value(); });
         BOOST_TEST((written.wait_for(std::chrono::milliseconds{100}) == std::future_status::timeout));
     }

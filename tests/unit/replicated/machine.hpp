@@ -23,7 +23,7 @@ struct Machine {
     ~Machine() { stop(); }  // its ledger's thread writes to the other members
 
     [[nodiscard]] Result<void> start(std::optional<BootId> boot = {}) {
-        auto copy = LocalCopy::open(
+        auto copy = LocalReplica::open(
             {.folder = folder.path(), .id = id, .checkpoint_rounds = 20, .sync_took = {}, .boot = boot});
         if (!copy) return tl::unexpected{copy.error()};
         auto own = std::make_unique<MemoryLog>(*engine);

@@ -1,14 +1,14 @@
 // The right to continue a ledger is moved, never copied: which folders may begin a log, or a ring of their own.
-#include "ring/services/inspect/migrate.hpp"
+#include "ring/services/backup/migrate.hpp"
 
 #include "tests/unit/replicated/machine.hpp"
 
 namespace anel::testing {
 namespace {
 
-LedgerId ledger_in(const Folder& folder) { return LocalCopy::id_of(folder.path()).value().value(); }
-Result<std::unique_ptr<LocalCopy>> open_copy(const Folder& folder) {
-    return LocalCopy::open({.folder = folder.path(), .id = ledger_in(folder), .sync_took = {}, .boot = {}});
+LedgerId ledger_in(const Folder& folder) { return LocalReplica::id_of(folder.path()).value().value(); }
+Result<std::unique_ptr<LocalReplica>> open_copy(const Folder& folder) {
+    return LocalReplica::open({.folder = folder.path(), .id = ledger_in(folder), .sync_took = {}, .boot = {}});
 }
 bool may_begin_log(const Folder& folder) { return open_copy(folder).value()->start_of_new_log().value().has_value(); }
 bool is_refused_alone(const Folder& folder, std::string_view reason) {
@@ -50,7 +50,7 @@ BOOST_FIXTURE_TEST_CASE(the_source_is_closed_and_only_the_first_copy_may_begin_t
 BOOST_FIXTURE_TEST_CASE(a_copy_whose_node_was_killed_while_it_took_it_over_does_not_count_as_empty, StoppedRing) {
     BOOST_REQUIRE(move().has_value());
     std::filesystem::rename(second.path() / ".anel", second.path() / ".anel.new");
-    BOOST_TEST(why(LocalCopy::id_of(second.path())).find("was interrupted") != std::string::npos);
+    BOOST_TEST(why(LocalReplica::id_of(second.path())).find("was interrupted") != std::string::npos);
 }
 
 BOOST_FIXTURE_TEST_CASE(a_move_that_is_taken_back_continues_under_another_name, StoppedRing) {

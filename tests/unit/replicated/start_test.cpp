@@ -3,7 +3,7 @@
 #include <functional>
 #include <thread>
 
-#include "ring/services/inspect/backup.hpp"
+#include "ring/services/backup/backup.hpp"
 #include "tests/unit/replicated/machine.hpp"
 #include "tests/unit/wait_until.hpp"
 
@@ -76,7 +76,7 @@ BOOST_AUTO_TEST_CASE(a_file_that_was_begun_before_a_crash_is_not_begun_twice) {
     {
         LedgerOptions options;
         options.folder = two.folder.path();
-        options.copy_of = id;
+        options.replica_of = id;
         const auto copy = FileLedger::open(options);
         const auto tip = (*copy)->read({})->tip;
         BOOST_REQUIRE((*copy)->rotate(tip.segment, tip.round, 1).has_value());
@@ -97,7 +97,7 @@ BOOST_FIXTURE_TEST_CASE(a_folder_that_was_a_replica_of_a_log_begins_no_other_one
     one.must_write();
     one.stop();
     const auto may_begin_log = [](const Folder& folder) {
-        const auto copy = LocalCopy::open({.folder = folder.path(), .id = id, .sync_took = {}, .boot = {}});
+        const auto copy = LocalReplica::open({.folder = folder.path(), .id = id, .sync_took = {}, .boot = {}});
         return copy.value()->start_of_new_log().value().has_value();
     };
     LedgerOptions alone;
@@ -117,7 +117,7 @@ BOOST_FIXTURE_TEST_CASE(a_folder_that_was_a_replica_of_a_log_begins_no_other_one
 }
 
 BOOST_FIXTURE_TEST_CASE(another_node_is_blamed_only_if_it_has_the_folder, TwoMachines) {
-    BOOST_TEST(why(one.start()).find("another living node writes") != std::string::npos);
+    BOOST_TEST(why(one.start()).find("another running node writes") != std::string::npos);
     one.stop();
     const auto lock = one.folder.path() / ".anel/nodes/0";
     std::filesystem::remove(lock);
@@ -262,7 +262,7 @@ BOOST_FIXTURE_TEST_CASE(a_node_that_starts_again_and_again_does_not_pile_up_segm
     one.must_write();
     one.stop();
     LedgerOptions options = test::options_for(one.folder);
-    options.copy_of = id;
+    options.replica_of = id;
     {
         const auto copy = test::must_open(options);
         for (std::uint64_t epoch = 1; epoch <= FileLedger::many_segments; ++epoch) {

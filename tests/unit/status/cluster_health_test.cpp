@@ -9,7 +9,7 @@ BOOST_AUTO_TEST_SUITE(health_of_the_cluster)
 
 namespace {
 
-LogCopies with_second(LogCopies::Replica second, std::uint64_t last = 7) {
+LogReplicas with_second(LogReplicas::Replica second, std::uint64_t last = 7) {
     return {.wanted = 3, .last = last, .replicas = {{"a", false, 0}, std::move(second)}};
 }
 
@@ -31,7 +31,7 @@ BOOST_AUTO_TEST_CASE(a_copy_is_missing_only_if_that_lasts) {
         health.saw(with_second({"b", true, 0}));
     BOOST_TEST(health.warnings().empty());
     health.saw(with_second({"b", true, 0}));
-    BOOST_TEST(says(health, "The server b is away"));
+    BOOST_TEST(says(health, "The server b is unreachable"));
     BOOST_TEST(health.copies() == 2U);
     health.saw(with_second({"b", false, 0}));
     BOOST_TEST(health.warnings().empty());
@@ -48,19 +48,19 @@ BOOST_AUTO_TEST_CASE(a_copy_may_lack_a_few_entries_only_while_the_log_grows) {
 
 BOOST_AUTO_TEST_CASE(a_removed_server_is_a_missing_copy) {
     ClusterHealth health;
-    health.saw(LogCopies{.wanted = 3, .last = 1, .replicas = {{"a", false, 0}}});
+    health.saw(LogReplicas{.wanted = 3, .last = 1, .replicas = {{"a", false, 0}}});
     BOOST_TEST(says(health, "was removed"));
 }
 
 BOOST_AUTO_TEST_CASE(a_leader_that_hears_no_follower_is_no_better_than_no_answer) {
-    const LogCopies alone{.wanted = 3, .last = 1, .replicas = {{"a", true, 0}, {"b", true, 0}}};
-    for (const auto& answer : {std::optional{alone}, std::optional<LogCopies>{}}) {
+    const LogReplicas alone{.wanted = 3, .last = 1, .replicas = {{"a", true, 0}, {"b", true, 0}}};
+    for (const auto& answer : {std::optional{alone}, std::optional<LogReplicas>{}}) {
         ClusterHealth health;
         health.saw(answer);
         BOOST_TEST(health.reaches_quorum());
         see_often(health, answer);
         BOOST_TEST(!health.reaches_quorum());
-        BOOST_TEST(says(health, "no majority"));
+        BOOST_TEST(says(health, "cannot reach a majority"));
     }
 }
 
@@ -69,7 +69,7 @@ BOOST_AUTO_TEST_CASE(links_are_blamed_only_if_all_nodes_reach_each_other) {
     const std::string own = "10.0.0.1:6";
     ClusterHealth health;
     see_often(health, Outsiders{{NodeId{2}, {"10.0.2.15:6", false, true}}}, own, true);
-    BOOST_TEST(says(health, "node 2 runs, but cannot be reached at 10.0.2.15:6"));
+    BOOST_TEST(says(health, "node 2 is running, but cannot be reached at 10.0.2.15:6"));
     see_often(health, Outsiders{{NodeId{2}, {"10.0.0.3:6", true, false}}}, own, true);
     BOOST_TEST(says(health, "cannot reach this one at 10.0.0.1:6"));
     see_often(health, Outsiders{{NodeId{2}, {"10.0.0.3:6", true, true}}}, own, true);

@@ -17,7 +17,7 @@ int status_of(const std::string& address, const Headers& headers) {
         return headers.at(name);
     };
     RefusalLog refusals;
-    return check_access({address, "/status", "", header}, "secret", refusals).value_or(HttpAnswer{}).status;
+    return check_access({address, "/status", "", header}, "secret", refusals).value_or(HttpResponse{}).status;
 }
 
 }  // namespace

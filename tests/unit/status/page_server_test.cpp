@@ -46,7 +46,7 @@ std::string status_line_of(const Descriptor& client) {
 }  // namespace
 
 BOOST_AUTO_TEST_CASE(a_handler_that_throws_fails_its_request_and_no_more) {
-    const OnLoopback page{[](std::string_view) -> HttpAnswer { throw std::runtime_error{"no page"}; }};
+    const OnLoopback page{[](std::string_view) -> HttpResponse { throw std::runtime_error{"no page"}; }};
     const Descriptor client{socket(AF_INET, SOCK_STREAM, 0)};
     page.ask(client);
     BOOST_TEST(status_line_of(client) == "HTTP/1.1 500");
@@ -60,7 +60,7 @@ BOOST_AUTO_TEST_CASE(requests_beyond_a_limit_wait_in_the_kernel_and_all_are_answ
     const auto slowly = [&](std::string_view) {
         std::this_thread::sleep_for(std::chrono::milliseconds{2});
         most = std::max(most, open_files());
-        return HttpAnswer{};
+        return HttpResponse{};
     };
     OnLoopback page{slowly};
     const auto before = open_files();

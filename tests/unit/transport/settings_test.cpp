@@ -194,8 +194,8 @@ BOOST_AUTO_TEST_CASE(a_file_may_hold_plain_keys_of_the_table_and_nothing_else) {
         return !read && read.error().message().find(word) != std::string::npos;
     };
     BOOST_TEST(refused("id = 3\ntoken_timeout = 5\n", "x:2: token_timeout is not a setting"));
-    BOOST_TEST(refused("id = [1]\n", "x:1: a table or a list begins; allowed: lines of the form"));
-    BOOST_TEST(refused("id = 3\n\n [ring]\nport = 1\n", "x:3: a table or a list begins"));
+    BOOST_TEST(refused("id = [1]\n", "x:1: tables and lists are not supported; allowed: lines of the form"));
+    BOOST_TEST(refused("id = 3\n\n [ring]\nport = 1\n", "x:3: tables and lists are not supported"));
     BOOST_TEST(refused("id = 1.5\n", "x:1: id is neither a whole number nor text; allowed: an integer from 0 to 63"));
     for (const std::string line :
          {"port = ", "port = 3 !", "data = \"/data", "data = \"/\\data\"", "data = /data", "id = 4"}) {

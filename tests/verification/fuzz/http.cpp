@@ -28,7 +28,7 @@ struct Page {
             require(++port < 9100, "a port is free");
             auto started = PageServer::start({"127.0.0.1"}, port, token, refusals, [this](std::string_view path) {
                 if (path != "/healthz" && path != "/readyz") shown = true;
-                return HttpAnswer{};
+                return HttpResponse{};
             });
             if (started) server = std::move(*started);
         }

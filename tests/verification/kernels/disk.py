@@ -101,7 +101,7 @@ class Disk:
         self.log_start = SECTOR
 
     def format(self, file_system):
-        """@return the writes that make an empty file system"""
+        """@return the writes that create an empty file system"""
         empty = self.image.with_name("empty")
         with open(empty, "wb") as file:
             file.truncate(FILE_SYSTEM_BYTES)

@@ -16,19 +16,19 @@ namespace anel {
 namespace {
 
 constexpr std::pair<int, int> version_least{2, 14};
-constexpr auto unless = "or add the option unchecked to ANEL_LEDGER to go without that";
+constexpr auto unless = "or add the option unchecked to ANEL_LEDGER to skip this check";
 
-/// The port is 4222 if there is none.
+/// The port defaults to 4222.
 std::optional<Endpoint> endpoint_of(std::string_view server) {
     const auto endpoint = parse_endpoint(without_login(server));
     return endpoint ? endpoint : parse_endpoint(fmt::format("{}:4222", without_login(server)));
 }
 
-/// What the pages of some servers say.
+/// The information collected from the servers' monitoring pages.
 struct PagesRead {
     std::map<std::string, ServerFacts> by_name;
     std::set<std::string> asked;      ///< host:port
-    std::vector<std::string> silent;  ///< a page, and what is wrong with it
+    std::vector<std::string> silent;  ///< an error message for each page that could not be read
 
     void add(NatsPages& pages, const std::vector<std::string>& servers) {
         std::vector<Endpoint> endpoints;
@@ -41,7 +41,7 @@ struct PagesRead {
             else silent.push_back(facts.error().message());
         }
     }
-    /// Asks the other servers of the cluster, which the pages read so far have listed.
+    /// Queries the other cluster members listed on the pages read so far.
     void add_others(NatsPages& pages) {
         std::vector<std::string> others;
         for (const auto& one : by_name)
@@ -54,7 +54,7 @@ Error unsafe(std::string cause, std::string hint) {
     return {ErrorCode::bad_configuration, std::move(cause), std::move(hint)};
 }
 
-/// Why an ack of this server cannot be trusted; none: it can.
+/// Returns an error if this server's acks cannot be trusted.
 std::optional<Error> fault_of(const ServerFacts& server) {
     std::pair<int, int> number{};
     std::sscanf(server.version.c_str(), "%d.%d", &number.first, &number.second);
@@ -65,11 +65,11 @@ std::optional<Error> fault_of(const ServerFacts& server) {
     }
     if (server.syncs_always) return {};
     return unsafe(
-        fmt::format("the server {} does not sync each write, so a power cut may take acked messages", server.name),
+        fmt::format("the server {} does not sync each write, so a power cut may lose acked messages", server.name),
         fmt::format("set sync_interval: always in its jetstream block and start it again, {}", unless));
 }
 
-std::optional<Error> lack_of_copies(const EngineAddress& address, const std::optional<StreamFacts>& stream) {
+std::optional<Error> lack_of_replicas(const EngineAddress& address, const std::optional<StreamFacts>& stream) {
     if ((stream ? stream->replicas : replicas_for(address)) >= nats_servers_least) return {};
     if (!stream) {
         return unsafe("the ledger would be on one disk",
@@ -109,15 +109,14 @@ ServersVerdict judge_servers(NatsPages& pages, const EngineAddress& address, con
         if (!is_known(name)) unknown.push_back(name);
         else if (!verdict.unsafe) verdict.unsafe = fault_of(read.by_name.at(name));
     }
-    if (!verdict.unsafe) verdict.unsafe = lack_of_copies(address, stream);
+    if (!verdict.unsafe) verdict.unsafe = lack_of_replicas(address, stream);
     if (!stream) verdict.no_space = lack_of_space(read, address);
     if (unknown.empty()) return verdict;
     if (read.silent.empty()) read.silent.emplace_back("ANEL_LEDGER does not name them");
     verdict.unknown = fmt::format("no monitoring page says whether these servers sync each write: {} ({})",
                                   fmt::join(unknown, ", "), fmt::join(read.silent, "; "));
     if (verdict.none_says) {
-        verdict.unknown +=
-            fmt::format(": let them have it 4000 ports above the port for clients (http: 8222), {}", unless);
+        verdict.unknown += fmt::format(": enable monitoring on the client port plus 4000 (http: 8222), {}", unless);
     }
     return verdict;
 }
@@ -139,7 +138,7 @@ Result<void> check_hosts(const EngineAddress& address) {
 Result<void> check_connection(NatsConnection& connection, const EngineAddress& address) {
     constexpr std::size_t payload_bytes_least = 64 * 1024;
     ANEL_TRY(connection.wait_until_tried());
-    // None of these changes anything: no node can read `{}`, and the servers refuse it as a request.
+    // These probes have no effect: nodes cannot parse `{}`, and the servers reject it as a request.
     const auto stream = stream_of(address);
     ANEL_TRY(connection.try_subjects(
         {register_subject_of(address), "$JS.API.STREAM.INFO." + stream, "$JS.API.STREAM.MSG.GET." + stream,
@@ -156,8 +155,9 @@ Result<std::optional<StreamFacts>> ask_for_stream(NatsConnection& connection, co
     if (answer && answer->error_code == JetStreamAnswer::no_such_stream) return std::nullopt;
     if (answer && answer->is_refusal()) return tl::unexpected{refusal_in(*answer)};
     if (auto stream = answer ? stream_facts_of(*answer) : std::nullopt; stream && stream->has_leader) return stream;
-    return failure(ErrorCode::unreachable,
-                   "JetStream does not answer: the servers elect a leader, or most of them are down, or it is off");
+    return failure(
+        ErrorCode::unreachable,
+        "JetStream does not answer: the servers are electing a leader, most of them are down, or it is disabled");
 }
 
 }  // namespace anel

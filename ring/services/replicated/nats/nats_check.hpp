@@ -1,9 +1,9 @@
-// Whether servers of NATS keep what Anel promises, and give a node what it needs. A node asks at its start and while it
-// runs, and the doctor asks the same.
+// Checks that the NATS servers meet Anel's requirements. Nodes run these checks at startup and periodically, and so
+// does `anel doctor`.
 //
-// An ack of JetStream means "on the disks of a majority" only with the setting `sync_interval: always`. With others,
-// one power cut of all machines can remove the whole stream (seen with nats-server 2.15.1). And before version 2.14, a
-// replaced disk could take acked messages with it (seen with 2.10.27).
+// A JetStream ack means "on disk on a majority of servers" only with `sync_interval: always`. Otherwise, a power loss
+// on all machines can destroy the whole stream (seen with nats-server 2.15.1). Before version 2.14, replacing a disk
+// could also lose acked messages (seen with 2.10.27).
 #pragma once
 
 #include <optional>
@@ -14,30 +14,32 @@
 
 namespace anel {
 
-/// What the monitoring pages say about the servers that matter. Each text is a line for people; empty: no such case.
+/// The problems found on the servers' monitoring pages. Each message is empty if its problem does not apply.
 struct ServersVerdict {
-    std::optional<Error> unsafe;  ///< a server is too old, or does not sync, or there are too few
-    std::string unknown;          ///< these servers do not say
+    std::optional<Error> unsafe;  ///< a server is too old or does not sync, or there are too few servers
+    std::string unknown;          ///< lists the servers whose settings could not be read
     bool none_says = false;
-    std::string no_space;  ///< for a stream that is still to be made
+    std::string no_space;  ///< there is not enough storage to create the stream
 };
 
-/// Judges the servers that have the copies of the stream, whether or not the address names them.
-/// @param stream  none: it is still to be made, and the servers of the address are judged
+/// Checks the servers that host the stream's replicas, even if the address does not list them.
+/// @param stream  nullopt if the stream does not exist yet, in which case the listed servers are checked
 [[nodiscard]] ServersVerdict judge_servers(NatsPages& pages, const EngineAddress& address,
                                            const std::optional<StreamFacts>& stream);
 
-/// A warning if the stream's own settings can lose rounds that a node still needs. It is no reason to refuse a start.
+/// Returns a warning if the stream's settings can discard rounds that a node still needs. This does not prevent
+/// startup.
 [[nodiscard]] std::optional<Error> judge_stream(const EngineAddress& address, const StreamFacts& stream);
 
-/// `bad_configuration`: a server of the address is not host:port.
+/// Fails with `bad_configuration` unless every server has the form host:port.
 [[nodiscard]] Result<void> check_hosts(const EngineAddress& address);
 
-/// Checks that there is a connection, that it has the permissions of a node, and that its messages may be large enough.
-/// The errors are those of NatsConnection::wait_until_tried().
+/// Checks that the connection is up, has the permissions that a node needs, and allows large enough messages. See
+/// NatsConnection::wait_until_tried() for the errors.
 [[nodiscard]] Result<void> check_connection(NatsConnection& connection, const EngineAddress& address);
 
-/// The ledger's stream, as its leader sees it; none: the servers say that there is none. `unreachable`: nobody knows.
+/// Returns the leader's view of the stream, or nullopt if it does not exist. Fails with `unreachable` if that is
+/// unknown.
 [[nodiscard]] Result<std::optional<StreamFacts>> ask_for_stream(NatsConnection& connection,
                                                                 const EngineAddress& address);
 

@@ -16,10 +16,10 @@ namespace {
 
 using Clock = std::chrono::steady_clock;
 
-/// A login needs no leader, so this timeout may grow at once.
+/// Logging in does not need a leader, so this timeout can grow immediately.
 constexpr std::chrono::milliseconds usual_login_timeout{1000};
 constexpr std::chrono::milliseconds try_again_after{200};
-/// Each refusal is a line in the server's log, too.
+/// Retry slowly, because the server logs every rejection.
 constexpr std::chrono::milliseconds after_a_refusal{1000};
 
 NatsMessage message_of(const NatsOutgoing& outgoing) {
@@ -28,7 +28,7 @@ NatsMessage message_of(const NatsOutgoing& outgoing) {
                    outgoing.text.data(), static_cast<int>(outgoing.text.size()));
     NatsMessage message{made};
     for (const auto& [name, value] : outgoing.headers) {
-        // Without its headers an append would have no condition.
+        // Without its headers, an append would be unconditional.
         if (natsMsgHeader_Set(made, name, value.c_str()) != NATS_OK) return nullptr;
     }
     return message;
@@ -50,19 +50,19 @@ public:
         const char* words = nullptr;
         return natsConnection_GetLastError(get(), &words) == NATS_STALE_CONNECTION;
     }
-    /// What the server has refused on this connection; empty: nothing.
+    /// Returns the server's last rejection on this connection, or an empty string.
     [[nodiscard]] std::string refusal() const {
         const char* words = nullptr;
         const auto status = natsConnection_GetLastError(get(), &words);
         if (status == NATS_ERR) return fmt::format("{} says \"{}\"", without_login(server_), words);
         if (status != NATS_NOT_PERMITTED) return {};
-        // The names of inboxes differ each time, but the warning must stay the same.
+        // Mask the random inbox name, so that the warning's text is stable.
         std::string said = words;
         if (const auto inbox = said.find("_INBOX."); inbox != said.npos) said.replace(inbox, said.npos, "_INBOX.>\"");
         return fmt::format("{} says: {}; reference/machines.md lists the permissions that a node needs",
                            without_login(server_), said);
     }
-    /// Ends a subscription, but frees it much later: the library's reading thread may be about to use it.
+    /// Unsubscribes, but delays freeing the subscription because the library's reader thread may be about to use it.
     void retire(NatsSubscription subscription) {
         constexpr std::size_t retired_max = 64;
         for (natsMsg* unread = nullptr; natsSubscription_NextMsg(&unread, subscription.get(), 0) == NATS_OK;) {
@@ -83,7 +83,7 @@ private:
 
 std::string new_inbox() { return fmt::format("_INBOX.{:016x}{:016x}", random_number(), random_number()); }
 
-// --- keeping it open -----------------------------------------------------------------------------
+// --- reconnecting --------------------------------------------------------------------------------
 
 NatsConnection::NatsConnection(EngineAddress address, std::shared_ptr<Warnings> warnings,
                                std::chrono::milliseconds least)
@@ -122,7 +122,7 @@ Result<NatsConnection::Socket> NatsConnection::open(const std::string& silent, c
         if (!options) return fails(options.error());
         options_ = std::move(*options);
     }
-    auto servers = address_.servers;  // the first one may be on this machine
+    auto servers = address_.servers;  // the first server may be local
     std::stable_partition(servers.begin(), servers.end(), [&](const auto& server) { return server != silent; });
     std::optional<Error> refused;
     for (const auto& server : servers) {
@@ -134,7 +134,7 @@ Result<NatsConnection::Socket> NatsConnection::open(const std::string& silent, c
         if (!refused) refused = handle.error();
     }
     if (refused) {
-        options_.reset();  // the files are read again: a certificate may have been renewed
+        options_.reset();  // reload the files, in case a certificate was renewed
         return tl::unexpected{*refused};
     }
     const auto all = hide_passwords(fmt::format("{}", fmt::join(address_.servers, ",")));
@@ -161,7 +161,7 @@ std::chrono::milliseconds NatsConnection::extra_time() const { return request_ti
 
 void NatsConnection::watch(const Socket& current, const std::stop_token& stop) {
     while (!stop.stop_requested()) {
-        // A server does not take up a subscription again that it has refused, so only a new connection can work.
+        // A server never reinstates a rejected subscription, so we must reconnect.
         if (const auto refusal = current->refusal(); !refusal.empty()) {
             warnings_->report({ErrorCode::bad_configuration, refusal});
             std::unique_lock lock{mutex_};
@@ -169,7 +169,7 @@ void NatsConnection::watch(const Socket& current, const std::stop_token& stop) {
             return;
         }
         if (natsConnection_IsClosed(current->get())) return;
-        // An account may have a lower limit, which the server tells after the login.
+        // An account may have a lower limit, which the server reports after login.
         payload_bytes_max_ = static_cast<std::size_t>(natsConnection_GetMaxPayload(current->get()));
         std::unique_lock lock{mutex_};
         changed_.wait_for(lock, stop, try_again_after, [this] { return !socket_; });
@@ -199,7 +199,7 @@ bool NatsConnection::worked(natsStatus status, const Socket& used) {
     return status == NATS_OK;
 }
 
-// --- using it ------------------------------------------------------------------------------------
+// --- requests ------------------------------------------------------------------------------------
 
 bool NatsConnection::publish(const NatsOutgoing& message) {
     const auto used = socket();

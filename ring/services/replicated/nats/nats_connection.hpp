@@ -1,7 +1,7 @@
-// A connection to the servers of NATS that is opened again whenever it is lost, and that reports what they refuse.
+// A NATS connection that reconnects automatically and reports the servers' rejections.
 //
-// libnats can connect again by itself, but it gives up for good after two refused logins, and does not say why. So that
-// is turned off: each connection of the library lives once, and a thread of this class opens the next one.
+// The reconnect logic in libnats is disabled, because it gives up permanently and silently after two rejected logins.
+// Instead, a thread in this class opens a new libnats connection each time.
 #pragma once
 
 #include <atomic>
@@ -33,59 +33,60 @@ struct NatsOutgoing {
     std::vector<std::pair<const char*, std::string>> headers{};
 };
 
-/// One connection of the library, with its subscriptions.
+/// One libnats connection and its subscriptions.
 class NatsSocket;
 
-/// Any thread may call. While there is no connection, calls fail at once; nothing is queued.
+/// Thread-safe. While disconnected, calls fail immediately and nothing is queued.
 class NatsConnection {
 public:
-    /// During an election the servers answer nothing, and they never answer it later. So it is better to ask again
-    /// soon. Every timeout of a request is prolonged by extra_time().
+    /// Requests sent during an election are never answered, so retry early. extra_time() is added to every request
+    /// timeout.
     static constexpr std::chrono::milliseconds usual_timeout{500};
 
-    /// Begins to connect, to the first server of the address that takes this node.
-    /// @param least  no timeout is shorter, for a caller that asks only once
+    /// Starts connecting to the first listed server that accepts this node.
+    /// @param least  the minimum timeout, for callers that do not retry
     NatsConnection(EngineAddress address, std::shared_ptr<Warnings> warnings, std::chrono::milliseconds least = {});
 
-    /// Waits until there is a connection, or each server has been tried once.
-    /// `unreachable`: none answers, or they refuse, in their words. `bad_configuration`: a file cannot be used.
+    /// Waits until connected, or until every server has been tried once. Fails with `unreachable` if no server responds
+    /// or accepts the login, or with `bad_configuration` if a file is unusable.
     [[nodiscard]] Result<void> wait_until_tried();
-    /// @return false: it was not sent. True does not mean that it arrives.
+    /// Returns false if the message was not sent. A true result does not guarantee delivery.
     bool publish(const NatsOutgoing& message);
-    /// Sends the message to JetStream and waits for the answer. A refusal is also reported as a warning.
-    /// @return none: no answer came, so nobody knows what was done
+    /// Sends a request to JetStream and waits for the response. A rejection is also reported as a warning.
+    /// @return nullopt if there was no response, in which case the outcome is unknown
     [[nodiscard]] std::optional<JetStreamAnswer> request(const NatsOutgoing& message,
                                                          std::chrono::milliseconds timeout = usual_timeout);
-    /// The same for the API of JetStream. @param what  for example "STREAM.INFO.ANEL_orders"
+    /// Like request(), for the JetStream API.
+    /// @param what  for example "STREAM.INFO.ANEL_orders"
     [[nodiscard]] std::optional<JetStreamAnswer> ask(const std::string& what,
                                                      const nlohmann::json& body = nlohmann::json::object(),
                                                      std::chrono::milliseconds timeout = usual_timeout);
-    /// Publishes `{}` to some subjects, and subscribes to others for a moment, to see whether that is permitted.
-    /// `unreachable`, with the server's words if it refuses.
+    /// Tests permissions by publishing `{}` to some subjects and briefly subscribing to others. Fails with
+    /// `unreachable` and the server's message if permission is denied.
     [[nodiscard]] Result<void> try_subjects(const std::vector<std::string>& to_publish,
                                             const std::vector<std::string>& to_subscribe);
 
-    /// The server's `max_payload`, which counts headers, too. Without a connection: that of the last one.
+    /// The `max_payload` of the current or most recent server. The limit includes headers.
     [[nodiscard]] std::size_t payload_bytes_max() const { return payload_bytes_max_; }
-    /// How many connections there have been. If this has changed, messages may have been missed.
+    /// The number of connections opened so far. If it changes, messages may have been missed.
     [[nodiscard]] std::uint64_t openings() const { return openings_; }
-    /// How much longer than usual an answer may take, because the servers have proved slow or far away.
+    /// The time added to each timeout because the servers have been slow to respond.
     [[nodiscard]] std::chrono::milliseconds extra_time() const;
     [[nodiscard]] Warnings& warnings() const { return *warnings_; }
-    /// Reports the answer as a warning if it is a refusal. For answers that come to a NatsSubscriber.
+    /// Raises a warning if the response is a rejection. Use this for responses received by a NatsSubscriber.
     void report_refusal(const JetStreamAnswer& answer) const;
 
 private:
     friend class NatsSubscriber;
     using Socket = std::shared_ptr<NatsSocket>;
-    /// The present one; null: none came within `timeout`.
+    /// Returns the current socket, or null if there is no connection within `timeout`.
     [[nodiscard]] Socket socket(std::chrono::milliseconds timeout = {});
-    /// Checks what a call of the library has returned. @return whether it has worked
+    /// Checks the status of a libnats call, and returns whether it succeeded.
     bool worked(natsStatus status, const Socket& used);
     void keep_open(const std::stop_token& stop);
     /// Tries each server once. @param silent  the server to be tried last
     [[nodiscard]] Result<Socket> open(const std::string& silent, const std::stop_token& stop);
-    /// log_in() with a timeout that adapts.
+    /// Calls log_in() with an adaptive timeout.
     [[nodiscard]] Result<NatsHandle> try_server(const std::string& server);
     /// Returns when this socket has to be replaced.
     void watch(const Socket& current, const std::stop_token& stop);
@@ -94,18 +95,17 @@ private:
     const std::shared_ptr<Warnings> warnings_;
     GrowingTimeout login_timeout_;
     GrowingTimeout request_timeout_;
-    NatsOptions options_;  ///< of the thread
+    NatsOptions options_;  ///< used only by the thread
     std::atomic<std::size_t> payload_bytes_max_ = 0;
     std::atomic<std::uint64_t> openings_ = 0;
-    std::mutex mutex_;  ///< guards the next three
+    std::mutex mutex_;  ///< guards the next three members
     std::condition_variable_any changed_;
     Socket socket_;
-    std::optional<Error> failed_;  ///< why the last try has opened none
-    std::jthread thread_;          ///< last: starts after all other members are constructed, and ends first
+    std::optional<Error> failed_;  ///< why the last connection attempt failed
+    std::jthread thread_;          ///< declared last because it uses the other members
 };
 
-/// A subscription that is made again on each new connection. What is sent in between is missed. For one thread at a
-/// time.
+/// A subscription that is renewed after each reconnect. Messages sent in between are missed. Not thread-safe.
 class NatsSubscriber {
 public:
     /// @param connection  must outlive this object
@@ -114,15 +114,14 @@ public:
     NatsSubscriber& operator=(const NatsSubscriber&) = delete;
     ~NatsSubscriber();
 
-    /// Null: nothing came within `timeout`, or the connection was lost, or nobody listened to a message whose answer
-    /// was to come here.
+    /// Returns null on timeout, on a lost connection, or if a request had no responders.
     [[nodiscard]] NatsMessage next(std::chrono::milliseconds timeout);
-    /// As NatsConnection::publish(), but the subscription is made first, so that it gets the answer.
+    /// Like NatsConnection::publish(), but subscribes first so that the response is received.
     bool publish(const NatsOutgoing& message);
     [[nodiscard]] const std::string& subject() const { return subject_; }
 
 private:
-    /// Subscribes on the present connection, unless that was done. @return false: there is none
+    /// Subscribes on the current connection if necessary. Returns false if disconnected.
     bool subscribe(std::chrono::milliseconds timeout);
     void unsubscribe();
 
@@ -132,7 +131,7 @@ private:
     NatsSubscription subscription_;
 };
 
-/// A subject for answers that nobody else uses.
+/// Returns a unique reply subject.
 [[nodiscard]] std::string new_inbox();
 
 }  // namespace anel

@@ -13,7 +13,7 @@ constexpr std::chrono::milliseconds heartbeat_every{400};
 constexpr auto consumer_silent_max = 3 * heartbeat_every;
 constexpr std::chrono::seconds renew_after{4};
 constexpr std::uint64_t single_reads_max = 8;
-/// A consumer on a server that is behind sends heartbeats, too. So in a quiet stream the leader is asked this often.
+/// A consumer on a lagging server still sends heartbeats, so poll the leader at this interval while the stream is idle.
 constexpr std::chrono::seconds compare_every{2};
 constexpr std::chrono::seconds removed_after{5};
 
@@ -28,8 +28,8 @@ std::string header_of(natsMsg* message, const char* name) {
 NatsConsumer::NatsConsumer(NatsConnection& connection, std::string stream)
     : connection_{connection}, stream_{std::move(stream)} {}
 
-/// `there_` stays. If a request takes so long that the caller subscribes again after each, no consumer lives to send
-/// anything, and only single reads make progress.
+/// Keep `there_`. If requests are so slow that the caller resubscribes after each one, no consumer survives long enough
+/// to deliver anything, and only single reads make progress.
 void NatsConsumer::subscribe_from(std::uint64_t position) {
     next_ = position;
     const bool is_usable = discard_buffered();
@@ -41,7 +41,7 @@ bool NatsConsumer::discard_buffered() {
     const auto is_near = [this, wanted = next_] {
         return delivered_ < wanted + single_reads_max && wanted < delivered_ + single_reads_max;
     };
-    // After a round trip, nothing older is on its way any more.
+    // After a round trip, no older messages are still in flight.
     if (!consumer_ || !is_near() || !connection_.try_subjects({}, {})) return false;
     while (is_near() && opening_ == connection_.openings()) {
         auto message = consumer_->next({});
@@ -75,8 +75,9 @@ void NatsConsumer::renew() {
 
 std::optional<ReplicatedLog::Entry> NatsConsumer::next(std::chrono::milliseconds timeout, ReplicatedLog& log) {
     if (!consumer_ || opening_ != connection_.openings()) renew();
-    // A new consumer needs the leader of the whole cluster, which is elected apart from that of the stream, and may be
-    // put on a server that has just died. Acks need not wait for that: the stream's leader gives out single entries.
+    // Creating a consumer needs the cluster's metadata leader, which is elected separately, and the consumer may be
+    // placed on a server that just died. To avoid delaying acks, read single entries from the stream's leader in the
+    // meantime.
     const bool was_discarded = next_ <= delivered_;
     const bool reads_itself = was_discarded || (!works_ && next_ <= there_);
     const auto until = Clock::now() + (reads_itself ? Clock::duration{} : timeout);
@@ -103,7 +104,7 @@ std::optional<ReplicatedLog::Entry> NatsConsumer::take(NatsMessage message) {
     const std::string_view reply_to = reply == nullptr ? "" : reply;
     const auto delivery = parse_delivery(reply_to);
     if (!delivery && !text_of(message.get()).empty()) {
-        connection_.report_refusal(parse_answer(text_of(message.get())));  // to the request that made the consumer
+        connection_.report_refusal(parse_answer(text_of(message.get())));  // the response to our create request
         return std::nullopt;
     }
     if (delivery || delivered_ >= there_) {
@@ -111,14 +112,14 @@ std::optional<ReplicatedLog::Entry> NatsConsumer::take(NatsMessage message) {
         heard_ = Clock::now();
     }
     if (!delivery) {
-        // The consumer sends more only when it hears that all before this message was read.
+        // Flow control: the consumer sends more only after we confirm that we have read this far.
         const auto asks = reply_to.empty() ? header_of(message.get(), "Nats-Consumer-Stalled") : std::string{reply_to};
         if (!asks.empty()) consumer_->publish({.subject = asks});
         if (parse_number(header_of(message.get(), "Nats-Last-Consumer")).value_or(0) > deliveries_) renew();
         return std::nullopt;
     }
     if (delivery->number != ++deliveries_) {
-        renew();  // one was lost on its way
+        renew();  // a delivery was lost
         return std::nullopt;
     }
     delivered_ = delivery->position;

@@ -1,4 +1,4 @@
-// What `anel doctor` asks the servers of NATS: all that a starting node asks, without making or changing anything.
+// The NATS checks of `anel doctor`. They match a node's startup checks, but change nothing.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -13,10 +13,10 @@
 namespace anel {
 namespace {
 
-/// A node tries again with longer timeouts. This program asks once.
+/// Unlike a node, the doctor does not retry with longer timeouts.
 constexpr std::chrono::seconds doctor_timeout{5};
 
-/// A node may have to change to any server of the address. @return a line for each one that would refuse it
+/// Returns a message for each server that rejects the login, since a node may fail over to any of them.
 Result<std::vector<std::string>> refused_logins(const EngineAddress& address) {
     const auto options = ANEL_TRY(nats_options_for(address));
     std::vector<std::string> lines;
@@ -27,7 +27,7 @@ Result<std::vector<std::string>> refused_logins(const EngineAddress& address) {
     return lines;
 }
 
-/// Waits as long as an election may take.
+/// Waits long enough for a leader election.
 Result<std::optional<StreamFacts>> wait_for_stream(NatsConnection& connection, const EngineAddress& address) {
     for (const auto until = std::chrono::steady_clock::now() + std::chrono::seconds{10};;) {
         auto stream = ask_for_stream(connection, address);
@@ -36,7 +36,7 @@ Result<std::optional<StreamFacts>> wait_for_stream(NatsConnection& connection, c
     }
 }
 
-/// Appends after a position that no log reaches. The servers refuse that, but they name other reasons first.
+/// Attempts an append at an impossible position. The servers always reject it, but report any other problem first.
 Result<void> try_append(NatsConnection& connection, const EngineAddress& address, const StreamFacts& stream) {
     const auto about = ANEL_TRY(description_of(stream, address));
     const auto never = std::to_string(std::numeric_limits<std::int64_t>::max());
@@ -46,7 +46,7 @@ Result<void> try_append(NatsConnection& connection, const EngineAddress& address
     return connection.try_subjects({}, {});
 }
 
-/// Whether this account could make the stream and write to it.
+/// Checks that this account could create the stream and write to it.
 Result<void> try_new_stream(NatsConnection& connection, const EngineAddress& address) {
     ANEL_TRY(connection.try_subjects({"$JS.API.STREAM.CREATE." + stream_of(address), log_subject_of(address, {})}, {}));
     ANEL_TRY(connection.try_subjects({"$JS.API.STREAM.CREATE." + keys_stream_of(address)}, {}));

@@ -1,4 +1,4 @@
-// Connects to NATS, and finds or makes the stream of a ledger.
+// Connects to NATS, and finds or creates a ledger's stream.
 #include <fmt/format.h>
 
 #include <functional>
@@ -9,9 +9,9 @@
 #include "ring/os/log.hpp"
 #include "ring/services/replicated/nats/nats.hpp"
 #include "ring/services/replicated/nats/nats_check.hpp"
-#include "ring/services/replicated/nats/nats_copies.hpp"
 #include "ring/services/replicated/nats/nats_log.hpp"
 #include "ring/services/replicated/nats/nats_register.hpp"
+#include "ring/services/replicated/nats/nats_replicas.hpp"
 #include "ring/services/replicated/nats/nats_value.hpp"
 #include "ring/services/replicated/nats/nats_watch.hpp"
 
@@ -21,17 +21,17 @@ namespace {
 using namespace std::chrono_literals;
 using Clock = std::chrono::steady_clock;
 
-/// Servers that start together need some seconds to elect a leader.
+/// Servers that start together need a few seconds to elect a leader.
 constexpr auto engine_timeout = 60s;
 constexpr auto ask_every = 200ms;
-/// A start that is held up for longer says why.
+/// If startup is delayed for longer than this, the reason is logged.
 constexpr auto quiet_for = 3s;
-/// The servers must say this many times in a row that a stream does not exist. One that has just started may not know
-/// it yet.
+/// The number of consecutive "not found" responses needed to conclude that a stream is missing. A server that has just
+/// started may not know about it yet.
 constexpr int denials_to_believe = 25;
 
-/// Calls `attempt` until it works, or fails with another error than `unreachable`, or the time is over. A refusal is
-/// tried again, too: it may be a mistake of a moment, and a node that ends as misconfigured is not started again.
+/// Retries `attempt` until it succeeds, times out, or fails with an error other than `unreachable`. Rejections are
+/// retried too, because they may be temporary, and a node that exits with a configuration error is not restarted.
 template <class Attempt>
 auto keep_trying(Warnings& warnings, Attempt attempt) {
     for (const auto began = Clock::now();; std::this_thread::sleep_for(ask_every)) {
@@ -44,12 +44,12 @@ auto keep_trying(Warnings& warnings, Attempt attempt) {
     }
 }
 
-/// All but the log has a second connection: the register must be heard while the log sends megabytes.
+/// Everything except the log uses a second connection, so that large appends do not delay the registry's heartbeats.
 struct SecondConnection {
     std::shared_ptr<NatsConnection> connection;
     std::unique_ptr<NatsRegister> nodes;
 
-    /// May be called again. The errors are those of NatsConnection::wait_until_tried().
+    /// Safe to call repeatedly. See NatsConnection::wait_until_tried() for the errors.
     Result<void> open(const EngineAddress& address, const std::shared_ptr<Warnings>& warnings) {
         if (!connection) connection = std::make_shared<NatsConnection>(address, warnings);
         ANEL_TRY(connection->wait_until_tried());
@@ -58,22 +58,23 @@ struct SecondConnection {
     }
 };
 
-/// A node registers only when it has found its stream. So if one is alive and there is no stream, the servers have lost
+/// A node registers only after finding its stream. A live node without a stream therefore means that the servers lost
 /// it.
 Result<void> check_no_node_lives(NatsRegister& nodes, const EngineAddress& address) {
     if (!nodes.hears_any_node()) return {};
     return failure(
         ErrorCode::unreachable,
-        fmt::format("the servers have no ledger {}, but nodes of it still run, so this one begins no new one",
-                    address.name),
+        fmt::format(
+            "the servers have no ledger {}, but its nodes are still running, so this node will not create a new one",
+            address.name),
         "see reference/machines.md, \"If the servers lose the log\"");
 }
 
-/// Polls for the stream until it is there and can be trusted.
+/// Polls until the stream exists and passes the safety checks.
 class StreamSearch {
 public:
-    /// @param new_log  if there is no stream, one is made with this description; none: the stream must exist
-    /// @param may_make  is asked before that
+    /// @param new_log  the description for a new stream, or nullopt if the stream must already exist
+    /// @param may_make  called before creating the stream, which it can veto
     StreamSearch(NatsConnection& connection, const EngineAddress& address, std::optional<StreamDescription> new_log,
                  std::function<Result<void>()> may_make)
         : connection_{connection},
@@ -107,7 +108,7 @@ private:
                        fmt::format("check the name. If it is right, {}", keep_this_folder));
     }
 
-    /// Another node may be quicker. The next poll shows whose stream it is, and on which servers.
+    /// Another node may create the stream first. The next poll shows which ledger and servers it has.
     tl::unexpected<Error> make_stream() {
         const nlohmann::json config{{"name", stream_of(address_)},
                                     {"description", to_text(*new_log_)},
@@ -122,7 +123,7 @@ private:
         if (answer && answer->is_refusal()) return tl::unexpected{refusal_in(*answer)};
         const auto permitted = connection_.try_subjects({"$JS.API.STREAM.CREATE." + stream_of(address_)}, {});
         if (!permitted) return tl::unexpected{permitted.error()};
-        return failure(ErrorCode::unreachable, "the servers have not made the ledger's stream yet");
+        return failure(ErrorCode::unreachable, "the servers have not created the ledger's stream yet");
     }
 
     NatsConnection& connection_;
@@ -130,7 +131,7 @@ private:
     std::optional<StreamDescription> new_log_;
     std::function<Result<void>()> may_make_;
     NatsPages pages_;
-    int denials_ = 0;  ///< in a row
+    int denials_ = 0;  ///< consecutive "not found" responses
 };
 
 }  // namespace
@@ -163,9 +164,9 @@ Result<Engine> open_nats(const EngineAddress& address, const std::optional<LogSt
     engine.rotation = std::make_unique<NatsValue>(second, address, about.start.id, "-rotation");
     engine.readers = std::make_unique<NatsValue>(second, address, about.start.id, "-readers");
     engine.watch = std::make_shared<NatsWatch>(second, address);
-    engine.ask_copies = [second, what = "STREAM.INFO." + stream_of(address)] {
+    engine.ask_replicas = [second, what = "STREAM.INFO." + stream_of(address)] {
         const auto info = second->ask(what, nlohmann::json::object(), 1s);
-        return info ? copies_of(info->body) : std::nullopt;
+        return info ? log_replicas_of(info->body) : std::nullopt;
     };
     return engine;
 }

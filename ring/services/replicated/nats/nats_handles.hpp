@@ -1,4 +1,4 @@
-// Objects of the C library of NATS, each with its owner.
+// RAII wrappers for libnats objects.
 #pragma once
 
 #include <nats/nats.h>

@@ -10,11 +10,11 @@ namespace {
 using namespace std::chrono_literals;
 using Clock = std::chrono::steady_clock;
 
-/// An append that has no answer after this long counts as unknown. An engine that elects a leader takes longer.
+/// After this timeout, the outcome of an append is unknown. A leader election takes longer than this.
 constexpr std::chrono::milliseconds usual_append_timeout{1000};
-/// An entry may have a megabyte.
+/// An entry can be as large as a megabyte.
 constexpr std::chrono::milliseconds read_timeout{5000};
-/// The headers of an append need less, with the longest name.
+/// An upper bound on the size of an append's headers.
 constexpr std::size_t header_bytes_max = 256;
 
 }  // namespace
@@ -56,10 +56,11 @@ std::optional<std::uint64_t> NatsLog::wait_for_ack(const ReplyTo& reply_to) {
         const std::string_view subject = natsMsg_GetSubject(came.get());
         if (subject == *reply_to) {
             const auto position = position_of(answer);
-            if (position) append_timeout_.answered(Clock::now() - began);  // a refusal needs no sync, so it is quick
+            // Rejections skip the sync, so do not time them.
+            if (position) append_timeout_.answered(Clock::now() - began);
             return position;
         }
-        // A refusal comes at once, before the acks of earlier appends. Answers to those that were given up are dropped.
+        // A rejection can arrive before the acks of earlier appends. Responses to abandoned appends are dropped.
         for (auto& later : begun_) {
             if (later.reply_to == subject) later.reply_to.reset();
         }
@@ -82,7 +83,7 @@ std::optional<std::uint64_t> NatsLog::append(const Blob& entry) { return wait_fo
 std::optional<ReplicatedLog::Range> NatsLog::range() {
     const auto answer = connection_->ask("STREAM.INFO." + name_);
     const auto stream = answer ? stream_facts_of(*answer) : std::nullopt;
-    // Without a leader any server answers, and it may be behind.
+    // Without a leader, any server may respond, and its data may be stale.
     return stream && stream->has_leader ? std::optional{stream->range} : std::nullopt;
 }
 

@@ -1,8 +1,8 @@
-// A replicated log as a stream of NATS JetStream.
+// Implements the replicated log as a NATS JetStream stream.
 //
-// Each append says at which sequence number it expects the stream to end (the header Nats-Expected-Last-Sequence), and
-// the server refuses it elsewhere. No append has a message id: the server would compare that before the number, and
-// call an entry with other bytes a duplicate (seen with nats-server 2.10.27 and 2.15.1).
+// Each append is conditional on the stream's last sequence number (the Nats-Expected-Last-Sequence header). Appends
+// carry no message id, because the server would check the id first and report a different entry as a duplicate (seen
+// with nats-server 2.10.27 and 2.15.1).
 #pragma once
 
 #include "ring/services/replicated/nats/nats_connection.hpp"
@@ -29,13 +29,13 @@ public:
     }
 
 private:
-    /// The subject where the answer to an append comes; none: none will come any more.
+    /// The reply subject of an append, or nullopt if no reply is expected any more.
     using ReplyTo = std::optional<std::string>;
     struct Begun {
         ReplyTo reply_to;
-        std::uint64_t position = 0;  ///< that the entry is to have
+        std::uint64_t position = 0;  ///< the entry's expected position
     };
-    /// Sends an entry to be appended right after `position`; none: anywhere.
+    /// Sends an entry to append right after `position`, or unconditionally if `position` is nullopt.
     [[nodiscard]] ReplyTo send(const Blob& entry, std::optional<std::uint64_t> position);
     /// @return the position of the entry, if it is acked
     [[nodiscard]] std::optional<std::uint64_t> wait_for_ack(const ReplyTo& reply_to);
@@ -43,7 +43,7 @@ private:
     std::unique_ptr<NatsConnection> connection_;
     std::string name_;
     std::string subject_;
-    std::string inbox_;  ///< the answers to appends come to subjects below this one
+    std::string inbox_;  ///< the prefix of the reply subjects for appends
     NatsSubscriber answers_;
     std::uint64_t calls_ = 0;
     std::vector<Begun> begun_;

@@ -18,7 +18,7 @@ namespace {
 constexpr std::string_view base32_letters = "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567";
 using Octets = std::vector<unsigned char>;
 
-/// The same bits in groups of another width. Those that are left over are dropped.
+/// Repacks bits into groups of a different width, and drops any leftover bits.
 Octets regroup(const Octets& groups, unsigned from_bits, unsigned to_bits) {
     Octets result;
     unsigned value = 0;
@@ -32,8 +32,8 @@ Octets regroup(const Octets& groups, unsigned from_bits, unsigned to_bits) {
     return result;
 }
 
-/// The public nkey of a user. libnats needs it beside the seed, and cannot compute it. Both are base32 of a prefix, 32
-/// bytes of Ed25519, and a checksum. None: the word is not the seed of a user.
+/// Derives a user's public nkey from the seed, which libnats cannot do itself. Both are the base32 encoding of a
+/// prefix, 32 Ed25519 bytes and a checksum. Returns nullopt if `seed` is not a user seed.
 std::optional<std::string> public_nkey_of(std::string_view seed) {
     constexpr std::size_t seed_letters = 58;
     constexpr unsigned char user_prefix = 20 << 3;  // the letter U
@@ -54,8 +54,8 @@ std::optional<std::string> public_nkey_of(std::string_view seed) {
     return text;
 }
 
-/// The library's text for the last error of this thread, without the source location: "(conn.c:12): words".
-std::string last_words(natsStatus status) {
+/// Returns this thread's last libnats error message, without a source location such as "(conn.c:12): ".
+std::string last_nats_error(natsStatus status) {
     const char* said = nats_GetLastError(nullptr);
     std::string_view words = said == nullptr ? natsStatus_GetText(status) : said;
     if (const auto end = words.find("): "); words.starts_with('(') && end != words.npos) words.remove_prefix(end + 3);
@@ -67,10 +67,10 @@ tl::unexpected<Error> unusable_file(const std::string& text) { return failure(Er
 Result<void> check_loaded(natsStatus status) {
     if (status == NATS_OK) return {};
     return unusable_file(
-        fmt::format("{}; allowed: files in PEM format, and a key without a password", last_words(status)));
+        fmt::format("{}; allowed: files in PEM format, and a key without a password", last_nats_error(status)));
 }
 
-/// The file is given to the library only if it has what is expected: any other text would be sent as a JWT.
+/// Validate the file before passing it to libnats, which would send any other text to the server as a JWT.
 Result<void> set_credentials(natsOptions* options, const std::string& path) {
     std::ifstream file{path};
     bool has_jwt = false;
@@ -114,7 +114,7 @@ Result<NatsOptions> nats_options_for(const EngineAddress& address) {
 
 Result<NatsHandle> log_in(natsOptions* options, const std::string& server, std::chrono::milliseconds timeout) {
     natsOptions_SetTimeout(options, timeout.count());
-    // A server that is frozen or cut off is left after two timeouts, also if a write to it hangs.
+    // Disconnect from a frozen or partitioned server after two timeouts, even if a write is blocked.
     natsOptions_SetPingInterval(options, timeout.count());
     natsOptions_SetMaxPingsOut(options, 1);
     natsOptions_SetWriteDeadline(options, 2 * timeout.count());
@@ -124,9 +124,9 @@ Result<NatsHandle> log_in(natsOptions* options, const std::string& server, std::
     if (status == NATS_OK) status = natsConnection_Connect(&made, options);
     NatsHandle handle{made};
     if (status == NATS_OK) return handle;
-    // The library reports a timeout in the middle of a login as it does a broken login.
+    // libnats reports a timeout during login in the same way as a failed login.
     const bool is_late = std::chrono::steady_clock::now() >= deadline;
-    const auto words = last_words(status);
+    const auto words = last_nats_error(status);
     if (is_late && words.ends_with("got ''")) return NatsHandle{};
     const auto refused = [&](std::string_view hint) {
         return failure(ErrorCode::unreachable,
@@ -137,12 +137,12 @@ Result<NatsHandle> log_in(natsOptions* options, const std::string& server, std::
     if (status == NATS_SSL_ERROR) {
         return refused("check ca=, cert= and key= in ANEL_LEDGER, and that the server's certificate has this name");
     }
-    // With TLS 1.3 a client hears only after the handshake that its certificate is refused. libnats 3.4 drops the
-    // reason, and reports an empty answer. With OpenSSL 3.0, libnats 3.10 reports a closed connection.
+    // With TLS 1.3 a client learns only after the handshake that its certificate was rejected. libnats 3.4 drops the
+    // reason, and reports an empty response. With OpenSSL 3.0, libnats 3.10 reports a closed connection.
     const bool is_closed_with_tls = status == NATS_CONNECTION_CLOSED && server.starts_with("tls://");
     if (words.starts_with("SSL_") || words.ends_with("got ''") || is_closed_with_tls) {
         return refused(
-            "the login was broken off; if the server wants a certificate, check cert= and key= in ANEL_LEDGER");
+            "the login was interrupted; if the server wants a certificate, check cert= and key= in ANEL_LEDGER");
     }
     if (status == NATS_ERR || status == NATS_PROTOCOL_ERROR) return refused("the server's log may say more");
     return NatsHandle{};

@@ -1,4 +1,4 @@
-// How a node reaches one server of NATS and says who it is: TLS, certificates, passwords, JWTs and nkeys.
+// Connects and authenticates to one NATS server, using TLS, certificates, passwords, JWTs or nkeys.
 #pragma once
 
 #include <chrono>
@@ -10,12 +10,13 @@
 
 namespace anel {
 
-/// Reads the files that the address names. `bad_configuration`: one cannot be used.
+/// Loads the files referenced by the address. Fails with `bad_configuration` if any is unusable.
 [[nodiscard]] Result<NatsOptions> nats_options_for(const EngineAddress& address);
 
-/// Connects once. @param server  one of EngineAddress::servers
-/// @param timeout  of the login. The connection ends if the server is later silent for twice as long
-/// @return null: it does not answer. `unreachable`: it refuses this node, or this node its certificate
+/// Makes one connection attempt. Returns null if the server does not respond. Fails with `unreachable` if the server
+/// rejects this node or its certificate is invalid.
+/// @param server  one of EngineAddress::servers
+/// @param timeout  the login timeout. The connection is later closed after twice this much silence
 [[nodiscard]] Result<NatsHandle> log_in(natsOptions* options, const std::string& server,
                                         std::chrono::milliseconds timeout);
 

@@ -19,7 +19,7 @@ tl::unexpected<Error> unknown_facts(const Endpoint& at, std::string_view why) {
 std::vector<Result<ServerFacts>> NatsPages::ask(const std::vector<Endpoint>& servers) {
     std::vector<std::future<Result<ServerFacts>>> asked;
     for (const auto& server : servers) {
-        // If no thread can be started, the server is asked on this one.
+        // If no thread can be started, the request runs on the calling thread.
         asked.push_back(std::async([this, &server] { return facts_of(server); }));
     }
     std::vector<Result<ServerFacts>> answers;
@@ -37,8 +37,7 @@ Result<ServerFacts> NatsPages::facts_of(const Endpoint& server) {
     return *facts;
 }
 
-/// The body of the page. A port with TLS answers 400 to a plain request, and writes a line to its log. So that is
-/// remembered.
+/// Returns the page's body. We remember which ports use TLS, because they log every plain request and respond with 400.
 Result<std::string> NatsPages::get(const Endpoint& at, const char* path) {
     const auto timeout = std::chrono::seconds{2} + connection_.extra_time();
     std::unique_lock lock{mutex_};

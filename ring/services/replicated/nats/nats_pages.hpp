@@ -1,4 +1,4 @@
-// The monitoring pages of servers of NATS. Only these tell a node whether a server syncs each write.
+// Reads the NATS monitoring pages, which are the only way to learn whether a server syncs each write.
 #pragma once
 
 #include <mutex>
@@ -15,16 +15,16 @@ namespace anel {
 
 class NatsConnection;
 
-/// The pages are assumed to be 4000 ports above the one for clients, as in the usual 4222 and 8222, with or without
-/// TLS. For one thread at a time.
+/// Assumes that the monitoring port is the client port plus 4000, as with the defaults 4222 and 8222. TLS is optional.
+/// Not thread-safe.
 class NatsPages {
 public:
-    /// @param ca  the file of an authority that is trusted beside those of the system; may be empty
-    /// @param connection  to the same servers, which knows how slow they are. It must outlive this object
+    /// @param ca  an optional CA file to trust in addition to the system's CAs
+    /// @param connection  provides the servers' latency; must outlive this object
     NatsPages(std::string ca, const NatsConnection& connection) : http_{std::move(ca)}, connection_{connection} {}
 
-    /// Asks all at once, which takes some seconds at most. @param servers  where they take clients
-    /// @return for each one its facts, or why they are not known
+    /// Queries all servers in parallel, which takes at most a few seconds. Returns one result per server.
+    /// @param servers  their client addresses
     [[nodiscard]] std::vector<Result<ServerFacts>> ask(const std::vector<Endpoint>& servers);
 
 private:

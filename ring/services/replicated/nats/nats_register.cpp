@@ -17,9 +17,9 @@ using namespace std::chrono_literals;
 constexpr auto announce_interval = 500ms;
 constexpr auto news_within = 25ms;
 constexpr auto silent_max = 2s;
-/// All living nodes are heard within this time.
+/// Every live node sends an announcement within this time.
 constexpr auto listen_first = 700ms;
-/// Nodes that claim the same id at once hear of each other within this time.
+/// Nodes that claim the same id concurrently see each other's claims within this time.
 constexpr auto claim_settles = 200ms;
 
 }  // namespace
@@ -51,7 +51,7 @@ void NatsRegister::run(const std::stop_token& stop) {
         lock.lock();
         if (came) take(text_of(came.get()));
     }
-    own_.incarnation = {};  // without deregister(), this is no graceful leave
+    own_.incarnation = {};  // the leave is graceful only after deregister()
     lock.unlock();
     announce("leaves");
 }
@@ -78,14 +78,14 @@ void NatsRegister::take(std::string_view text) {
         claimed_ = claimed_ || node == self_;
     } else if (node == self_) {
         lost_ = lost_ || (what == "lives" && number < number_);
-        has_news_ = true;  // if this node keeps the id, the other one should hear so
-        changes_.put({});  // if not, the next register_node() fails
+        has_news_ = true;  // notify the other node if we keep the id
+        changes_.put({});  // if we lost the id, the next register_node() fails
     } else if (what == "leaves") {
         heard_.erase(node);
         left_[node] = registration.incarnation;
         changes_.put({});
     } else {
-        // The return of a node that counted as dead is news, too: it may have formed a ring of its own meanwhile.
+        // Also report the return of a node that was presumed dead, since it may have formed its own ring.
         const bool is_news = !is_taken(node) || heard_.at(node).node != registration;
         heard_[node] = {registration, Clock::now(), ledger};
         if (is_news) changes_.put({});
@@ -126,12 +126,12 @@ Result<NodeId> NatsRegister::take_id(std::optional<NodeId> wanted) {
     while (true) {
         NodeId node = wanted.value_or(NodeId{0});
         while (!wanted && node.value < limits::nodes_max && is_taken(node)) node = node.next();
-        // The node that had the wanted id may have died a moment ago.
+        // The previous owner of the requested id may have just died.
         for (const auto until = Clock::now() + silent_max; wanted && is_taken(node) && Clock::now() < until;) {
             listen(lock, claim_settles);
         }
         if (node.value == limits::nodes_max || is_taken(node)) {
-            return failure(ErrorCode::id_taken, fmt::format("id = {}: a living node has it", node.value),
+            return failure(ErrorCode::id_taken, fmt::format("id = {}: already used by a running node", node.value),
                            "choose another id, or leave it out to get the lowest free one");
         }
         self_ = node;
@@ -141,15 +141,15 @@ Result<NodeId> NatsRegister::take_id(std::optional<NodeId> wanted) {
         listen(lock, claim_settles);
         if (!lost_) return node;
         self_.reset();
-        listen(lock, claim_settles);  // and hears which node has it
+        listen(lock, claim_settles);  // learn which node won the id
     }
 }
 
 Result<void> NatsRegister::register_node(const Registration& own) {
     const std::lock_guard lock{mutex_};
-    if (!self_) return {};  // it has deregistered
+    if (!self_) return {};  // this node has deregistered
     if (lost_)
-        return failure(ErrorCode::id_taken, fmt::format("id = {}: another living node has it, too", self_->value));
+        return failure(ErrorCode::id_taken, fmt::format("id = {}: also used by another running node", self_->value));
     has_news_ = has_news_ || !(own_ == own);
     own_ = own;
     return {};

@@ -1,5 +1,5 @@
-// The register of living nodes over NATS: each node tells all others twice a second where it is. A node that is silent
-// for two seconds counts as dead. Neighbours in the ring notice that much earlier, by their links.
+// A registry of live nodes over NATS. Each node broadcasts its address twice a second, and is presumed dead after two
+// seconds of silence. Its ring neighbours detect a failure much sooner through their links.
 #pragma once
 
 #include <condition_variable>
@@ -17,17 +17,17 @@ class NatsRegister final : public NodeRegister {
 public:
     NatsRegister(std::shared_ptr<NatsConnection> connection, std::string subject);
 
-    /// Whether a node of any ledger lives. The first call on a connection listens for 0.7 s, and take_id() then does
-    /// not.
+    /// Whether a node of any ledger is alive. The first call on a connection listens for 0.7 s, which saves take_id()
+    /// that wait.
     [[nodiscard]] bool hears_any_node();
-    /// From now on, nodes of other ledgers are not heard. It must be called before take_id().
+    /// Ignores nodes of other ledgers from now on. Call this before take_id().
     void belong_to(LedgerId ledger);
 
-    /// Takes the id when this node has heard its own claim and no better one. Of two nodes that claim an id in the same
-    /// moment, the one with the lower number keeps it. A node that wants its id has a lower number than any that does
-    /// not.
+    /// Claims an id, and succeeds once this node has received its own claim and no better one. In a conflict, the node
+    /// with the lower random number wins. A node with a configured id always has a lower number than a node without
+    /// one.
     [[nodiscard]] Result<NodeId> take_id(std::optional<NodeId> wanted) override;
-    /// `id_taken`: a node with a lower number has this id, too. One of the two was paused for long.
+    /// Fails with `id_taken` if a node with a lower number has the same id, which can happen after a long pause.
     [[nodiscard]] Result<void> register_node(const Registration& own) override;
     void deregister() override;
     [[nodiscard]] bool has_left(NodeId node, Incarnation incarnation) const override;
@@ -41,14 +41,14 @@ public:
 private:
     using Clock = std::chrono::steady_clock;
     struct Heard {
-        Registration node;  ///< without addresses: it has taken the id and still reads the ledger
+        Registration node;  ///< has no addresses while the node is still reading the ledger
         Clock::time_point at;
         LedgerId ledger;
     };
     /// Sends and receives announcements, so that no other thread ever waits for the connection.
     void run(const std::stop_token& stop);
     void listen(std::unique_lock<std::mutex>& lock, Clock::duration time);
-    /// Waits until all living nodes have been heard on the present connection.
+    /// Waits long enough to hear from every live node on the current connection.
     void hear_all(std::unique_lock<std::mutex>& lock);
     void take(std::string_view text);
     void announce(std::string_view what);
@@ -59,20 +59,20 @@ private:
     Mailbox<std::monostate> changes_;  ///< another node has registered, come back, or left
     mutable std::mutex mutex_;         ///< guards all but known_
     std::condition_variable heard_something_;
-    std::map<NodeId, Heard> heard_;       ///< other nodes
-    std::map<NodeId, Incarnation> left_;  ///< the last one of each id that has deregistered
-    std::uint64_t number_;                ///< random, names this register to others
+    std::map<NodeId, Heard> heard_;       ///< announcements from other nodes
+    std::map<NodeId, Incarnation> left_;  ///< the last incarnation of each id to deregister
+    std::uint64_t number_;                ///< a random number that identifies this instance
     std::optional<LedgerId> ledger_;
-    std::optional<std::uint64_t> heard_all_on_;  ///< a connection, by NatsConnection::openings()
+    std::optional<std::uint64_t> heard_all_on_;  ///< a connection number from NatsConnection::openings()
     std::optional<NodeId> self_;
     Registration own_;
-    bool has_news_ = false;   ///< to be announced at once
-    bool beats_now_ = false;  ///< the same
-    bool claimed_ = false;    ///< this node has heard itself
+    bool has_news_ = false;   ///< an announcement is due immediately
+    bool beats_now_ = false;  ///< a heartbeat is due immediately
+    bool claimed_ = false;    ///< this node has received its own claim
     bool lost_ = false;       ///< another node with a lower number has this id
     std::uint64_t beats_ = 0;
-    Registrations known_;  ///< of the loop's thread
-    std::jthread thread_;  ///< last: starts after all other members are constructed, and ends first
+    Registrations known_;  ///< used only by the main loop
+    std::jthread thread_;  ///< declared last because it uses the other members
 };
 
 }  // namespace anel

@@ -23,13 +23,13 @@ const nlohmann::json& member(const nlohmann::json& object, const char* name) {
     return object.contains(name) ? object[name] : none;
 }
 
-/// 0 if there is no such number, or it is negative.
+/// Returns 0 if the member is missing or is not an unsigned number.
 std::uint64_t number_in(const nlohmann::json& object, const char* name) {
     const auto& value = member(object, name);
     return value.is_number_unsigned() ? value.get<std::uint64_t>() : 0;
 }
 
-/// Empty if there is no such text.
+/// Returns an empty string if the member is missing or is not a string.
 std::string text_in(const nlohmann::json& object, const char* name) {
     const auto& value = member(object, name);
     return value.is_string() ? value.get<std::string>() : std::string{};
@@ -60,7 +60,6 @@ std::string_view header_in(std::string_view headers, std::string_view name) {
     return headers.substr(0, headers.find('\r'));
 }
 
-/// What is left of a limit.
 std::uint64_t left_of(std::uint64_t limit, std::uint64_t taken) { return limit - std::min(limit, taken); }
 
 }  // namespace
@@ -118,17 +117,17 @@ bool JetStreamAnswer::is_refusal() const {
         10008,           // the cluster has no leader
         10009,           // this server is not the leader
         10037,           // no such entry
-        10058,           // another node has made the stream
-        no_such_stream,  // whoever asked knows what that means
-        10071,           // the log ends elsewhere
-        10118,           // the servers of the stream are away
-        10164,           // the log ends elsewhere, or soon will
+        10058,           // another node has created the stream
+        no_such_stream,  // handled by the caller
+        10071,           // wrong last sequence
+        10118,           // the stream's servers are offline
+        10164,           // wrong last sequence, counting appends in flight
     };
     return !error.empty() && std::ranges::find(ordinary, error_code) == ordinary.end();
 }
 
 Error refusal_in(const JetStreamAnswer& answer) {
-    // NATS has no code of its own for a full disk, so its words choose the hint. Nothing else depends on them.
+    // NATS has no specific code for a full disk, so we match on the message. This affects only the hint.
     const auto says = [&](std::string_view word) { return answer.error.find(word) != std::string::npos; };
     const bool is_full = says("storage") || says("resource") || says("space");
     return {ErrorCode::unreachable, fmt::format("the servers say \"{}\"", answer.error),
@@ -163,12 +162,12 @@ std::optional<StreamFacts> stream_facts_of(const JetStreamAnswer& info) {
 Result<StreamDescription> description_of(const StreamFacts& stream, const EngineAddress& address) {
     if (const auto about = parse_description(stream.description)) return *about;
     const auto what = "the stream " + stream_of(address);
-    // In every layout the description begins and ends alike.
+    // The description has the same prefix and suffix in every layout version.
     const std::string_view text = stream.description;
     const auto layout =
         text.starts_with("anel ledger ") ? parse_number(text.substr(text.rfind(' ') + 1)) : std::nullopt;
     if (layout > entry_format) return newer_format(what, *layout, entry_format);
-    return wrong_ledger(what + " is not of this version of Anel", "choose another name");
+    return wrong_ledger(what + " was not created by this version of Anel", "choose another name");
 }
 
 bool is_misplaced(std::uint64_t position, std::string_view expected) {
@@ -190,7 +189,7 @@ std::optional<ReplicatedLog::Entry> entry_of(const JetStreamAnswer& got) {
 }
 
 std::optional<std::uint64_t> free_space_of_account(const JetStreamAnswer& info, std::uint64_t replicas) {
-    // An account has limits for each number of copies, or one limit in which each copy counts.
+    // An account has either a limit per replication factor, or a single limit that counts every replica.
     const auto& tier = member(member(info.body, "tiers"), fmt::format("R{}", replicas).c_str());
     const auto& account = tier.is_null() ? info.body : tier;
     const auto limit = number_in(member(account, "limits"), "max_storage");
@@ -199,7 +198,7 @@ std::optional<std::uint64_t> free_space_of_account(const JetStreamAnswer& info, 
 }
 
 std::optional<Delivery> parse_delivery(std::string_view reply_to) {
-    // $JS.ACK.stream.consumer.tries.position.number.time.left; a longer form has two more words before the stream.
+    // $JS.ACK.stream.consumer.tries.position.number.time.left; a longer form has two more tokens before the stream.
     if (!reply_to.starts_with("$JS.ACK.")) return std::nullopt;
     const int words_before = std::ranges::count(reply_to, '.') > 8 ? 7 : 5;
     for (int word = 0; word < words_before; ++word) take_until('.', reply_to);

@@ -1,4 +1,4 @@
-// The texts that a node reads from servers of NATS. Pure: no function here needs a connection, and none throws.
+// Parses messages from NATS servers. These functions are pure and never throw.
 #pragma once
 
 #include <cstdint>
@@ -19,12 +19,12 @@ struct StreamDescription {
     OutputFormat format = OutputFormat::classic;
 };
 [[nodiscard]] std::string to_text(const StreamDescription& about);
-/// None: the stream is not a ledger, or has another layout.
+/// Returns nullopt if the stream is not a ledger or has a different layout version.
 [[nodiscard]] std::optional<StreamDescription> parse_description(std::string_view text);
 
-/// What a node tells the others, for example "lives 2 5d1c07a9e5b7f3a2 8f11c07a9e5b7f01 10.0.0.3:6000 10.0.0.3:5000
-/// rq:rM... 4a550839ecf2e550 1.0.0 7": node 2, its number, its incarnation, where it is, its key, its ledger, its
-/// release and its ring protocols. What it does not know while it starts is "-". A later release may add words.
+/// A node's broadcast, for example "lives 2 5d1c07a9e5b7f3a2 8f11c07a9e5b7f01 10.0.0.3:6000 10.0.0.3:5000 rq:rM...
+/// 4a550839ecf2e550 1.0.0 7". The fields after the first are the node's id, random number, incarnation, addresses, key,
+/// ledger, release and ring protocols. Fields that are unknown during startup are "-". Later releases may add fields.
 struct Announcement {
     std::string what;  ///< "lives", "beats" or "leaves"
     NodeId id;
@@ -35,77 +35,77 @@ struct Announcement {
 [[nodiscard]] std::string to_text(const Announcement& announcement);
 [[nodiscard]] std::optional<Announcement> parse_announcement(std::string_view text);
 
-/// What JetStream answers to an append, or to a request to its API.
+/// JetStream's response to an append or an API request.
 struct JetStreamAnswer {
     static constexpr std::uint64_t no_such_stream = 10059;
     nlohmann::json body;
-    std::uint64_t error_code = 0;  ///< the servers' number for the error
-    std::string error;             ///< their words; empty: it has worked
+    std::uint64_t error_code = 0;  ///< the JetStream error code
+    std::string error;             ///< the error message; empty on success
 
-    /// Whether the error must be reported. Elections, lost races and things that are not there are no refusals.
+    /// Whether the error must be reported. Elections, lost races and "not found" errors are expected.
     [[nodiscard]] bool is_refusal() const;
 };
 [[nodiscard]] JetStreamAnswer parse_answer(std::string_view text);
 
-/// A line for people, with the servers' words.
+/// Builds an error that quotes the server's message.
 [[nodiscard]] Error refusal_in(const JetStreamAnswer& answer);
 
-/// The number in {"stream": ..., "seq": 7}; none: the entry was not taken.
+/// Returns the number in {"stream": ..., "seq": 7}, or nullopt if the append was rejected.
 [[nodiscard]] std::optional<std::uint64_t> position_of(const JetStreamAnswer& ack);
 
-/// The answer to STREAM.INFO.
+/// A STREAM.INFO response.
 struct StreamFacts {
     struct Copy {
-        std::string server;    ///< its name
-        bool current = false;  ///< the leader has heard of it lately, and it has all entries
+        std::string server;    ///< the server's name
+        bool current = false;  ///< the replica was recently active and has all entries
     };
     std::string description;
-    std::uint64_t replicas = 0;  ///< how many copies it should have
+    std::uint64_t replicas = 0;  ///< the configured number of replicas
     ReplicatedLog::Range range;
-    bool has_leader = false;   ///< if not, the range may be old, and copies may be missing
-    std::vector<Copy> copies;  ///< the leader's is first. None on a server that is not in a cluster
-    /// Settings that make it drop entries sooner than the stream that Anel creates, such as "max_msgs = 1000".
+    bool has_leader = false;   ///< if false, the range may be stale and the replica list incomplete
+    std::vector<Copy> copies;  ///< the leader comes first; empty on a standalone server
+    /// Settings that discard entries sooner than Anel's defaults, such as "max_msgs = 1000".
     std::vector<std::string> lossy_settings;
 };
-/// None: the answer is an error.
+/// Returns nullopt for an error response.
 [[nodiscard]] std::optional<StreamFacts> stream_facts_of(const JetStreamAnswer& info);
 
-/// `bad_configuration`: the stream is not a ledger, or has another layout.
+/// Fails with `bad_configuration` if the stream is not a ledger or has a different layout version.
 [[nodiscard]] Result<StreamDescription> description_of(const StreamFacts& stream, const EngineAddress& address);
 
-/// The header with which an append names the position that it must follow. The servers store it with the entry.
+/// The header that specifies which position an append must follow. The servers store it with the entry.
 inline constexpr auto expected_header = "Nats-Expected-Last-Sequence";
-/// Whether an entry at this position was to be appended elsewhere. nats-server 2.10 replicates an append first, and
-/// then each replica checks it; in 2.15 only the leader checks, before it replicates. So a new replica stores what an
-/// old leader refuses.
-/// @param expected  the value of that header; empty: the entry has none
+/// Whether the entry was stored at a different position than its append required. In nats-server 2.10, each replica
+/// checks the condition after replication. In 2.15, only the leader checks, before replication. A new replica therefore
+/// stores entries that an old leader rejects.
+/// @param expected  the value of `expected_header`, or empty if the entry has none
 [[nodiscard]] bool is_misplaced(std::uint64_t position, std::string_view expected);
 
-/// The entry in the answer to STREAM.MSG.GET; none: the answer is an error.
+/// Extracts the entry from a STREAM.MSG.GET response. Returns nullopt for an error response.
 [[nodiscard]] std::optional<ReplicatedLog::Entry> entry_of(const JetStreamAnswer& got);
 
-/// How many more bytes the account may reserve for each copy of a stream, by the answer to INFO; none: any number.
+/// Returns the account's remaining bytes per stream replica from an INFO response, or nullopt if there is no limit.
 [[nodiscard]] std::optional<std::uint64_t> free_space_of_account(const JetStreamAnswer& info, std::uint64_t replicas);
 
-/// What a consumer says about an entry, in the subject for the reply.
+/// The metadata that a consumer encodes in an entry's reply subject.
 struct Delivery {
-    std::uint64_t position = 0;  ///< in the stream
-    std::uint64_t number = 0;    ///< counts the deliveries of this consumer, from 1
+    std::uint64_t position = 0;  ///< the position in the stream
+    std::uint64_t number = 0;    ///< the consumer's delivery number, starting at 1
 };
 [[nodiscard]] std::optional<Delivery> parse_delivery(std::string_view reply_to);
 
-/// What a server's monitoring pages say.
+/// Information from a server's monitoring pages.
 struct ServerFacts {
     std::string name;
     std::string version;
     bool syncs_always = false;
-    std::uint64_t free_bytes = 0;      ///< of its storage that no stream has reserved
-    std::vector<std::string> cluster;  ///< where the servers of its cluster take clients, as host:port
+    std::uint64_t free_bytes = 0;      ///< storage that no stream has reserved
+    std::vector<std::string> cluster;  ///< the client addresses (host:port) of the cluster's servers
 };
-/// Whether the page `/jsz` has the settings of JetStream. It has none while the server starts.
+/// Whether `/jsz` contains the JetStream settings. They are missing while the server is starting.
 [[nodiscard]] bool has_jetstream(std::string_view jsz);
-/// None: the pages do not say, or are not those of a NATS server. `/varz` has the settings of JetStream, too, but if it
-/// was first asked for while the server started, it lacks them for good (seen with nats-server 2.15.1).
+/// Returns nullopt if the pages are incomplete or are not from a NATS server. We need `/jsz` because `/varz`
+/// permanently omits the JetStream settings if it is first requested during startup (seen with nats-server 2.15.1).
 [[nodiscard]] std::optional<ServerFacts> parse_server_facts(std::string_view varz, std::string_view jsz);
 
 }  // namespace anel

@@ -14,7 +14,7 @@ constexpr std::size_t value_bytes_max = 1024 * 1024;
 constexpr std::size_t value_stream_bytes = 4 * value_bytes_max;
 constexpr std::chrono::seconds value_timeout{1};
 constexpr std::chrono::seconds value_write_timeout{5};  ///< a write waits for two syncs on the servers
-// The servers' numbers for errors.
+// JetStream error codes.
 constexpr std::uint64_t no_value_yet = 10037;
 constexpr std::uint64_t value_has_moved = 10071;
 constexpr std::uint64_t value_is_moving = 10164;

@@ -1,4 +1,4 @@
-// A shared value as a stream of NATS JetStream that retains only the last message of its subject.
+// Implements a shared value as a JetStream stream that retains only the last message per subject.
 #pragma once
 
 #include <memory>
@@ -10,11 +10,11 @@
 
 namespace anel {
 
-/// The keys, the rotation or the named readers of a ledger. The stream is made whenever it is found missing: the nodes
-/// restore its values from their folders.
+/// Stores a ledger's keys, rotation policy or named readers. A missing stream is recreated, and the nodes restore its
+/// values from their folders.
 class NatsValue final : public SharedValue {
 public:
-    /// @param suffix  of the subject; it tells the values of a ledger apart
+    /// @param suffix  the subject suffix that identifies this value within the ledger
     NatsValue(std::shared_ptr<NatsConnection> connection, const EngineAddress& address, LedgerId ledger,
               std::string_view suffix);
 
@@ -23,12 +23,12 @@ public:
     [[nodiscard]] std::size_t bytes_max() override;
 
 private:
-    /// @param answer  a refusal, or none
+    /// @param answer  the rejection, or nullopt if there was no response
     [[nodiscard]] tl::unexpected<Error> failed(const std::optional<JetStreamAnswer>& answer) const;
 
     std::shared_ptr<NatsConnection> connection_;
     std::string stream_;
-    std::string subjects_;  ///< of the stream: another ledger may have had its name before
+    std::string subjects_;  ///< all of the stream's subjects, since an earlier ledger may have used the same name
     std::string subject_;
     std::uint64_t replicas_;
 };

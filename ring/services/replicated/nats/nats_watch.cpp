@@ -24,14 +24,14 @@ void NatsWatch::run(const std::stop_token& stop) {
     std::condition_variable_any never;
     do {
         refresh();
-        static_cast<void>(connection_->warnings().all());  // logs the warnings that have ended, even if nobody asks
+        static_cast<void>(connection_->warnings().all());  // logs resolved warnings as a side effect
     } while (!never.wait_for(lock, stop, pause, [&] { return stop.stop_requested(); }));
 }
 
 void NatsWatch::refresh() {
     auto& warnings = connection_->warnings();
     const auto stream = ask_for_stream(*connection_, address_);
-    if (!stream) return;  // the warnings stay as they are
+    if (!stream) return;  // leave the warnings unchanged
     const Error missing{ErrorCode::log_missing,
                         fmt::format("the servers say that there is no stream {}", stream_of(address_)),
                         fmt::format("if that lasts, {}", keep_this_folder)};

@@ -1,5 +1,5 @@
-// Polls the servers every few seconds while a node runs: one may come back with other settings, copies may move to
-// other servers, and the stream may be removed.
+// Polls the servers every few seconds while a node runs. A server may restart with different settings, replicas may
+// move, or the stream may be deleted.
 #pragma once
 
 #include <memory>
@@ -9,7 +9,7 @@
 
 namespace anel {
 
-/// What it finds goes to the warnings of the connection.
+/// Reports problems through the connection's warnings.
 class NatsWatch {
 public:
     NatsWatch(std::shared_ptr<NatsConnection> connection, EngineAddress address);
@@ -21,8 +21,8 @@ private:
     std::shared_ptr<NatsConnection> connection_;
     EngineAddress address_;
     NatsPages pages_;
-    bool all_said_ = true;  ///< at the last poll
-    std::jthread thread_;   ///< last: starts after all other members are constructed, and ends first
+    bool all_said_ = true;  ///< whether all servers reported their settings in the last poll
+    std::jthread thread_;   ///< declared last because it uses the other members
 };
 
 }  // namespace anel

@@ -1,4 +1,4 @@
-// Takes the place of all files that need libnats in a program that was built without it.
+// Stubs for builds without libnats.
 #include "ring/services/replicated/nats/nats.hpp"
 
 namespace anel {

@@ -1,5 +1,5 @@
-// Keys with which nodes authenticate each other. Each incarnation of a node makes a pair, and puts the public half in
-// the register.
+// The keys that nodes use to authenticate each other. Each incarnation of a node generates a pair and publishes its
+// public key in the registry.
 #pragma once
 
 #include <zmq.h>
@@ -11,10 +11,10 @@
 
 namespace anel {
 
-/// Both halves as ZeroMQ writes them in text (Z85): 40 characters without blanks.
+/// Both keys are Z85-encoded strings of 40 characters.
 struct KeyPair {
-    std::string public_key;  ///< the public half
-    std::string secret;      ///< never leaves this process
+    std::string public_key;
+    std::string secret;  ///< never leaves this process
     friend bool operator==(const KeyPair&, const KeyPair&) = default;
 };
 
@@ -23,7 +23,8 @@ struct KeyPair {
     std::array<char, text_bytes> public_key{};
     std::array<char, text_bytes> secret{};
     if (zmq_curve_keypair(public_key.data(), secret.data()) == 0) return KeyPair{public_key.data(), secret.data()};
-    return failure(ErrorCode::bad_configuration, "this libzmq has no CURVE, by which nodes know each other",
+    return failure(ErrorCode::bad_configuration,
+                   "this libzmq has no CURVE support, which nodes need to authenticate each other",
                    "install one that was built with libsodium");
 }
 

@@ -1,4 +1,4 @@
-#include "ring/services/replicated/local_copy.hpp"
+#include "ring/services/replicated/local_replica.hpp"
 
 #include <fmt/format.h>
 
@@ -35,53 +35,53 @@ tl::unexpected<Error> round_was_lost(Round round) {
                    "check the disk, and restart the node; it gets the round from the replicated log again");
 }
 
-Result<std::optional<LedgerId>> LocalCopy::id_of(const std::filesystem::path& folder) {
+Result<std::optional<LedgerId>> LocalReplica::id_of(const std::filesystem::path& folder) {
     FileSystem files;
     auto folders = ANEL_TRY(open_folder_to_read(folder));
     ANEL_TRY(check_not_closed(folders));
     const bool inner = ANEL_TRY(open_inner_folders(folders));
     const auto file = inner ? ANEL_TRY(LedgerFile::open(files, folders, false)) : std::nullopt;
     if (file) return file->identity().id;
-    // The node of an empty folder may begin a log. One that was killed while it took over a copy must not.
+    // A node with an empty folder may create a log, but a node that was killed while adopting a copied folder must not.
     ANEL_TRY(check_no_remains(files, folders));
     return std::nullopt;
 }
 
-Result<std::unique_ptr<LocalCopy>> LocalCopy::open(Options options) {
-    std::unique_ptr<LocalCopy> copy{new LocalCopy{std::move(options)}};
-    ANEL_TRY(copy->start());
-    return copy;
+Result<std::unique_ptr<LocalReplica>> LocalReplica::open(Options options) {
+    std::unique_ptr<LocalReplica> replica{new LocalReplica{std::move(options)}};
+    ANEL_TRY(replica->start());
+    return replica;
 }
 
-Result<bool> LocalCopy::is_whole_copy(const std::filesystem::path& folder, std::optional<BootId> boot) {
+Result<bool> LocalReplica::is_whole_copy(const std::filesystem::path& folder, std::optional<BootId> boot) {
     auto options = taking_over(folder, boot);
     options.dry_run = true;
     auto found = repair(options);
-    if (!found && found.error().code == ErrorCode::io_failed) return forward_error(found);  // it may be whole
+    if (!found && found.error().code == ErrorCode::io_failed) return forward_error(found);  // the folder may be intact
     return found && found->is_whole_copy();
 }
 
-/// A ledger of files refuses a copied folder, because the rings on both folders would continue with the same numbers.
-/// Here the log decides for all copies.
-Result<bool> LocalCopy::take_over() const {
+/// A single-machine ledger rejects a copied folder, because both rings would assign the same sequences. Replicas are
+/// safe to copy, because the log decides for all of them.
+Result<bool> LocalReplica::take_over() const {
     FileSystem files;
     ANEL_TRY(settle_restored_backup(files, options_.folder));
     if (!ANEL_TRY(is_whole_copy(options_.folder, options_.boot))) return false;
-    // The marker comes first: without it, the folder would have the right to continue the ledger alone.
+    // Write the marker first. Without it, the folder could continue as a standalone ledger.
     const auto opened = ANEL_TRY(open_to_read(files, options_.folder));
     ANEL_TRY(put_marker(files, opened.folders, Marker::replica));
     const auto taken = ANEL_TRY(repair(taking_over(options_.folder, options_.boot)));
     if (!taken.old_ledger) return false;
-    (void)remove_tree(options_.folder, *taken.old_ledger);  // it says the same as the new one
+    (void)remove_tree(options_.folder, *taken.old_ledger);  // the new ledger has the same contents
     return true;
 }
 
-Result<void> LocalCopy::start() {
+Result<void> LocalReplica::start() {
     LedgerOptions options;
     options.folder = options_.folder;
     options.format = options_.format;
     options.settings = options_.settings;
-    options.copy_of = options_.id;
+    options.replica_of = options_.id;
     options.files = options_.files;
     options.sync_took = options_.sync_took;
     options.boot = options_.boot;
@@ -95,7 +95,7 @@ Result<void> LocalCopy::start() {
     if (auto taken = lock_->take_id(NodeId{0}); !taken) {
         if (taken.error().code != ErrorCode::id_taken) return forward_error(taken);
         return unusable(
-            fmt::format("another living node writes {}: each node of a replicated ledger needs a folder of its "
+            fmt::format("another running node writes {}: each node of a replicated ledger needs a folder of its "
                         "own",
                         options_.folder.string()));
     }
@@ -103,13 +103,13 @@ Result<void> LocalCopy::start() {
     auto history = ANEL_TRY(ledger_->read(Round{}));
     segment_ = history.tip.segment;
     if (ANEL_TRY(ledger_->ends_with_empty_segment())) {
-        FileSystem files;  // the process that made the segment may have ended before its name was durable
+        FileSystem files;  // the segment's creator may have exited before syncing the folder
         ANEL_TRY(fsync_folder(files, folders().journal.get(), ".anel/journal"));
     } else {
         segment_ = ANEL_TRY(ledger_->grant(history.tip.epoch)).segment;
     }
     end_ = ANEL_TRY(ledger_->end());
-    // The grant decides which records count, and the disk may have lost one since we read them.
+    // The grant decides which records are valid, and the disk may have lost one since we read them.
     if (history.tip.round != round()) history = ANEL_TRY(ledger_->read(Round{}));
     if (history.snapshot) sessions_.reset(*history.snapshot);
     for (const auto& round : history.rounds) {
@@ -120,20 +120,20 @@ Result<void> LocalCopy::start() {
     return {};
 }
 
-Result<std::optional<LogStart>> LocalCopy::start_of_new_log() const {
+Result<std::optional<LogStart>> LocalReplica::start_of_new_log() const {
     if (!ANEL_TRY(has_marker(folders(), Marker::founder))) return std::nullopt;
     return LogStart{options_.id, round(), end_.position.hash};
 }
 
-Result<void> LocalCopy::bind_to_log() const {
+Result<void> LocalReplica::bind_to_log() const {
     FileSystem files;
     ANEL_TRY(put_marker(files, ledger_->folders(), Marker::replica));
     ANEL_TRY(remove_marker(files, ledger_->folders(), Marker::founder));
     return remove_marker(files, ledger_->folders(), Marker::newcomer);
 }
 
-Result<void> LocalCopy::write(LoggedRound next) {
-    // The previous run of this node may have begun the file and not written the round.
+Result<void> LocalReplica::write(LoggedRound next) {
+    // The previous run may have created the file without writing the round.
     const bool begins_file = next.begins_file && end_.fill.bytes > 0;
     if (begins_file || segment_bytes_ >= 2 * options_.checkpoint_bytes) {
         const auto new_output = begins_file ? std::optional{next.header.wall_us} : std::nullopt;
@@ -145,26 +145,22 @@ Result<void> LocalCopy::write(LoggedRound next) {
     ANEL_TRY(ledger_->commit(segment_, std::move(next.record)));
     unsynced_bytes_ += next.header.length;
     segment_bytes_ += next.header.length;
-    checkpoint_bytes_ += next.header.length;
-    ++checkpoint_rounds_;
+    backlog_.add(next.header.length, 1);
     end_ = ANEL_TRY(ledger_->end());
     // The sessions include this round, so they must not go into the checkpoint of an earlier one.
     if (round().value != next.header.round) return round_was_lost({next.header.round});
-    if (begins_file || checkpoint_bytes_ >= options_.checkpoint_bytes ||
-        checkpoint_rounds_ >= options_.checkpoint_rounds) {
-        checkpoint();
-    }
+    if (backlog_.is_due(options_, begins_file)) checkpoint();
     return {};
 }
 
-void LocalCopy::checkpoint() {
-    checkpoint_bytes_ = checkpoint_rounds_ = 0;
+void LocalReplica::checkpoint() {
+    backlog_ = {};
     const auto& entries = sessions_.by_idleness();
     sync();
     ledger_->checkpoint({round(), end_.position.sequence, end_.position.wall_us, {entries.begin(), entries.end()}});
 }
 
-void LocalCopy::sync() {
+void LocalReplica::sync() {
     ledger_->sync(segment_, round(), false);
     unsynced_bytes_ = 0;
 }

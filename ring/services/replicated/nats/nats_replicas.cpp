@@ -1,4 +1,4 @@
-#include "ring/services/replicated/nats/nats_copies.hpp"
+#include "ring/services/replicated/nats/nats_replicas.hpp"
 
 #include <chrono>
 #include <cstdint>
@@ -7,20 +7,20 @@
 namespace anel {
 namespace {
 
-/// The leader asks each replica once a second. It calls one `offline` only much later.
+/// The leader polls each replica once a second, but takes much longer to mark one `offline`.
 constexpr std::chrono::nanoseconds replica_silent_max = std::chrono::milliseconds{2500};
 
 }  // namespace
 
-std::optional<LogCopies> copies_of(const nlohmann::json& info) try {
-    LogCopies copies{.wanted = info.at("config").at("num_replicas").get<std::size_t>(),
-                     .last = info.at("state").at("last_seq").get<std::uint64_t>(),
-                     .replicas = {}};
+std::optional<LogReplicas> log_replicas_of(const nlohmann::json& info) try {
+    LogReplicas copies{.wanted = info.at("config").at("num_replicas").get<std::size_t>(),
+                       .last = info.at("state").at("last_seq").get<std::uint64_t>(),
+                       .replicas = {}};
     if (copies.wanted == 1) return copies;
     const auto& cluster = info.at("cluster");
     if (cluster.value("leader", "").empty()) return std::nullopt;
     for (const auto& one : cluster.value("replicas", nlohmann::json::array())) {
-        // `active` is 0 for a replica that this leader has never heard of.
+        // `active` is 0 for a replica that this leader has never heard from.
         const std::chrono::nanoseconds silent{one.value("active", std::int64_t{0})};
         const bool is_current = one.value("current", false);
         const bool is_unheard = silent > replica_silent_max || (silent.count() == 0 && !is_current);

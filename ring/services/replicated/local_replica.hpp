@@ -1,12 +1,13 @@
-// This machine's copy of a replicated ledger: a folder as every ledger has it, with output.txt, journal and
-// checkpoints. So everything that reads such a folder works here, too: `tail`, the feed, `anel verify`, `anel backup`.
+// This machine's replica of a replicated ledger. It is an ordinary data folder with output.txt, a journal and
+// checkpoints, so `tail`, the feed, `anel verify` and `anel backup` all work on it.
 //
-// The replicated log decides what is in it, and this node alone writes it. After a crash or a power cut the copy may
-// lack the last rounds, and gets them from the log again, at the same bytes.
+// The replicated log determines its contents, and only this node writes to it. Rounds lost in a crash or power failure
+// are fetched from the log again and written at the same offsets.
 #pragma once
 
 #include <memory>
 
+#include "ring/core/checkpoint_backlog.hpp"
 #include "ring/core/sessions.hpp"
 #include "ring/ledger/file_ledger.hpp"
 #include "ring/ledger/markers.hpp"
@@ -16,45 +17,46 @@
 
 namespace anel {
 
-class LocalCopy {
+class LocalReplica {
 public:
     struct Options {
         std::filesystem::path folder;
-        LedgerId id;  ///< the ledger that the folder has, or is to have
-        /// These two are for a new folder.
+        LedgerId id;  ///< the id of the existing or new ledger
+        /// These two apply only to a new folder.
         OutputFormat format = OutputFormat::classic;
         OutputSettings settings{};
-        /// A checkpoint is due after this much journal or this many rounds; a segment may have twice as much.
+        /// A checkpoint is due after this many journal bytes or rounds. A segment may hold twice as many bytes.
         std::uint64_t checkpoint_bytes = 32 * 1024 * 1024;
         std::uint64_t checkpoint_rounds = 10'000;
         SyncTookCallback sync_took;
-        std::optional<BootId> boot;   ///< for tests: instead of the machine's
+        std::optional<BootId> boot;   ///< overrides the machine's boot id in tests
         FileSystem* files = nullptr;  ///< as in LedgerOptions
     };
-    /// Which ledger the folder has; none: it has none yet.
+    /// Returns the id of the folder's ledger, or nullopt if it has none yet.
     [[nodiscard]] static Result<std::optional<LedgerId>> id_of(const std::filesystem::path& folder);
-    /// Whether the folder was copied from another machine and is whole, so that open() takes it over.
+    /// Whether the folder is an intact copy from another machine, which open() will adopt.
     [[nodiscard]] static Result<bool> is_whole_copy(const std::filesystem::path& folder,
                                                     std::optional<BootId> boot = {});
-    /// `folder_unusable` also if another living node writes the folder.
-    [[nodiscard]] static Result<std::unique_ptr<LocalCopy>> open(Options options);
+    /// Fails with `folder_unusable` if, for example, another node is running on the folder.
+    [[nodiscard]] static Result<std::unique_ptr<LocalReplica>> open(Options options);
 
     [[nodiscard]] const std::filesystem::path& folder() const { return options_.folder; }
     [[nodiscard]] LedgerId id() const { return options_.id; }
     [[nodiscard]] OutputFormat format() const { return ledger_->format(); }
     [[nodiscard]] const Folders& folders() const { return ledger_->folders(); }
-    /// What a new log would begin with. None: this folder does not have the right to begin one.
+    /// Returns the starting point for a new log, or nullopt if this folder is not allowed to create one.
     [[nodiscard]] Result<std::optional<LogStart>> start_of_new_log() const;
-    /// The folder has been found to fit a log. From now on it begins no other one, and no ring of its own.
+    /// Records that the folder belongs to a log. After this, it can neither create another log nor run as a standalone
+    /// ring.
     [[nodiscard]] Result<void> bind_to_log() const;
 
-    /// Writes the round that continues end(). Any error ends the node.
+    /// Writes the round that follows end(). Any error is fatal to the node.
     [[nodiscard]] Result<void> write(LoggedRound next);
-    /// Makes what was written durable, soon. Nobody waits for that.
+    /// Starts a sync in the background.
     void sync();
     [[nodiscard]] std::uint64_t unsynced_bytes() const { return unsynced_bytes_; }
 
-    // As in FileLedger.
+    // These functions forward to FileLedger.
     [[nodiscard]] Result<void> make_durable() { return ledger_->make_durable(segment_, round()); }
     [[nodiscard]] Result<void> check() const { return ledger_->check(); }
     [[nodiscard]] Result<void> check_path() const { return ledger_->check_path(); }
@@ -65,29 +67,28 @@ public:
     [[nodiscard]] Round round() const { return end_.position.round; }
 
 private:
-    explicit LocalCopy(Options options) : options_{std::move(options)} {}
-    /// If the folder was copied from another machine and is whole, makes it this one's. @return whether it was so
+    explicit LocalReplica(Options options) : options_{std::move(options)} {}
+    /// Adopts the folder if it is an intact copy from another machine, and returns whether it did.
     [[nodiscard]] Result<bool> take_over() const;
     [[nodiscard]] Result<void> start();
     void checkpoint();
 
     Options options_;
-    std::optional<RegisterFiles> lock_;  ///< for as long as it is open, no other node writes this folder
+    std::optional<RegisterFiles> lock_;  ///< keeps other nodes from writing to this folder
     std::unique_ptr<FileLedger> ledger_;
-    SessionTable sessions_;  ///< after the last round, for checkpoints
+    SessionTable sessions_;  ///< the sessions as of the last round, used for checkpoints
     SegmentNumber segment_;
     FileLedger::End end_;
-    // Bytes of the records since the last sync, new segment and checkpoint.
+    // Record bytes written since the last sync, segment rotation and checkpoint, respectively.
     std::uint64_t unsynced_bytes_ = 0;
     std::uint64_t segment_bytes_ = 0;
-    std::uint64_t checkpoint_bytes_ = 0;
-    std::uint64_t checkpoint_rounds_ = 0;
+    CheckpointBacklog backlog_;
 };
 
-/// The error with its hint for a replica. The code of the ledger's files cannot tell that it works on one.
+/// Replaces the error's hint with one that suits a replica. FileLedger does not know that it is working on one.
 [[nodiscard]] Error with_hint_for_replica(Error error);
 
-/// The error of a copy that no longer has a round which was written to it.
+/// Builds the error for a replica that has lost a round after writing it.
 [[nodiscard]] tl::unexpected<Error> round_was_lost(Round round);
 
 }  // namespace anel

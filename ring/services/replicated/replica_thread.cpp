@@ -1,23 +1,22 @@
-#include "ring/services/replicated/copy_thread.hpp"
+#include "ring/services/replicated/replica_thread.hpp"
 
 namespace anel {
 namespace {
 
-/// How often the copy is made durable. Its disk may be the one of an engine's server, which syncs each append.
+/// How often the replica is synced. It may share its disk with an engine server, which syncs every append.
 constexpr std::chrono::milliseconds sync_every{100};
-/// This much is synced without delay. The token makes its lap after a round, and meanwhile that server leaves the disk
-/// idle.
+/// Sync immediately once this much is pending. The server leaves the disk idle while the token makes its next lap.
 constexpr std::uint64_t sync_from_bytes = 1024 * 1024;
-/// The thread sleeps this long when it has written everything. Waking it for each small round would slow down each ack.
-/// Readers wait this long at most.
+/// How long the thread sleeps when idle, which is also the maximum delay for readers. Waking it for every small round
+/// would slow down acks.
 constexpr std::chrono::milliseconds rest{1};
 
 }  // namespace
 
-CopyThread::CopyThread(std::unique_ptr<LocalCopy> copy)
-    : copy_{std::move(copy)}, end_{copy_->end()}, thread_{[this] { run(); }} {}
+ReplicaThread::ReplicaThread(std::unique_ptr<LocalReplica> replica)
+    : replica_{std::move(replica)}, end_{replica_->end()}, thread_{[this] { run(); }} {}
 
-CopyThread::~CopyThread() {
+ReplicaThread::~ReplicaThread() {
     {
         const Lock lock{mutex_};
         stop_ = true;
@@ -26,7 +25,7 @@ CopyThread::~CopyThread() {
     thread_.join();
 }
 
-void CopyThread::add(LoggedRound round) {
+void ReplicaThread::add(LoggedRound round) {
     end_.position = position_after(round.header, end_.position);
     if (round.begins_file) end_.fill = {.bytes = 0, .begun_us = round.header.wall_us};
     end_.fill.bytes += round.header.text_bytes;
@@ -41,49 +40,49 @@ void CopyThread::add(LoggedRound round) {
     changed_.notify_all();
 }
 
-Result<void> CopyThread::check() const {
+Result<void> ReplicaThread::check() const {
     const Lock lock{mutex_};
     if (error_) return tl::unexpected{*error_};
-    return copy_->check();
+    return replica_->check();
 }
 
-CopyThread::Lock CopyThread::wait_idle() {
+ReplicaThread::Lock ReplicaThread::wait_idle() {
     Lock lock{mutex_};
     changed_.wait(lock, [this] { return waiting_bytes_ == 0 || error_; });
     return lock;
 }
 
-Result<void> CopyThread::make_durable() {
+Result<void> ReplicaThread::make_durable() {
     const auto lock = wait_idle();
     if (error_) return tl::unexpected{*error_};
-    return copy_->make_durable();
+    return replica_->make_durable();
 }
 
-Result<History> CopyThread::read(Round applied) {
+Result<History> ReplicaThread::read(Round applied) {
     const auto lock = wait_idle();
     if (error_) return tl::unexpected{*error_};
-    return copy_->read(applied);
+    return replica_->read(applied);
 }
 
-Result<void> CopyThread::check_contains(const Tip& known) {
+Result<void> ReplicaThread::check_contains(const Tip& known) {
     const auto lock = wait_idle();
     if (error_) return tl::unexpected{*error_};
-    return copy_->check_contains(known);
+    return replica_->check_contains(known);
 }
 
-bool CopyThread::has_free_space(std::size_t bytes) {
+bool ReplicaThread::has_free_space(std::size_t bytes) {
     const auto lock = wait_idle();
-    return copy_->has_free_space(bytes);
+    return replica_->has_free_space(bytes);
 }
 
-void CopyThread::run() {
+void ReplicaThread::run() {
     auto sync_at = env().now();
     bool has_rested = true;
     Lock lock{mutex_};
     while (!error_) {
-        const auto unsynced = copy_->unsynced_bytes();
+        const auto unsynced = replica_->unsynced_bytes();
         if (unsynced >= sync_from_bytes || (unsynced > 0 && env().now() >= sync_at)) {
-            copy_->sync();
+            replica_->sync();
             sync_at = env().now() + sync_every;
         } else if (!waiting_.empty()) {
             write_next(lock);
@@ -102,12 +101,12 @@ void CopyThread::run() {
     }
 }
 
-void CopyThread::write_next(Lock& lock) {
+void ReplicaThread::write_next(Lock& lock) {
     auto round = std::move(waiting_.front());
     waiting_.pop_front();
     const auto bytes = round.header.length;
     lock.unlock();
-    auto written = copy_->write(std::move(round));
+    auto written = replica_->write(std::move(round));
     lock.lock();
     waiting_bytes_ -= bytes;
     if (!written) error_ = std::move(written.error());

@@ -1,4 +1,4 @@
-#include "ring/services/keys/client_keys.hpp"
+#include "ring/transport/client_keys.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -6,7 +6,8 @@
 namespace anel {
 namespace {
 
-/// A reject with the request's client id and first sequence. Empty: it names no client, or the core will refuse it.
+/// Builds a rejection with the request's client id and first sequence. It is empty if the request has no client id, or
+/// if the core will reject the request anyway.
 Reject addressed_to_sender(const std::optional<ClientRequest>& request) {
     if (!request) return {};
     return std::visit(

@@ -1,0 +1,34 @@
+// The data that the main loop provides to `anel status`, the status page and the metrics.
+#pragma once
+
+#include <deque>
+#include <future>
+#include <string>
+#include <vector>
+
+#include "ring/core/node.hpp"
+#include "ring/core/node_register.hpp"
+#include "ring/node/observer.hpp"
+#include "ring/transport/counters.hpp"
+
+namespace anel {
+
+/// A snapshot of a running node's state, taken between two steps.
+struct Report {
+    NodeStatus node;
+    LedgerId ledger;
+    RingCounters ring;
+    RingHistograms histograms;
+    TokenSeen token;
+    std::deque<ViewSeen> views;
+    TransportCounters transport;
+    RefusalCounters refusals;
+    Registrations living;                 ///< includes this node
+    bool keys_needed = false;             ///< clients without a key are refused
+    bool open = false;                    ///< see Transport::is_open()
+    std::vector<std::string> warnings{};  ///< the main loop's warnings, each with a hint
+};
+/// A request for a report from another thread.
+using ReportRequest = std::promise<Report>;
+
+}  // namespace anel

@@ -1,0 +1,47 @@
+// Client keys and their permissions. The key files are in `.anel/clients` in the data folder.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "common/certificate.hpp"
+#include "common/client_protocol.hpp"
+#include "ring/transport/key_pair.hpp"
+
+namespace anel {
+
+struct KnownClient {
+    std::string name;
+    ClientRights rights;
+};
+struct ClientKeys {
+    bool needed = false;                         ///< authentication is enabled, so every client needs a key
+    std::map<std::string, KnownClient> clients;  ///< keyed by public key
+    /// The key pair that identifies all nodes to clients. Unset if authentication is off or the pair could not be read.
+    std::optional<KeyPair> own;
+    bool certain = true;   ///< if false, changes may go unnoticed, so reload the keys soon
+    bool complete = true;  ///< if false, some files were unreadable, so an unknown key may be valid
+    /// The public status keys, which let anyone with read access to a node's folder query the status.
+    std::set<std::string> status_keys{};
+    /// When these keys expire in a replicated ring. After that, they may be stale, so no client is served.
+    std::optional<std::chrono::steady_clock::time_point> until{};
+    std::map<std::uint64_t, std::string> warnings{};  ///< why a replicated node rejects all clients, by node id
+
+    [[nodiscard]] bool are_stale() const { return until && std::chrono::steady_clock::now() >= *until; }
+    /// Returns the key's owner, or null if the key is not authorized for this port.
+    [[nodiscard]] const KnownClient* at_client_port(const std::string& key) const;
+    [[nodiscard]] const KnownClient* at_feed(const std::string& key) const;
+};
+
+/// Returns a rejection if the key does not permit this request.
+[[nodiscard]] std::optional<ClientReply> refusal_of_name(const KnownClient& client, BytesView request);
+
+inline constexpr const char* keys_are_stale = "this node cannot fetch the current client keys from the servers";
+/// Returns the rejection to send while the keys are stale. Status requests are still allowed.
+[[nodiscard]] std::optional<ClientReply> refusal_while_stale(BytesView request);
+
+}  // namespace anel
