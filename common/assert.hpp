@@ -1,10 +1,10 @@
-// Bugs. An invariant that does not hold ends the program at once.
+// Assertions. A violated invariant is a bug, and aborts the program.
 #pragma once
 
 #include <cstdio>
 #include <cstdlib>
 
-/// States an invariant. It is checked in release builds, too: a stopped node is better than a wrong ledger.
+/// Checks an invariant, even in release builds, because stopping a node is better than corrupting the ledger.
 #define ANEL_ASSERT(condition)                                                                         \
     do {                                                                                               \
         if (!(condition)) [[unlikely]] {                                                               \

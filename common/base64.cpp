@@ -8,7 +8,7 @@ namespace {
 
 constexpr std::string_view base64_digits = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
 
-/// For each character its value; -1: it is no digit.
+/// Maps each character to its value, or to -1 if it is not a base64 digit.
 constexpr auto base64_values = [] {
     std::array<int, 256> values{};
     values.fill(-1);

@@ -7,7 +7,7 @@
 namespace anel {
 
 void append_base64(std::string& text, std::string_view bytes);
-/// Appends the bytes that `text` stands for. @return false: it is not base64.
+/// Decodes `text` and appends the result to `bytes`. Returns false if the text is not valid base64.
 [[nodiscard]] bool append_from_base64(std::string& bytes, std::string_view text);
 
 }  // namespace anel

@@ -35,7 +35,7 @@ public:
     }
     [[nodiscard]] static Blob copy(BytesView bytes) {
         if (bytes.empty()) return {};
-        auto owner = std::make_shared_for_overwrite<std::byte[]>(bytes.size());  // one allocation, of() takes two
+        auto owner = std::make_shared_for_overwrite<std::byte[]>(bytes.size());  // one allocation; of() needs two
         std::memcpy(owner.get(), bytes.data(), bytes.size());
         const BytesView view{owner.get(), bytes.size()};
         return {std::move(owner), view};

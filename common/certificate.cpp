@@ -18,21 +18,21 @@ namespace {
 constexpr std::size_t key_characters = 40;
 constexpr std::size_t name_characters_max = 40;
 constexpr std::size_t file_bytes_max = 64 * 1024;
-/// In bytes per second. At this rate a full batch of the client libraries takes five seconds; they leave a node after
-/// eight.
+/// The lowest allowed rate limit, in bytes per second. At this rate a full batch takes five seconds, and the client
+/// libraries fail over after eight.
 constexpr std::uint64_t rate_min = 50'000;
 constexpr std::string_view letters_and_digits = "0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
 
 tl::unexpected<Error> malformed(std::string text) { return failure(ErrorCode::malformed, std::move(text)); }
 
-/// Whether the text has only letters, digits and characters of `others`.
+/// Returns true if the text contains only letters, digits and characters from `others`.
 bool has_only(std::string_view text, std::string_view others) {
     return std::all_of(text.begin(), text.end(), [&](char one) {
         return letters_and_digits.find(one) != std::string_view::npos || others.find(one) != std::string_view::npos;
     });
 }
 
-/// The values of a comma-separated list; there is always at least one.
+/// Splits a comma-separated list. Always returns at least one element.
 std::vector<std::string> split(std::string_view list) {
     std::vector<std::string> values;
     do {
@@ -41,14 +41,14 @@ std::vector<std::string> split(std::string_view list) {
     return values;
 }
 
-/// pyzmq writes metadata without quotes, CZMQ with them. Returns none if a quote is not closed.
+/// CZMQ quotes metadata values, but pyzmq does not. Returns nullopt if the closing quote is missing.
 std::optional<std::string_view> without_quotes(std::string_view value) {
     if (value.empty() || (value.front() != '"' && value.front() != '\'')) return value;
     if (value.size() < 2 || value.back() != value.front()) return std::nullopt;
     return value.substr(1, value.size() - 2);
 }
 
-/// Reads one `name = value` of a section. @return what is wrong with it, or an empty string.
+/// Parses one `name = value` line. Returns an error message, or an empty string on success.
 std::string read_entry(std::string_view section, std::string_view line, Certificate& certificate) {
     const auto equals = line.find('=');
     const auto name = trimmed(line.substr(0, equals));
@@ -83,7 +83,7 @@ Result<Certificate> parse_certificate(std::string_view text) {
         const auto content = trimmed(line);
         if (content.empty() || content.front() == '#') continue;
         if (blanks.find(line.front()) == std::string_view::npos) {
-            // Otherwise `rights = "read"` at the end of a file would be a section, and restrict nothing.
+            // Reject unknown sections, or an unindented `rights = "read"` would be silently ignored.
             if (content != "metadata" && content != "curve")
                 return malformed(
                     fmt::format("line {}: only metadata and curve may begin a line; indent NAME = \"VALUE\"", number));
@@ -158,8 +158,8 @@ Result<ClientRights> rights_of(const Certificate& certificate, std::string_view 
             (right == "push" ? rights.push : rights.read) = true;
         }
     }
-    // Ids that are the same up to their first slash leave sessions for others (may_add_session). Several such families
-    // together would not.
+    // The session quota applies per family, which is an id's prefix up to the first slash (see may_add_session). A key
+    // with several families could fill the session table.
     std::string family;
     for (const auto& id : rights.ids) {
         if (!rights.push || !id.ends_with('*')) continue;

@@ -1,5 +1,4 @@
-// The files that hold the keys of clients and nodes. They have the format of CZMQ's `zcert` and of `zmq.auth` in pyzmq,
-// so those tools can make and read them, too.
+// Key files for clients and nodes. The format is compatible with CZMQ's `zcert` and pyzmq's `zmq.auth`.
 //
 //     metadata
 //         ids = "alice, alice/*"
@@ -19,39 +18,39 @@
 
 namespace anel {
 
-/// Keys are in Z85: 40 characters for 32 bytes.
+/// Each 32-byte key is encoded as 40 characters of Z85.
 struct Certificate {
     std::string public_key{};
-    std::string secret_key{};  ///< empty if the file has only the public half
+    std::string secret_key{};  ///< empty if the file contains only the public key
     std::map<std::string, std::string> metadata{};
     friend bool operator==(const Certificate&, const Certificate&) = default;
 };
 
 [[nodiscard]] bool is_key(std::string_view text);
 
-/// The error names the line, and says what is allowed there.
+/// Parses the contents of a key file. Syntax errors include the line number.
 [[nodiscard]] Result<Certificate> parse_certificate(std::string_view text);
-/// Like parse_certificate(), for a file. The error names the file.
+/// Reads and parses a key file. Errors include the file name.
 [[nodiscard]] Result<Certificate> read_certificate(const std::filesystem::path& file);
-/// The text of a file. The metadata values must not contain quotes or line feeds.
+/// Serializes a certificate. Metadata values must not contain quotes or newlines.
 [[nodiscard]] std::string text_of(const Certificate& certificate);
 
-/// 1 to 40 letters, digits and any of "._-", the first one a letter or a digit. Such a name is a valid file name, and
-/// leaves room for a suffix in a client id.
+/// A valid name consists of 1 to 40 letters, digits or characters from "._-", and starts with a letter or digit. This
+/// makes it safe as a file name, and leaves room for a suffix in a client id.
 [[nodiscard]] bool is_client_name(std::string_view name);
 
-/// What a client with a certificate may do.
+/// The permissions that a certificate grants to a client.
 struct ClientRights {
-    std::vector<std::string> ids{};  ///< client ids that it may use; "alice/*" stands for all that begin with "alice/"
+    std::vector<std::string> ids{};  ///< allowed client ids; "alice/*" matches any id that starts with "alice/"
     bool push = true;
-    bool read = true;        ///< the output, from the feeds of nodes
-    std::uint64_t rate = 0;  ///< bytes a second that it may push at each node; 0: no limit
+    bool read = true;        ///< may read from the nodes' feeds
+    std::uint64_t rate = 0;  ///< rate limit per node in bytes per second, or 0 for unlimited
 
     [[nodiscard]] bool may_use(std::string_view client_id) const;
 };
-/// Reads `ids`, `rights` and `rate` of the metadata. Without `ids` the client may use its name and any id that begins
-/// with "NAME/"; without `rights` the client has both.
-/// @param name  the client's name, which is also the name of its file
+/// Parses the `ids`, `rights` and `rate` metadata. By default, a client may both push and read, and may use its name or
+/// any id that starts with "NAME/".
+/// @param name  the client's name, which is also the name of its key file
 [[nodiscard]] Result<ClientRights> rights_of(const Certificate& certificate, std::string_view name);
 
 }  // namespace anel

@@ -9,13 +9,14 @@
 #include "common/msgpack/later_fields.hpp"
 #include "common/msgpack/msgpack_writer.hpp"
 #include "common/try.hpp"
+#include "common/wrong_port.hpp"
 
 namespace anel {
 namespace {
 
 constexpr auto protocol = client_protocol_version;
 constexpr std::uint32_t hello_cursor_field = 5;
-constexpr std::uint32_t hello_fields_max = 6;  ///< the last one has the options
+constexpr std::uint32_t hello_fields_max = 6;  ///< the last field contains the options
 constexpr std::size_t hello_options_bytes_max = 4096;
 
 struct RejectName {
@@ -52,7 +53,7 @@ tl::unexpected<Error> bad(std::string text, ErrorCode code = ErrorCode::malforme
     return failure(code, std::move(text));
 }
 
-/// Reads the fields of a request. The error describes the first one that is wrong.
+/// Decodes the fields of a request, and reports the first invalid one.
 class RequestReader {
 public:
     /// @param limits  if null, the messages of a push are not checked
@@ -63,6 +64,8 @@ public:
         if (kind == "push") return read_push(fields);
         if (kind == "hello") return read_hello(fields);
         if (kind == "bye") return read_bye(fields);
+        if (kind == "find" || kind == "fetch" || kind == "read" || kind == "commit")
+            return bad(is_a_client_port, ErrorCode::unsupported);
         if (kind != "status" && kind != "nodes") {
             return bad("unknown kind; it must be hello, push, bye, status or nodes", ErrorCode::unsupported);
         }
@@ -70,7 +73,7 @@ public:
         return kind == "status" ? ClientRequest{StatusRequest{}} : ClientRequest{NodesRequest{}};
     }
 
-    /// A refusal that names the sender, as far as it could be read.
+    /// Builds an error that includes the identifying fields decoded so far.
     tl::unexpected<BadRequest> refusal(ErrorCode code, std::string text) const {
         return tl::unexpected{BadRequest{code, std::move(text), std::string{client_id_}, instance_, sequence_}};
     }
@@ -113,7 +116,7 @@ private:
         return bad("the cursor must be a string ledger:sequence:hash, or an empty one");
     }
 
-    /// This release knows no option.
+    /// Validates and skips the options. This release does not define any.
     Result<void> pass_over_options() const {
         const auto options = reader_.rest();
         if (options.size() <= hello_options_bytes_max && MsgpackReader{options}.map() && are_whole_values(options, 1))
@@ -150,13 +153,13 @@ private:
         return push;
     }
 
-    /// All its calls are inlined, because a node checks millions of messages a second.
+    /// Flattened for speed, because a node validates millions of messages per second.
     [[gnu::flatten]] Result<void> check_messages(const PushRequest& push) {
         for (std::uint32_t index = 0; index < push.count; ++index) {
             const auto of_message = [&](std::string_view part) { return fmt::format("{} of message {}", part, index); };
             if (!reader_.array(2, 2))
                 return reader_.wrong(fmt::format("message {}", index), "an array [timestamp, payload]");
-            if (!reader_.moment()) return reader_.wrong(of_message("timestamp"), "a number of 64 bits");
+            if (!reader_.timestamp()) return reader_.wrong(of_message("timestamp"), "a number of 64 bits");
             const auto payload = reader_.payload();
             if (!payload) return reader_.wrong(of_message("payload"), "str or bin");
             if (payload->size() > limits_->message_bytes) return too_large(*payload, index);
@@ -180,7 +183,7 @@ private:
 /// Reads the fields of a reply, after its version and kind.
 class ReplyReader {
 public:
-    /// @param later  how many fields follow those that this release knows
+    /// @param later  the number of trailing fields that this release does not recognize
     ReplyReader(MsgpackReader reader, std::uint32_t later) : reader_{reader}, later_{later} {}
 
     template <class Reply, class... Fields>
@@ -273,14 +276,14 @@ Message MessageReader::next() {
     return *message;
 }
 
-/// All its calls are inlined, because the holder of the token reads millions of messages a second.
+/// Flattened for speed, because the token holder decodes millions of messages per second.
 [[gnu::flatten]] std::optional<Message> MessageReader::try_next() {
     if (left_ == 0) return std::nullopt;
     --left_;
     // A message's offset depends on the one before it, so without a prefetch each one would stall on memory.
     constexpr std::size_t ahead = 1024;
     if (reader_.rest().size() > ahead) __builtin_prefetch(&reader_.rest()[ahead]);
-    const auto timestamp = reader_.array(2, 2) ? reader_.moment() : std::nullopt;
+    const auto timestamp = reader_.array(2, 2) ? reader_.timestamp() : std::nullopt;
     const auto payload = timestamp ? reader_.payload() : std::nullopt;
     if (!payload) return std::nullopt;
     return Message{*timestamp, *payload};
@@ -290,7 +293,7 @@ tl::expected<ClientRequest, BadRequest> decode_request(BytesView frame, const li
     RequestReader reader{frame, &limits};
     auto read = reader.read();
     if (frame.size() > limits.batch_bytes) {
-        // The frame was read anyway, so that the refusal reaches the right batch.
+        // Even an oversized frame is decoded first, so that the rejection can identify the batch.
         return reader.refusal(ErrorCode::too_large,
                               fmt::format("the frame has {} bytes; the limit is {}", frame.size(), limits.batch_bytes));
     }
@@ -305,7 +308,7 @@ std::optional<ClientRequest> decode_taken(BytesView frame) {
 }
 
 std::optional<HelloRequest> decode_hello_with_cursor(BytesView frame) {
-    // No other request has as many fields.
+    // Only a hello with a cursor has this many fields.
     if (is_plain_text(frame) || MsgpackReader{frame}.array() < 2 + hello_cursor_field) return std::nullopt;
     auto request = decode_taken(frame);
     auto* hello = request ? std::get_if<HelloRequest>(&*request) : nullptr;
@@ -324,11 +327,11 @@ Bytes encode(const ByeRequest& request) { return message(protocol, "bye", reques
 Bytes encode(const StatusRequest&) { return message(protocol, "status"); }
 Bytes encode(const NodesRequest&) { return message(protocol, "nodes"); }
 
-/// A message in a batch.
+/// Encodes one message of a batch.
 static void put(Packer& packer, const Message& message) {
     packer.pack_array(2);
     packer.pack_int64(message.timestamp);
-    // bin, because a payload need not be UTF-8 and other languages' decoders insist that str is.
+    // Encode as bin: payloads can be binary, and decoders in other languages require str to be valid UTF-8.
     put(packer, Binary{message.payload});
 }
 Bytes encode_push(std::string_view client_id, Instance instance, ClientSequence first,
@@ -342,7 +345,7 @@ Bytes encode_push(std::string_view client_id, Instance instance, ClientSequence 
     return std::move(sink.bytes);
 }
 
-/// The runs of an ack, as one flat array: first, count, first, count, ...
+/// Encodes an ack's runs as a flat array: first, count, first, count, ...
 static void put(Packer& packer, const SequenceRuns& runs) {
     packer.pack_array(static_cast<std::uint32_t>(2 * runs.size()));
     for (const auto& run : runs) {
@@ -374,7 +377,7 @@ Bytes encode(const ClientReply& reply) {
                 return message(protocol, "welcome", client_id, last, node, terms);
             },
             [](const Ack& ack) {
-                // The hash is text, because not every language has numbers of 64 bits.
+                // The hash is sent as a string, because some languages lack 64-bit integers.
                 const auto with = [&](const auto&... holder) {
                     return message(protocol, "ack", ack.client_id, ack.last, ack.sequence, ack.round, ack.runs,
                                    hash_text(ack.hash), holder...);
@@ -410,6 +413,9 @@ Result<std::optional<ClientReply>> decode_reply(BytesView frame) {
     if (is("ack", 6)) return first(6).ack(false);
     if (is("welcome", 4)) return first(4).welcome();
     if (is("busy", 3)) return first(3).read(&Busy::client_id, &Busy::first, &Busy::retry_after_ms);
+    // A feed rejects with [code, text, resume], so the second field is a string.
+    if (auto fields = reader; *kind == "reject" && fields.text() && fields.text())
+        return failure(ErrorCode::malformed, is_a_feed_port);
     if (is("reject", 4)) return first(4).reject();
     if (is("bye", 1)) return first(1).read(&Byed::client_id);
     if (is("nodes", 2)) return first(2).read(&NodesReply::ledger, &NodesReply::nodes);

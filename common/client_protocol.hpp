@@ -1,4 +1,4 @@
-// Version 1 of the client protocol: what clients and nodes say to each other. docs/PROTOCOL.md, part 1, specifies it.
+// Version 1 of the protocol between clients and nodes, as specified in docs/PROTOCOL.md, part 1.
 #pragma once
 
 #include <cstdint>
@@ -27,18 +27,18 @@ struct HelloRequest {
     std::string client_id;
     Instance instance;
     ClientSequence sent;    ///< the highest client sequence that this instance ever pushed, or 0
-    Round session_epoch{};  ///< of the session to continue, as its welcome said; 0 if any session will do
-    Cursor cursor{};        ///< after the last message that was acked to this client; not sent if it has no ledger
+    Round session_epoch{};  ///< the session to resume, as returned in its welcome, or 0 for any session
+    Cursor cursor{};        ///< the position after the client's last acked message; omitted if its ledger id is 0
     friend bool operator==(const HelloRequest&, const HelloRequest&) = default;
 };
 
-/// A batch. It points into the frame that it was read from.
+/// A batch of messages. The views point into the frame that it was decoded from.
 struct PushRequest {
     std::string_view client_id;
     Instance instance;
     ClientSequence first;
     std::uint32_t count = 0;  ///< at least 1
-    BytesView messages;       ///< `count` times [timestamp, payload], for MessageReader
+    BytesView messages;       ///< `count` encoded [timestamp, payload] pairs; see MessageReader
     [[nodiscard]] ClientSequence last() const { return {first.value + count - 1}; }
 };
 
@@ -52,7 +52,8 @@ struct StatusRequest {
     friend bool operator==(const StatusRequest&, const StatusRequest&) = default;
 };
 
-/// Asks for a NodesReply now, and for another one whenever that changes. A REQ socket gets only the first.
+/// Subscribes to the list of nodes. The node sends a NodesReply immediately and after each change. A REQ socket only
+/// receives the first reply.
 struct NodesRequest {
     friend bool operator==(const NodesRequest&, const NodesRequest&) = default;
 };
@@ -66,16 +67,16 @@ struct Message {
     friend bool operator==(const Message&, const Message&) = default;
 };
 
-/// Reads the messages of a PushRequest one after the other.
+/// Iterates over the messages of a PushRequest.
 class MessageReader {
 public:
     explicit MessageReader(const PushRequest& push) : reader_{push.messages}, left_{push.count} {}
     [[nodiscard]] bool more() const { return left_ > 0; }
-    /// The next message. Only for a push that is known to be well formed.
+    /// Returns the next message. The push must already have been validated.
     Message next();
-    /// The next message of any push. Returns none at the end, or if what follows is not [timestamp, payload].
+    /// Returns the next message, or nullopt if there are no more or the data is malformed.
     std::optional<Message> try_next();
-    /// Whether all messages were read, and no bytes follow them.
+    /// Returns true if all messages have been read and there are no trailing bytes.
     [[nodiscard]] bool done() const { return left_ == 0 && reader_.done(); }
 
 private:
@@ -83,8 +84,8 @@ private:
     std::uint32_t left_;
 };
 
-/// A request that cannot be read: why, and what could be read of its sender, so that the refusal reaches the right
-/// batch.
+/// Describes an invalid request. It includes any identifying fields that could be decoded, so that the client can match
+/// the rejection to its batch.
 struct BadRequest {
     ErrorCode code = ErrorCode::malformed;  ///< malformed, too_large or unsupported
     std::string text;
@@ -93,16 +94,16 @@ struct BadRequest {
     ClientSequence sequence;  ///< the first client sequence of the batch, 0 if it could not be read
 };
 
-/// Reads and checks one frame of a client: version, kind, types, sizes against `limits`, and that no bytes follow.
-/// Never throws, and never allocates a size that the sender merely states.
+/// Decodes a client's frame, and validates its version, kind, field types and sizes. Trailing bytes are an error. This
+/// function never throws, and never allocates memory based on an untrusted length.
 [[nodiscard]] tl::expected<ClientRequest, BadRequest> decode_request(BytesView frame,
                                                                      const limits::ClientLimits& limits);
 
-/// Reads a frame that a node has already accepted, so its sizes were checked. The messages of a push are not checked
-/// here; MessageReader::try_next() does that.
+/// Decodes a frame that a node has already validated. The messages inside a push are checked later, by
+/// MessageReader::try_next().
 [[nodiscard]] std::optional<ClientRequest> decode_taken(BytesView frame);
 
-/// The request, if it is a hello that carries a cursor. For any other frame this reads only the first bytes.
+/// Decodes the frame only if it is a hello with a cursor. Other requests are ruled out cheaply by their first bytes.
 [[nodiscard]] std::optional<HelloRequest> decode_hello_with_cursor(BytesView frame);
 
 [[nodiscard]] Bytes encode(const HelloRequest& request);
@@ -112,8 +113,8 @@ struct BadRequest {
 [[nodiscard]] Bytes encode_push(std::string_view client_id, Instance instance, ClientSequence first,
                                 const std::vector<Message>& messages);
 
-/// Whether a frame is plain text and not msgpack. A msgpack array, map or string begins with a byte from 0x80 to 0xbf,
-/// or with one from 0xdc to 0xdf that no byte from 0x80 to 0xbf follows. No UTF-8 text begins that way.
+/// Distinguishes plain text from msgpack. A msgpack array, map or string starts with either a UTF-8 continuation byte
+/// (0x80 to 0xbf), or a byte from 0xdc to 0xdf that is not followed by a continuation byte. Neither is valid UTF-8.
 [[nodiscard]] inline bool is_plain_text(BytesView frame) {
     const auto continues = [&](std::size_t at) {
         return at < frame.size() && (std::to_integer<unsigned>(frame[at]) & 0xc0U) == 0x80U;
@@ -121,33 +122,32 @@ struct BadRequest {
     const bool wide_head = !frame.empty() && frame.front() >= std::byte{0xdc} && frame.front() <= std::byte{0xdf};
     return !continues(0) && (!wide_head || continues(1));
 }
-/// Client ids with this prefix belong to the nodes themselves: each has a client for the plain text that it is given.
+/// This client id prefix is reserved for the internal client that each node uses to push plain text messages.
 inline constexpr std::string_view anonymous_prefix = "anon:";
-/// The round that begins a session of a client id with this prefix rotates the output file. This is how `anel rotate`
-/// asks for that.
+/// Starting a session whose client id has this prefix rotates the output file. This is how `anel rotate` works.
 inline constexpr std::string_view rotate_prefix = "rotate/";
 
 // --- from a node ---------------------------------------------------------------------------------
 
 enum class RejectCode {
-    // final: the same request will never be accepted
+    // Permanent errors: retrying the same request will not help.
     too_large,
     malformed,
     conflict,
     session_retired,
     wrong_name,     ///< the client's key does not allow this client id
-    other_ledger,   ///< the hello's cursor is in the ledger of another ring
-    other_history,  ///< this ledger does not contain that cursor: an older state was restored
-    // try again, or another node
+    other_ledger,   ///< the hello's cursor belongs to a different ring's ledger
+    other_history,  ///< the cursor is no longer in the ledger, because an older state was restored
+    // Temporary errors: retry later, or on another node.
     gap,
     hello_first,
     no_ring,
     too_many_sessions,
     shutting_down,
     disk_full,
-    ledger_away,  ///< the servers that store the ledger of a ring on several machines do not answer
-    busy,         ///< for plain text only. A push is answered by a Busy, which says when to try again
-    unknown,      ///< for plain text only, and not a refusal: the text may be written, now or later
+    ledger_away,  ///< the servers that store the replicated ledger are not responding
+    busy,         ///< plain text only; a push gets a Busy reply with a retry delay instead
+    unknown,      ///< plain text only; the message may have been written, or may still be
 };
 [[nodiscard]] std::string_view name_of(RejectCode code);
 [[nodiscard]] std::optional<RejectCode> reject_code_named(std::string_view name);
@@ -155,10 +155,10 @@ enum class RejectCode {
 
 struct Welcome {
     std::string client_id;
-    ClientSequence last;  ///< the last client sequence that is written
+    ClientSequence last;  ///< the last client sequence that has been written
     NodeId node;
     limits::ClientLimits limits;
-    Round session_epoch{};  ///< a client that has pushed anything names it in each later hello
+    Round session_epoch{};  ///< once the client has pushed a message, it includes this in every hello
     friend bool operator==(const Welcome&, const Welcome&) = default;
 };
 /// An ack covers every client sequence up to `last`. It is sent only when all of them are durable.
@@ -167,20 +167,20 @@ struct Ack {
     ClientSequence last;
     Sequence sequence;  ///< ledger sequence of `last`
     Round round;
-    SequenceRuns runs{};     ///< of the last messages up to `last`; none if the node knows only the sequence of `last`
-    std::uint64_t hash = 0;  ///< of `round`. With the ledger and `sequence` it is the cursor after `last`
-    std::string holder{};    ///< the node that a busy client may go to, as a NodesReply has it; empty: none
+    SequenceRuns runs{};     ///< ledger sequences of the messages ending at `last`; empty if only `sequence` is known
+    std::uint64_t hash = 0;  ///< the round's hash; with the ledger id and `sequence`, it forms the client's cursor
+    std::string holder{};    ///< the address that a busy client may redirect to, or empty
     friend bool operator==(const Ack&, const Ack&) = default;
 };
 struct Busy {
     std::string client_id;
-    ClientSequence first;  ///< of the refused batch
+    ClientSequence first;  ///< the first client sequence of the rejected batch
     std::uint64_t retry_after_ms = 0;
     friend bool operator==(const Busy&, const Busy&) = default;
 };
 struct Reject {
     std::string client_id;
-    ClientSequence sequence;  ///< with `other_history` a ledger sequence: the first that is gone, if that is known
+    ClientSequence sequence;  ///< for `other_history`, this is the first lost ledger sequence, if known
     RejectCode code = RejectCode::malformed;
     std::string text;
     friend bool operator==(const Reject&, const Reject&) = default;
@@ -189,7 +189,7 @@ struct Byed {
     std::string client_id;
     friend bool operator==(const Byed&, const Byed&) = default;
 };
-/// The answers to plain text: `OK <sequence>` and `ERR <code> <text>`.
+/// Replies to plain text messages: `OK <sequence>` or `ERR <code> <text>`.
 struct TextOk {
     Sequence sequence;
     friend bool operator==(const TextOk&, const TextOk&) = default;
@@ -201,10 +201,10 @@ struct TextError {
 };
 struct NodesReply {
     LedgerId ledger{};                 ///< the ledger that the node writes
-    std::vector<std::string> nodes{};  ///< where clients reach the live nodes, "172.18.0.3:5000"
+    std::vector<std::string> nodes{};  ///< the client addresses of the live nodes, such as "172.18.0.3:5000"
     friend bool operator==(const NodesReply&, const NodesReply&) = default;
 };
-/// What a node reports about itself and the ring, as one JSON document. docs/reference/JSON.md lists its fields.
+/// The status of a node and its ring as a JSON document. See docs/reference/JSON.md.
 struct StatusReply {
     std::string json;
     friend bool operator==(const StatusReply&, const StatusReply&) = default;
@@ -213,8 +213,7 @@ struct StatusReply {
 using ClientReply = std::variant<Welcome, Ack, Busy, Reject, Byed, TextOk, TextError, StatusReply, NodesReply>;
 
 [[nodiscard]] Bytes encode(const ClientReply& reply);
-/// For clients: reads a msgpack reply (not the answers to plain text). Returns none for an unknown kind, which the
-/// client must ignore.
+/// Decodes a msgpack reply. Returns nullopt for an unknown kind of reply, which the client must ignore.
 [[nodiscard]] Result<std::optional<ClientReply>> decode_reply(BytesView frame);
 
 }  // namespace anel

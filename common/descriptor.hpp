@@ -1,4 +1,4 @@
-// A file descriptor with one owner.
+// An RAII wrapper for a file descriptor.
 #pragma once
 
 #include <unistd.h>
@@ -7,11 +7,11 @@
 
 namespace anel {
 
-/// Closes what it owns, and ignores errors of close(). Data that must last has to be synced first.
+/// Closes the descriptor on destruction and ignores any error. Sync important data first.
 class Descriptor {
 public:
     Descriptor() = default;
-    /// @param fd  what open() and the like returned; a negative value means none
+    /// Takes ownership of `fd`. A negative value creates an invalid descriptor.
     explicit Descriptor(int fd) : fd_{fd} {}
     Descriptor(Descriptor&& other) noexcept : fd_{std::exchange(other.fd_, -1)} {}
     Descriptor& operator=(Descriptor&& other) noexcept {

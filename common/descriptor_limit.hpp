@@ -5,7 +5,7 @@
 
 namespace anel {
 
-/// Raises the soft limit on descriptors, which is usually only 1024, to the hard one.
+/// Raises the soft limit on open files, which is usually only 1024, to the hard limit.
 inline void allow_all_descriptors() {
     rlimit limit{};
     if (::getrlimit(RLIMIT_NOFILE, &limit) != 0) return;

@@ -20,7 +20,7 @@ Result<std::string> numeric_address(const std::string& host, int flags) {
     hints.ai_flags = flags;
     addrinfo* found = nullptr;
     if (const int error = getaddrinfo(host.c_str(), nullptr, &hints, &found); error != 0) return failed(error);
-    // Prefer IPv4. Containers and the name of this machine have it, and IPv6 often works only in part.
+    // Prefer IPv4, because IPv6 is often only partly configured, especially in containers.
     const addrinfo* best = found;
     for (const auto* one = found; one != nullptr; one = one->ai_next) {
         if (one->ai_family == AF_INET) {

@@ -1,4 +1,4 @@
-// A host and a port: as a name, which people write, and as numbers, which sockets need.
+// Formatting and resolution of network addresses.
 #pragma once
 
 #include <cstdint>
@@ -14,14 +14,14 @@ struct Endpoint {
     friend bool operator==(const Endpoint&, const Endpoint&) = default;
 };
 
-/// `host:port`, or `[numeric IPv6]:port`.
+/// Formats the endpoint as `host:port`, with brackets around an IPv6 address.
 [[nodiscard]] std::string to_text(const Endpoint& endpoint);
-/// `tcp://1.2.3.4:5` or `tcp://[::1]:5`, the form that ZeroMQ takes.
+/// Returns a ZeroMQ address such as `tcp://1.2.3.4:5` or `tcp://[::1]:5`.
 [[nodiscard]] std::string tcp_address(const std::string& numeric_host, std::uint16_t port);
 
 [[nodiscard]] bool is_numeric_host(const std::string& host);
 [[nodiscard]] bool is_ipv6(const std::string& numeric_host);
-/// The numeric address of a host name, IPv4 if it has one. Blocks, perhaps for seconds. The error names the host.
+/// Resolves a host name to a numeric address, preferring IPv4. May block for several seconds.
 [[nodiscard]] Result<std::string> resolve_host(const std::string& host);
 
 }  // namespace anel

@@ -28,13 +28,13 @@ std::size_t printable_length(std::string_view text) {
 
 std::size_t plain_length(std::string_view text) { return text_scan().plain_length(text); }
 
-/// Quotation marks are converted in parts of this size, in a buffer on the stack.
+/// Quotes are escaped and unescaped in chunks of this size, using a stack buffer.
 constexpr std::size_t quoted_part_bytes = 2048;
 
 constexpr std::string_view hex = "0123456789abcdef";
 
-/// Gathers small pieces in a buffer before they are appended to the text. Binary data is one escape after the other,
-/// and the thread that moves the token writes it.
+/// Buffers small appends. Binary data produces a long series of short escapes, and appending each one separately would
+/// slow down the thread that handles the token.
 class Pieces {
 public:
     explicit Pieces(std::string& text) : text_{text} {}
@@ -46,7 +46,7 @@ public:
         for (const char character : piece) buffer_[used_++] = character;
     }
     void add_hex(unsigned byte) { add(std::array{'\\', 'x', hex[byte >> 4U], hex[byte & 0xfU]}); }
-    /// Adds a character below U+10000 as JSON writes it.
+    /// Adds the JSON escape for a code point below U+10000.
     void add_code_point(unsigned point) {
         add(std::array{'\\', 'u', hex[point >> 12U], hex[point >> 8U & 0xfU], hex[point >> 4U & 0xfU],
                        hex[point & 0xfU]});
@@ -77,8 +77,8 @@ void append_json_plain(std::string& text, std::string_view plain) {
     text.append(plain);
 }
 
-/// Adds the first character of `raw`, which is not plain, as JSON writes it.
-/// @return its length in `raw`; 0: it is not UTF-8.
+/// Encodes the first character of `raw` for JSON. The character must not satisfy is_plain().
+/// @return the number of bytes consumed, or 0 if the input is not valid UTF-8.
 std::size_t add_json_special(Pieces& pieces, std::string_view raw) {
     const auto at = [&](std::size_t index) { return static_cast<unsigned>(static_cast<unsigned char>(raw[index])); };
     if (const std::size_t length = printable_length(raw); length > 0) {
@@ -89,7 +89,7 @@ std::size_t add_json_special(Pieces& pieces, std::string_view raw) {
         pieces.add(R"(\\)");
         return 1;
     }
-    // It is not printable, but JSON has an escape for it. All such characters are below U+FFFF.
+    // Escape an unprintable character. All such characters are below U+FFFF.
     switch (const std::size_t length = utf8_length(raw)) {
         case 1: pieces.add_code_point(at(0)); return length;
         case 2: pieces.add_code_point((at(0) & 0x1fU) << 6U | (at(1) & 0x3fU)); return length;
@@ -115,8 +115,8 @@ std::size_t add_special(Pieces& pieces, std::string_view raw) {
     return 1;
 }
 
-/// Appends characters one by one, beginning with one that is not plain. Ends after eight plain ones in a row, where
-/// plain_length() is faster again.
+/// The slow path, which escapes one character at a time. It returns to the fast path after eight consecutive plain
+/// characters.
 void append_mixed(std::string& text, std::string_view& payload) {
     constexpr int plain_again = 8;
     Pieces pieces{text};
@@ -132,7 +132,7 @@ void append_mixed(std::string& text, std::string_view& payload) {
     }
 }
 
-/// Appends the inside of a JSON string. @return false: `raw` is not UTF-8, and only a part of it was appended.
+/// Appends the contents of a JSON string. Returns false, leaving partial output, if `raw` is not valid UTF-8.
 bool append_json_text(std::string& text, std::string_view raw) {
     while (!raw.empty()) {
         const std::size_t plain = plain_length(raw);
@@ -149,8 +149,8 @@ bool append_json_text(std::string& text, std::string_view raw) {
     return true;
 }
 
-/// Appends some bytes from the start of `text`, with `"` for each `\"`, and stops before any other escape.
-/// @return how many bytes of `text` it has used
+/// Appends a prefix of `text`, replacing each `\"` with `"`, and stops at any other escape.
+/// @return the number of bytes consumed
 std::size_t append_unquoted(std::string& raw, std::string_view text) {
     std::array<char, quoted_part_bytes + TextScan::slack_bytes> buffer;
     auto rest = text.substr(0, quoted_part_bytes);

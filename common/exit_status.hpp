@@ -1,4 +1,4 @@
-// How a node exits: an exit code for each kind of reason, and a line that says what happened.
+// Maps errors to a node's exit status and final message.
 #pragma once
 
 #include <string>
@@ -29,7 +29,7 @@ struct ExitStatus {
         case ErrorCode::malformed:
         case ErrorCode::too_large:
         case ErrorCode::unsupported: return 11;
-        case ErrorCode::fenced:
+        case ErrorCode::epoch_must_end:
         case ErrorCode::try_again:
         case ErrorCode::cancelled:
         case ErrorCode::newer_epoch:

@@ -2,10 +2,14 @@
 
 #include <fmt/format.h>
 
+#include <array>
+
+#include "common/escape.hpp"
 #include "common/msgpack/field_reader.hpp"
 #include "common/msgpack/later_fields.hpp"
 #include "common/msgpack/msgpack_writer.hpp"
 #include "common/try.hpp"
+#include "common/wrong_port.hpp"
 
 namespace anel {
 
@@ -30,7 +34,7 @@ std::uint64_t one_if(bool is_true) { return is_true ? 1 : 0; }
 
 tl::unexpected<Error> bad_frame(std::string text) { return failure(ErrorCode::malformed, std::move(text)); }
 
-/// Reads numbers into all of these, or fails.
+/// Reads one number into each argument. Returns false on the first failure.
 bool read_numbers(FieldReader& reader, std::same_as<std::uint64_t> auto&... numbers) {
     const auto one = [&](std::uint64_t& number) {
         const auto read = reader.number();
@@ -41,9 +45,9 @@ bool read_numbers(FieldReader& reader, std::same_as<std::uint64_t> auto&... numb
 }
 
 Result<FeedRequest> read_find(FieldReader& reader) {
-    const auto since = reader.moment();
+    const auto since = reader.timestamp();
     if (!since) return reader.wrong("since", "microseconds since 1970, or 0");
-    const auto until = reader.moment();
+    const auto until = reader.timestamp();
     if (!until) return reader.wrong("until", "microseconds since 1970, or 0");
     const auto offset = reader.number();
     if (!offset) return reader.wrong("the offset", whole_number);
@@ -63,25 +67,25 @@ Result<FeedRequest> read_commit(FieldReader& reader) {
     return CommitCursor{std::string{*name}, cursor, *make != 0};
 }
 
-Result<FeedRequest> read_read(FieldReader& reader, bool has_files) {
+Result<FeedRequest> read_read(FieldReader& reader, std::string_view kind, std::uint32_t fields) {
     const auto text = reader.text();
     if (!text) return reader.wrong("the cursor", cursor_form);
     const auto cursor = parse_cursor(*text);
     if (!cursor) return bad_frame(fmt::format("the cursor cannot be read; allowed: {}", cursor_form));
     const auto bytes = reader.number();
     if (!bytes) return reader.wrong("bytes", whole_number);
-    const auto files = has_files ? reader.number() : std::optional<std::uint64_t>{0};
+    const auto files = fields == 3 ? reader.number() : std::optional<std::uint64_t>{0};
     if (!files) return reader.wrong("files", "0 or 1");
-    return FeedRead{*cursor, *bytes, *files != 0};
+    return FeedRead{*cursor, *bytes, *files != 0, kind == "fetch"};
 }
 
 std::optional<FeedAnswer> read_bounds(FieldReader& reader) {
     Bounds bounds;
     const auto ledger = reader.text();
     const auto format = reader.text();
-    std::uint64_t is_copy = 0;
+    std::uint64_t is_replica = 0;
     if (!read_numbers(reader, bounds.oldest.value, bounds.end.value, bounds.first.value, bounds.last.value,
-                      bounds.unnumbered_bytes, is_copy)) {
+                      bounds.unnumbered_bytes, is_replica)) {
         return std::nullopt;
     }
     const auto id = parse_hash(*ledger);
@@ -90,14 +94,14 @@ std::optional<FeedAnswer> read_bounds(FieldReader& reader) {
     bounds.format = format == name_of(OutputFormat::jsonl) ? OutputFormat::jsonl : OutputFormat::classic;
     if (format != name_of(bounds.format))
         return ReadError{ReadFault::unreadable, "its output has a format that is newer than this reader", {}};
-    bounds.is_copy = is_copy != 0;
+    bounds.is_replica = is_replica != 0;
     return bounds;
 }
 
 std::optional<RoundText> read_round(FieldReader& reader) {
     RoundText round;
     if (!reader.array(6, 6) || !read_numbers(reader, round.round.value)) return std::nullopt;
-    const auto time = reader.moment();
+    const auto time = reader.timestamp();
     const auto hash = parse_hash(reader.text().value_or("none"));
     if (!time || !hash || !read_numbers(reader, round.first.value, round.count)) return std::nullopt;
     const auto text = reader.payload();
@@ -128,27 +132,89 @@ std::optional<FeedAnswer> read_batch(FieldReader& reader, bool has_begins) {
 
 std::optional<FeedAnswer> read_committed(FieldReader& reader) {
     const auto text = reader.text();
-    const auto is_copy = reader.number();
-    if (!is_copy) return std::nullopt;
+    const auto is_replica = reader.number();
+    if (!is_replica) return std::nullopt;
     const auto cursor = parse_cursor(*text);
     if (!cursor && !text->empty()) return std::nullopt;
-    return CommittedCursor{cursor, *is_copy != 0};
+    return CommittedCursor{cursor, *is_replica != 0};
 }
+
+/// A client port rejects a feed request with [client id, sequence, code, text], so the second field is a number.
+bool is_reject_of_client_port(FieldReader reader) { return reader.text() && reader.number(); }
 
 std::optional<FeedAnswer> read_reject(FieldReader& reader) {
     const auto code = reader.text();
     const auto text = reader.text();
     const auto resume = reader.number();
     if (!code || !text || !resume) return std::nullopt;
-    // A newer node may send other codes. This reader treats them as `unreadable`, and passes their text on.
+    // Unknown codes from a newer node are mapped to `unreadable`, and keep their original text.
     return ReadError{read_fault_named(*code).value_or(ReadFault::unreadable), std::string{*text}, {*resume}};
+}
+
+/// Writes the 96-bit form of msgpack's timestamp extension, which can represent any WallTime.
+void put_timestamp(Packer& packer, WallTime wall_us) {
+    const std::chrono::microseconds time{wall_us};
+    const auto seconds = std::chrono::floor<std::chrono::seconds>(time);
+    const std::chrono::nanoseconds fraction = time - seconds;
+    std::array<char, 12> body{};
+    for (std::size_t at = 0; at < 4; ++at) body[3 - at] = static_cast<char>(fraction.count() >> (8 * at));
+    for (std::size_t at = 0; at < 8; ++at) body[11 - at] = static_cast<char>(seconds.count() >> (8 * at));
+    packer.pack_ext(body.size(), -1).pack_ext_body(body.data(), body.size());
+}
+
+void put_sender(Packer& packer, const std::optional<ParsedMessage::ClientFields>& client) {
+    if (!client) {
+        packer.pack_nil().pack_nil().pack_nil();
+        return;
+    }
+    if (is_utf8(client->client_id)) put(packer, client->client_id);
+    else put(packer, Binary{client->client_id});
+    put(packer, client->client_sequence);
+    put(packer, Signed{client->timestamp});
+}
+
+/// Writes a row for each message. Returns false if the round's text cannot be parsed.
+bool put_rows(Packer& packer, LedgerId ledger, const RoundText& round) {
+    MessageParser parser{round};
+    while (const auto* parsed = parser.next()) {
+        packer.pack_array(9);
+        put(packer, parsed->sequence);
+        put(packer, round.round);
+        put_timestamp(packer, round.wall_us);
+        put(packer, parsed->node);
+        put(packer, Binary{parsed->payload().value_or("")});
+        put(packer, to_text(Cursor{ledger, parsed->sequence, round.hash}));
+        put_sender(packer, parsed->client);
+    }
+    return parser.is_whole();
 }
 
 }  // namespace
 
+ReadResult<Bytes> encode_rows(const ReadBatch& batch) {
+    ByteSink sink;
+    Packer packer{sink};
+    packer.pack_array(5);
+    put(packer, feed_protocol_version);
+    put(packer, "messages");
+    put(packer, to_text(batch.next));
+    put(packer, batch.end);
+    std::uint64_t rows = 0;
+    for (const auto& round : batch.rounds) rows += round.count;
+    packer.pack_array(static_cast<std::uint32_t>(rows));
+    for (auto round = batch.rounds.begin(); round != batch.rounds.end(); ++round) {
+        if (put_rows(packer, batch.next.ledger, *round)) continue;
+        if (round == batch.rounds.begin()) return tl::unexpected{not_messages(*round)};
+        const auto& intact = *std::prev(round);
+        return encode_rows({{batch.rounds.begin(), round}, {batch.next.ledger, intact.last(), intact.hash}, batch.end});
+    }
+    return std::move(sink.bytes);
+}
+
 Bytes encode(const FeedRequest& request) {
     if (const auto* read = std::get_if<FeedRead>(&request)) {
         const auto cursor = to_text(read->cursor);
+        if (read->asks_rows) return message(feed_protocol_version, "fetch", cursor, read->bytes);
         return read->asks_files ? message(feed_protocol_version, "read", cursor, read->bytes, std::uint64_t{1})
                                 : message(feed_protocol_version, "read", cursor, read->bytes);
     }
@@ -170,12 +236,14 @@ Bytes encode(const FeedAnswer& answer) {
         return message(feed_protocol_version, "batch", next, batch->end, batch->rounds, one_if(*batch->begins_file));
     }
     if (const auto* committed = std::get_if<CommittedCursor>(&answer)) {
-        return message(feed_protocol_version, "committed", text_if_any(committed->cursor), one_if(committed->is_copy));
+        return message(feed_protocol_version, "committed", text_if_any(committed->cursor),
+                       one_if(committed->is_replica));
     }
     const auto& bounds = std::get<Bounds>(answer);
+    constexpr std::uint64_t supports_fetch = 1;
     return message(feed_protocol_version, "bounds", hash_text(bounds.ledger.value), name_of(bounds.format),
                    bounds.oldest, bounds.end, bounds.first, bounds.last, bounds.unnumbered_bytes,
-                   one_if(bounds.is_copy));
+                   one_if(bounds.is_replica), supports_fetch);
 }
 
 Result<FeedRequest> decode_feed_request(BytesView frame) {
@@ -185,8 +253,13 @@ Result<FeedRequest> decode_feed_request(BytesView frame) {
     }
     FieldReader reader{frame};
     const auto [kind, fields] = ANEL_TRY(reader.head(feed_protocol_version, "a message of the feed"));
-    if (kind != "find" && kind != "read" && kind != "commit")
-        return bad_frame("unknown kind; the requests of the feed are find, read and commit");
+    if (kind == "hello" || kind == "push" || kind == "bye" || kind == "nodes" || kind == "status")
+        return bad_frame(is_a_feed_port);
+    if (kind != "find" && kind != "fetch" && kind != "read" && kind != "commit")
+        return bad_frame("unknown kind; the requests of the feed are find, fetch, read and commit");
+    if (kind == "fetch" && fields != 2) {
+        return bad_frame(fmt::format("fetch has 2 fields: cursor, bytes; this one has {}", fields));
+    }
     if (kind == "commit" && fields != 3) {
         return bad_frame(fmt::format("commit has 3 fields: name, cursor, make; this one has {}", fields));
     }
@@ -196,15 +269,16 @@ Result<FeedRequest> decode_feed_request(BytesView frame) {
     if (kind == "read" && fields != 2 && fields != 3) {
         return bad_frame(fmt::format("read has 2 or 3 fields: cursor, bytes, files; this one has {}", fields));
     }
-    auto request = kind == "find"   ? read_find(reader)
-                   : kind == "read" ? read_read(reader, fields == 3)
-                                    : read_commit(reader);
+    auto request = kind == "find"     ? read_find(reader)
+                   : kind == "commit" ? read_commit(reader)
+                                      : read_read(reader, kind, fields);
     return request && !reader.done() ? bad_frame("there are bytes after the request") : request;
 }
 
 Result<FeedAnswer> decode_feed_answer(BytesView frame) {
     FieldReader reader{frame};
     const auto [kind, fields] = ANEL_TRY(reader.head(feed_protocol_version, "a message of the feed"));
+    if (kind == "reject" && is_reject_of_client_port(reader)) return bad_frame(is_a_client_port);
     std::optional<FeedAnswer> answer;
     std::uint32_t later = 0;
     const auto is = [&, actual = kind, count = fields](std::string_view name, std::uint32_t known) {
@@ -218,7 +292,7 @@ Result<FeedAnswer> decode_feed_answer(BytesView frame) {
     else if (is("committed", 2)) answer = read_committed(reader);
     else if (is("reject", 3)) answer = read_reject(reader);
     if (!answer || !are_whole_values(reader.rest(), later))
-        return bad_frame("it does not answer as a feed does; is this its ANEL_FEED_PORT?");
+        return bad_frame("invalid feed response; is this the node's ANEL_FEED_PORT?");
     return std::move(*answer);
 }
 

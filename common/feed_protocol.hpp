@@ -1,5 +1,5 @@
-// Version 1 of the feed, by which readers get durable messages from a node. docs/PROTOCOL.md, part 3, specifies it.
-// It carries the requests of a MessageSource, one at a time, and their answers.
+// Version 1 of the feed protocol, which readers use to fetch durable messages from a node (docs/PROTOCOL.md, part 3).
+// It carries MessageSource requests and their responses, one at a time.
 #pragma once
 
 #include <chrono>
@@ -15,27 +15,28 @@ inline constexpr std::uint64_t feed_protocol_version = 1;
 
 namespace limits {
 
-inline constexpr std::size_t feed_request_bytes_max = 256;  ///< a request
-/// A frame that is too large for a request is refused. Above this size the connection is closed.
+inline constexpr std::size_t feed_request_bytes_max = 256;
+/// Oversized requests get an error response up to this size. Beyond it, the node closes the connection.
 inline constexpr std::size_t feed_frame_bytes_max = 64 * 1024;
-inline constexpr std::uint64_t feed_answer_bytes_max = 256 * 1024;  ///< text in one answer, before its last message
-inline constexpr std::size_t feed_readers_max = 1024;               ///< readers that wait at one node
-/// The total output in flight to the readers of one node that has enough memory. A reader that does not read holds one
-/// answer, until its connection is closed.
+inline constexpr std::uint64_t feed_answer_bytes_max = 256 * 1024;  ///< the last message may exceed this limit
+inline constexpr std::size_t feed_readers_max = 1024;               ///< waiting readers per node
+/// The maximum total size of the responses that a node has in flight, if it has enough memory. A stalled reader ties up
+/// one response until its connection is closed.
 inline constexpr std::size_t feed_bytes_under_way_max = 64 * 1024 * 1024;
 static_assert(16 * feed_answer_bytes_max <= feed_bytes_under_way_max);
 
 }  // namespace limits
 
-/// Every request is answered within this time, without messages if none came. So a reader that hears nothing for longer
-/// knows that the node is gone.
+/// A node responds to every request within this time, with an empty batch if necessary. Readers rely on this to detect
+/// a dead node.
 inline constexpr std::chrono::seconds feed_heartbeat{1};
 
 /// Asks for a ReadBatch.
 struct FeedRead {
     Cursor cursor;
-    std::uint64_t bytes = 0;  ///< how much text is wanted; with 0 the node answers at once and only checks the cursor
-    bool asks_files = false;  ///< a batch with messages must say whether it begins a file
+    std::uint64_t bytes = 0;  ///< the requested batch size; 0 only validates the cursor and returns immediately
+    bool asks_files = false;  ///< requests ReadBatch::begins_file for non-empty batches
+    bool asks_rows = false;   ///< the request is `fetch`, which is answered by encode_rows()
     friend bool operator==(const FeedRead&, const FeedRead&) = default;
 };
 using FeedRequest = std::variant<Search, FeedRead, CommitCursor>;
@@ -43,10 +44,12 @@ using FeedAnswer = std::variant<Bounds, ReadBatch, CommittedCursor, ReadError>;
 
 [[nodiscard]] Bytes encode(const FeedRequest& request);
 [[nodiscard]] Bytes encode(const FeedAnswer& answer);
-/// Reads a request strictly: version, kind, types, sizes, and no bytes after it. Never throws. The error is a line for
-/// the sender.
+/// Encodes the answer to `fetch`, with a row for each decoded message. The answer ends before the first round whose text
+/// cannot be parsed. Returns `damaged` if that is the first round of the batch.
+[[nodiscard]] ReadResult<Bytes> encode_rows(const ReadBatch& batch);
+/// Decodes and strictly validates a request. Never throws. The error message is meant to be sent back to the reader.
 [[nodiscard]] Result<FeedRequest> decode_feed_request(BytesView frame);
-/// For readers. Checks the form of the answer, but not its content. The text of a batch points into the frame.
+/// Decodes a response, and validates its structure but not its content. A batch's text points into the frame.
 [[nodiscard]] Result<FeedAnswer> decode_feed_answer(BytesView frame);
 
 }  // namespace anel

@@ -14,13 +14,13 @@ class FileWatch {
 public:
     FileWatch();
 
-    /// @param events  those of inotify, such as IN_MODIFY   @return whether they will be reported.
+    /// Watches `path` for inotify events such as IN_MODIFY. Returns false if the watch could not be added.
     bool add(const std::filesystem::path& path, std::uint32_t events);
-    /// For poll(): readable when something has happened; -1 if inotify is not available.
+    /// Returns a descriptor that is readable while events are pending, or -1 if inotify is unavailable.
     [[nodiscard]] int descriptor() const { return inotify_.get(); }
-    /// Forgets all events so far.
+    /// Discards all pending events.
     void clear() const;
-    /// Waits until something happens, `most` has passed, or a signal arrives. Then forgets all events.
+    /// Waits for an event, a signal or the timeout, and then discards all pending events.
     void wait(std::chrono::milliseconds most) const;
 
 private:

@@ -1,4 +1,4 @@
-// The two formats of the output. docs/DESIGN.md, section 8, describes them.
+// The two output formats, which are described in docs/DESIGN.md, section 8.
 #pragma once
 
 #include <string_view>
@@ -11,7 +11,7 @@ enum class OutputFormat { classic, jsonl };
     return format == OutputFormat::classic ? "classic" : "jsonl";
 }
 
-/// The line that ends each round with messages in the format `classic`.
+/// The line that ends each non-empty round in the `classic` format.
 inline constexpr std::string_view classic_separator = "########################################################\n";
 static_assert(classic_separator.size() == 57);
 

@@ -1,5 +1,5 @@
-// What all formats with a version have in common: how the version is written in text, and what a person is told about
-// data of a later release. Such data is never called damaged, because the cures for damage would destroy it.
+// Helpers for versioned formats. Data from a newer release must never be reported as damaged, because trying to repair
+// it would destroy it.
 #pragma once
 
 #include <fmt/format.h>
@@ -13,7 +13,9 @@
 
 namespace anel {
 
-/// The error `unsupported`. @param what  the file or the stream   @param known  the newest version that we read
+/// Returns an `unsupported` error.
+/// @param what  the name of the file or stream
+/// @param known  the newest version that this release can read
 [[nodiscard]] inline tl::unexpected<Error> newer_format(std::string_view what, std::uint64_t found,
                                                         std::uint64_t known) {
     return failure(ErrorCode::unsupported,
@@ -22,15 +24,16 @@ namespace anel {
                    "leave it as it is, and upgrade Anel");
 }
 
-/// A format of text, whose first line names it: "anel signer 1".
+/// A text format that is identified by its first line, such as "anel signer 1".
 struct TextFormat {
     std::string_view name;
     std::uint64_t version = 0;
 
-    /// With its line feed.
+    /// Returns the header line, including its newline.
     [[nodiscard]] std::string first_line() const { return fmt::format("anel {} {}\n", name, version); }
 
-    /// Removes the first line of `text`. @return false: it is no text of this format. `unsupported`: a newer one is.
+    /// Consumes the first line of `text`, and returns whether it matches this format. Fails with `unsupported` if the
+    /// version is newer.
     [[nodiscard]] Result<bool> take_first_line(std::string_view& text, std::string_view what) const {
         auto line = take_until('\n', text);
         if (take_until(' ', line) != "anel" || take_until(' ', line) != name) return false;

@@ -1,4 +1,4 @@
-// Time is an argument: the core is told what time it is, and never asks.
+// Time types. The core never reads a clock; the current time is always passed in.
 #pragma once
 
 #include <chrono>
@@ -12,10 +12,10 @@ using Duration = std::chrono::microseconds;
 /// process.
 using Instant = std::chrono::time_point<MonotonicTime, Duration>;
 
-/// What time it is. Monotonic time is for intervals, wall time for people.
+/// The current time on both clocks. Use the monotonic clock to measure intervals.
 struct Moment {
     Instant steady;
-    std::int64_t wall_us = 0;  ///< microseconds since 1970, by the clock of this machine, which may be wrong
+    std::int64_t wall_us = 0;  ///< microseconds since 1970 according to the system clock, which may be wrong
 };
 
 }  // namespace anel

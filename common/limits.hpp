@@ -1,4 +1,4 @@
-// The limits that nodes and clients share, and how they depend on each other.
+// Limits shared by nodes and clients.
 #pragma once
 
 #include <cstddef>
@@ -9,19 +9,19 @@ namespace anel::limits {
 inline constexpr std::size_t nodes_max = 64;  ///< ids 0 to 63, because votes are stored as 64 bits
 inline constexpr std::size_t client_id_bytes_max = 64;
 inline constexpr std::size_t batch_messages_max = 65'535;
-/// The most messages in one bid, unless its first batch has more. Each message grows in the output, so a limit on bytes
-/// is not enough.
+/// The maximum number of messages in a bid, although its first batch may exceed this. A byte limit alone is not enough,
+/// because each message adds overhead to the output.
 inline constexpr std::size_t bid_messages_max = 16'384;
 inline constexpr std::size_t address_bytes_max = 256;
 inline constexpr std::size_t control_bytes_max = 64 * 1024;
-inline constexpr std::size_t wake_bid_bytes_max = 16 * 1024;  ///< of the copies that come with a wake
-static_assert(2 * wake_bid_bytes_max < control_bytes_max);    // with the entries of many small pushes
+inline constexpr std::size_t wake_bid_bytes_max = 16 * 1024;  ///< limits the pushes attached to a wake
+static_assert(2 * wake_bid_bytes_max < control_bytes_max);    // leaves room for per-push overhead
 
-/// What a client may ask of a node. The node reports it in `welcome`.
+/// The limits that a node imposes on clients. It announces them in `welcome`.
 struct ClientLimits {
-    std::size_t message_bytes = 1024 * 1024;     ///< one payload
-    std::size_t batch_bytes = 4 * 1024 * 1024;   ///< one push frame
-    std::size_t window_bytes = 8 * 1024 * 1024;  ///< what one client may have in flight at one node
+    std::size_t message_bytes = 1024 * 1024;     ///< maximum payload size
+    std::size_t batch_bytes = 4 * 1024 * 1024;   ///< maximum size of a push frame
+    std::size_t window_bytes = 8 * 1024 * 1024;  ///< maximum bytes in flight per client and node
     friend bool operator==(const ClientLimits&, const ClientLimits&) = default;
 };
 static_assert(ClientLimits{}.message_bytes < ClientLimits{}.batch_bytes);

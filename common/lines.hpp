@@ -1,4 +1,4 @@
-// Helpers to parse text that people write by hand: lines of files, arguments, names.
+// Helpers for parsing lines, arguments and names.
 #pragma once
 
 #include <algorithm>
@@ -12,7 +12,7 @@ namespace anel {
 
 inline constexpr std::string_view blanks = " \t\r";
 
-/// The text without leading and trailing blanks.
+/// Strips leading and trailing whitespace.
 inline std::string_view trimmed(std::string_view text) {
     const auto begin = text.find_first_not_of(blanks);
     if (begin == std::string_view::npos) return {};
@@ -27,7 +27,7 @@ inline std::string_view take_until(char separator, std::string_view& text) {
     return part;
 }
 
-/// Returns none if the text is not just decimal digits, or the number does not fit.
+/// Parses a decimal number. Returns nullopt on invalid characters or overflow.
 template <class Number = std::uint64_t>
 std::optional<Number> parse_number(std::string_view text) {
     Number number{};
@@ -36,7 +36,7 @@ std::optional<Number> parse_number(std::string_view text) {
     return number;
 }
 
-/// The numbers of a list such as "7,8". Whatever else is between the commas is left out.
+/// Parses a comma-separated list such as "7,8", skipping any element that is not a number.
 inline std::vector<std::uint64_t> parse_numbers(std::string_view list) {
     std::vector<std::uint64_t> numbers;
     while (!list.empty()) {

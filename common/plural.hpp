@@ -1,4 +1,4 @@
-// A count with its noun, for messages to people.
+// Pluralization for user-facing messages.
 #pragma once
 
 #include <concepts>
@@ -7,7 +7,7 @@
 
 namespace anel {
 
-/// "1 message", "0 messages", "2 messages". @param noun  the singular of a noun whose plural adds an s
+/// Formats a count such as "1 message" or "2 messages". The noun must form its plural by adding an "s".
 [[nodiscard]] std::string plural(std::integral auto count, std::string_view noun) {
     return std::to_string(count).append(" ").append(noun).append(count == 1 ? "" : "s");
 }

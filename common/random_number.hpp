@@ -1,4 +1,4 @@
-// Random numbers for ids and names that must differ from those of every other process. The core must not use them.
+// Random numbers for ids and names that must be unique across processes. The core must not use them.
 #pragma once
 
 #include <cstdint>
@@ -6,7 +6,7 @@
 
 namespace anel {
 
-/// 64 random bits from the system. Never 0, which means "none" for ids.
+/// Returns 64 random bits from the system. The result is never 0, which is reserved for "no id".
 [[nodiscard]] inline std::uint64_t random_number() {
     std::random_device device;
     return std::uniform_int_distribution<std::uint64_t>{1}(device);

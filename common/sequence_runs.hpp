@@ -1,8 +1,8 @@
-// The ledger sequences of one client's messages, as rounds record them and acks report them.
+// A run-length encoding of the ledger sequences assigned to one client's messages. It is used in rounds and acks.
 //
-// For example, a round gives the messages 4 to 8 of "tea" the sequences 100, 101, 102, 107 and 108, because another
-// client's messages came between. That is two runs: three from 100, and two from 107. Runs do not name client
-// sequences. They always end with a known message, here 8, and count back from there.
+// For example, messages 4 to 8 of client "tea" get sequences 100, 101, 102, 107 and 108, with another client's messages
+// in between. This makes two runs: three messages from 100, and two from 107. Runs do not store client sequences. Those
+// are derived by counting back from the last message, which is always known (8 in this example).
 #pragma once
 
 #include <cstdint>
@@ -18,13 +18,13 @@ namespace anel {
 struct SequenceRun {
     Sequence first;
     std::uint64_t count = 0;
-    /// The sequence after its last one.
+    /// Returns one past the last sequence.
     [[nodiscard]] Sequence end() const { return {first.value + count}; }
     friend bool operator==(const SequenceRun&, const SequenceRun&) = default;
 };
 using SequenceRuns = std::vector<SequenceRun>;
 
-/// Adds the client's next messages. If they continue the last run, that one grows.
+/// Appends a run, merging it with the previous one if they are contiguous.
 inline void append_run(SequenceRuns& runs, SequenceRun next) {
     if (!runs.empty() && runs.back().end() == next.first) runs.back().count += next.count;
     else runs.push_back(next);
@@ -36,7 +36,7 @@ inline void append_run(SequenceRuns& runs, SequenceRun next) {
     return count;
 }
 
-/// Whether these can be the runs of messages up to `last`: none is empty, and they do not reach back before message 1.
+/// Validates runs that end at message `last`. No run may be empty, and they must not cover more than `last` messages.
 [[nodiscard]] inline bool runs_fit(std::span<const SequenceRun> runs, ClientSequence last) {
     for (const auto& run : runs) {
         if (run.first.value == 0 || run.count == 0 || run.count > last.value) return false;
@@ -45,16 +45,16 @@ inline void append_run(SequenceRuns& runs, SequenceRun next) {
     return true;
 }
 
-/// Looks up the ledger sequences of messages, in the order of their client sequences.
+/// Maps client sequences to ledger sequences. Lookups must be in ascending order.
 class RunReader {
 public:
-    /// @param last  the client sequence of the message with which the runs end
+    /// @param last  the client sequence of the last message in the runs
     RunReader(std::span<const SequenceRun> runs, ClientSequence last)
         : runs_{runs}, begin_{last.value - messages_in(runs) + 1} {}
 
-    /// The run that begins with this message. If the runs do not reach back so far, `first` is 0, and `count` says how
-    /// many messages have no known sequence.
-    /// @param message  at most `last`, and not below that of an earlier call
+    /// Returns the run that starts at `message`. If the message precedes all runs, `first` is 0 and `count` is the
+    /// number of messages whose sequence is unknown.
+    /// @param message  must not exceed `last`, or be lower than in the previous call
     [[nodiscard]] SequenceRun from(ClientSequence message) {
         if (message < begin_) return {{}, begin_.value - message.value};
         for (;; runs_ = runs_.subspan(1)) {
@@ -68,7 +68,7 @@ public:
 
 private:
     std::span<const SequenceRun> runs_;
-    ClientSequence begin_;  ///< of the first message of `runs_`
+    ClientSequence begin_;  ///< the first client sequence covered by `runs_`
 };
 
 }  // namespace anel

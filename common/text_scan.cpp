@@ -31,7 +31,7 @@ std::size_t plain_length(std::string_view text) {
     return length;
 }
 
-// In JSON, about every seventh byte is a quotation mark, so these two loops do not branch on it.
+// About one in seven bytes of JSON is a quote, so these two loops avoid branching on quotes.
 
 char* escape_quotes(std::string_view text, char* output) {
     for (const char byte : text) {
@@ -71,7 +71,8 @@ namespace avx2 {
 
 #define ANEL_AVX2 __attribute__((target("avx2,popcnt")))
 
-/// For each set of eight bytes that a mask marks, the shuffle that drops them, or that puts byte 8 before each of them.
+/// Shuffle patterns indexed by an 8-bit mask. Each either drops the marked bytes, or inserts byte 8 before each of
+/// them.
 using Shuffles = std::array<std::array<char, 16>, 256>;
 constexpr Shuffles make_shuffles(bool inserts) {
     Shuffles shuffles{};
@@ -90,7 +91,7 @@ constexpr Shuffles dropping = make_shuffles(false);
 
 ANEL_AVX2 inline __m256i load(const char* at) { return _mm256_loadu_si256(reinterpret_cast<const __m256i*>(at)); }
 
-/// A bit for each byte that equals `byte`.
+/// Returns a bit mask of the bytes that equal `byte`.
 ANEL_AVX2 inline unsigned mask_of(__m256i bytes, char byte) {
     return static_cast<unsigned>(_mm256_movemask_epi8(_mm256_cmpeq_epi8(bytes, _mm256_set1_epi8(byte))));
 }
@@ -137,7 +138,7 @@ ANEL_AVX2 char* unescape_quotes(std::string_view& text, char* output) {
     return portable::unescape_quotes(text, output);
 }
 
-/// One byte of a needle, ready to be tested at 32 positions of a text.
+/// Compares one byte of the needle against 32 text positions at once.
 struct Probe {
     const char* text;
     __m256i case_bit;
@@ -205,7 +206,8 @@ Needle::Needle(std::string_view wanted, bool any_case)
     : text{any_case ? ascii_lower(wanted) : std::string{wanted}}, ignores_case{any_case} {
     if (text.empty()) return;
     constexpr std::string_view commonest_first = R"("\ e:t0a,on1i2srdcl.-u3456789mfp)";
-    // Each third gets one probe, because neighboring bytes often belong to one common word, such as a JSON key.
+    // Pick one probe from each third of the needle, because adjacent bytes often belong to a common word such as a JSON
+    // key.
     for (std::size_t third = 0; third < probes.size(); ++third) {
         auto& probe = probes[third] = third * text.size() / 3;
         for (auto at = probe; at < (third + 1) * text.size() / 3; ++at) {

@@ -15,11 +15,11 @@ namespace anel {
 /// Printable ASCII other than the backslash.
 [[nodiscard]] constexpr bool is_plain(char byte) { return byte >= ' ' && byte <= '~' && byte != '\\'; }
 
-/// A fixed text to search for.
+/// A literal string to search for.
 struct Needle {
-    /// @param any_case  ASCII letters match in either case
+    /// @param any_case  ignore the case of ASCII letters
     explicit Needle(std::string_view wanted, bool any_case = false);
-    /// As `haystack.find(text, from)`. `from` must not be beyond the end.
+    /// Like `haystack.find(text, from)`, except that `from` must not be past the end.
     [[nodiscard]] std::size_t find_in(std::string_view haystack, std::size_t from = 0) const;
     [[nodiscard]] bool is_in(std::string_view haystack) const { return find_in(haystack) != haystack.npos; }
 
@@ -29,14 +29,15 @@ struct Needle {
 };
 
 struct TextScan {
-    /// These loops may overwrite this many bytes after their output.
+    /// The functions below may write this many bytes past the end of their output.
     static constexpr std::size_t slack_bytes = 16;
 
-    /// How many bytes at the start are plain.
+    /// Returns the length of the longest prefix whose bytes all satisfy is_plain().
     std::size_t (*plain_length)(std::string_view text);
-    /// Copies `text`, with `\"` for each `"`. @return the end of the output
+    /// Copies `text`, replacing each `"` with `\"`. Returns the end of the output.
     char* (*escape_quotes)(std::string_view text, char* output);
-    /// The reverse. It consumes `text` up to the first backslash that no `"` follows. @return the end of the output
+    /// Reverses escape_quotes(), consuming `text` up to the first backslash that is not followed by `"`. Returns the
+    /// end of the output.
     char* (*unescape_quotes)(std::string_view& text, char* output);
     /// The first position of the needle, or npos.
     std::size_t (*find)(std::string_view text, const Needle& needle);

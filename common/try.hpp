@@ -1,4 +1,4 @@
-// Passes errors on to the caller. It is not a part of result.hpp, because users of the library get no macros.
+// Error propagation. This is separate from result.hpp so that the macro is not exposed to library users.
 #pragma once
 
 #include "common/result.hpp"
@@ -19,7 +19,7 @@ T value_of(tl::expected<T, E>& found) {
 ///
 ///     const auto slots = ANEL_TRY(segment.slots());
 ///
-/// A third of the ledger's lines would pass errors on without it. It needs the statement expressions of GCC or Clang.
+/// This relies on statement expressions, a GCC and Clang extension.
 #define ANEL_TRY(...)                                  \
     __extension__({                                    \
         auto tried = (__VA_ARGS__);                    \

@@ -1,4 +1,4 @@
-// The ring's time as text.
+// Timestamp formatting.
 #pragma once
 
 #include <fmt/format.h>
@@ -10,8 +10,8 @@
 
 namespace anel {
 
-/// In the form of RFC 3339, always in UTC and with six decimals, so that such texts sort as their times do:
-/// "2026-12-26T14:00:03.000250Z".
+/// Formats a time as RFC 3339, such as "2026-12-26T14:00:03.000250Z". It always uses UTC and six decimal places, so
+/// that the strings sort chronologically.
 [[nodiscard]] inline std::string utc_text(WallTime wall_us) {
     const std::chrono::sys_time<std::chrono::microseconds> time{std::chrono::microseconds{wall_us}};
     const auto midnight = std::chrono::floor<std::chrono::days>(time);

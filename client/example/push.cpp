@@ -1,4 +1,5 @@
-// Pushes each line of standard input to a ring, once and in order. Exit code 0: all of them are durable.
+// Pushes each line of standard input to a ring, exactly once and in order. Exits with status 0 if all lines are
+// durable.
 // Usage: push 127.0.0.1:5001,127.0.0.1:5002 CLIENT_ID <lines
 #include <anel/client.hpp>
 
@@ -20,7 +21,7 @@ int main(int argc, char** argv) {
     };
     Client client{options};
     for (std::string line; std::getline(std::cin, line);) {
-        if (!client.post(line)) return 1;  // refused: too large, say
+        if (!client.post(line)) return 1;  // for example, the line is too long
     }
     return client.close(hours{1}, OnClose::end_session) && all_durable ? 0 : 1;
 }

@@ -1,4 +1,4 @@
-// Prints the messages of a ring from a sequence on, and waits for more.
+// Prints a ring's messages starting at the given sequence, and waits for more.
 // Usage: read 127.0.0.1:7001,127.0.0.1:7002 SEQUENCE
 #include <anel/options.hpp>
 #include <anel/reader.hpp>

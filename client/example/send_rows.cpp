@@ -23,7 +23,7 @@ sqlite3* database = nullptr;
     std::_Exit(1);
 }
 
-/// Runs and commits one statement. `each` gets the rows of its result.
+/// Runs and commits one statement, and calls `each` for every result row.
 void execute(const char* sql, const Row& values = {}, const std::function<void(const Row&)>& each = {}) {
     sqlite3_stmt* statement = nullptr;
     if (sqlite3_prepare_v2(database, sql, -1, &statement, nullptr) != SQLITE_OK) fail(sqlite3_errmsg(database));

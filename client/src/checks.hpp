@@ -1,4 +1,4 @@
-// The checks of a program's arguments that need no node.
+// Validation of client options.
 #pragma once
 
 #include <string>
@@ -8,7 +8,7 @@
 
 namespace anel::client {
 
-/// Reads "host:port" or "[v6]:port". The error says what is wrong and what is allowed.
+/// Parses "host:port" or "[v6]:port". Returns `bad_configuration` if the address is invalid.
 [[nodiscard]] Result<Endpoint> parse_address(const std::string& text);
 [[nodiscard]] Result<void> check(const Options& options);
 

@@ -1,4 +1,4 @@
-// The clock of the client library. Only the parts that have sockets read it.
+// The client library's clock. Only the I/O layer reads it; the session logic takes the time as an argument.
 #pragma once
 
 #include <chrono>

@@ -38,7 +38,7 @@ void Dealer::open(const std::string& endpoint, const std::function<void(zmq::soc
         socket_.set(zmq::sockopt::curve_secretkey, key_->secret_key);
     }
     prepare(socket_);
-    static std::atomic<std::uint64_t> opened{0};  // libzmq frees the name of a closed socket only a moment later
+    static std::atomic<std::uint64_t> opened{0};  // use a unique name, because libzmq releases old ones asynchronously
     const auto where = fmt::format("inproc://anel-monitor-{}", ++opened);
     if (zmq_socket_monitor(socket_.handle(), where.c_str(), events) != 0) throw zmq::error_t{};
     monitor_ = zmq::socket_t{context_, zmq::socket_type::pair};
@@ -71,7 +71,7 @@ std::optional<Dealer::Event> Dealer::next_event() {
         if (event == ZMQ_EVENT_HANDSHAKE_SUCCEEDED) return Connected{};
         if (connection_) connection_ = -1;
         auto gone = why_gone(event, value);
-        opened_at_ = now();  // libzmq connects again
+        opened_at_ = now();  // libzmq reconnects automatically
         return gone;
     }
     return std::nullopt;
@@ -93,7 +93,7 @@ Dealer::Gone Dealer::why_gone(int event, int value) const {
     const bool no_detail = event == ZMQ_EVENT_HANDSHAKE_FAILED_NO_DETAIL;
     const bool node_ended_it = no_detail && (value == EPIPE || value == ECONNRESET);
     const bool mismatch = !no_detail && value == ZMQ_PROTOCOL_ERROR_ZMTP_MECHANISM_MISMATCH;
-    // The link may be slow, and the failed handshake shows how slow.
+    // Allow for a slow link by scaling the timeout with the duration of the failed handshake.
     const auto timeout = std::min(greeting_timeout_min + 2 * (now() - opened_at_), greeting_timeout_max);
     if (mismatch || (node_ended_it && greets_with_curve(endpoint_, timeout) == !key_)) {
         return {key_ ? "this ring has no keys: connect without one"

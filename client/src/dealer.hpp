@@ -1,4 +1,4 @@
-// A DEALER socket to one numeric address, and the events of its connection.
+// A DEALER socket for one numeric address, with a monitor for connection events.
 #pragma once
 
 #include <cstdint>
@@ -13,11 +13,11 @@
 
 namespace anel::client {
 
-/// Each open() makes a new socket, so nothing from an older connection can arrive. The address has to be numeric,
-/// because libzmq looks names up on its I/O thread each time it reconnects.
+/// Each open() creates a new socket, so nothing can arrive from an earlier connection. The address must be numeric,
+/// because libzmq would otherwise resolve it on its I/O thread on every reconnect.
 class Dealer {
 public:
-    /// @param key  with a key, all connections are encrypted
+    /// @param key  if set, all connections are encrypted
     explicit Dealer(zmq::context_t& context, std::optional<Key> key = std::nullopt)
         : context_{context}, key_{std::move(key)} {}
     ~Dealer() { close(); }
@@ -35,21 +35,21 @@ public:
     [[nodiscard]] zmq::socket_t& monitor() { return monitor_; }
 
     struct Connected {};
-    /// The connection is gone, or cannot be made.
+    /// The connection was lost or could not be established.
     struct Gone {
         std::string why;
         enum Kind {
-            connection,  ///< it could not be made, or has dropped
-            handshake,   ///< it was made, and the node did not let this client in
-            wrong_way,   ///< the same, because the ring needs a key and there is none, or the other way round
+            connection,  ///< the TCP connection failed or dropped
+            handshake,   ///< the node rejected the handshake
+            wrong_way,   ///< the handshake failed because only one side uses keys
         } kind = connection;
     };
     using Event = std::variant<Connected, Gone>;
     /// The next event, if one is waiting.
     [[nodiscard]] std::optional<Event> next_event();
 
-    /// When a request times out: after a silence of `timeout`. Every byte from the node ends a silence, so a slow link gets
-    /// more time than a frozen node, but at most 20 times as much. Read the events before asking.
+    /// Returns the deadline for a request. Every byte received restarts the timeout, up to a total of 20 times
+    /// `timeout`, so a slow link gets more time than a frozen node. Drain next_event() before calling this.
     [[nodiscard]] Instant deadline(Instant asked_at, Duration timeout) const;
 
 private:
@@ -59,7 +59,8 @@ private:
     std::optional<Key> key_;
     std::string endpoint_;
     Instant opened_at_{};
-    /// The descriptor of the first TCP connection, which libzmq owns. None: it is not made yet. -1: it is gone.
+    /// The descriptor of the first TCP connection, which libzmq owns. It is unset before connecting, and -1 after
+    /// disconnecting.
     std::optional<int> connection_;
     zmq::socket_t socket_;
     zmq::socket_t monitor_;

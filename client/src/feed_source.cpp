@@ -18,9 +18,10 @@ constexpr std::chrono::milliseconds feed_timeout_max = 60 * feed_heartbeat;
 /// A feed that is silent for this long counts as unreachable, although its link stays open.
 constexpr std::chrono::milliseconds unreachable_after = 3 * feed_heartbeat;
 constexpr std::chrono::milliseconds look_up_pause{10};
-constexpr unsigned empty_answers_max = 5;  ///< each takes a heartbeat
+constexpr unsigned empty_answers_max = 5;  ///< each takes one heartbeat interval
 
-/// Nodes send no heartbeats to readers. The reader sends them, so that a node notices when it is frozen.
+/// Nodes do not send heartbeats to readers. Instead, the reader sends them, so that the node can detect a frozen
+/// reader.
 void set_reader_heartbeats(zmq::socket_t& socket) {
     constexpr int every_ms = 5000;
     constexpr int silence_ms_max = 20'000;
@@ -29,7 +30,7 @@ void set_reader_heartbeats(zmq::socket_t& socket) {
     socket.set(zmq::sockopt::heartbeat_ttl, silence_ms_max);
 }
 
-/// Whether an answer is of the kind that was asked for, and continues the cursor without a gap.
+/// Returns true if the response matches the request's type, and follows its cursor without a gap.
 bool fits(const FeedAnswer& answer, const FeedRequest& request) {
     if (std::holds_alternative<CommitCursor>(request) != std::holds_alternative<CommittedCursor>(answer)) return false;
     const auto* read = std::get_if<FeedRead>(&request);
@@ -48,7 +49,8 @@ bool fits(const FeedAnswer& answer, const FeedRequest& request) {
 
 Result<std::unique_ptr<FeedSource>> FeedSource::open(const std::vector<std::string>& feeds,
                                                      const std::optional<std::filesystem::path>& key_file) {
-    if (feeds.empty()) return failure(ErrorCode::bad_configuration, "no feed is named", "give at least one host:port");
+    if (feeds.empty())
+        return failure(ErrorCode::bad_configuration, "no feeds were specified", "give at least one host:port");
     for (const auto& feed : feeds) {
         ANEL_TRY(parse_address(feed));
     }
@@ -78,7 +80,7 @@ ReadResult<std::optional<ReadBatch>> FeedSource::read(const Cursor& cursor, std:
     auto answer = ANEL_TRY(ask(FeedRead{.cursor = cursor, .bytes = bytes, .asks_files = true}, wait));
     if (!answer) return std::nullopt;
     auto& batch = std::get<ReadBatch>(*answer);
-    // Another node may have more, because this one may be cut off from the others.
+    // If this node has nothing new for a while, try another one, because it may be partitioned from the rest.
     empty_answers_ = batch.rounds.empty() ? empty_answers_ + 1 : 0;
     const bool stands_still = batch.end < cursor.sequence || empty_answers_ >= empty_answers_max;
     if (stands_still && feeds_.size() > 1) leave(dialer_.link());
@@ -99,8 +101,9 @@ ReadResult<std::optional<CommittedCursor>> FeedSource::commit_cursor(const Commi
     if (!answer) return tl::unexpected{std::move(answer.error())};
     if (!*answer) return std::nullopt;
     const auto& committed = std::get<CommittedCursor>(**answer);
-    if (!committed.is_copy || committer_->feeds_.size() == 1) return committed;
-    // Only the first feed gets the name. On every machine that the reader visits it would block retention for good.
+    if (!committed.is_replica || committer_->feeds_.size() == 1) return committed;
+    // Register the name with the first feed only. Otherwise, it would block retention forever on every machine that the
+    // reader had used.
     committer_->feeds_.resize(1);
     const bool is_at_first = committer_->dialer_.node() == feeds_.front();
     committer_->dialer_.turn_to(feeds_.front());
@@ -118,7 +121,7 @@ ReadResult<std::optional<FeedAnswer>> FeedSource::ask(const FeedRequest& request
     if (asked_ && asked_ != request) disconnect();  // so that the answer to the old request cannot arrive
     try {
         while (!have_all_failed()) {
-            // Answers come before timeouts: if this program was busy, the node may have answered long ago.
+            // Check for responses before timeouts, because one may have arrived while this program was busy.
             if (auto arrival = links_.next()) {
                 if (auto answer = take(std::move(*arrival))) return answer;
                 continue;
@@ -140,7 +143,7 @@ ReadResult<std::optional<FeedAnswer>> FeedSource::ask(const FeedRequest& request
 std::optional<FeedAnswer> FeedSource::take(Links::Arrival arrival) {
     const auto link = arrival.link;
     if (const auto* event = std::get_if<Input>(&arrival.content)) {
-        // Links race with the cheapest request. The real one may have a large answer, or store a name.
+        // Test new links with the cheapest request. The real request might return a lot of data or register a name.
         if (std::holds_alternative<LookedUp>(*event)) send(link, Search{});
         if (const auto* gone = std::get_if<Disconnected>(event)) {
             record_failure(link, {ReadFault::unreachable, gone->why});
@@ -181,7 +184,7 @@ std::optional<FeedAnswer> FeedSource::take(Links::Arrival arrival) {
 ReadResult<FeedAnswer> FeedSource::decode(const FeedRequest& request) const {
     auto answer = ANEL_TRY(decode_feed_answer({received_.data<std::byte>(), received_.size()}));
     if (auto* error = std::get_if<ReadError>(&answer)) return tl::unexpected{std::move(*error)};
-    if (!fits(answer, request)) return read_failure(ReadFault::unreadable, "its answer does not fit the request");
+    if (!fits(answer, request)) return read_failure(ReadFault::unreadable, "the response does not match the request");
     return answer;
 }
 
@@ -222,8 +225,8 @@ void FeedSource::record_failure(LinkNumber link, const ReadError& error) {
 
 ReadError FeedSource::end_lap() {
     failed_.clear();
-    if (!refusal_) return {ReadFault::unreachable, "no node answers; the last one: " + last_failure_};
-    disconnect();  // the caller may have another request, which need not wait for a pause
+    if (!refusal_) return {ReadFault::unreachable, "no node answers; last error: " + last_failure_};
+    disconnect();  // the caller's next request should not be delayed by backoff
     dialer_.reset_backoff();
     return *std::exchange(refusal_, std::nullopt);
 }

@@ -1,5 +1,5 @@
-// The feeds of a ring's nodes as a source of messages (docs/PROTOCOL.md, part 3). It asks one node at a time, and turns
-// to the next if that one cannot help. While a node is silent, new connections race against it (session/dialer.hpp).
+// A MessageSource that reads from the nodes' feeds (docs/PROTOCOL.md, part 3). It uses one node at a time, and fails
+// over on errors. While a node is unresponsive, it tries other connections in parallel (session/dialer.hpp).
 #pragma once
 
 #include <map>
@@ -13,31 +13,33 @@
 
 namespace anel::client {
 
-/// Errors come only after every node has had its turn: on several machines each has its own files, so one may have what
-/// another has lost. Then the error is the first final one, or else `unreachable`. Asking again begins the next lap.
+/// An error is only returned after every node has been tried, because one replica may have files that another has lost.
+/// The result is the first permanent error, or `unreachable` if there was none. The next call tries all nodes again.
 class FeedSource final : public MessageSource {
 public:
-    /// @param feeds  "host:port" each   @param key_file  of `anel key new`
-    /// @return `bad_configuration`: an address or the key cannot be read
+    /// Fails with `bad_configuration` if an address or the key is invalid.
+    /// @param feeds  "host:port" addresses
+    /// @param key_file  a file created by `anel key new`
     [[nodiscard]] static Result<std::unique_ptr<FeedSource>> open(const std::vector<std::string>& feeds,
                                                                   const std::optional<std::filesystem::path>& key_file);
 
     [[nodiscard]] ReadResult<std::optional<Bounds>> find(const Search& search, std::chrono::milliseconds wait) override;
     [[nodiscard]] ReadResult<std::optional<ReadBatch>> read(const Cursor& cursor, std::size_t bytes,
                                                             std::chrono::milliseconds wait) override;
-    /// It has a connection of its own. On several machines it asks only the first feed, whose folder has the name.
+    /// Commits use a separate connection. With a replicated ledger, they go only to the first feed, whose folder stores
+    /// the name.
     [[nodiscard]] ReadResult<std::optional<CommittedCursor>> commit_cursor(const CommitCursor& request,
                                                                            std::chrono::milliseconds wait) override;
 
 private:
     FeedSource(std::vector<std::string> feeds, std::optional<Key> key);
 
-    /// Asks one node after the other, until one gives an answer that is no error.
+    /// Tries each node in turn until one responds successfully.
     [[nodiscard]] ReadResult<std::optional<FeedAnswer>> ask(const FeedRequest& request, std::chrono::milliseconds wait);
-    /// @return the answer to the request, if this is one and it is not an error
+    /// Handles a frame or a connection event. Returns a value only for a successful response to the current request.
     [[nodiscard]] std::optional<FeedAnswer> take(Links::Arrival arrival);
     [[nodiscard]] ReadResult<FeedAnswer> decode(const FeedRequest& request) const;
-    /// Sends the request if no node has it, and acts on timeouts. @return when to call it again
+    /// Sends the request unless it is already in flight, and handles timeouts. Returns the time of the next tick.
     [[nodiscard]] Instant tick(const FeedRequest& request);
     void send(LinkNumber link, const FeedRequest& request);
     void record_failure(LinkNumber link, const ReadError& error);
@@ -48,21 +50,21 @@ private:
 
     std::vector<std::string> feeds_;
     std::optional<Key> key_;
-    std::unique_ptr<FeedSource> committer_;  ///< serves commit_cursor(); made by its first call
+    std::unique_ptr<FeedSource> committer_;  ///< created by the first call to commit_cursor()
     zmq::context_t context_{1};
     Links links_;
     Dialer dialer_;
-    Actions actions_;                        ///< of the dialer, until they are performed
-    std::map<LinkNumber, Instant> awaited_;  ///< since when each link owes an answer, until that counts as a failure
-    std::set<std::string> failed_;           ///< the feeds that have failed in this lap
+    Actions actions_;                        ///< the dialer's pending actions
+    std::map<LinkNumber, Instant> awaited_;  ///< the send time of each link's request, until it completes or times out
+    std::set<std::string> failed_;           ///< the feeds that have failed in the current pass
     std::string last_failure_;
-    std::optional<ReadError> refusal_;  ///< the first final error of this lap
-    std::optional<FeedRequest> asked_;  ///< sent over the chosen link, and not answered yet
+    std::optional<ReadError> refusal_;  ///< the first permanent error in the current pass
+    std::optional<FeedRequest> asked_;  ///< the outstanding request on the chosen link
     Instant asked_at_{};
-    AdaptiveTimeout timeout_;  ///< other links race against the chosen one after this much silence
+    AdaptiveTimeout timeout_;  ///< how long to wait for the chosen link before also trying others
     bool is_dialing_ = true;
-    unsigned empty_answers_ = 0;  ///< over the chosen link, in a row
-    zmq::message_t received_;     ///< the last answer points into it
+    unsigned empty_answers_ = 0;  ///< consecutive empty batches on the chosen link
+    zmq::message_t received_;     ///< the buffer that the last response points into
 };
 
 }  // namespace anel::client

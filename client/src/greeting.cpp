@@ -13,11 +13,11 @@
 namespace anel::client {
 namespace {
 
-/// The signature and the major version. The other end answers them with all of its greeting.
+/// The ZMTP signature and major version. The peer responds with its complete greeting.
 constexpr std::string_view greeting_head{"\xff\0\0\0\0\0\0\0\x01\x7f\x03", 11};
 constexpr std::size_t mechanism_at = 12;
 
-/// A socket that is connecting, and does not block.
+/// Starts a non-blocking connect.
 Descriptor begin_to_connect(const std::string& endpoint) {
     const auto colon = endpoint.rfind(':');
     const auto begin = endpoint.find_first_not_of("/[", endpoint.find('/'));

@@ -1,7 +1,8 @@
-// Finds out whether a node wants keys, after a handshake with it has failed.
+// Determines whether a node requires keys after a failed handshake.
 //
-// libzmq does not report that. The side that first sees the other's mechanism closes at once. Usually that is the node,
-// before it has sent its own. But a node does send its mechanism to a peer that waits for it.
+// libzmq does not report this. Whichever side first sees a mismatched security mechanism closes the connection. That is
+// usually the node, before it has sent its own mechanism. However, the node does send its mechanism if the peer waits
+// for it.
 #pragma once
 
 #include <optional>
@@ -11,9 +12,9 @@
 
 namespace anel::client {
 
-/// Connects once more, and reads the beginning of ZeroMQ's greeting (RFC 23). It takes two round trips.
-/// @param endpoint  as tcp_address() makes it
-/// @return whether the port speaks CURVE; none: it does not greet as ZeroMQ does.
+/// Opens a new connection and reads the ZeroMQ greeting (RFC 23). This takes two round trips.
+/// @param endpoint  an address from tcp_address()
+/// @return whether the port uses CURVE, or nullopt if no valid greeting was received
 [[nodiscard]] std::optional<bool> greets_with_curve(const std::string& endpoint, Duration timeout);
 
 }  // namespace anel::client

@@ -1,4 +1,4 @@
-// The key of a client, with which it encrypts its connections (docs/PROTOCOL.md, section 1.3).
+// The key that a client uses to encrypt its connections (docs/PROTOCOL.md, section 1.3).
 #pragma once
 
 #include <filesystem>
@@ -11,11 +11,11 @@ namespace anel::client {
 struct Key {
     std::string public_key;
     std::string secret_key;
-    std::string server_key;   ///< the public key of all nodes of the ring
-    std::string id_template;  ///< a client id that the key may use; "alice/*": any that begins with "alice/"
+    std::string server_key;   ///< the public key shared by all nodes in the ring
+    std::string id_template;  ///< an allowed client id, or a prefix pattern such as "alice/*"
 };
 
-/// Reads the file that `anel key new` makes.
+/// Reads a key file created by `anel key new`.
 [[nodiscard]] Result<Key> read_key(const std::filesystem::path& file);
 
 /// A client id that the key may use. If the key allows a prefix, the id gets a random suffix that makes it unique.

@@ -13,7 +13,7 @@ namespace {
 
 void release(void*, void* blob) { delete static_cast<Blob*>(blob); }
 
-/// Wraps the frame in a message without copying it. The bytes do not change any more (Batch::frame).
+/// Wraps the frame in a message without copying it. This is safe because the bytes are immutable (see Batch::frame).
 zmq::message_t message_of(const Blob& frame) {
     auto owner = std::make_unique<Blob>(frame);
     auto* bytes = const_cast<std::byte*>(frame.bytes().data());
@@ -82,7 +82,7 @@ std::optional<Links::Arrival> Links::next() {
     return std::nullopt;
 }
 
-/// @return none if the name is still being looked up
+/// Returns nullopt while the DNS lookup is still in progress.
 std::optional<Input> Links::connect(Link& link) {
     const auto address = parse_address(link.node);
     if (!address) return Disconnected{address.error().message()};
@@ -102,7 +102,8 @@ std::optional<Input> Links::connect(Link& link) {
     return LookedUp{};
 }
 
-/// libzmq closes its descriptors later, on another thread. Until then they would wake the sleeper.
+/// Removes the descriptors from epoll first. libzmq closes them asynchronously, and until then they would cause
+/// spurious wakeups.
 void Links::close(Dealer& dealer) {
     for (auto* socket : {&dealer.socket(), &dealer.monitor()}) {
         if (*socket) watch(EPOLL_CTL_DEL, *socket, 0);

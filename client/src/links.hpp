@@ -1,4 +1,4 @@
-// The open connections of a client or a reader. They do what a Dialer says, and decide nothing.
+// The sockets of a client or reader. This class only executes actions; the Dialer makes the decisions.
 #pragma once
 
 #include <chrono>
@@ -18,27 +18,28 @@ namespace anel::client {
 
 class Links {
 public:
-    /// A frame from a node, or an event of a connection.
+    /// A received frame or a connection event.
     struct Arrival {
         LinkNumber link;
         std::variant<zmq::message_t, Input> content;
     };
 
-    /// Throws zmq::error_t if there is no descriptor left.
+    /// Throws zmq::error_t if the process has run out of file descriptors.
     /// @param prepare  sets the options of each new socket
-    /// @param looked_up  called on another thread when a name has been looked up, so that next() can continue
+    /// @param looked_up  called on another thread when a DNS lookup completes; the owner should then call next()
     Links(zmq::context_t& context, std::optional<Key> key, void (*prepare)(zmq::socket_t&),
           std::function<void()> looked_up);
 
     /// Performs an OpenLink, a CloseLink or a SendFrame, and ignores other actions. Failures are reported by next().
     void perform(const Action& action);
-    /// Never waits. A link's frames come before its events, because an ack may have arrived just before it dropped.
+    /// Returns the next frame or event without blocking. Frames come first, because an ack may have arrived just before
+    /// a disconnect.
     [[nodiscard]] std::optional<Arrival> next();
 
     /// Becomes readable when something arrives.
     [[nodiscard]] int descriptor() const { return epoll_.get(); }
-    /// Whether next() has something. Call this before sleeping on the descriptor, which does not signal what arrived while
-    /// a link was in use.
+    /// Returns true if next() has something to return. Check this before polling descriptor(), which does not signal
+    /// data that arrived while a socket was in use.
     [[nodiscard]] bool can_receive();
     [[nodiscard]] bool is_looking_up() const;
     /// See Dealer::deadline().
@@ -46,11 +47,12 @@ public:
         return links_.at(link).dealer.deadline(asked_at, timeout);
     }
 
-    // For a thread that reads a reply itself, while another one sleeps on descriptor(). The link has to be connected.
-    /// Until unmute(), replies do not wake the other thread. Events of the connection do.
+    // The following methods let one thread read a reply directly while another is polling descriptor(). The link must
+    // be connected.
+    /// Stops replies from waking the polling thread until unmute(). Connection events still wake it.
     void mute(LinkNumber link);
     void unmute(LinkNumber link);
-    /// An event of the connection ends the wait, too, and is left to next().
+    /// Returns early on a connection event, which is left for next() to report.
     [[nodiscard]] std::optional<zmq::message_t> wait_for_frame(LinkNumber link, std::chrono::milliseconds at_most);
     [[nodiscard]] bool has_frame(LinkNumber link);
 

@@ -48,7 +48,8 @@ static Result<std::vector<std::string>> nodes_in(const std::string& text) {
         const auto host = address.host.find(':') == std::string::npos ? address.host : "[" + address.host + "]";
         for (unsigned port = address.port; port <= *last; ++port) nodes.push_back(fmt::format("{}:{}", host, port));
     }
-    if (nodes.empty()) return bad(fmt::format("'{}' names no node", text), "give host:port, separated by commas");
+    if (nodes.empty())
+        return bad(fmt::format("'{}' contains no node address", text), "give host:port, separated by commas");
     return nodes;
 }
 
@@ -57,7 +58,7 @@ Expected<std::vector<std::string>> parse_nodes(const std::string& text) {
 }
 
 Result<void> check(const Options& options) {
-    if (options.nodes.empty()) return bad("no node is named", "give at least one host:port");
+    if (options.nodes.empty()) return bad("no nodes were specified", "give at least one host:port");
     for (const auto& node : options.nodes) {
         ANEL_TRY(parse_address(node));
     }

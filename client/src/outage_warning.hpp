@@ -1,5 +1,5 @@
-// Says once, after a while, that a client or a reader reaches nobody. They never give up, so a wrong address would
-// otherwise look like a ring that is slow, or has no messages.
+// Warns once per outage when a client or reader cannot reach any node. Both retry forever, so a wrong address would
+// otherwise look like a slow or idle ring.
 #pragma once
 
 #include <cstdio>
@@ -16,10 +16,10 @@ class OutageWarning {
 public:
     static constexpr Duration warn_after = std::chrono::seconds{5};
 
-    /// @param warn  empty: the line goes to standard error
+    /// @param warn  if empty, warnings are printed to standard error
     explicit OutageWarning(std::function<void(const std::string&)> warn) : warn_{std::move(warn)} {}
 
-    /// @param why  there is no progress now; empty: all is well
+    /// @param why  the current error, or an empty string if there is none
     void update(const std::string& why, Instant now) {
         if (why.empty()) {
             since_.reset();

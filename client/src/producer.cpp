@@ -1,4 +1,4 @@
-// Decision 0051 says why these steps make the count exact.
+// See docs/decisions/0051 for why these steps produce an exact count.
 #include "anel/producer.hpp"
 
 #include <fmt/format.h>
@@ -17,7 +17,8 @@ namespace {
 
 using Done = tl::expected<void, ClientError>;
 
-/// The state remembers this many runs that were killed around their hello, which may still wait in a frozen node.
+/// The maximum number of interrupted takeovers that the state records. Their hellos may still be pending on a frozen
+/// node.
 constexpr std::size_t tried_instances_max = 8;
 
 tl::unexpected<ClientError> producer_error(Code code, std::string text) {
@@ -36,7 +37,7 @@ public:
         if (const auto planned = plan_probes(); !planned) failure = planned.error();
     }
 
-    /// Each turn says hello as one instance: the probes first, and then the takeover.
+    /// Sends a hello as each instance that may own the session, and then takes the session over with a new instance.
     tl::expected<std::uint64_t, ClientError> resume(std::chrono::milliseconds timeout) {
         const auto begun = std::chrono::steady_clock::now();
         while (!failure && !next_number) {
@@ -68,8 +69,8 @@ public:
     }
 
     std::unique_ptr<Shell> shell;
-    std::optional<std::uint64_t> next_number;  ///< none until resume() has succeeded
-    std::optional<ClientError> failure;        ///< of resume()
+    std::optional<std::uint64_t> next_number;  ///< unset until resume() succeeds
+    std::optional<ClientError> failure;        ///< the permanent error from resume(), if any
 
 private:
     [[nodiscard]] bool is_first_run() const { return state_.instance == Instance{}; }
@@ -82,14 +83,14 @@ private:
         state_ = ANEL_TRY(parse_producer_state(given_.state));
         if (state_.is_stale()) return stale_error();
         if (state_.is_reset) return {};
-        // A first run probes an instance that nobody has, only to learn whether there is a session.
+        // The first run probes with a random instance, just to find out whether a session exists.
         probes_.push_back(is_first_run() ? Instance{random_number()} : state_.instance);
         probes_.insert(probes_.end(), state_.tried.begin(), state_.tried.end());
         return {};
     }
 
     Done connect() {
-        ANEL_TRY(check_max_count());  // the stored count may already tell, even if no node answers
+        ANEL_TRY(check_max_count());  // the saved count may reveal stale data without contacting a node
         Claim claim{.cursor = state_.cursor, .former_ledgers = state_.former_ledgers};
         if (probes_.empty()) {
             claim.purpose = Claim::Purpose::take_over;
@@ -121,7 +122,7 @@ private:
     Done on_takeover() {
         const auto session = shell->session_state();
         if (!session.welcomed) return tl::unexpected{*session.ended};
-        // What the last run has pushed may have been written since the probe.
+        // More of the previous run's messages may have been written since the probe.
         ANEL_TRY(advance_to(session));
         state_.instance = state_.tried.back();
         state_.tried.pop_back();
@@ -151,8 +152,8 @@ private:
         return {};
     }
 
-    /// The error is stored, because it would vanish once the program has added enough new messages to its old data. Those
-    /// would then count as sent.
+    /// Persists the error. Otherwise, it would disappear once the program had added enough new messages to its outdated
+    /// data, and those messages would be treated as already sent.
     Done check_max_count() {
         if (state_.is_reset || !given_.max_count || state_.count <= *given_.max_count) return {};
         state_ = {.count = state_.count};
@@ -172,7 +173,7 @@ private:
 
     Done save() {
         given_.state = to_text(state_);
-        // If the program's function throws, the producer must not go on as if the state had been saved.
+        // Set the failure first, so that the producer cannot continue if the callback throws.
         failure = {Code::state_not_saved, "save_state has thrown an exception"};
         const auto saved = given_.save_state(given_.state);
         failure.reset();
@@ -181,8 +182,8 @@ private:
 
     Options options_;
     ProducerOptions given_;
-    ProducerState state_;          ///< it does not change once resume() has succeeded
-    std::deque<Instance> probes_;  ///< the instances that may have the session, and were not probed yet
+    ProducerState state_;          ///< constant once resume() has succeeded
+    std::deque<Instance> probes_;  ///< instances that may own the session and have not been probed yet
 };
 
 Producer::Producer(Options options, ProducerOptions producer_options)
@@ -204,7 +205,8 @@ tl::expected<std::size_t, Refused> Producer::post(std::uint64_t first, std::span
     auto& next = body_->next_number;
     if (!next) return tl::unexpected{Refused{body_->not_resumed()}};
     if (first != *next)
-        return tl::unexpected{Refused{Code::out_of_order, fmt::format("message {} is due, not {}", *next, first)}};
+        return tl::unexpected{
+            Refused{Code::out_of_order, fmt::format("expected message {}, but got {}", *next, first)}};
     if (payloads.empty()) return 0;
     const auto count = ANEL_TRY(body_->shell->push(payloads, timestamp, {})).count();
     *next += count;

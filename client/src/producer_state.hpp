@@ -1,4 +1,4 @@
-// What is inside the state that a program stores for its Producer. The Python library writes the same text.
+// The contents of a Producer's saved state. The Python library uses the same format.
 #pragma once
 
 #include <set>
@@ -13,25 +13,25 @@ namespace anel::client {
 
 struct ProducerState {
     std::uint64_t count = 0;  ///< at least this many of the program's messages are durable
-    ClientSequence last{};    ///< the client sequence of the last of them
-    Instance instance{};      ///< the last one that was welcomed; 0: none, so nothing was pushed
+    ClientSequence last{};    ///< the client sequence of message number `count`
+    Instance instance{};      ///< the last instance that was welcomed, or 0 if nothing has been pushed
     Round session_epoch{};
-    bool is_reset = false;  ///< `count` is what a person has decided, whatever the ring has
+    bool is_reset = false;  ///< `count` was set manually with state_at(), and overrides the ring's count
     Cursor cursor{};
-    std::vector<Instance> tried{};  ///< those that may have taken the session over, and have pushed nothing
+    std::vector<Instance> tried{};  ///< instances that may have taken over the session, but never pushed
     std::set<LedgerId> former_ledgers{};
 
-    /// resume() has failed with `state_stale`, and has left only the ring's count. No other state has a count without an
-    /// instance or a reset. To release 1.0 it is the state of a first run, which fails with `conflict`.
+    /// Returns true if this state records a `state_stale` failure. No other state has a count without an instance or a
+    /// reset. Release 1.0 treats such a state as a first run, which fails with `conflict`.
     [[nodiscard]] bool is_stale() const { return count > 0 && instance == Instance{} && !is_reset; }
 };
 
-/// The text, a blank, and its CRC-32. It is zlib's, because Python has that one without a further package.
+/// Appends a space and the text's CRC-32. We use zlib's variant, because it is in Python's standard library.
 [[nodiscard]] std::string with_crc(std::string_view text);
-/// Decimal numbers with blanks between them: the version, the fields in their order (`tried` after its length), and the
-/// CRC-32 of all text before it. Every later version must begin and end in the same way.
+/// Serializes the state as space-separated decimal numbers: the version, the fields in order (`tried` has a length
+/// prefix), and a CRC-32 of the preceding text. Future formats must also start with the version and end with the CRC.
 [[nodiscard]] std::string to_text(const ProducerState& state);
-/// @return `state_damaged` or `state_newer`. The empty text is the state of a first run.
+/// Fails with `state_damaged` or `state_newer`. An empty string is the initial state.
 [[nodiscard]] tl::expected<ProducerState, ClientError> parse_producer_state(std::string_view text);
 
 }  // namespace anel::client

@@ -34,7 +34,7 @@ Result<Selection> selection_of(const ReaderOptions& options) {
     return selection;
 }
 
-/// For the errors that are final.
+/// Maps a permanent read error to its public code.
 Code code_of(ReadFault fault) {
     if (fault == ReadFault::other_ledger) return Code::other_ledger;
     if (fault == ReadFault::other_history) return Code::other_history;
@@ -43,12 +43,12 @@ Code code_of(ReadFault fault) {
     return fault == ReadFault::damaged ? Code::damaged : Code::malformed;
 }
 
-/// What is left of a timeout.
+/// Tracks the time remaining until a timeout.
 class Countdown {
 public:
     explicit Countdown(std::chrono::milliseconds timeout) : timeout_{timeout} {}
     [[nodiscard]] bool is_over() const { return passed() >= timeout_; }
-    /// At most an hour, so that no sum of times overflows.
+    /// Returns the remaining time, capped at one hour to avoid overflow.
     [[nodiscard]] std::chrono::milliseconds slice() const {
         const auto gone = passed();
         return std::min<std::chrono::milliseconds>(std::max(timeout_, gone) - gone, std::chrono::hours{1});
@@ -120,7 +120,7 @@ private:
         return {};
     }
 
-    /// Begins at the committed cursor of the name, or creates the name. @return false: not yet
+    /// Resumes from the name's committed cursor, or creates the name. Returns false on timeout.
     ReadResult<bool> take_name(const Countdown& countdown) {
         if (!ANEL_TRY(named_->fetch(countdown.slice()))) return false;
         if (!tailer_) {
@@ -156,8 +156,8 @@ private:
     Selection selection_;
     OutageWarning outage_;
     std::optional<NamedReader> named_;
-    std::optional<Tailer> tailer_;  ///< none: the committed cursor is not known yet
-    std::optional<Cursor> given_;   ///< with a name: after the last message that the caller has got; none: not begun
+    std::optional<Tailer> tailer_;  ///< unset until the committed cursor is known
+    std::optional<Cursor> given_;   ///< the position after the last message returned; only set for named readers
     std::deque<ReadMessage> received_;
     std::optional<ReadError> broken_;  ///< the text after `received_` cannot be parsed
     std::string last_error_;

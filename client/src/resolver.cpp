@@ -16,7 +16,7 @@ Result<std::string> endpoint_at(Result<std::string> numeric, std::uint16_t port)
     return tcp_address(*numeric, port);
 }
 
-/// If an answer comes too late for its connection, the next one may still use it for this long.
+/// A result that arrives too late for one connection attempt remains usable by the next attempt for this long.
 constexpr std::chrono::seconds answer_lifetime{10};
 
 }  // namespace
@@ -27,7 +27,7 @@ Result<std::string> resolve_now(const Endpoint& address) {
 
 struct Resolver::Lookups {
     struct Lookup {
-        std::optional<Result<std::string>> numeric;  ///< none while the look-up is running
+        std::optional<Result<std::string>> numeric;  ///< unset while the lookup is running
         std::chrono::steady_clock::time_point answered;
     };
     std::mutex mutex;

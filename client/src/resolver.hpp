@@ -1,4 +1,4 @@
-// Looks names up, each on a thread of its own, because an unreachable name server can block for seconds.
+// Resolves each host name on a separate thread, because an unreachable name server can block for seconds.
 #pragma once
 
 #include <functional>
@@ -10,22 +10,21 @@
 
 namespace anel::client {
 
-/// The endpoint ("tcp://1.2.3.4:5000") of an address. Looks the name up on the caller's thread. The error names the
-/// host and says why it has no address.
+/// Resolves an address to an endpoint such as "tcp://1.2.3.4:5000", blocking the calling thread.
 [[nodiscard]] Result<std::string> resolve_now(const Endpoint& address);
 
-/// Looks the name up for each connection, because a recreated container keeps its name but gets a new address.
+/// Resolves the name again for each connection, because a recreated container keeps its name but gets a new address.
 class Resolver {
 public:
-    /// @param woken  called on a thread of the resolver when an answer has arrived, and never after the destructor
+    /// @param woken  called on a resolver thread when a lookup completes, but never after the Resolver is destroyed
     explicit Resolver(std::function<void()> woken);
-    /// Does not wait for running look-ups.
+    /// Does not wait for pending lookups.
     ~Resolver();
     Resolver(const Resolver&) = delete;
     Resolver& operator=(const Resolver&) = delete;
 
-    /// Like resolve_now(), but never blocks. If the host is a name, the first call returns none; ask again after
-    /// `woken` was called. Each answer is returned only once, so the next connection looks the name up again.
+    /// Like resolve_now(), but never blocks. For a host name, the first call returns nullopt; call again after `woken`
+    /// fires. Each result is returned only once, so the next connection triggers a new lookup.
     [[nodiscard]] std::optional<Result<std::string>> endpoint_of(const Endpoint& address);
 
 private:

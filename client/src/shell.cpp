@@ -19,20 +19,20 @@
 namespace anel::client {
 namespace {
 
-/// `milliseconds::max()` is how people say "for ever", and would overflow the clock.
+/// Clamps the timeout, because callers pass `milliseconds::max()` to wait forever, which would overflow the clock.
 std::chrono::steady_clock::time_point after(std::chrono::milliseconds time) {
     return std::chrono::steady_clock::now() + std::clamp<std::chrono::milliseconds>(time, {}, std::chrono::years{100});
 }
 
-/// Longer ones would overflow the times that are derived from it, and the timers of ZeroMQ.
+/// A longer timeout would overflow the derived timeouts and ZeroMQ's timers.
 constexpr std::chrono::days answer_timeout_max{1};
 constexpr std::size_t replies_at_once = 256;
-/// A user's thread waits at the socket for this long, with its signals blocked. If an ack takes longer, it hardly matters
-/// which thread reads it.
+/// The maximum time that a user thread waits on the socket with signals blocked. For slower acks, the cost of switching
+/// threads is negligible.
 constexpr std::chrono::milliseconds ack_wait_max{100};
 
-/// Blocks signals on a thread while it uses a socket: they go to another thread, or arrive later. Otherwise libzmq
-/// fails in the middle of an operation, with EINTR.
+/// Blocks signals while a thread uses a socket, so that libzmq does not fail with EINTR in the middle of an operation.
+/// The signals are delivered later, or to another thread.
 class SignalBlock {
 public:
     SignalBlock() {
@@ -48,8 +48,8 @@ private:
     sigset_t before_{};
 };
 
-/// All clients of a process share the threads of one libzmq context. So a thousand clients have a thousand threads, and
-/// not four thousand. After a fork the new process makes its own, because a fork copies no threads.
+/// All clients in a process share one libzmq context, so each client adds one thread instead of four. A forked child
+/// creates a new context, because threads do not survive a fork.
 std::shared_ptr<zmq::context_t> shared_context() {
     static std::mutex mutex;
     static std::weak_ptr<zmq::context_t> shared;
@@ -109,14 +109,14 @@ Shell::Shell(Options options, std::optional<Key> key, const std::optional<Claim>
 
 Shell::~Shell() { (void)close(std::chrono::milliseconds{0}, OnClose::keep_session); }
 
-// --- for the threads of the user -----------------------------------------------------------------
+// --- called on user threads ----------------------------------------------------------------------
 
 tl::expected<Taken, Refused> Shell::push(std::span<const std::string_view> payloads, Timestamp timestamp,
                                          Callback callback,
                                          std::optional<std::chrono::steady_clock::time_point> awaited_until) {
     std::unique_lock lock{mutex_};
     auto taken = add(timestamp, payloads);
-    // A callback runs on the client's own thread. If it waited for capacity, it would wait for itself.
+    // Callbacks run on the client's thread, so waiting for capacity there would deadlock.
     const bool in_callback = is_own_thread();
     while (!taken && taken.error().code == Code::would_block && options_.when_full == WhenFull::block && !in_callback) {
         const auto until = awaited_until.value_or(after(std::chrono::milliseconds::max()));
@@ -139,7 +139,7 @@ Outcome Shell::send(std::string_view payload, Timestamp timestamp, std::chrono::
     const auto fulfil = [outcome](const Outcome& result) { outcome->set_value(result); };
     if (const auto taken = push({&payload, 1}, timestamp, fulfil, until); !taken) return taken.error();
     if (future.wait_until(until) == std::future_status::ready) return future.get();
-    return Unknown{last_error().value_or(ClientError{Code::timeout, "no ack came in time"})};
+    return Unknown{last_error().value_or(ClientError{Code::timeout, "no ack arrived in time"})};
 }
 
 tl::expected<Taken, Refused> Shell::add(Timestamp timestamp, std::span<const std::string_view> payloads) {
@@ -152,10 +152,10 @@ tl::expected<Taken, Refused> Shell::add(Timestamp timestamp, std::span<const std
     return taken;
 }
 
-/// Sends a message on the user's thread when nothing else is in flight, so that it does not wait until the client's own
-/// thread is awake.
-/// @param awaited_until  the caller waits for the outcome of this message, so it may as well read the ack
-/// @return false if the client's own thread has something to do.
+/// Sends a message directly from the user's thread if nothing else is in flight, which avoids waking the client's
+/// thread.
+/// @param awaited_until  if set, the caller is waiting for the outcome anyway, so this thread also reads the ack
+/// @return false if the client's thread must be woken
 bool Shell::send_alone(Ordinal ordinal, std::optional<std::chrono::steady_clock::time_point> awaited_until) {
     const std::unique_lock link{link_mutex_, std::try_to_lock};
     if (!link || pending_input_) return false;
@@ -164,7 +164,7 @@ bool Shell::send_alone(Ordinal ordinal, std::optional<std::chrono::steady_clock:
         const std::lock_guard lock{mutex_};
         if (!session_.sends_alone()) return false;
         session_.step(Ticked{}, 0, session_time(), actions);
-        // The ack must not lead to a callback of the user: those are called on the client's own thread.
+        // Do not read the ack here if it could trigger a user callback, because those must run on the client's thread.
         if (options_.on_settled || session_.unsettled_messages() > 1 || ordinal != session_.last_ordinal())
             awaited_until.reset();
     }
@@ -191,7 +191,7 @@ void Shell::await_ack(std::chrono::steady_clock::time_point until) {
     if (session_.unsettled_messages() == 1) step(*std::exchange(pending_input_, std::nullopt), link, std::move(lock));
 }
 
-/// A callback does not wait, because it would wait for its own thread.
+/// Returns the deadline for a wait. Inside a callback the timeout is 0, because waiting would deadlock.
 std::chrono::steady_clock::time_point Shell::end_of_wait(std::chrono::milliseconds deadline) const {
     return after(is_own_thread() ? std::chrono::milliseconds{0} : deadline);
 }
@@ -265,16 +265,18 @@ void Shell::wake() {
 
 // --- the client's own thread ---------------------------------------------------------------------
 
-/// The session's clock stops during callbacks. Nothing is sent or read then, and that is not the fault of the node.
+/// The session's clock stops during callbacks, so that a slow callback does not make the node appear unresponsive.
 Instant Shell::session_time() const { return now() - in_callbacks_; }
 
-/// @param was_woken  its last sleep did not time out   @return -1: for ever
+/// Returns the timeout for poll(), or -1 to wait indefinitely.
+/// @param was_woken  true if the previous poll() returned before its timeout
 int Shell::poll_milliseconds(bool was_woken) {
     const std::lock_guard lock{mutex_};
     if (stopping_ || session_.wants_step()) return 0;
     const auto time = session_time();
     asleep_until_ = session_.next_wakeup().value_or(Instant::max());
-    // A user's thread that sends a message has to wake this one, unless it wakes up before the answer is overdue.
+    // After recent activity, keep the sleep short, so that user threads can send without waking us to start the probe
+    // timer.
     if (was_woken) asleep_until_ = std::min(asleep_until_, time + options_.timing.probe_after());
     if (asleep_until_ == Instant::max()) return -1;
     const auto wait = std::chrono::ceil<std::chrono::milliseconds>(asleep_until_ - time).count();
@@ -325,7 +327,7 @@ void Shell::receive() {
     }
 }
 
-/// @param lock  of `mutex_`; it is released before the actions are performed
+/// @param lock  must hold `mutex_`, and is released before the actions are performed
 void Shell::step(const Input& input, LinkNumber link, std::unique_lock<std::mutex> lock) {
     auto actions = std::exchange(spare_actions_, {});
     session_.step(input, link, session_time(), actions);
@@ -334,7 +336,7 @@ void Shell::step(const Input& input, LinkNumber link, std::unique_lock<std::mute
     spare_actions_ = std::move(actions);
 }
 
-/// @param lock  of `mutex_`, held since the session returned these actions
+/// @param lock  must have held `mutex_` ever since the session produced these actions
 void Shell::perform_all(const Actions& actions, std::unique_lock<std::mutex> lock) {
     for (const auto& action : actions) undelivered_ += std::holds_alternative<Settled>(action) ? 1 : 0;
     lock.unlock();

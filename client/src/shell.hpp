@@ -1,4 +1,4 @@
-// The thread, the sockets and the clock around a session. It does what the session says, and decides nothing.
+// Runs a Session with a real thread, sockets and clock. All protocol decisions are made by the session.
 #pragma once
 
 #include <atomic>
@@ -22,23 +22,23 @@ namespace anel::client {
 
 class Shell {
 public:
-    /// @param claim  for the shell of a Producer
+    /// @param claim  only set by a Producer
     [[nodiscard]] static Result<std::unique_ptr<Shell>> start(Options options, const std::optional<Claim>& claim = {});
     Shell(Options options, std::optional<Key> key, const std::optional<Claim>& claim);
     ~Shell();
     Shell(const Shell&) = delete;
     Shell& operator=(const Shell&) = delete;
 
-    /// @param callback  for the last of the messages
-    /// @param awaited_until  the caller will wait for the outcome until then, so it waits no longer for capacity
-    /// @return the ordinals of the messages that were accepted: all, or those before one that is too large. An error
-    /// says why the first message was refused.
+    /// Queues messages, stopping at the first one that is too large.
+    /// @param callback  receives the outcome of the last accepted message
+    /// @param awaited_until  the deadline of a caller that will wait for the outcome; also limits the wait for capacity
+    /// @return the ordinals of the accepted messages, or the reason why the first message was refused
     tl::expected<Taken, Refused> push(std::span<const std::string_view> payloads, Timestamp timestamp,
                                       Callback callback,
                                       std::optional<std::chrono::steady_clock::time_point> awaited_until = {});
     Outcome send(std::string_view payload, Timestamp timestamp, std::chrono::milliseconds deadline);
     bool wait_for_capacity(std::chrono::milliseconds deadline);
-    /// Only with a claim. @return false if it was neither welcomed nor has ended when the deadline passed.
+    /// Waits until the session is welcomed or ends. Returns false on timeout. Requires a Claim.
     bool wait_for_welcome(std::chrono::milliseconds deadline);
     bool flush(std::chrono::milliseconds deadline);
     bool close(std::chrono::milliseconds deadline, OnClose on_close);
@@ -74,30 +74,30 @@ private:
     [[nodiscard]] Instant session_time() const;
 
     const Options options_;
-    /// The client's own thread holds it, except while it sleeps. It guards everything that `mutex_` does not. User
-    /// threads only try_lock it, so a callback, which runs under it, blocks nobody.
+    /// Guards everything that `mutex_` does not. The client's thread holds it except while sleeping. User threads only
+    /// use try_lock, so they are not blocked by callbacks, which run with this mutex held.
     std::mutex link_mutex_;
     std::shared_ptr<zmq::context_t> context_;
     Descriptor wake_fd_;
     std::atomic<bool> woken_{false};
     Links links_;
-    Instant asleep_until_{};              ///< the client's own thread wakes up by then, in the session's time
-    Duration in_callbacks_{};             ///< how long all callbacks have taken
+    Instant asleep_until_{};              ///< when the client's thread will wake up at the latest, in session time
+    Duration in_callbacks_{};             ///< the total time spent in callbacks
     std::optional<Input> pending_input_;  ///< a reply that await_ack() has left to the client's own thread
     OutageWarning outage_{options_.on_warning};
-    Actions spare_actions_;  ///< empty between two steps; kept for its capacity
+    Actions spare_actions_;  ///< reused between steps to avoid allocations
 
     std::mutex mutex_;  ///< guards everything below
     std::condition_variable changed_;
     Session session_;
-    std::deque<Waiting> callbacks_;  ///< in the order of ordinals
-    std::size_t undelivered_ = 0;    ///< runs of outcomes that callbacks have not received yet
+    std::deque<Waiting> callbacks_;  ///< sorted by ordinal
+    std::size_t undelivered_ = 0;    ///< Settled ranges that have not yet been passed to callbacks
     bool leave_requested_ = false;
     bool stopping_ = false;
     bool ended_ = false;
     bool bye_durable_ = false;
-    bool any_unknown_ = false;                ///< the outcome of some message was Unknown, or it was Lost
-    std::atomic<std::thread::id> thread_id_;  ///< set while it runs; close() changes `thread_` itself
+    bool any_unknown_ = false;                ///< at least one message was reported as Unknown or Lost
+    std::atomic<std::thread::id> thread_id_;  ///< stored separately, because close() modifies `thread_`
     std::once_flag joined_;
     std::thread thread_;
 };

@@ -1,4 +1,4 @@
-// Finds the file behind a symbolic link, for programs that replace or watch that file.
+// Resolves symbolic links, for programs that replace or watch the target file.
 #pragma once
 
 #include <filesystem>

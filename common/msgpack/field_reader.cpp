@@ -7,11 +7,11 @@
 namespace anel {
 namespace {
 
-// A double holds these two numbers exactly, but not the largest integers below them.
+// These exclusive bounds are exactly representable as doubles, unlike INT64_MAX and UINT64_MAX.
 constexpr double two_to_63 = 0x1p63;
 constexpr double two_to_64 = 0x1p64;
 
-/// False for NaN and infinity, too.
+/// Returns false for NaN and infinity.
 bool is_whole(double value) { return std::trunc(value) == value && std::isfinite(value); }
 
 std::string name_of_float(double value) {
@@ -19,7 +19,7 @@ std::string name_of_float(double value) {
     return is_whole(value) ? fmt::format("{}", value) : "a float with a fraction";
 }
 
-/// Names a type by the first byte of a value that is neither a number nor text nor an array.
+/// Describes a value's type from its first byte. The caller handles numbers, strings and arrays.
 std::string_view name_of_type(unsigned lead) {
     if ((lead & 0xf0U) == 0x80 || lead == 0xde || lead == 0xdf) return "a map";
     if (lead == 0xc0) return "nil";
@@ -48,7 +48,7 @@ std::optional<std::uint64_t> FieldReader::bits_of_signed(BytesView at) {
     return static_cast<std::uint64_t>(static_cast<std::int64_t>(*value));
 }
 
-std::optional<std::int64_t> FieldReader::moment_of_float(BytesView at) {
+std::optional<std::int64_t> FieldReader::timestamp_of_float(BytesView at) {
     reader_ = MsgpackReader{at};
     const auto value = reader_.floating();
     if (!value || !(*value >= -two_to_63 && *value < two_to_63)) return std::nullopt;

@@ -1,9 +1,9 @@
-// Reads the fields of a request in all forms in which encoders write them. docs/PROTOCOL.md, "Rules of encoding", has
-// the rules.
+// Decodes request fields, and tolerates the differences between msgpack encoders (docs/PROTOCOL.md, "Rules of
+// encoding").
 //
-// MsgpackReader reads each value in its usual form, and quickly. Only what it refuses is read again here. JavaScript
-// and Lua send numbers as floats, Perl sends text as bin, and Java sends 64 random bits as a negative number. For
-// example, the instance 0xffff000000000001 comes from Java as the integer -281474976710655.
+// MsgpackReader provides the fast path for the usual encodings. If it fails, this class tries the alternatives.
+// JavaScript and Lua send numbers as floats, Perl sends text as bin, and Java sends large unsigned values as negative
+// numbers. For example, Java sends the instance 0xffff000000000001 as -281474976710655.
 #pragma once
 
 #include <cstdint>
@@ -18,7 +18,7 @@
 
 namespace anel {
 
-/// Reads one value after the other. After the first failure every read fails, and wrong() says what was there.
+/// Reads values sequentially. Once a read fails, all later reads fail too, and wrong() describes the offending value.
 class FieldReader {
 public:
     explicit FieldReader(BytesView bytes) : reader_{bytes} {}
@@ -26,25 +26,25 @@ public:
     /// Whether all bytes were read.
     [[nodiscard]] bool done() const { return reader_.done(); }
     [[nodiscard]] BytesView rest() const { return reader_.rest(); }
-    /// The error for a read that has failed. It names the field, what was found there, and what is allowed.
+    /// Builds the error for a failed read from the field's name, the value found, and the allowed values.
     [[nodiscard]] tl::unexpected<Error> wrong(std::string_view field, std::string_view allowed) const;
 
     struct Head {
         std::string_view kind;
-        std::uint32_t fields = 0;  ///< how many follow the kind
+        std::uint32_t fields = 0;  ///< the number of fields after the kind
     };
-    /// Reads the start of [version, kind, fields...], and refuses other versions.
-    /// @param name  what an error calls the whole message
+    /// Reads the start of [version, kind, fields...], and rejects other versions.
+    /// @param name  how to refer to the message in errors
     [[nodiscard]] Result<Head> head(std::uint64_t version, std::string_view name);
 
-    /// The number of elements of an array, which must be within these bounds.
+    /// Reads an array header and returns its length, which must be within the given bounds.
     std::optional<std::uint32_t> array(std::uint32_t least = 0, std::uint32_t most = UINT32_MAX) {
         const auto at = rest();
         const auto read = reader_.array();
         if (!read || *read < least || *read > most) return refuse(at);
         return read;
     }
-    /// A whole number. It may come as a float.
+    /// Reads a non-negative integer, which may be encoded as a float.
     std::optional<std::uint64_t> number(std::uint64_t least = 0) {
         const auto at = rest();
         auto read = reader_.unsigned_integer();
@@ -52,7 +52,7 @@ public:
         if (!read || *read < least) return refuse(at);
         return read;
     }
-    /// 64 bits that are not all 0. A negative number stands for its two's complement.
+    /// Reads a nonzero 64-bit value. Negative numbers are interpreted as two's complement.
     std::optional<std::uint64_t> random_bits() {
         const auto at = rest();
         auto read = reader_.unsigned_integer();
@@ -60,15 +60,15 @@ public:
         if (!read || *read == 0) return refuse(at);
         return read;
     }
-    /// A time in whole units. A fraction is rounded down.
-    std::optional<std::int64_t> moment() {
+    /// Reads a timestamp, rounding any fraction down.
+    std::optional<std::int64_t> timestamp() {
         const auto at = rest();
         auto read = reader_.integer();
-        if (!read) read = moment_of_float(at);
+        if (!read) read = timestamp_of_float(at);
         if (!read) return refuse(at);
         return read;
     }
-    /// Text within these sizes. It may come as str, the usual form, or as bin.
+    /// Reads a str or bin value whose length must be within the given bounds.
     std::optional<std::string_view> text(std::size_t least = 0,
                                          std::size_t most = std::numeric_limits<std::size_t>::max()) {
         const auto at = rest();
@@ -77,7 +77,7 @@ public:
         if (!read || read->size() < least || read->size() > most) return refuse(at);
         return read;
     }
-    /// A payload, as str or bin. Both are usual.
+    /// Reads a payload. Both str and bin use the fast path.
     std::optional<std::string_view> payload() {
         const auto at = rest();
         const auto read = reader_.text_or_binary();
@@ -86,16 +86,16 @@ public:
     }
 
 private:
-    /// What was there when a read failed, for people: "a float with a fraction", "an array of length 3".
+    /// Describes the value that could not be read, for example "an array of length 3".
     [[nodiscard]] std::string found() const;
     std::nullopt_t refuse(BytesView at) {
         refused_ = at;
         return reader_.refuse();
     }
-    // Each reads the bytes at `at`, which MsgpackReader has refused, in another form.
+    // Fallbacks that try an alternative encoding after MsgpackReader has rejected the value at `at`.
     std::optional<std::uint64_t> number_of_float(BytesView at);
     std::optional<std::uint64_t> bits_of_signed(BytesView at);
-    std::optional<std::int64_t> moment_of_float(BytesView at);
+    std::optional<std::int64_t> timestamp_of_float(BytesView at);
     std::optional<std::string_view> text_of_binary(BytesView at);
 
     MsgpackReader reader_;

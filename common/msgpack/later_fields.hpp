@@ -1,5 +1,5 @@
-// A later release may append fields to an answer and options to a hello, and this one has to pass over them
-// (docs/PROTOCOL.md, section 1.5).
+// Forward compatibility: newer releases may append fields to a reply or options to a hello, which this release must
+// skip (docs/PROTOCOL.md, section 1.5).
 #pragma once
 
 #include <cstdint>
@@ -8,7 +8,7 @@
 
 namespace anel {
 
-/// Whether these bytes are exactly `count` whole msgpack values, of any types.
+/// Returns true if `bytes` contains exactly `count` complete msgpack values of any type.
 [[nodiscard]] bool are_whole_values(BytesView bytes, std::uint32_t count);
 
 }  // namespace anel

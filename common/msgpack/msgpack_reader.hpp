@@ -1,7 +1,7 @@
-// A strict reader of msgpack: no allocation, no recursion, and no trust in the sizes that a sender states.
+// A strict msgpack reader that does not allocate, recurse or trust declared sizes.
 //
-// msgpack-c builds a tree, and allocates what the sender states unless every limit is set. This reader knows the few
-// shapes that the protocols have, and refuses all others. The format is in the msgpack specification.
+// By contrast, msgpack-c builds a tree and allocates whatever size the sender declares, unless every limit is
+// configured. This reader supports only the types that our protocols use.
 #pragma once
 
 #include <bit>
@@ -14,7 +14,7 @@
 
 namespace anel {
 
-/// Reads one value after the other. After the first failure every read fails, and `ok()` is false.
+/// Reads values sequentially. Once a read fails, all later reads fail too, and ok() returns false.
 class MsgpackReader {
 public:
     explicit MsgpackReader(BytesView bytes) : rest_{bytes} {}
@@ -23,11 +23,11 @@ public:
     /// Whether all bytes were read.
     [[nodiscard]] bool done() const { return ok_ && rest_.empty(); }
     [[nodiscard]] BytesView rest() const { return rest_; }
-    /// Makes this reader fail, because the caller cannot use the value that was just read.
+    /// Puts the reader into the failed state. Call this to reject the value that was just read.
     std::nullopt_t refuse() { return fail(); }
 
-    /// The number of elements of an array. Each needs at least one byte, so a count above the number of remaining bytes
-    /// is refused.
+    /// Reads an array header and returns its length. Each element needs at least one byte, so a length that exceeds the
+    /// remaining input is rejected.
     std::optional<std::uint32_t> array() {
         const auto lead = byte();
         if ((lead & 0xf0) == 0x90) return counted(lead & 0x0fU);
@@ -57,7 +57,7 @@ public:
         if (lead == 0xc6) return run(big_endian<std::uint32_t>());
         return fail();
     }
-    /// The bytes of a str or of a bin.
+    /// Reads either a str or a bin value.
     std::optional<std::string_view> text_or_binary() {
         if (rest_.empty()) return fail();
         const auto lead = std::to_integer<std::uint8_t>(rest_.front());
@@ -98,7 +98,7 @@ public:
             default: return fail();
         }
     }
-    /// A float of 32 or 64 bits, with any value.
+    /// Reads a 32-bit or 64-bit float, which may be NaN or infinite.
     std::optional<double> floating() {
         const auto lead = byte();
         if (lead == 0xca) return value<double>(std::bit_cast<float>(big_endian<std::uint32_t>()));
@@ -118,7 +118,8 @@ private:
         rest_ = {};
         return std::nullopt;
     }
-    /// No value begins with this byte, because msgpack does not use it. So a read after the last byte fails by itself.
+    /// Returned at the end of the input. No msgpack value starts with this byte, so the read fails without an extra
+    /// check.
     static constexpr std::uint8_t nothing = 0xc1;
     std::uint8_t byte() {
         if (rest_.empty()) {

@@ -11,7 +11,7 @@
 
 namespace anel {
 
-/// The bytes that msgpack::packer has written.
+/// The output buffer for msgpack::packer.
 struct ByteSink {
     Bytes bytes;
     void write(const char* data, std::size_t size) {
@@ -29,10 +29,10 @@ struct Binary {
 struct Signed {
     std::int64_t value;
 };
-/// A map from names to numbers, in this order.
+/// Encoded as a msgpack map, with the entries in order.
 using NamedNumbers = std::vector<std::pair<std::string_view, std::uint64_t>>;
 
-// One put() for each type that a field has.
+// There is one put() overload for each field type.
 inline void put(Packer& packer, std::uint64_t number) { packer.pack_uint64(number); }
 inline void put(Packer& packer, Signed number) { packer.pack_int64(number.value); }
 template <class Tag>
@@ -60,7 +60,7 @@ void put(Packer& packer, const std::vector<Element>& list) {
     for (const auto& element : list) put(packer, element);
 }
 
-/// Writes a message of the client protocol or of the feed.
+/// Encodes a client protocol or feed protocol message.
 template <class... Fields>
 void put_message(Packer& packer, std::uint64_t version, std::string_view kind, const Fields&... fields) {
     packer.pack_array(2 + sizeof...(fields));

@@ -9,9 +9,10 @@ namespace anel {
 
 Result<void> check_reader_name(std::string_view name) {
     if (is_client_name(name)) return {};
-    return failure(ErrorCode::bad_configuration,
-                   "this is no name for a reader; allowed: 1 to 40 letters, digits, '.', '_' and '-', beginning with a "
-                   "letter or a digit");
+    return failure(
+        ErrorCode::bad_configuration,
+        "this is not a valid reader name; allowed: 1 to 40 letters, digits, '.', '_' and '-', beginning with a "
+        "letter or a digit");
 }
 
 ReadResult<bool> NamedReader::fetch(std::chrono::milliseconds wait) {
@@ -28,7 +29,7 @@ ReadResult<void> NamedReader::commit_if_due(const Cursor& done, Instant now) {
     constexpr std::chrono::milliseconds pass_every{200};
     if (now < pass_at_) return {};
     pass_at_ = now + pass_every;
-    // Another request would drop the connection on which the answer to the last one is coming.
+    // Finish the outstanding request first, because a different request would close its connection.
     auto confirmed = asked_ && asked_->done ? ask(CommitCursor{*asked_}, {}) : ReadResult<bool>{true};
     if (confirmed && *confirmed && (!committed_ || committed_->sequence < done.sequence))
         confirmed = commit_cursor(done, {});

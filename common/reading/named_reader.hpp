@@ -1,13 +1,13 @@
-// A reader with a name. The data folder stores its committed cursor, and retention removes nothing after that cursor
-// (docs/guides/RETENTION.md). This is the reader's side, for a folder and for feeds alike. A Tailer reads the messages:
+// The client side of a named reader, for both folders and feeds. The data folder stores the reader's committed cursor,
+// and retention keeps everything after it (docs/guides/RETENTION.md). Use a Tailer to read the messages:
 //
 //     NamedReader named{source, "billing"};
-//     named.fetch(wait);                           // until it returns true. Leave it out if you store your own cursor
+//     named.fetch(wait);                           // repeat until true; skip if you store your own cursor
 //     if (named.committed()) selection.start = *named.committed();
-//     tailer.start(wait);                          // until it returns true
-//     named.commit_cursor(tailer.cursor(), wait);  // until it returns true: now the name exists, and retention waits
-//     while (...) { tailer.next(wait); ...; named.pass(tailer.cursor(), steady_now()); }
-//     named.commit_cursor(tailer.cursor(), wait);  // before the end
+//     tailer.start(wait);                          // repeat until true
+//     named.commit_cursor(tailer.cursor(), wait);  // repeat until true; this registers the name
+//     while (...) { tailer.next(wait); ...; named.commit_if_due(tailer.cursor(), steady_now()); }
+//     named.commit_cursor(tailer.cursor(), wait);  // before exiting
 #pragma once
 
 #include <chrono>
@@ -21,28 +21,28 @@
 
 namespace anel {
 
-/// Checks that a reader may have this name. `bad_configuration`, with what is allowed.
+/// Returns `bad_configuration` if the name is not valid for a reader.
 [[nodiscard]] Result<void> check_reader_name(std::string_view name);
 
 class NamedReader {
 public:
-    /// @param source  outlives this; a Tailer may use it, too
+    /// @param source  must outlive this object, and may be shared with a Tailer
     NamedReader(MessageSource& source, std::string name) : source_{source}, name_{std::move(name)} {}
 
     [[nodiscard]] const std::string& name() const { return name_; }
-    /// The committed cursor that the folder last reported; none: it has no such name, or was not asked yet.
+    /// Returns the last known committed cursor, or nullopt if the name does not exist or has not been fetched.
     [[nodiscard]] const std::optional<Cursor>& committed() const { return committed_; }
 
-    /// Asks for the committed cursor, once. @return false: no answer within `wait`
+    /// Fetches the committed cursor, unless that has already been done. Returns false on timeout.
     [[nodiscard]] ReadResult<bool> fetch(std::chrono::milliseconds wait);
-    /// Commits `done`: all messages up to it are handled for good. The first call makes the name if there is none;
-    /// after that, a name that was removed is `name_refused`. A committed cursor never goes back.
-    /// @return false: no answer within `wait`. After that, or after an error that is not final, call it again
+    /// Marks all messages up to `done` as processed. The first call creates the name if necessary. If the name is
+    /// removed later, further calls fail with `name_refused`. A committed cursor never moves backward.
+    /// @return false on timeout. Retry after a timeout or a temporary error.
     [[nodiscard]] ReadResult<bool> commit_cursor(const Cursor& done, std::chrono::milliseconds wait);
-    /// The same for a reader that goes on: it never waits, asks only five times a second, and returns only final
-    /// errors. Call it after each step, also when no messages came.
+    /// A non-blocking commit for use in a read loop. It commits at most five times per second, and only returns
+    /// permanent errors. Call it on every iteration, even if no messages arrived.
     [[nodiscard]] ReadResult<void> commit_if_due(const Cursor& done, Instant now);
-    /// Why commit_if_due() could not commit lately; empty: all is well.
+    /// Returns the latest temporary error from commit_if_due(), or an empty string.
     [[nodiscard]] const std::string& last_error() const { return last_error_; }
 
 private:
@@ -52,7 +52,7 @@ private:
     std::string name_;
     bool has_fetched_ = false;
     std::optional<Cursor> committed_;
-    std::optional<CommitCursor> asked_;  ///< the request that has no answer yet
+    std::optional<CommitCursor> asked_;  ///< the outstanding request
     Instant pass_at_{};
     std::string last_error_;
 };

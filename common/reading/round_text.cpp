@@ -11,18 +11,18 @@
 namespace anel {
 namespace {
 
-/// Removes the first message from the text. No payload has a line feed there, so it is enough to count lines.
+/// Skips the first message. Newlines in payloads are escaped, so it is enough to count lines.
 void skip_message(std::string_view& text) {
     if (!text.starts_with('{')) take_until('\n', text);
     take_until('\n', text);
 }
 
-// Each of these removes what it reads from the start of `text`, and says whether it was there.
+// The take_* functions consume a prefix of `text`, and return false if it does not match.
 
-/// Inlined, so that the comparison has a constant length and needs no call.
-[[gnu::always_inline]] inline bool take_word(std::string_view& text, std::string_view word) {
-    if (text.size() < word.size() || std::memcmp(text.data(), word.data(), word.size()) != 0) return false;
-    text.remove_prefix(word.size());
+/// Always inlined, so that the compiler can optimize memcmp() for a constant length.
+[[gnu::always_inline]] inline bool take_prefix(std::string_view& text, std::string_view prefix) {
+    if (text.size() < prefix.size() || std::memcmp(text.data(), prefix.data(), prefix.size()) != 0) return false;
+    text.remove_prefix(prefix.size());
     return true;
 }
 
@@ -32,7 +32,7 @@ bool take_number(std::string_view& text, std::integral auto& number) {
     return error == std::errc{};
 }
 
-/// The bytes that `encoded` stands for: the same, or else in `buffer`. None: the ring writes no such text.
+/// Decodes a value, using `buffer` for the result if necessary. Returns nullopt if the encoding is invalid.
 std::optional<std::string_view> decode_value(std::string_view encoded, bool is_base64, std::string& buffer) {
     if (!is_base64 && encoded.find('\\') == std::string_view::npos) return encoded;
     buffer.clear();
@@ -40,7 +40,7 @@ std::optional<std::string_view> decode_value(std::string_view encoded, bool is_b
     return std::nullopt;
 }
 
-/// Where a JSON string ends: at the first quotation mark that follows an even number of backslashes.
+/// Finds the end of a JSON string, which is the first quote preceded by an even number of backslashes.
 std::size_t closing_quote(std::string_view text) {
     for (auto at = text.find('"'); at != std::string_view::npos; at = text.find('"', at + 1)) {
         std::size_t backslashes = 0;
@@ -52,8 +52,8 @@ std::size_t closing_quote(std::string_view text) {
 
 /// Reads what append_json_member() wrote after the key's name.
 bool take_json_value(std::string_view& text, std::string& buffer, std::string_view& raw) {
-    const bool is_base64 = take_word(text, "_base64");
-    if (!take_word(text, R"(":")")) return false;
+    const bool is_base64 = take_prefix(text, "_base64");
+    if (!take_prefix(text, R"(":")")) return false;
     const auto end = closing_quote(text);
     if (end == std::string_view::npos) return false;
     const auto value = decode_value(text.substr(0, end), is_base64, buffer);
@@ -62,7 +62,7 @@ bool take_json_value(std::string_view& text, std::string& buffer, std::string_vi
     return value.has_value();
 }
 
-/// Reads up to the end of the line, which has to be `ending`.
+/// Consumes the rest of the line, which must end with `ending`.
 bool take_rest_of_line(std::string_view& text, std::string_view ending, std::string_view& before) {
     const auto line = text.substr(0, text.find('\n') + 1);
     if (!line.ends_with(ending)) return false;
@@ -123,26 +123,26 @@ bool MessageParser::is_whole() const {
 bool MessageParser::parse_classic(std::string_view& text) {
     message_.client.reset();
     message_.is_base64 = false;
-    return take_word(text, "Container ") && take_number(text, message_.node.value) &&
-           take_word(text, " \nMensagem: ") && take_rest_of_line(text, "\n", message_.encoded_);
+    return take_prefix(text, "Container ") && take_number(text, message_.node.value) &&
+           take_prefix(text, " \nMensagem: ") && take_rest_of_line(text, "\n", message_.encoded_);
 }
 
 bool MessageParser::parse_jsonl(std::string_view& text) {
     auto& client = message_.client.emplace(ParsedMessage::ClientFields{});
     std::uint64_t sequence = 0;
     std::uint64_t round = 0;
-    const bool has_head = take_word(text, R"({"sequence":)") && take_number(text, sequence) &&
-                          sequence == next_.value && take_word(text, R"(,"round":)") && take_number(text, round) &&  //
-                          take_word(text, R"(,"time":")") && !take_until('"', text).empty() &&                       //
-                          take_word(text, R"(,"node":)") && take_number(text, message_.node.value) &&                //
-                          take_word(text, R"(,"client)") && take_json_value(text, client_id_, client.client_id) &&   //
-                          take_word(text, R"(,"client_sequence":)") &&
-                          take_number(text, client.client_sequence.value) && take_word(text, R"(,"timestamp":)") &&
-                          take_number(text, client.timestamp) &&  //
-                          take_word(text, R"(,"message)");
-    message_.is_base64 = take_word(text, "_base64");
-    // The payload is the last member, so its quotation marks need not be examined to find its end.
-    return has_head && take_word(text, R"(":")") && take_rest_of_line(text, "\"}\n", message_.encoded_);
+    const bool has_head =
+        take_prefix(text, R"({"sequence":)") && take_number(text, sequence) && sequence == next_.value &&
+        take_prefix(text, R"(,"round":)") && take_number(text, round) &&                            //
+        take_prefix(text, R"(,"time":")") && !take_until('"', text).empty() &&                      //
+        take_prefix(text, R"(,"node":)") && take_number(text, message_.node.value) &&               //
+        take_prefix(text, R"(,"client)") && take_json_value(text, client_id_, client.client_id) &&  //
+        take_prefix(text, R"(,"client_sequence":)") && take_number(text, client.client_sequence.value) &&
+        take_prefix(text, R"(,"timestamp":)") && take_number(text, client.timestamp) &&  //
+        take_prefix(text, R"(,"message)");
+    message_.is_base64 = take_prefix(text, "_base64");
+    // The payload is the last member, so there is no need to scan for its closing quote.
+    return has_head && take_prefix(text, R"(":")") && take_rest_of_line(text, "\"}\n", message_.encoded_);
 }
 
 }  // namespace anel

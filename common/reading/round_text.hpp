@@ -1,4 +1,4 @@
-// Gets the messages back from the text of a round, in either format: the reverse of ring/core/output_format.hpp.
+// Parses a round's text back into messages. This is the inverse of ring/core/output_format.hpp.
 #pragma once
 
 #include <optional>
@@ -9,29 +9,29 @@
 
 namespace anel {
 
-/// The messages of a round, or some of them in a row, as the output has them.
+/// Consecutive messages from one round, as they appear in the output.
 struct RoundText {
     Round round;
     WallTime wall_us = 0;
-    std::uint64_t hash = 0;  ///< for the cursor after any of these messages
+    std::uint64_t hash = 0;  ///< the round's hash, which is used in cursors
     Sequence first;
     std::uint64_t count = 0;
-    std::string_view text;  ///< with the round's last message comes the line that ends the round
+    std::string_view text;  ///< includes the round's separator line if it includes the last message
 
     [[nodiscard]] Sequence last() const { return {first.value + count - 1}; }
-    /// Only the first `messages`, or all if there are no more.
+    /// Returns a prefix that contains at most the given number of messages.
     [[nodiscard]] RoundText front(std::uint64_t messages) const;
-    /// Without the first `messages`.
+    /// Returns the remainder after skipping the given number of messages.
     [[nodiscard]] RoundText without(std::uint64_t messages) const;
-    /// How many of the messages begin within the first `bytes` of the text.
+    /// Counts the messages that start before the offset `bytes` in the text.
     [[nodiscard]] std::uint64_t messages_before(std::size_t bytes) const;
     friend bool operator==(const RoundText&, const RoundText&) = default;
 };
 
-/// A message as it was pushed. Its views are valid until the parser is asked again.
+/// A parsed message. Its views are valid until the next call to MessageParser::next().
 class ParsedMessage {
 public:
-    /// What only the format `jsonl` has.
+    /// Fields that only exist in the `jsonl` format.
     struct ClientFields {
         std::string_view client_id;
         ClientSequence client_sequence;
@@ -40,17 +40,17 @@ public:
     Sequence sequence;
     NodeId node;
     std::optional<ClientFields> client;
-    std::string_view text;   ///< its one or two lines in the output
-    bool is_base64 = false;  ///< the text has the payload as base64; otherwise with escapes
+    std::string_view text;   ///< the message's raw lines in the output
+    bool is_base64 = false;  ///< true if the payload is base64-encoded rather than escaped
 
-    /// The bytes that were pushed. They are decoded on the first call, because many readers never need them.
-    /// None: the text is not what the ring writes, and the parser's is_whole() is false from then on.
+    /// Returns the original payload. It is decoded lazily, because many readers never need it. If the encoding is
+    /// invalid, returns nullopt and causes the parser's is_whole() to return false.
     [[nodiscard]] std::optional<std::string_view> payload() const;
 
 private:
     friend class MessageParser;
     std::string_view encoded_;
-    mutable std::optional<std::string_view> payload_;  ///< none: not decoded yet
+    mutable std::optional<std::string_view> payload_;  ///< unset until decoded
     mutable std::string buffer_;
     mutable bool is_malformed_ = false;
 };
@@ -59,9 +59,9 @@ class MessageParser {
 public:
     explicit MessageParser(const RoundText& round) : rest_{round.text}, next_{round.first}, left_{round.count} {}
 
-    /// The next message; nullptr: there are no more, or the text is not what the ring writes.
+    /// Returns the next message, or nullptr if there are no more or the text is malformed.
     [[nodiscard]] const ParsedMessage* next();
-    /// Whether all messages were read, and the text has nothing else.
+    /// Returns true if all messages were parsed and no unexpected text remains.
     [[nodiscard]] bool is_whole() const;
 
 private:
@@ -72,7 +72,7 @@ private:
     Sequence next_;
     std::uint64_t left_;
     ParsedMessage message_;
-    std::string client_id_;  ///< if the text has it with escapes
+    std::string client_id_;  ///< buffer for a client id that had to be unescaped
 };
 
 }  // namespace anel

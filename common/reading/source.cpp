@@ -8,7 +8,7 @@
 namespace anel {
 namespace {
 
-/// In the order of ReadFault.
+/// The order must match ReadFault.
 constexpr std::array<std::string_view, 11> fault_names{
     "malformed", "other_ledger", "other_history", "name_refused",     "removed",      "damaged",
     "no_ledger", "unreadable",   "unreachable",   "too_many_readers", "shutting_down"};

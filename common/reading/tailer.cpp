@@ -8,13 +8,13 @@
 namespace anel {
 namespace {
 
-/// Small enough to stay in the processor's cache between the check of its text and its use.
+/// Small enough for a batch to stay in the CPU cache between verification and use.
 constexpr std::size_t batch_bytes = 256 * 1024;
 
 }  // namespace
 
 ReadResult<bool> Tailer::start(std::chrono::milliseconds wait) {
-    // We check the cursor first, because that skips feeds of other rings. Otherwise the bounds could come from one.
+    // Verify the cursor first, which skips feeds of other rings. Otherwise, we might get another ring's bounds.
     if (const auto* given = std::get_if<Cursor>(&selection_.start); given != nullptr && !bounds_) {
         if (!ANEL_TRY(check(*given, wait))) return false;
     }
@@ -22,7 +22,7 @@ ReadResult<bool> Tailer::start(std::chrono::milliseconds wait) {
         bounds_ = ANEL_TRY(source_.find(selection_.search, wait));
         if (!bounds_) return false;
         seek_in(*bounds_);
-        is_started_ = false;  // the source has read its ledger again, which may have gone back
+        is_started_ = false;  // verify again: the source has reloaded its ledger, which may have been rolled back
     }
     return check(cursor_, wait);
 }
@@ -43,7 +43,7 @@ void Tailer::seek_in(const Bounds& bounds) {
         return Cursor{bounds.ledger, {(names_start ? std::max(first, bounds.first) : first).value - 1}, 0};
     };
     cursor_ = std::visit(Overloaded{[&](Selection::Oldest) {
-                                        // If all that is asked for was removed, the reader has to be told.
+                                        // If the whole requested range was removed, the reader must get an error.
                                         const bool is_past = search.until != 0 && bounds.last < bounds.oldest;
                                         wants_oldest_ = !names_start && !is_past;
                                         return before(wants_oldest_ ? bounds.oldest : bounds.first);
@@ -66,7 +66,7 @@ ReadResult<std::span<const RoundText>> Tailer::next(std::chrono::milliseconds wa
         }
         removed_ = batch.error();
     }
-    // Either the oldest file was removed since the start, or the next messages lie in a hole that we must report.
+    // Either retention has just removed the oldest file, or there is a gap that we must report.
     const auto now = ANEL_TRY(source_.find({}, wait));
     if (!now) return rounds_;
     auto removed = *std::exchange(removed_, std::nullopt);
@@ -80,7 +80,7 @@ void Tailer::take(const ReadBatch& batch) {
     if (batch.rounds.empty()) cursor_ = batch.next;
     for (const auto& whole : batch.rounds) {
         const bool is_late = selection_.search.is_late(whole.wall_us);
-        // Before the last message that the search found, a late round comes from a wrong clock.
+        // A round after `until` ends the selection, unless more matches follow because a clock was wrong.
         if (is_late && whole.first > bounds_->last) last_ = cursor_.sequence;
         if (is_done()) return;
         const auto round = last_ ? whole.front(last_->value - cursor_.sequence.value) : whole;

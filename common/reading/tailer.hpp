@@ -1,4 +1,4 @@
-// Goes through the messages that a reader has chosen, from any source, and tracks its cursor.
+// Iterates over selected messages from a MessageSource, and tracks the reader's cursor.
 #pragma once
 
 #include <span>
@@ -9,21 +9,21 @@
 namespace anel {
 
 struct Selection {
-    /// The first message that `search` finds. Without a lower limit there, the oldest one that is not removed.
+    /// Start at the first match of `search`, or at the oldest retained message if the search has no lower bound.
     struct Oldest {};
-    /// After the last message that is durable at the start.
+    /// Start after the last message that is currently durable.
     struct End {};
     std::variant<Oldest, End, Sequence, Cursor> start = Oldest{};
     Search search{};
-    std::optional<Sequence> last{};  ///< no message after this one
-    /// Also give the rounds in between whose times a wrong clock has put outside the search. A reader that stores its
-    /// cursor would never come back to them.
+    std::optional<Sequence> last{};  ///< stop after this message
+    /// Include intervening rounds that fall outside the time range because a clock was wrong. Otherwise, a reader that
+    /// saves its cursor would skip them permanently.
     bool without_gaps = false;
-    bool follow = false;  ///< wait for new messages; else end where the ledger ends at the start
+    bool follow = false;  ///< wait for new messages instead of stopping at the current end of the ledger
 
-    /// Continues at a stored cursor, unless `start` is a cursor itself. The other lower limits applied only to the
-    /// first run; now they would skip messages.
-    /// @param cursor  none: this is the first run
+    /// Resumes from a saved cursor, unless `start` is already a cursor. Other lower bounds are cleared, because
+    /// applying them after the first run would skip messages.
+    /// @param cursor  nullopt on the first run
     void resume(const std::optional<Cursor>& cursor) {
         without_gaps = true;
         if (!cursor || std::holds_alternative<Cursor>(start)) return;
@@ -34,38 +34,39 @@ struct Selection {
 
 class Tailer {
 public:
-    /// @param source  outlives this, and nobody else asks it meanwhile
+    /// @param source  must outlive this object, and must not be read by anything else in the meantime
     Tailer(MessageSource& source, const Selection& selection) : source_{source}, selection_{selection} {}
 
-    /// Finds the cursor to begin at, and checks it. next() does that, too. @return false: not within `wait`.
+    /// Finds and verifies the starting cursor. Returns false on timeout. next() calls this automatically.
     [[nodiscard]] ReadResult<bool> start(std::chrono::milliseconds wait);
-    /// The next messages, valid until the next call; none if none came within `wait`. An error leaves the cursor as is.
+    /// Returns the next messages, or an empty span on timeout. They are valid until the next call. The cursor does not
+    /// move on error.
     [[nodiscard]] ReadResult<std::span<const RoundText>> next(std::chrono::milliseconds wait);
-    /// Whether all messages of the selection were given.
+    /// Returns true once all selected messages have been returned.
     [[nodiscard]] bool is_done() const { return is_started_ && last_ && cursor_.sequence >= *last_; }
 
-    // After the start:
-    /// What the ledger had then.
+    // The following accessors are valid once start() has succeeded.
+    /// Returns the ledger's bounds as of start().
     [[nodiscard]] const Bounds& bounds() const { return *bounds_; }
-    /// The cursor after the messages that were given or passed over.
+    /// Returns the position after the last message that was returned or skipped.
     [[nodiscard]] const Cursor& cursor() const { return cursor_; }
-    /// Whether the source has answered the last call, and had nothing more.
+    /// Returns true if the last call reached the end of the ledger.
     [[nodiscard]] bool has_caught_up() const { return has_caught_up_; }
 
 private:
-    /// Asks the source, once, whether its ledger has this cursor, and begins there. @return false: not within `wait`.
+    /// Verifies the cursor with the source and makes it the starting position. Returns false on timeout.
     [[nodiscard]] ReadResult<bool> check(const Cursor& cursor, std::chrono::milliseconds wait);
     void seek_in(const Bounds& bounds);
-    /// Moves the cursor over a batch, and keeps what belongs to the selection.
+    /// Advances the cursor past a batch, and keeps the rounds that match the selection.
     void take(const ReadBatch& batch);
 
     MessageSource& source_;
     Selection selection_;
     std::optional<Bounds> bounds_;
     bool is_started_ = false;
-    bool wants_oldest_ = false;  ///< the start is the oldest message, and none has been given yet
+    bool wants_oldest_ = false;  ///< reading starts at the oldest message, and nothing has been read yet
     bool has_caught_up_ = false;
-    std::optional<ReadError> removed_;  ///< kept while the source is asked which message is the oldest now
+    std::optional<ReadError> removed_;  ///< held back while we look up the new oldest message
     Cursor cursor_;
     std::optional<Sequence> last_;
     std::vector<RoundText> rounds_;

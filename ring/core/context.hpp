@@ -1,4 +1,4 @@
-// What the parts of the core share: what this node knows of the ledger, the time, and the list of actions.
+// State shared by the core's components: the node's view of the ledger, the current time, and the pending actions.
 #pragma once
 
 #include <algorithm>
@@ -28,29 +28,30 @@ struct Context {
     Tip tip{};        ///< the last round that this node has applied
     Round durable{};  ///< this node knows that every round up to here is durable
 
-    /// A spilled bid could not be read from the volume. For a while bids travel on the token.
+    /// Temporarily disables spilling after a spilled bid could not be read back.
     void bid_was_lost() { spill_bids_after = now.steady + config.timing.bids_travel; }
     Instant spill_bids_after{};
 
-    /// A round found no space. From now on this node reports that it takes no messages, but it still tries to write
-    /// them. That ends only when a check finds space: a small round may fit into space that was reserved before.
+    /// Records that the disk is full. The node then reports itself as not ready, but keeps trying to write. Only a free
+    /// space check clears this state. A successful round does not, because a small round may fit into preallocated
+    /// space.
     ///
-    /// For example, the disk fills up, and the only client is told `disk_full` and gives up. No round would ever
-    /// show that an operator has freed space. So this node checks for free space itself, every 900 ms.
+    /// The check runs every 900 ms by default. Without it, a node whose clients have all given up would never notice
+    /// that an operator has freed space.
     void found_no_space() { check_free_space_at = now.steady + config.timing.check_free_space; }
-    std::optional<Instant> check_free_space_at{};  ///< when to check next; none: the disk is not known to be full
+    std::optional<Instant> check_free_space_at{};  ///< the time of the next check; set while the disk is full
 
-    /// The period of the output in which the tip lies has text, so its file has to be rotated when the period is over.
-    /// If in doubt this is true. That costs one round with nothing in it, and no file.
+    /// True if output was written in the tip's rotation period, so the file must be rotated when that period ends. When
+    /// in doubt we assume true, which costs one empty round but does not create a file.
     bool period_has_text = false;
-    /// That period is over, and no round has rotated its file yet. This is work for the holder of the token, except
-    /// while the disk is full.
+    /// Returns true if the rotation period has ended and the token holder still has to rotate the file. Rotation is
+    /// suspended while the disk is full.
     [[nodiscard]] bool file_is_due() const {
         return period_has_text && !check_free_space_at &&
                !config.rotation.same_period(tip.wall_us, time_of_round(now.wall_us, tip.wall_us));
     }
-    /// When to ask file_is_due() again; none: time alone does not change the answer. It is at most a minute ahead,
-    /// because somebody may set the wall clock.
+    /// Returns when to check file_is_due() again, if a rotation is pending. The delay is at most one minute, because
+    /// the wall clock may be adjusted.
     [[nodiscard]] std::optional<Instant> check_file_at() const {
         if (config.rotation.seconds == 0 || !period_has_text || check_free_space_at) return std::nullopt;
         if (file_is_due()) return now.steady;
@@ -58,19 +59,19 @@ struct Context {
         return now.steady + std::min<Duration>(left, std::chrono::minutes{1});
     }
 
-    /// As in History. A checkpoint is named after its round, so on a quiet ring it needs a round with nothing in it.
+    /// See History. Checkpoints are named after their round, so an idle ring needs an empty round to write a new one.
     bool has_many_segments = false;
-    /// A round has to be decided even if no client has anything for it.
+    /// Returns true if a round is needed even without any client requests.
     [[nodiscard]] bool round_is_due() const { return file_is_due() || (has_many_segments && !check_free_space_at); }
 
     LedgerWait ledger_wait{};
-    /// This node's ledger has made no progress for longer than a slow sync or an election of the servers takes. The
-    /// others may fare better, so this node no longer asks them to wait.
+    /// Returns true if the ledger has been stuck for longer than a slow sync or a leader election would take. The node
+    /// then stops asking the others to wait, since they may not be affected.
     [[nodiscard]] bool ledger_hangs() const {
         const auto deadline = ledger_wait.deadline(config.timing.ledger_timeout);
         return deadline && now.steady >= *deadline;
     }
-    /// From when on clients are told that a remote ledger does not answer, unless it does so first.
+    /// Returns when to start reporting `ledger_away` to clients if the remote ledger still has not responded.
     [[nodiscard]] std::optional<Instant> ledger_is_away_at() const {
         return config.remote_ledger ? ledger_wait.deadline(config.timing.no_ring_after) : std::nullopt;
     }
@@ -80,14 +81,14 @@ struct Context {
     }
 
     TimeoutFactor timeout_factor{};
-    /// One of the times of `config.timing`, or more for a while after this machine has proved too slow for them.
+    /// Returns a timeout from `config.timing`, scaled up if the machine has recently been too slow.
     [[nodiscard]] Duration adapted(Duration Timing::* time) const {
         return config.timing.*time * timeout_factor.times(now.steady, config.timing.token_timeout);
     }
-    /// When that time from now is over.
+    /// Returns the deadline for an adapted timeout that starts now.
     [[nodiscard]] Instant after(Duration Timing::* time) const { return now.steady + adapted(time); }
     void note_false_suspicion() { timeout_factor.was_mistaken(now.steady, config.timing.token_timeout); }
-    /// How long a silence may last before it ends an epoch that has its token.
+    /// Returns how long a member may be unresponsive before a working ring ends its epoch.
     [[nodiscard]] Duration overdue_after() const {
         return std::max(adapted(&Timing::token_timeout), config.timing.silence);
     }
@@ -101,7 +102,7 @@ struct Context {
     }
     void send(NodeId to, Control message) { act(SendControl{to, std::move(message)}); }
 
-    /// Takes the sessions and the end of the ledger from a checkpoint. For Clients::apply_snapshot().
+    /// Loads the session table and the tip from a checkpoint. Called by Clients::apply_snapshot().
     void jump_to(const Snapshot& snapshot) {
         sessions.reset(snapshot);
         tip.round = snapshot.round;
@@ -109,8 +110,8 @@ struct Context {
         tip.wall_us = snapshot.wall_us;
         period_has_text = snapshot.sequence.value != 0;
     }
-    /// Moves `tip` over the next result, and changes the sessions as it says. For Clients::apply_round(), which
-    /// also answers the clients.
+    /// Advances `tip` and applies the result's session changes. Called by Clients::apply_round(), which also handles
+    /// the replies.
     void advance(const RoundResult& result) {
         ANEL_ASSERT(result.continues(tip.round));
         sessions.forget_ended();
@@ -124,7 +125,7 @@ struct Context {
     }
 };
 
-/// Makes `soonest` the earlier of two deadlines, if there is another one.
+/// Sets `soonest` to the earlier of two optional deadlines.
 inline void sooner(std::optional<Instant>& soonest, std::optional<Instant> other) {
     if (other && (!soonest || *other < *soonest)) soonest = other;
 }

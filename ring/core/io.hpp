@@ -1,5 +1,5 @@
-// Inputs and actions: what goes into the core, and what it wants done. The program around the core (the daemon, or the
-// simulator) performs the actions one by one, in their order: Daemon::step(). Inputs go to handle() in node.cpp.
+// The core's inputs and actions. Inputs are dispatched by handle() in node.cpp. The daemon (see Daemon::step()) or the
+// simulator performs the resulting actions one at a time, in order.
 #pragma once
 
 #include <set>
@@ -14,28 +14,28 @@
 
 namespace anel {
 
-/// Names one link, a PAIR socket of this node. Counted from 1, and never used again while the process lives.
+/// Identifies a link, which is a PAIR socket to a neighbor. Ids start at 1 and are never reused within a process.
 using LinkId = Strong<struct LinkIdTag>;
 
-/// The way back to a client: where its answers go.
+/// The return address for replies to a client.
 struct Connection {
-    std::string routing_id;  ///< names the ROUTER's peer: the client, or a proxy for several clients
-    /// The frames that came before the request, each with its length in front, in one byte. They are sent back before
-    /// the answer. A REQ socket sends an empty frame, and before it a number of the request if it is told to. A proxy
-    /// adds one frame for each client behind it.
+    std::string routing_id;  ///< identifies the ROUTER socket's peer, which is a client or a proxy
+    /// The frames that preceded the request, each with a one-byte length prefix. They are echoed in front of the reply.
+    /// A REQ socket sends an optional request id followed by an empty frame. A proxy adds a frame that identifies the
+    /// client.
     std::string envelope;
     friend auto operator<=>(const Connection&, const Connection&) = default;
 
-    /// Whether the client can be sent a message that it did not ask for. A REQ socket would mistake it for its answer.
+    /// Returns true if the client can receive unsolicited messages. A REQ socket would mistake them for replies.
     [[nodiscard]] bool takes_news() const { return envelope.empty(); }
 
-    /// Whether both are the same socket of a client. A REQ socket may give each request another number.
+    /// Returns true if both refer to the same client socket, ignoring any REQ request id.
     [[nodiscard]] bool same_socket(const Connection& other) const {
         return routing_id == other.routing_id && (envelope == other.envelope || route() == other.route());
     }
 
 private:
-    /// The envelope without the number of the request, which has 4 bytes and comes right before the empty frame.
+    /// Returns the envelope without the request id, which is the 4-byte frame just before the empty frame.
     [[nodiscard]] std::string_view route() const {
         std::size_t last = 0;
         std::size_t at = 0;
@@ -50,9 +50,9 @@ private:
 
 // --- inputs --------------------------------------------------------------------------------------
 
-/// Time has passed: the moment that next_wakeup() named has come, or any other.
+/// A timer tick. It is due at next_wakeup(), but may be delivered at any time.
 struct Ticked {};
-/// Comes only from nodes that are in the ledger's register, so the sender has the same data folder.
+/// A control message. Only registered nodes can send one, so the sender is known to share this node's ledger.
 struct ControlArrived {
     NodeId from;
     Incarnation incarnation;
@@ -60,46 +60,45 @@ struct ControlArrived {
 };
 struct LinkBound {
     LinkId link;
-    std::string address;  ///< where the peer may connect; empty: no port was free
+    std::string address;  ///< the address for the peer to connect to, or empty if no port was free
 };
 struct LinkArrived {
     LinkId link;
     LinkMessage message;
 };
-/// The connection of the peer is gone. Nothing more comes over this link, and what was sent over it may be lost.
+/// The peer has disconnected. Nothing more will arrive on this link, and messages sent on it may have been lost.
 struct LinkDropped {
     LinkId link;
 };
-/// A request of a client: the frame after its envelope.
+/// A client request. `frame` does not include the envelope.
 struct ClientArrived {
     Connection connection;
     Blob frame;
     Sender sender{};
-    std::uint64_t rate = 0;  ///< how many bytes a second the sender may push at this node; 0: no limit
+    std::uint64_t rate = 0;  ///< the sender's rate limit in bytes per second, or 0 for unlimited
 };
 /// SIGTERM: this node should finish the requests that it accepted, and leave the ring.
 struct LeaveAsked {};
 /// This node must leave the ring at once, without finishing the requests that it accepted.
 struct LeaveForced {};
-/// Every round up to `round` is durable. This node's own sync has shown it.
+/// This node's sync has completed, so every round up to `round` is durable.
 struct BecameDurable {
     Round round;
 };
-/// The ledger has finished a slow sync, so it has not hung.
+/// The ledger has finished a slow sync, which shows that it is still making progress.
 struct SyncEnded {
     Duration took;
 };
-/// The ledger has free space again. Comes some time after CheckFreeSpace, if it does.
+/// A CheckFreeSpace action has found enough free space.
 struct FreeSpaceFound {};
-/// The living nodes, according to the ledger's register. Comes soon after ReadRegister, and by itself when another node
-/// registers.
+/// The live nodes according to the register. Delivered after ReadRegister, and whenever another node registers.
 struct LivingNodes {
     std::set<NodeId> nodes;   ///< includes frozen nodes, but not those that are still reading the ledger
     std::uint64_t beats = 0;  ///< changes whenever any node performs a SendHeartbeat
 };
 
-// Outcomes. Each is the answer to one action, and they come in the order of those actions. The ledger may answer late,
-// so its outcome may find this node in another epoch than its action did.
+// Each of the following inputs is the outcome of one action. Outcomes arrive in the same order as their actions. The
+// ledger can be slow, so the node may be in a different epoch by the time an outcome arrives.
 struct Granted {
     Grant grant;
     History history;
@@ -111,15 +110,15 @@ struct GrantRefused {
 struct CaughtUp {
     History history;
 };
-/// The round is decided, and output.txt has its text.
+/// The round has been decided and written to output.txt.
 struct RoundWritten {
-    std::uint64_t hash = 0;  ///< of its record
+    std::uint64_t hash = 0;  ///< the hash of the round's record
 };
-enum class DecideRefusal { fenced, disk_full };
+enum class DecideRefusal { epoch_must_end, disk_full };
 struct RoundRefused {
-    DecideRefusal why = DecideRefusal::fenced;
+    DecideRefusal why = DecideRefusal::epoch_must_end;
 };
-/// The round's text would begin a new file of the output. Nothing was decided, and the record comes back.
+/// The output file must be rotated before this round. Nothing was decided, and the record is returned for a retry.
 struct OutputFull {
     RoundRecord record;
 };
@@ -155,7 +154,7 @@ struct CloseLink {
 struct SendLink {
     LinkId link;
     LinkMessage message;
-    /// For a token: spill this node's bid to the volume, if that is possible (spilled_bids.hpp).
+    /// If the message is a token, try to spill this node's bid to the shared volume (spilled_bids.hpp).
     bool spill_bid = false;
 };
 struct ReplyClient {
@@ -163,52 +162,52 @@ struct ReplyClient {
     ClientReply reply;
     friend bool operator==(const ReplyClient&, const ReplyClient&) = default;
 };
-/// Reads the ledger's register. LivingNodes follows.
+/// Reads the node register. Outcome: LivingNodes.
 struct ReadRegister {};
-/// Records in the register that a working ring exists, for living nodes that cannot reach it.
+/// Writes a heartbeat to the register, so that nodes that cannot reach this ring know that it is working.
 struct SendHeartbeat {};
-/// Takes this node off the register, so that nobody waits for it any more.
+/// Removes this node from the register, so that the others stop waiting for it.
 struct Deregister {};
-/// Ledger::grant, then Ledger::read_until. Outcome: Granted, or GrantRefused.
+/// Calls Ledger::grant and then Ledger::read_until. Outcome: Granted or GrantRefused.
 struct AskGrant {
     Epoch highest_named;
     Round applied;
 };
-/// Ledger::read_until. Outcome: CaughtUp.
+/// Calls Ledger::read_until. Outcome: CaughtUp.
 struct CatchUp {
     Round applied;
     Epoch epoch;
 };
-/// Ledger::commit. Outcome: RoundWritten, RoundRefused, or OutputFull.
+/// Calls Ledger::commit. Outcome: RoundWritten, RoundRefused or OutputFull.
 struct DecideRound {
     SegmentNumber segment;
     RoundRecord record;
 };
-/// Ledger::sync. BecameDurable follows, perhaps much later, or this node ends because the sync failed. The daemon
-/// starts the sync before it next sends over a link or waits for input, so that one sync serves several rounds.
+/// Calls Ledger::sync. BecameDurable follows eventually, unless the sync fails and the node exits. The daemon defers
+/// the sync until it is about to send on a link or wait for input, so that one sync can cover several rounds.
 struct MakeDurable {
     SegmentNumber segment;
     Round round;
 };
-/// Ledger::rotate. Outcome: Rotated, or RoundRefused.
+/// Calls Ledger::rotate. Outcome: Rotated or RoundRefused.
 struct RotateSegment {
     SegmentNumber current;
     Round last;
-    /// The time of the round that begins a new file of the output; none: the current file stays in use.
+    /// If set, the output file is rotated too, and this is the time of the new file's first round.
     std::optional<WallTime> new_output;
 };
-/// Ledger::checkpoint with Node::snapshot().
+/// Calls Ledger::checkpoint with Node::snapshot().
 struct WriteCheckpoint {};
-/// Ledger::has_free_space. If there is space, FreeSpaceFound follows, else nothing.
+/// Calls Ledger::has_free_space. FreeSpaceFound follows only if there is enough space.
 struct CheckFreeSpace {
     std::size_t bytes = 0;
 };
-/// Ledger::segment_state. Outcome: SegmentStateRead.
+/// Calls Ledger::segment_state. Outcome: SegmentStateRead.
 struct ReadSegmentState {
     SegmentNumber segment;
-    bool may_be_stale = false;  ///< Ledger::last_known_state will do
+    bool may_be_stale = false;  ///< Ledger::last_known_state is sufficient
 };
-/// This node has left the ring and can end.
+/// This node has left the ring and can exit.
 struct Stop {};
 
 using Action = std::variant<SendControl, BindLink, ConnectLink, CloseLink, SendLink, ReplyClient, ReadRegister,

@@ -1,4 +1,4 @@
-// What nodes say to each other: control messages over the CLUSTER_PORT, and the token with its acks over links.
+// Messages between nodes. Control messages use the cluster port, while the token and its acks use links.
 #pragma once
 
 #include <algorithm>
@@ -16,22 +16,22 @@ namespace anel {
 struct Member {
     NodeId id;
     Incarnation incarnation;
-    std::string link_address;  ///< what its predecessor connects to: numeric address and public key (Links::bind)
+    std::string link_address;  ///< the numeric address and public key that the predecessor connects to (Links::bind)
     friend bool operator==(const Member&, const Member&) = default;
 };
 
-/// A node's bit in a set of nodes that is stored as 64 bits, such as the votes of a round.
+/// Returns a node's bit in a 64-bit node set, such as a round's votes.
 [[nodiscard]] constexpr std::uint64_t bit_of(NodeId node) { return std::uint64_t{1} << node.value; }
 
 /// The members of an epoch in ascending id order, which is the order of the ring.
 struct View {
     Epoch epoch;
     NodeId coordinator;
-    SegmentNumber segment;  ///< the first one of the epoch
+    SegmentNumber segment;  ///< the epoch's first segment
     std::vector<Member> members;
     friend bool operator==(const View&, const View&) = default;
 
-    /// Null if the node is no member.
+    /// Returns null if the node is not a member.
     [[nodiscard]] const Member* find(NodeId node) const {
         const auto found =
             std::find_if(members.begin(), members.end(), [&](const Member& one) { return one.id == node; });
@@ -42,7 +42,7 @@ struct View {
         const auto* member = find(node);
         return member && member->incarnation == incarnation;
     }
-    // The neighbours of a member. The first member follows the last.
+    // A member's neighbors in the ring. The order wraps around from the last member to the first.
     [[nodiscard]] const Member& successor(NodeId member) const { return after(member, 1); }
     [[nodiscard]] const Member& predecessor(NodeId member) const { return after(member, members.size() - 1); }
 
@@ -54,88 +54,97 @@ private:
 
 /// One client's frame in a bid.
 struct BidEntry {
-    /// Of the session under which it was accepted; for a hello, of the session by which it was judged.
+    /// The session in which the request was accepted. For a hello, this is the session that existed when it was
+    /// evaluated.
     Round session_epoch;
     std::uint32_t bytes = 0;  ///< length of the frame
     friend bool operator==(const BidEntry&, const BidEntry&) = default;
 };
 
-// --- control messages: each may be lost, repeated, late -----------------------------------------
+// --- control messages, which may be lost, duplicated or delayed ----------------------------------
 
-/// Candidate to all living nodes: answer if you want to be in the next view.
+/// Sent by a candidate to invite all live nodes into the next view.
 struct Call {
-    CallId call;             ///< a random number; each answer repeats it
+    CallId call;             ///< a random id that each Answer echoes
     Epoch highest;           ///< the highest epoch the candidate knows
-    bool disk_full = false;  ///< a grant found no space: its own, or that of a candidate that said so
+    bool disk_full = false;  ///< a grant by this candidate or another one failed on a full disk
     friend bool operator==(const Call&, const Call&) = default;
 };
-/// To the candidate: I am here, and this is the address of my new link, for my predecessor.
+/// Accepts a Call, and provides the address that the sender's predecessor should connect to.
 struct Answer {
     CallId call;
     Epoch highest;
     std::string link_address;
     friend bool operator==(const Answer&, const Answer&) = default;
 };
-/// To a node that called: my ring works. Ask its coordinator to let you in.
+/// Tells a candidate that a working ring already exists, and that it should ask the coordinator to join.
 struct RingWorks {
     Epoch epoch;
     NodeId coordinator;
     friend bool operator==(const RingWorks&, const RingWorks&) = default;
 };
-/// To a coordinator: let me into the ring. To the members of an epoch: is there a newer one?
+/// Asks a coordinator for admission to its ring. Members also send it to each other to discover a newer epoch.
 struct Join {
     Epoch highest;
     friend bool operator==(const Join&, const Join&) = default;
 };
-/// Coordinator to members: this is the view of a new epoch.
+/// Sent by the coordinator to announce a new epoch's view to its members.
 struct NewView {
     View view;
     friend bool operator==(const NewView&, const NewView&) = default;
 };
-/// Member to coordinator: I have applied all that was decided before this epoch, and both my links work.
+/// Tells the coordinator that a member has applied all rounds from earlier epochs, and that both of its links are up.
 struct Ready {
     Epoch epoch;
     friend bool operator==(const Ready&, const Ready&) = default;
 };
 
-/// `fenced` also stands for a token that this node cannot use: a result or a vote is missing on it.
-enum class SuspectReason { link_dropped, token_overdue, join, leave, fenced, link_failed, start_overdue, bid_lost };
+/// `epoch_must_end` is also used when the token is missing a result or a vote.
+enum class SuspectReason {
+    link_dropped,
+    token_overdue,
+    join,
+    leave,
+    epoch_must_end,
+    link_failed,
+    start_overdue,
+    bid_lost
+};
 
-/// Member to members: this epoch has to end, and why.
+/// Tells the other members that the epoch must end, and why.
 struct Suspect {
     Epoch epoch;
     SuspectReason reason = SuspectReason::token_overdue;
-    NodeId about;  ///< the node that it is about: its link dropped, it wants to join, or it leaves
+    NodeId about;  ///< the node that failed, is joining, or is leaving
     friend bool operator==(const Suspect&, const Suspect&) = default;
 };
-/// To the member where the token seems to rest: I have work. With it may come copies of the first pushes that wait at
-/// the sender. They are copies only. The sender bids the same pushes itself unless a round has them, so a wake may be
-/// lost, repeated or late.
+/// Tells the presumed token holder that the sender has work. It may carry copies of the sender's first queued pushes.
+/// The sender keeps the originals until they are written, so a wake can safely be lost, duplicated or delayed.
 struct Wake {
     Epoch epoch;
     std::vector<BidEntry> entries;
-    Blob frames;       ///< of the entries, one after the other
-    bool all = false;  ///< the sender has no other work, so the token need not come
+    Blob frames;       ///< the concatenated frames of `entries`
+    bool all = false;  ///< the sender has no other work, so it does not need the token
     friend bool operator==(const Wake&, const Wake&) = default;
 };
-/// The holder's answer to a member that needs the token: I am alive, and will forward it. A member whose whole work
-/// came with the wake hears instead that its round is durable.
+/// Confirms that the holder is alive and will forward the token. If the wake contained all of the member's work, the
+/// holder sends only a DurableNotice.
 struct WakeAck {
     Epoch epoch;
     friend bool operator==(const WakeAck&, const WakeAck&) = default;
 };
-/// Every round up to `round` is durable. This is true in every epoch.
+/// Announces that every round up to `round` is durable. This remains valid across epochs.
 struct DurableNotice {
     Round round;
     Epoch epoch;
-    /// If the sender still holds the token: the results on it that this receiver has not been sent yet.
+    /// If the sender still holds the token, these are the results that the recipient has not been sent yet.
     std::vector<RoundResult> results;
     friend bool operator==(const DurableNotice&, const DurableNotice&) = default;
 };
-/// I am alive, but the ring has to wait until my ledger answers. It is repeated for as long as that holds.
+/// Sent periodically while the ring is blocked on the sender's ledger, to show that the sender is still alive.
 struct Waiting {
-    Epoch epoch;               ///< of which the sender is a member; 0: it is a candidate, and waits for its grant
-    bool ledger_away = false;  ///< the servers of a remote ledger take much longer than usual
+    Epoch epoch;               ///< the sender's epoch, or 0 if it is a candidate waiting for a grant
+    bool ledger_away = false;  ///< the remote ledger is responding much more slowly than usual
     friend bool operator==(const Waiting&, const Waiting&) = default;
 };
 
@@ -144,7 +153,7 @@ using Control =
 
 // --- link messages -------------------------------------------------------------------------------
 
-/// Predecessor to successor, repeated until the welcome comes. Nothing else travels over the link before.
+/// The first message on a link. The predecessor resends it until the successor replies with LinkWelcome.
 struct LinkHello {
     Epoch epoch;
     NodeId from;
@@ -157,30 +166,30 @@ struct LinkWelcome {
     Incarnation incarnation;
     friend bool operator==(const LinkWelcome&, const LinkWelcome&) = default;
 };
-/// Successor to predecessor: this hop has arrived, so do not send it again. Sent when the token rests here, or when the
-/// hop came a second time.
+/// Tells the predecessor to stop resending the token. It is only sent if the token stays at the successor, or arrives
+/// twice.
 struct HopAck {
     Epoch epoch;
     Hop hop;
     friend bool operator==(const HopAck&, const HopAck&) = default;
 };
 
-/// Identifies a spilled bid: the bytes that its bidder last wrote to its own file on the volume.
+/// Identifies the contents of a spilled bid, which are in the bidder's file on the shared volume.
 struct SpilledBytes {
     std::uint64_t bytes = 0;
     std::uint64_t hash = 0;  ///< XXH3 of those bytes
     friend bool operator==(const SpilledBytes&, const SpilledBytes&) = default;
 };
 
-/// What a node puts into the open round: the requests of its clients. They follow each other in `chunks`; no frame is
-/// empty, and none crosses from one chunk into the next. If they were spilled to the volume, the token carries no
-/// chunks, and the member that closes the round reads them there (spilled_bids.hpp).
+/// The client requests that one node contributes to the open round. Their frames are concatenated in `chunks`. A frame
+/// is never empty and never spans two chunks. A spilled bid travels without chunks, and the member that closes the
+/// round reads them from the shared volume (spilled_bids.hpp).
 struct Bid {
     NodeId node;
     std::vector<BidEntry> entries;
     std::vector<Blob> chunks;
     std::optional<SpilledBytes> spilled = std::nullopt;
-    /// Its frames are on the volume, and were not read from there, or could not be.
+    /// Returns true if the frames were spilled and have not been read back successfully.
     [[nodiscard]] bool is_away() const { return spilled && chunks.empty(); }
     [[nodiscard]] std::size_t bytes() const {
         if (is_away()) return spilled->bytes;
@@ -191,29 +200,30 @@ struct Bid {
     friend bool operator==(const Bid&, const Bid&) = default;
 };
 
-/// The round that gathers bids. It has no number before it is decided, so `opened`, a hop, serves as its name.
+/// A round that is collecting bids. It has no number until it is decided, so it is identified by the hop at which it
+/// was opened.
 struct OpenRound {
     Hop opened;
     NodeId opener;
-    std::uint64_t votes = 0;  ///< bit_of() each node that has voted
-    bool full = false;        ///< a member could not bid as it wanted, so another one opens the next round
-    std::vector<Bid> bids;    ///< without the opener's own, which is added when the round is closed
+    std::uint64_t votes = 0;  ///< a bit mask of the nodes that have voted; see bit_of()
+    bool full = false;        ///< some member's requests did not fit, so a different node opens the next round
+    std::vector<Bid> bids;    ///< excludes the opener's own bid, which is added when the round is closed
     friend bool operator==(const OpenRound&, const OpenRound&) = default;
 };
 
-/// The result of a closed round. It makes one lap, so that every member applies it.
+/// The result of a closed round. It stays on the token for one lap, so that every member can apply it.
 struct ClosedRound {
-    Hop opened;  ///< the round's name, by which a bidder knows its own
+    Hop opened;  ///< lets bidders recognize the round; see OpenRound
     NodeId writer;
-    /// The writer's current segment. The next round is decided there, even if this round was not.
+    /// The writer's current segment. The next round must use it, even if this round decided nothing.
     SegmentNumber segment;
     bool disk_full = false;             ///< there was no space, and nothing was written
-    std::optional<RoundResult> result;  ///< none: nothing in the round was new, so nothing was decided
-    bool checkpoint = false;  ///< its writer begins a checkpoint with this round, so no other member need do so soon
+    std::optional<RoundResult> result;  ///< nullopt if nothing was decided, because the round had nothing new
+    bool checkpoint = false;  ///< the writer started a checkpoint at this round, so others can postpone theirs
     friend bool operator==(const ClosedRound&, const ClosedRound&) = default;
 };
 
-/// The one message that goes round the ring. It gathers bids in `open`, and brings results in `closed`.
+/// The message that circulates around the ring. It collects bids in `open` and distributes results in `closed`.
 struct Token {
     Epoch epoch;
     Hop hop;

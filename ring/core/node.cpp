@@ -9,11 +9,11 @@
 namespace anel {
 namespace {
 
-constexpr auto leaving_text = "this node leaves the ring; try another one";
+constexpr auto leaving_text = "this node is leaving the ring; try another one";
 constexpr auto no_ring_text = "this node cannot reach the ring now; try another one";
 constexpr auto no_space_text = "no space is left for the ledger, so no ring can form";
 constexpr auto ledger_away_text =
-    "the servers that store the ledger do not answer now, perhaps because they elect a leader; try another node, or "
+    "the servers that store the ledger are not responding, possibly during a leader election; try another node, or try "
     "again in a few seconds";
 
 }  // namespace
@@ -30,8 +30,8 @@ std::string_view name_of(Phase phase) {
     return "unknown";
 }
 
-/// Puts the parts of the core together: Membership knows the epoch, TokenHandler moves its token, and Clients fills it
-/// with messages and answers them.
+/// Wires the core together. Membership manages epochs, TokenHandler moves the token, and Clients supplies bids and
+/// sends replies.
 class Node::Body {
 public:
     Body(NodeConfig config, Incarnation incarnation, const History& loaded, std::mt19937_64 random, Moment now)
@@ -42,7 +42,7 @@ public:
         apply_history(loaded);
         membership_.start();
     }
-    Body(const Body&) = delete;  // its parts refer to each other
+    Body(const Body&) = delete;  // the members hold references to each other
     Body& operator=(const Body&) = delete;
     ~Body() = default;
 
@@ -58,7 +58,7 @@ public:
         context_.ledger_wait.answered(input, context_.now.steady);
         if (clients_.refusing_with() == RejectCode::ledger_away && !ledger_is_away()) clients_.accept_all();
         std::visit([&](const auto& kind) { handle(kind); }, input);
-        // What a remote ledger has decided is durable, so no member has to wait for a DurableNotice.
+        // With a remote ledger, decided rounds are already durable, so there is no need to wait for a DurableNotice.
         if (context_.config.remote_ledger) {
             raise_durable(context_.tip.round);
             if (std::holds_alternative<RoundWritten>(input)) handle(BecameDurable{context_.tip.round});
@@ -66,7 +66,7 @@ public:
         finish_step();
         context_.ledger_wait.asked(context_.actions, context_.now.steady);
         due_ = next_wakeup();
-        // A deadline in the past counts as now. Otherwise the next step would notice the same sleep again.
+        // Clamp past deadlines to the current time, or the next step would detect the same pause again.
         if (due_) due_ = std::max(*due_, context_.now.steady);
         return std::exchange(context_.actions, {});
     }
@@ -176,9 +176,8 @@ private:
                     if (membership_.waiting_arrived(arrived.from, arrived.incarnation, waiting) && waiting.ledger_away)
                         reported_away_until_ = context_.after(&Timing::token_timeout);
                 },
-                // Only members are trusted, because they share the ledger with this node. A notice that is lost does no
-                // harm: the node wakes the holder again if it lacks a result, and polls the segment's state after a
-                // while.
+                // Only trust members, since they are known to share our ledger. A lost notice is harmless: we resend
+                // the wake if a result is missing, and eventually poll the segment.
                 [&](const DurableNotice& notice) {
                     if (!membership_.is_member(arrived.from, arrived.incarnation)) return;
                     if (operational() && notice.epoch == membership_.view()->epoch) {
@@ -202,9 +201,9 @@ private:
                    },
                    arrived.message);
     }
-    /// A token of an older epoch, from another link, or at a hop that was seen already is dropped, so it does no harm
-    /// if a token is sent twice. A hop is acked when it came twice, and when the token comes to rest here. A token that
-    /// is forwarded at once needs no ack: it soon comes round to its sender.
+    /// Drops tokens from another epoch or link, and hops that we have already seen, so retransmissions are harmless. We
+    /// only ack a hop if it is a duplicate or the token stays here. A token that is forwarded immediately soon returns
+    /// to its sender, which serves as the ack.
     void handle_token(LinkId link, const Token& token) {
         if (!membership_.is_inbound(link) || !membership_.may_take_token()) return;
         if (token.epoch != membership_.view()->epoch) return;
@@ -235,7 +234,7 @@ private:
         token_handler_.acks_sent();
         token_handler_.became_durable(durable.round);
     }
-    /// The syncs of a replica say nothing about the servers.
+    /// With a remote ledger, a sync of the local replica does not show that the servers are making progress.
     void handle(const SyncEnded& sync) {
         if (!context_.config.remote_ledger) context_.ledger_wait.progressed(sync.took, context_.now.steady);
     }
@@ -258,35 +257,35 @@ private:
     void handle(const RoundRefused& refused) { token_handler_.round_refused(refused.why); }
     void handle(const OutputFull& full) { token_handler_.output_full(full.record); }
     void handle(const Rotated& rotated) { token_handler_.rotated(rotated.segment); }
-    /// This is also how a node learns at the start of an epoch what is durable. The grant has synced all earlier
-    /// rounds, and the new segment says so. Then this node sends the acks that were waiting for a dead holder.
+    /// At the start of an epoch, this poll also reveals that the grant has synced all earlier rounds. That releases any
+    /// acks that were waiting for a dead holder.
     void handle(const SegmentStateRead& read) {
         const auto poll = std::exchange(poll_, std::nullopt);
         if (!operational()) return;
-        if (poll && poll->may_be_stale) {  // no hello may be judged by it
+        if (poll && poll->may_be_stale) {  // hellos must not be evaluated against stale state
             if (read.state.sealed) token_handler_.found_sealed();
             return;
         }
         work_waits_ = clients_.has_work();
         if (read.segment != token_handler_.segment()) {
-            clients_.segment_state_read(std::nullopt);  // it says nothing about the present segment
+            clients_.segment_state_read(std::nullopt);  // the result is for an older segment
             return;
         }
         raise_durable(read.state.durable);
-        // If the segment is sealed, the epoch is over, or continues in another segment. The holder knows.
+        // A sealed segment means that the epoch has ended or the segment was rotated. Only the holder knows which.
         if (read.state.sealed) token_handler_.found_sealed();
         clients_.segment_state_read(read.state.sealed ? std::nullopt : std::optional{read.state.decided});
-        // Another node holds the token, and a client waits here for what it has decided meanwhile.
+        // Another node has decided rounds that we have not seen, and one of our clients may be waiting for them.
         if (read.state.decided > context_.tip.round) token_handler_.probe();
         sync_for_the_writer(read);
-        // If all clients wait for acks, nobody has work, so nobody would miss a token whose holder is frozen. So this
-        // node asks for a sign of life.
+        // If all clients are waiting for acks, no node needs the token, and a frozen holder would go unnoticed. Probe
+        // it.
         if (clients_.misses_sync()) token_handler_.probe();
     }
 
-    /// This node may make the segment durable for the node that wrote it, which may be frozen. Every round that was
-    /// applied here is decided in this segment or before it, its record is written, and its text is in output.txt. So a
-    /// sync of the segment covers it, whichever node wrote it. A sealed segment is left to the node that sealed it.
+    /// Syncs the segment on behalf of a writer that may be frozen. Every round that we have applied is already written
+    /// to output.txt and to this segment or an earlier one, so our sync covers it regardless of who wrote it. A sealed
+    /// segment is synced by the node that sealed it.
     void sync_for_the_writer(const SegmentStateRead& read) {
         if (read.state.sealed || read.segment != context_.tip.segment || !clients_.wants_sync()) return;
         context_.act(MakeDurable{read.segment, context_.tip.round});
@@ -299,7 +298,7 @@ private:
         clients_.durable_raised();
     }
 
-    /// Applies what was decided according to the ledger.
+    /// Applies the rounds that were read from the ledger.
     void apply_history(const History& history) {
         if (history.snapshot && history.snapshot->round > context_.tip.round) {
             clients_.apply_snapshot(*history.snapshot);
@@ -313,7 +312,7 @@ private:
         context_.tip.epoch = std::max(context_.tip.epoch, history.tip.epoch);
     }
 
-    /// Runs after every input, and does whatever is now due for the node as a whole.
+    /// Runs after every input to perform any work that has become due.
     void finish_step() {
         if (!awaits_outcome()) clients_.judge_if_caught_up();
         if (operational()) {
@@ -343,7 +342,7 @@ private:
         if (!operational() || !context_.check_free_space_at || context_.now.steady < *context_.check_free_space_at)
             return;
         context_.found_no_space();  // sets the time of the next check
-        // Space for the largest batch, once in the journal and once in output.txt.
+        // Require enough space to write the largest batch to both the journal and output.txt.
         context_.act(CheckFreeSpace{2 * context_.config.client_limits.batch_bytes});
     }
 
@@ -363,7 +362,7 @@ private:
         const auto* why = code == RejectCode::ledger_away ? ledger_away_text
                           : code == RejectCode::disk_full ? no_space_text
                                                           : no_ring_text;
-        // In a ring, accepted requests stay queued, and are decided when the ledger is back.
+        // While we are in a ring, keep accepted requests queued until the ledger recovers.
         if (is_outside_) clients_.refuse_all(code, why);
         else clients_.refuse_new(code, why);
     }
@@ -384,14 +383,13 @@ private:
     Clients clients_;
     TokenHandler token_handler_;
     Membership membership_;
-    /// This step brought work, and more may wait at the sockets. So that one round takes it all, the node calls
-    /// TokenHandler::act_on_work() only in the next step that brings none. It asks for an immediate Ticked, so that
-    /// such a step comes. For example, 50 pushes wait where the token rests: 50 steps queue them, and step 51 closes
-    /// one round.
+    /// Set if this step added work, in which case more may be waiting on the sockets. To batch it all into one round,
+    /// the node requests an immediate tick, and defers TokenHandler::act_on_work() until a step adds no work. For
+    /// example, if 50 pushes are waiting at the holder, 50 steps queue them and step 51 closes a single round.
     bool work_waits_ = false;
-    std::optional<ReadSegmentState> poll_;  ///< that has no answer yet
-    Instant reported_away_until_;  ///< the node that the ring waits for has said that the remote ledger is away
-    bool is_outside_ = false;      ///< it has been without a ring for so long that it has refused all that waited
+    std::optional<ReadSegmentState> poll_;  ///< the outstanding poll
+    Instant reported_away_until_;           ///< when another node's report of an unreachable remote ledger expires
+    bool is_outside_ = false;               ///< we have had no ring for so long that all queued requests were rejected
     std::optional<Instant> leave_until_;
     std::optional<Instant> due_;  ///< what next_wakeup() returned after the last step
 };

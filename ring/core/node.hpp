@@ -1,4 +1,4 @@
-// The protocol of one node as a pure state machine. An input and the time go in, actions come out.
+// One node's protocol logic, as a pure state machine that turns inputs and the current time into actions.
 #pragma once
 
 #include <memory>
@@ -13,27 +13,27 @@
 namespace anel {
 
 enum class Phase {
-    seeking,      ///< in no view: waits for its turn to call, and answers others that call
-    calling,      ///< a candidate that has called and gathers answers
-    granting,     ///< a candidate that asks the ledger for an epoch
-    entering,     ///< in a view whose token has not come yet
-    operational,  ///< in a view whose token has come
+    seeking,      ///< not in a view; answering calls and waiting for its own turn to call
+    calling,      ///< a candidate that is collecting answers to its call
+    granting,     ///< a candidate that is waiting for the ledger to grant an epoch
+    entering,     ///< in a view, waiting for the first token
+    operational,  ///< in a view, and has received the token
     stopped,      ///< has left the ring
 };
 [[nodiscard]] std::string_view name_of(Phase phase);
 
-/// Whether a node takes messages, and if not, why.
+/// Whether a node is accepting messages, and if not, why.
 enum class Readiness {
-    ready,      ///< it takes messages
-    no_ring,    ///< it is in no ring
-    no_space,   ///< a round or a grant found the disk full, and no free space was found since
-    no_sync,    ///< nothing becomes durable, and clients wait for it
-    no_ledger,  ///< the servers that store the ledger of a ring on several machines do not answer
-    no_keys,    ///< the port for clients is closed, or no key can be used; only the daemon knows that
-    leaving,    ///< it was told to stop
+    ready,      ///< accepting messages
+    no_ring,    ///< not a member of a working ring
+    no_space,   ///< the disk is full
+    no_sync,    ///< clients are waiting for a sync that is not completing
+    no_ledger,  ///< the servers that store the replicated ledger are not responding
+    no_keys,    ///< the client port is closed or there are no usable keys; only set by the daemon
+    leaving,    ///< shutting down
 };
 
-/// What a node knows of itself, for status, metrics and logs.
+/// A snapshot of a node's state, for status reports, metrics and logs.
 struct NodeStatus {
     Phase phase = Phase::seeking;
     bool leaving = false;
@@ -44,7 +44,7 @@ struct NodeStatus {
     Round durable;
     bool holder = false;
     bool parked = false;
-    Duration overdue_after{};  ///< how long a silence may last before it ends the epoch (timeout_factor.hpp)
+    Duration overdue_after{};  ///< the current failure detection timeout (timeout_factor.hpp)
     std::size_t pending_messages = 0;
     std::size_t pending_bytes = 0;
     std::size_t sessions = 0;
@@ -53,25 +53,25 @@ struct NodeStatus {
 
 class Node {
 public:
-    /// @param loaded  everything that the ledger holds. A node reads it before it looks for a ring.
+    /// @param loaded  the ledger's history, which must be read before the node looks for a ring
     Node(NodeConfig config, Incarnation incarnation, const History& loaded, std::mt19937_64 random, Moment now);
     Node(Node&&) noexcept;
     Node& operator=(Node&&) noexcept;
     ~Node();
 
-    /// Takes one input at the time `now`. Returns what the shell must do, in this order. Never blocks.
+    /// Processes one input, and returns the actions that the caller must perform in order. Never blocks.
     [[nodiscard]] Actions step(const Input& input, Moment now);
 
-    /// When step(Ticked) is due if no other input comes before; none: only an input can change anything.
+    /// Returns when the next Ticked input is due, or nullopt if no timer is running.
     [[nodiscard]] std::optional<Instant> next_wakeup() const;
 
-    /// The operator has changed the ledger's rotation. That may change next_wakeup().
+    /// Applies a new rotation policy. This may change next_wakeup().
     void set_rotation(const OutputRotation& rotation);
 
     [[nodiscard]] NodeStatus status() const;
-    /// The token as it is now; none: it is not here.
+    /// Returns a summary of the token if this node is holding it.
     [[nodiscard]] std::optional<TokenSeen> held_token() const;
-    /// The member that busy clients of this node should go to; none: they should stay.
+    /// Returns the member that busy clients should redirect to, or nullopt if they should stay.
     [[nodiscard]] std::optional<NodeId> holder_hint() const;
     /// The session table, for a checkpoint.
     [[nodiscard]] Snapshot snapshot() const;

@@ -1,4 +1,4 @@
-// Which nodes are alive, and where: the register that all nodes of a ledger share. ring/ledger has it as files.
+// The register is a shared list of a ledger's live nodes and their addresses. ring/ledger implements it with files.
 #pragma once
 
 #include <map>
@@ -11,46 +11,49 @@
 
 namespace anel {
 
-/// What a living node publishes about itself.
+/// The information that a live node publishes about itself.
 struct Registration {
     Incarnation incarnation;
-    std::string nodes;      ///< where other nodes reach it: numeric host and cluster port, "172.18.0.3:6000"
-    std::string clients;    ///< where clients reach it
-    std::string key;        ///< its public CURVE key
-    std::string version{};  ///< of its release
-    std::vector<std::uint64_t> protocols{};  ///< the versions of the ring protocol that it speaks
+    std::string nodes;                       ///< the numeric address of its cluster port, such as "172.18.0.3:6000"
+    std::string clients;                     ///< the address of its client port
+    std::string key;                         ///< its public CURVE key
+    std::string version{};                   ///< its release version
+    std::vector<std::uint64_t> protocols{};  ///< the ring protocol versions that it supports
     friend bool operator==(const Registration&, const Registration&) = default;
 };
 using Registrations = std::map<NodeId, Registration>;
 
-/// The register as one node sees it.
+/// One node's access to the register.
 class NodeRegister {
 public:
     virtual ~NodeRegister() = default;
 
-    /// Takes an id for as long as this process lives. `id_taken`, `disk_full`, `folder_unusable`.
-    /// @param wanted  none: the lowest one that no living node has
+    /// Reserves a node id for the lifetime of this process. Fails with `id_taken`, `disk_full` or `folder_unusable`.
+    /// @param wanted  the id to reserve, or nullopt for the lowest free id
     [[nodiscard]] virtual Result<NodeId> take_id(std::optional<NodeId> wanted) = 0;
-    /// From now on the other nodes see this one as alive. A second call changes nothing unless an address differs.
+    /// Announces this node to the others. Calling it again has no effect unless an address has changed.
     [[nodiscard]] virtual Result<void> register_node(const Registration& own) = 0;
-    /// The others need not wait for this node any more. This is for good: a later register_node() does nothing.
+    /// Permanently removes this node, so that the others stop waiting for it. Later calls to register_node() are
+    /// ignored.
     virtual void deregister() = 0;
-    /// Whether this incarnation has called deregister(). The next node with its id may erase that.
+    /// Returns true if the given incarnation has called deregister(). This record may be lost when another node reuses
+    /// the id.
     [[nodiscard]] virtual bool has_left(NodeId node, Incarnation incarnation) const = 0;
 
-    /// Reads the living nodes again, this one included.
+    /// Reloads the list of live nodes, which includes this node.
     virtual const Registrations& refresh() = 0;
     [[nodiscard]] virtual const Registrations& known() const = 0;
 
-    /// Becomes readable when another node may have registered, or a part of the register was removed. Negative if the
-    /// system has no such notifications; then only refresh() shows changes. register_node() may replace the descriptor.
+    /// Returns a descriptor that becomes readable when a node may have registered or part of the register was deleted.
+    /// It is negative if notifications are unsupported, in which case the caller must poll refresh(). register_node()
+    /// may replace the descriptor.
     [[nodiscard]] virtual int descriptor() const = 0;
     /// Whether something has changed since the last call.
     [[nodiscard]] virtual bool take_changes() = 0;
 
-    /// Records that this node's ring works.
+    /// Records that this node's ring is working.
     virtual void heartbeat() = 0;
-    /// Changes with each beat of any node.
+    /// Returns a value that changes whenever any node calls heartbeat().
     [[nodiscard]] virtual std::uint64_t beats() const = 0;
 };
 

@@ -10,17 +10,17 @@
 namespace anel {
 namespace {
 
-/// The text in front of a message, for each node.
+/// The precomputed message prefix for each node.
 const auto classic_heads = [] {
     std::array<std::string, limits::nodes_max> heads;
     for (std::size_t id = 0; id < heads.size(); ++id) heads[id] = fmt::format("Container {} \nMensagem: ", id);
     return heads;
 }();
 
-/// Appends a text with numbers in it. The holder of the token does that millions of times a second, and one
-/// append of the whole is much faster than one of each part.
+/// Formats into a stack buffer and appends the result in one call. This runs millions of times per second, and is much
+/// faster than appending each part separately.
 void append(std::string& text, auto format, std::integral auto... numbers) {
-    constexpr std::size_t digits_max = 20;  // of 64 bits, with the sign
+    constexpr std::size_t digits_max = 20;  // the longest 64-bit integer, including a minus
     std::array<char, fmt::string_view{decltype(format){}}.size() + digits_max * sizeof...(numbers)> buffer;
     const char* end = fmt::format_to(buffer.data(), format, numbers...);
     text.append(buffer.data(), static_cast<std::size_t>(end - buffer.data()));

@@ -1,4 +1,4 @@
-// The text of output.txt: how a message looks in it, and what ends a round.
+// Formats messages and round separators for output.txt.
 #pragma once
 
 #include <string>
@@ -11,24 +11,24 @@
 namespace anel {
 
 struct OutputLine {
-    NodeId node;  ///< the node that took the message
+    NodeId node;  ///< the node that received the message
     std::string_view client_id;
     ClientSequence client_sequence;
     Sequence sequence;
     Round round;
     Message message;
-    std::string_view time{};  ///< of the round, as utc_text() writes it; only `jsonl` has it
+    std::string_view time{};  ///< the round's time, formatted by utc_text(); only used for `jsonl`
 };
 
-/// Appends one message. Control characters, line breaks, backslashes and bytes that are not UTF-8 are escaped, so no
-/// payload can look like a line of the ring. For example, a payload with a line feed and 56 '#' after it stays one
-/// line, with `\n` in it.
+/// Appends one message. Control characters, line breaks, backslashes and invalid UTF-8 are escaped, so a payload cannot
+/// forge another message or a round separator.
 void append_message(std::string& text, OutputFormat format, const OutputLine& line);
 
-/// Appends what ends a round that has messages (classic: a line of 56 '#'; jsonl: nothing).
+/// Appends the separator that follows a non-empty round: a line of 56 '#' characters in `classic`, and nothing in
+/// `jsonl`.
 void append_round_end(std::string& text, OutputFormat format);
 
-/// An estimate of how much append_message() adds to a payload. It is rather too high.
+/// Returns a generous estimate of the bytes that append_message() adds to a payload.
 constexpr std::size_t usual_bytes_around_message(OutputFormat format) {
     return format == OutputFormat::classic ? 32 : 224;
 }

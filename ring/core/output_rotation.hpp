@@ -1,4 +1,4 @@
-// When the output continues in a new file. The holder asks this before each round.
+// The rotation policy for output files. The holder checks it before each round.
 #pragma once
 
 #include <algorithm>
@@ -8,28 +8,28 @@
 
 namespace anel {
 
-/// What the newest file of the output holds by now.
+/// The size and age of the current output file.
 struct OutputFill {
     std::uint64_t bytes = 0;
-    WallTime begun_us = 0;  ///< time of the round that began it; 0: unknown, as for the very first file
+    WallTime begun_us = 0;  ///< time of the file's first round, or 0 if unknown (as for the ledger's first file)
     WallTime last_us = 0;   ///< time of the last round, with or without text
-    WallTime own_us = 0;    ///< time of the last round that this process wrote; 0: none
+    WallTime own_us = 0;    ///< time of the last round that this process wrote, or 0
 };
 
-/// Limits on one file of the output; 0: none.
+/// Limits on each output file. A value of 0 disables the limit.
 struct OutputRotation {
     std::uint64_t bytes = 0;
-    std::uint64_t seconds = 0;  ///< length of a period; each file has rounds of one period only, counted from 1970, UTC
-    /// A file that is younger than this grows beyond `bytes`. Otherwise a program that polls the name output.txt could
-    /// miss a whole file. For example, with bytes = 1 MiB and seconds_min = 10, a ring that writes 1 MiB a second makes
-    /// files of 10 MiB.
+    std::uint64_t seconds = 0;  ///< the rotation period; periods are aligned to the Unix epoch
+    /// The minimum age of a file before it is rotated for size. Without this, a program that polls output.txt could
+    /// miss an entire file. For example, with bytes = 1 MiB and seconds_min = 10, writing 1 MiB per second produces 10
+    /// MiB files.
     std::uint64_t seconds_min = 0;
 
-    /// Whether the round begins a new file. One without text may, too; then output.txt is empty for a while. An empty
-    /// file is never rotated, so a period without messages makes no file.
+    /// Returns true if the round should start a new file. An empty round can do so too, which leaves output.txt empty
+    /// for a while. Empty files are never rotated, so a period without messages produces no file.
     ///
-    /// A node ends a file for its period only with its first round in that period. Otherwise two nodes whose clocks are
-    /// in different periods would begin a file whenever the token passes from one to the other.
+    /// A node only rotates by time on its own first round in a period. Otherwise, two nodes whose clocks are in
+    /// different periods would rotate every time the token passed between them.
     [[nodiscard]] bool begins_file(const OutputFill& fill, const RoundRecord& next) const {
         if (fill.bytes == 0) return false;
         const bool is_first_own = fill.own_us == 0 || !same_period(fill.own_us, next.wall_us);
@@ -42,14 +42,14 @@ struct OutputRotation {
     [[nodiscard]] constexpr bool same_period(WallTime one, WallTime other) const {
         return seconds == 0 || one / period_us() == other / period_us();
     }
-    /// When the period after that of `time` begins. Only if a period is set.
+    /// Returns the end of the period that contains `time`. Requires `seconds` to be nonzero.
     [[nodiscard]] constexpr WallTime end_of_period(WallTime time) const {
         return (time / period_us() + 1) * period_us();
     }
     friend bool operator==(const OutputRotation&, const OutputRotation&) = default;
 
 private:
-    /// Whether the round has the hello of an `anel rotate`.
+    /// Returns true if the round contains a hello from `anel rotate`.
     [[nodiscard]] static bool is_asked_for(const RoundRecord& round) {
         return std::ranges::any_of(round.changes, [&](const SessionChange& change) {
             return change.session && change.session->session_epoch == round.round &&
@@ -57,10 +57,10 @@ private:
         });
     }
     [[nodiscard]] constexpr WallTime period_us() const { return static_cast<WallTime>(seconds) * 1'000'000; }
-    /// Whether the file is too young to end, or its successor would be when the next period ends it.
+    /// Returns true if rotating now would make either this file or the next one span less than `seconds_min`.
     [[nodiscard]] constexpr bool is_too_soon(const OutputFill& fill, WallTime now) const {
         const auto least = static_cast<WallTime>(seconds_min) * 1'000'000;
-        // If the clock was set back since the file began, its age is unknown, and it may end.
+        // If the clock has been set back, the file's age is unknown, so allow the rotation.
         if (fill.begun_us != 0 && fill.begun_us <= now && now - fill.begun_us < least) return true;
         return seconds != 0 && end_of_period(now) - now < least;
     }

@@ -40,9 +40,9 @@ void SessionTable::change(const SessionChange& change) {
     entries_.splice(entries_.end(), entries_, entry);
 }
 
-/// @param heir  the session that replaced it; none: it retired, or its client said `bye`.
+/// @param heir  the session that replaces this one, or nullopt if it was retired or its client sent `bye`
 void SessionTable::end(Entry entry, const std::optional<SessionEntry>& heir) {
-    // The round first wrote messages of the old instance, and then took the new one's hello.
+    // The same round may have written the old instance's messages before accepting the new instance's hello.
     if (heir && heir->inherited > entry.second.last) {
         entry.second.last = heir->inherited;
         entry.second.sequence = heir->sequence;

@@ -1,4 +1,4 @@
-// What the ledger knows of every client id, as of the last round that this node has applied.
+// The state of every client session, as of the last round that this node has applied.
 #pragma once
 
 #include <list>
@@ -13,40 +13,41 @@
 
 namespace anel {
 
-/// What a client id has in common with the other ids of its key: "alice/" of "alice/7". Empty if it has no slash.
+/// Returns a client id's family, which is its prefix through the first slash: "alice/" for "alice/7". The family is
+/// empty if the id has no slash.
 [[nodiscard]] inline std::string_view family_of(std::string_view client_id) {
     return client_id.substr(0, client_id.find('/') + 1);
 }
 
-/// Whether the table may grow by one session. A family stops growing when it has eight times as many sessions as there
-/// are free slots, so it cannot shut other clients out (dynamic thresholds, Choudhury and Hahne, 1998).
+/// Returns true if there is room for another session. A family is limited to eight times the number of free slots, so
+/// it cannot lock other clients out (dynamic thresholds, Choudhury and Hahne, 1998).
 ///
-/// For example, of 100,000 slots "alice/..." can take 88,889. Then "bob/..." can still take 9,877 of the rest.
-/// @param of_family  how many of the `sessions` belong to the family of the new one
+/// For example, "alice/..." can use 88,889 of 100,000 slots, and "bob/..." can then still use 9,877.
+/// @param of_family  the number of existing sessions in the new session's family
 [[nodiscard]] constexpr bool may_add_session(std::size_t sessions, std::size_t of_family, std::size_t limit) {
     return sessions < limit && of_family < 8 * (limit - sessions);
 }
 
-/// The session table. Every node has all of it, and only decided rounds change it. Invariants:
-/// 1. A client id has one entry at most.
-/// 2. The list is in the order of last changes. The session that was idle for longest comes first.
+/// Every node keeps the complete session table, and only decided rounds change it. Invariants:
+/// 1. There is at most one entry per client id.
+/// 2. Entries are ordered by their last change, oldest first.
 class SessionTable {
 public:
     using Entry = std::pair<std::string, SessionEntry>;
 
     [[nodiscard]] const SessionEntry* find(std::string_view client_id) const;
     [[nodiscard]] std::size_t size() const { return by_id_.size(); }
-    /// How many sessions a family has (family_of()); 0 for the empty one.
+    /// Returns the number of sessions in a family (see family_of()), or 0 if `family` is empty.
     [[nodiscard]] std::size_t size_of(std::string_view family) const;
-    /// The session that was idle for longest comes first. For choosing which one retires, and for checkpoints.
+    /// Returns all sessions, least recently used first.
     [[nodiscard]] const std::list<Entry>& by_idleness() const { return entries_; }
-    /// The sessions of nodes' own clients. They are few.
+    /// Returns the ids of the nodes' internal clients that have a session. This set is small.
     [[nodiscard]] const std::set<std::string>& anonymous() const { return anonymous_; }
 
     void change(const SessionChange& change);
     void reset(const Snapshot& snapshot);
 
-    /// The sessions that have ended since forget_ended(), each as it was at its end.
+    /// Returns the final state of each session that has ended since forget_ended().
     [[nodiscard]] const std::vector<Entry>& ended() const { return ended_; }
     void forget_ended() { ended_.clear(); }
 

@@ -1,4 +1,4 @@
-// What the status page shows of a token.
+// A summary of the token for the status page.
 #pragma once
 
 #include <vector>
@@ -13,8 +13,8 @@ struct TokenSeen {
         std::size_t frames = 0;
     };
     Epoch epoch;
-    Hop hop;            ///< 0: this node has seen no token yet
-    bool open = false;  ///< it has an open round, which the fields below describe
+    Hop hop;            ///< 0 if this node has not seen a token yet
+    bool open = false;  ///< the token has an open round, which the fields below describe
     NodeId opener;
     std::uint64_t votes = 0;
     std::vector<Bidder> bids;

@@ -1,4 +1,4 @@
-// Which build this is, and whether it can be in one ring with other builds. docs/guides/UPGRADE.md is about changing builds.
+// Build information, and compatibility checks between nodes. See also docs/guides/UPGRADE.md.
 #pragma once
 
 #include <cstdint>
@@ -10,23 +10,23 @@
 
 namespace anel {
 
-/// The version of the messages between nodes (ring/transport/wire).
+/// The version of the protocol between nodes (ring/transport/wire).
 inline constexpr std::uint64_t ring_protocol_version = 7;
 
 struct Build {
-    std::string version;                   ///< of the release: "1.0.0"
-    std::string commit;                    ///< of the sources, or "unknown"
-    std::vector<std::uint64_t> protocols;  ///< the versions of the ring protocol that it speaks
+    std::string version;                   ///< the release version, such as "1.0.0"
+    std::string commit;                    ///< the source commit, or "unknown"
+    std::vector<std::uint64_t> protocols;  ///< the supported ring protocol versions
 };
 [[nodiscard]] const Build& this_build();
 
-/// For people: "1.0.0 (commit 4f2a9c1)".
+/// Formats a version for display, such as "1.0.0 (commit 4f2a9c1)".
 [[nodiscard]] std::string version_text(std::string_view version = this_build().version,
                                        std::string_view commit = this_build().commit);
 
 /// Whether this build and that node speak a common version of the ring protocol.
 [[nodiscard]] bool can_talk_to(const Registration& node);
-/// A warning with a hint for each of these nodes that this build cannot talk to.
+/// Returns a warning for each node that is incompatible with this build.
 [[nodiscard]] std::vector<std::string> protocol_mismatches(const Registrations& living);
 
 }  // namespace anel

@@ -1,4 +1,4 @@
-// XXH3 from libxxhash. Where the library can, it picks the widest vector instructions that the processor has.
+// Includes XXH3 from libxxhash, with runtime selection of vector instructions where the library supports it.
 #pragma once
 
 #include <xxhash.h>

@@ -80,7 +80,7 @@ class Named(ReadingTest):
                 with self.assertRaises(anel.Unreadable) as raised:
                     first.done(TIMEOUT)
                 self.assertEqual(raised.exception.code, "name_refused")
-                with self.assertRaisesRegex(ValueError, "no name for a reader"):
+                with self.assertRaisesRegex(ValueError, "not a valid reader name"):
                     kind(ring.feed(0), name="a/b")
 
     def test_a_reader_holds_back_retention_and_is_shown_everywhere(self):

@@ -19,63 +19,65 @@ namespace anel::client {
 
 class Shell;  ///< not part of the interface
 
-/// Receives the outcome of one message. It must not throw: nothing catches that, so the program would end.
+/// Receives the outcome of one message. It must not throw: an exception would terminate the program.
 using Callback = std::function<void(const Outcome&)>;
 
 /// What happens to the session when the client closes.
 enum class OnClose {
-    keep_session,  ///< the session stays in the ledger, and the same client id may come back
-    end_session,   ///< this client id and instance send nothing more, so the ledger may forget the session
+    keep_session,  ///< keep the session in the ledger, so that the same client id can be used again
+    end_session,   ///< this client will send nothing more, so the ledger can delete its session
 };
 
-/// A client of the ring, with a thread of its own. All functions may be called on any thread. In a callback every
-/// timeout counts as 0, and the client must not be destroyed there.
+/// Sends messages to a ring from a background thread. All member functions are thread-safe. Inside a callback, every
+/// timeout is treated as 0, and the client must not be destroyed.
 ///
 ///     anel::client::Client client{{.nodes = {"127.0.0.1:5000", "127.0.0.1:5001"}, .client_id = "tea"}};
 ///     auto outcome = client.send("hello", std::chrono::seconds{10});
 ///     if (std::holds_alternative<anel::client::Durable>(outcome)) ...
 ///
-/// It connects to one node at a time, says hello, and pushes in batches. Messages that are not acked are sent again.
-/// When the node is silent, gone, or cannot serve it, the client goes to the next one. It retries for ever; use the
-/// timeout of flush() or close() to give up. The ledger has the messages in the order of their pushes. The client stays
-/// with the ring of the first node that answers, and passes over nodes of any other. While it is busy it redirects
-/// to the holder of the token (Options::stay).
+/// The client uses one node at a time, sends messages in batches, and resends them until they are acked. Messages are
+/// stored in the order in which they were pushed. If the node is down, unresponsive or unable to accept messages, the
+/// client fails over to the next one. It retries forever; to give up, use the timeout of flush() or close().
 ///
-/// It stores nothing. A program whose messages must be written exactly once across its own restarts uses a Producer.
+/// The first node that responds determines the ring, and nodes of other rings are skipped. Under sustained load, the
+/// client reconnects to the token holder (see Options::stay).
+///
+/// A Client does not persist anything. For exactly-once delivery across restarts of your program, use a Producer.
 class Client {
 public:
-    /// Starts a client. The error says what is wrong with the options, or that the process has run
-    /// out of descriptors or threads.
+    /// Starts a client. Returns `cannot_start` if the options are invalid, or if the process has run out of file
+    /// descriptors or threads.
     [[nodiscard]] static Expected<std::unique_ptr<Client>> start(Options options);
     /// Like start(), but throws instead of returning an error.
     /// @throws std::invalid_argument
     explicit Client(Options options);
-    /// Closes without waiting. Messages without an ack are Unknown, messages that were never sent are Refused.
+    /// Closes the client without waiting. Unacked messages are reported as Unknown, and unsent ones as Refused.
     ~Client();
     Client(const Client&) = delete;
     Client& operator=(const Client&) = delete;
 
-    /// Pushes one message and waits for its outcome: the quickest way to send one message at a time. Do not use it in a
-    /// callback, which cannot wait.
-    /// @param timestamp  orders the messages of a round; microseconds since 1970, unless you mean something else
-    /// @param timeout  If it passes while the window is full, the message is Refused. If it passes later, the outcome
-    /// is Unknown and the client keeps sending the message, so do not send it again. The call may overrun the timeout
-    /// by 5 ms.
+    /// Pushes one message and waits for its outcome. This is the fastest way to send one message at a time. Do not call
+    /// it from a callback, because callbacks cannot block.
+    /// @param timestamp  the sort key within a round; by convention, microseconds since 1970
+    /// @param timeout  If the timeout expires while the window is full, the message is Refused. If it expires later,
+    /// the outcome is Unknown and the client keeps retrying, so do not resend the message. The call may overrun the
+    /// timeout by 5 ms.
     [[nodiscard]] Outcome send(std::string_view payload, Timestamp timestamp, std::chrono::milliseconds timeout);
-    /// Pushes one message and does not wait for its outcome.
-    /// @return a future that is ready when the outcome is known. For many messages a callback or post() costs less.
+    /// Pushes one message without waiting for its outcome. For high volumes, a callback or post() is more efficient.
+    /// @return a future that becomes ready when the outcome is known.
     [[nodiscard]] std::future<Outcome> push(std::string_view payload, Timestamp timestamp);
-    /// `callback` is called once, on the client's thread, while no lock is held. It may push. Such a push never waits
-    /// for capacity.
-    /// @return the message's ordinal, or a refusal, in which case the callback is not called.
+    /// Pushes one message and passes its outcome to `callback`, which runs once on the client's thread. The callback
+    /// may push more messages, but those pushes do not block when the window is full.
+    /// @return the message's ordinal, or Refused, in which case the callback is not called.
     [[nodiscard]] tl::expected<Ordinal, Refused> push(std::string_view payload, Timestamp timestamp, Callback callback);
     /// Like push(), but without a callback. Only Options::on_settled reports the outcome.
     [[nodiscard]] tl::expected<Ordinal, Refused> post(std::string_view payload, Timestamp timestamp);
-    /// The cheapest way to send one or many messages: it checks the window once. It
-    /// stops before a message that is too large. Post that one alone to learn why. For an empty span, count() is 0.
+    /// Posts several messages at once. This is the most efficient way to send, because the window is checked only once.
+    /// It stops at the first message that is too large; post that message on its own to get the error. For an empty
+    /// span, count() is 0.
     [[nodiscard]] tl::expected<Taken, Refused> post(std::span<const std::string_view> payloads, Timestamp timestamp);
 
-    /// The same calls with the current time as the timestamp.
+    /// These overloads use the current time as the timestamp.
     [[nodiscard]] Outcome send(std::string_view payload, std::chrono::milliseconds timeout) {
         return send(payload, timestamp_now(), timeout);
     }
@@ -90,28 +92,30 @@ public:
         return post(payloads, timestamp_now());
     }
 
-    /// Waits until the window has capacity. @return false if the timeout passed first.
+    /// Waits until there is room in the window. Returns false on timeout.
     [[nodiscard]] bool wait_for_capacity(std::chrono::milliseconds timeout);
-    /// Waits until the outcome of all messages is known. @return false if the timeout passed first.
+    /// Waits until the outcome of every message is known. Returns false on timeout.
     [[nodiscard]] bool flush(std::chrono::milliseconds timeout);
-    /// Flushes, says `bye` if `on_close` asks for it, and ends the thread. Messages that are left are treated as in the
-    /// destructor.
-    /// @return whether each message was Durable or Refused before the timeout (and the bye is durable), and no
-    /// message was Lost.
+    /// Flushes, ends the session if `on_close` requests it, and stops the background thread. Any remaining messages are
+    /// handled as in the destructor.
+    /// @return true if every message became Durable or Refused before the timeout, and none was Lost. With
+    /// `end_session`, the ring must also have confirmed that the session has ended.
     bool close(std::chrono::milliseconds timeout, OnClose on_close = OnClose::keep_session);
 
-    /// The client id of the options, or the generated one.
+    /// Returns the client id, which is generated if the options did not specify one.
     [[nodiscard]] const std::string& client_id() const;
-    /// The current instance. It is random, and changes whenever a new session begins.
+    /// Returns the current instance: a random number that changes with each new session.
     [[nodiscard]] Instance instance() const;
-    /// How many messages have no outcome yet.
+    /// Returns the number of messages whose outcome is not yet known.
     [[nodiscard]] std::size_t unsettled() const;
-    /// The largest message in bytes that the options and the node allow. Until a node has answered, that of the options.
+    /// Returns the maximum message size in bytes. This is Options::message_bytes, or the node's limit if that is known
+    /// to be lower.
     [[nodiscard]] std::size_t max_message_bytes() const;
-    /// Whether the client has stopped for good, for example because another process has its client id. Every push is
-    /// then refused with the reason.
+    /// Returns true if the client has stopped permanently, for example because another process took over its client id.
+    /// All further pushes are then refused with that error.
     [[nodiscard]] bool ended() const;
-    /// Why the client makes no progress, or has ended; none if all is well. The text names the present node.
+    /// Returns the error that is blocking progress or that stopped the client, if any. Its text includes the node's
+    /// address.
     [[nodiscard]] std::optional<ClientError> last_error() const;
 
 private:

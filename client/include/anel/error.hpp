@@ -1,4 +1,4 @@
-// Why a client could not do something: a code for programs, and a line for people.
+// The errors of the client library. Each has a machine-readable code and a human-readable message.
 #pragma once
 
 #include <string>
@@ -9,7 +9,7 @@ namespace anel::client {
 
 /// The kind of a ClientError. Later versions may add more.
 enum class Code {
-    // The reject codes of a node. docs/PROTOCOL.md, section 1.8, explains them.
+    // Rejections from a node. See docs/PROTOCOL.md, section 1.8.
     too_large,
     malformed,
     conflict,
@@ -26,42 +26,42 @@ enum class Code {
     ledger_away,
     busy,
 
-    unsupported,   ///< a node is newer than this client; the text has what it said
+    unsupported,   ///< the node is newer than this client; the text contains its reply
     unreachable,   ///< a node cannot be reached, or does not answer
-    handshake,     ///< the ring needs a key and this client has none, or the other way round
+    handshake,     ///< the ring requires a key and this client has none, or vice versa
     would_block,   ///< the window is full
-    timeout,       ///< the call has waited long enough; the client keeps trying
+    timeout,       ///< the call timed out, but the client keeps retrying
     closed,        ///< the client was closed, or has given up
     cannot_start,  ///< the options or the key cannot be used, or the process has run out of threads or descriptors
 
-    // Only from a Reader.
-    removed,       ///< the next message was in a file that retention or an operator has removed
-    damaged,       ///< the next message is not as it was written
-    name_refused,  ///< the reader's name was removed, belongs to another key, or cannot be made
+    // Reader errors.
+    removed,       ///< the file with the next message was deleted by retention or by an operator
+    damaged,       ///< the next message is corrupt
+    name_refused,  ///< the reader's name was removed, belongs to another key, or cannot be created
 
-    // Only from a Producer.
-    out_of_order,     ///< the number of the message is not the next one
-    state_damaged,    ///< this is not a state that a producer has made
-    state_newer,      ///< a newer version of the library has made the state
-    state_stale,      ///< the ring has more messages than `max_count`: the program's data is an old copy
-    state_not_saved,  ///< `save_state` has failed
+    // Producer errors.
+    out_of_order,     ///< the message number is not the next in sequence
+    state_damaged,    ///< the saved state is corrupt, or was not created by a Producer
+    state_newer,      ///< the state was saved by a newer version of the library
+    state_stale,      ///< the ring has more than `max_count` messages, so the program's data is out of date
+    state_not_saved,  ///< `save_state` failed
 };
 
-/// The name of a code, as it is written above. The Python library has the same names.
+/// Returns the name of the enumerator. The Python library uses the same names.
 [[nodiscard]] std::string_view name_of(Code code);
 
-/// Programs decide by the code. The text may change with any version.
+/// Check `code` to handle an error. The text may change in any release.
 struct ClientError {
     Code code = Code::closed;
-    std::string text;  ///< one line for people
+    std::string text;  ///< a one-line, human-readable description
     friend bool operator==(const ClientError&, const ClientError&) = default;
 };
 
-/// A value, or why there is none. It has the interface of std::expected.
+/// Holds either a value or an error, like std::expected.
 template <class T>
 using Expected = tl::expected<T, ClientError>;
 
-/// "code: text", or only the text where the code adds nothing.
+/// Formats the error as "code: text". The generic codes `closed`, `unreachable` and `timeout` are omitted.
 [[nodiscard]] std::string to_text(const ClientError& error);
 
 }  // namespace anel::client

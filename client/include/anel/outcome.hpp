@@ -1,4 +1,4 @@
-// What became of a message.
+// The possible outcomes of sending a message.
 #pragma once
 
 #include <optional>
@@ -11,54 +11,54 @@
 
 namespace anel::client {
 
-/// The message is in the ledger and survives a power cut.
+/// The message is stored in the ledger and will survive power loss.
 struct Durable {
-    /// The ledger sequence of this message. It may be unknown if the message had to be sent again, or if an ack was
-    /// lost: the ring remembers only the sequence of a client's last message. It is never a wrong number.
+    /// The message's sequence number in the ledger. It may be missing if the message was resent or an ack was lost,
+    /// because the ring only remembers the sequence of each client's last message. If present, it is always correct.
     std::optional<Sequence> sequence;
-    Round acked_round;  ///< the round that the ack named; this message's own round may be an earlier one
+    Round acked_round;  ///< the round in the ack; the message itself may be in an earlier round
     friend bool operator==(const Durable&, const Durable&) = default;
 };
 
-/// The message is not in the ledger, and will not be unless it is pushed again. If the client gave up, the code is the
-/// last one that a node sent, or `closed`.
+/// The message was not stored, and will not be unless you push it again. If the client gave up, the code is the last
+/// one received from a node, or `closed`.
 struct Refused : ClientError {};
 
-/// Nobody can say whether the message is in the ledger: it was sent, and no node has reported its outcome.
+/// The message may or may not be stored: it was sent, but no node has reported its outcome.
 struct Unknown : ClientError {};
 
 /// The outcome of a message. It is reported exactly once.
 using Outcome = std::variant<Durable, Refused, Unknown>;
 
 /// Messages that were acked to this client are no longer in the ledger, because a backup or a snapshot was restored.
-/// Their sequences will be given to other messages.
+/// Their sequence numbers will be reused for other messages.
 struct Lost {
-    std::optional<Sequence> first;  ///< at least the messages from here on are gone; none: the ring cannot tell
-    Sequence last;                  ///< of the last message that was acked; after an earlier loss, at most this
-    std::string text;               ///< one line for people
+    std::optional<Sequence> first;  ///< the first sequence that is known to be lost, if the ring can determine it
+    Sequence last;     ///< the sequence of the last acked message; only an upper bound after an earlier loss
+    std::string text;  ///< a one-line, human-readable description
     friend bool operator==(const Lost&, const Lost&) = default;
 };
 
-/// The number of a message in one Client object, in the order of its pushes, from 1. It is not the client sequence of
-/// the protocol, which is known only after a node has reported the state of the session.
+/// Numbers the messages pushed to one Client object, starting at 1. This is different from the protocol's client
+/// sequence, which can only be assigned after a node has reported the state of the session.
 using Ordinal = Strong<struct OrdinalTag>;
 
-/// The messages of one call that were accepted.
+/// The range of messages that one call accepted.
 struct Taken {
     Ordinal first;
     Ordinal last;
     [[nodiscard]] std::size_t count() const { return last.value - first.value + 1; }
 };
 
-/// The outcome of the messages from `first` to `last`. Each message is in one such run.
+/// The outcome of the messages from `first` to `last`, inclusive. Every message is reported in exactly one such range.
 struct Settled {
     Ordinal first;
     Ordinal last;
-    Outcome outcome;  ///< of the first one. The others differ only in their sequences
-    /// The ledger sequence of each of them, if they are Durable and that is known; else empty.
+    Outcome outcome;  ///< the outcome of `first`; the others differ only in their sequence numbers
+    /// The ledger sequence of each message. Empty unless the messages are Durable and their sequences are known.
     std::vector<Sequence> sequences{};
 
-    /// The outcome of one of its messages, with the sequence of that message.
+    /// Returns the outcome of one message in the range, including its sequence number.
     [[nodiscard]] Outcome outcome_of(Ordinal message) const {
         if (sequences.empty()) return outcome;
         return Durable{sequences.at(message.value - first.value), std::get<Durable>(outcome).acked_round};

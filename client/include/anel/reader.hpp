@@ -1,4 +1,4 @@
-// The reader of the client library: gets the durable messages of a ring, in order, from the feeds of its nodes.
+// Reads a ring's durable messages in order, through the feed ports of its nodes.
 #pragma once
 
 #include <chrono>
@@ -15,33 +15,34 @@
 
 namespace anel::client {
 
-/// Where a reader begins.
+/// Starting positions for a reader.
 namespace from {
-/// With the oldest message that was not removed.
+/// Start at the oldest retained message.
 struct Oldest {};
-/// After the last message that is durable when the first node answers.
+/// Start after the last durable message, as reported by the first node that responds.
 struct End {};
-/// With the first message whose round has this time or a later one, in microseconds since 1970.
+/// Start at the first message whose round was written at or after this time, in microseconds since 1970.
 struct Time {
     WallTime wall_us = 0;
 };
-/// After the message that had this cursor.
+/// Start after the message with this cursor.
 struct Cursor {
     std::string text;
 };
 }  // namespace from
 
-/// Only `feeds` has to be set.
+/// Only `feeds` is required.
 struct ReaderOptions {
-    std::vector<std::string> feeds;  ///< "host:port" each, with the nodes' ANEL_FEED_PORT; tried in this order
-    /// A Sequence: begin with that message.
+    std::vector<std::string> feeds;  ///< "host:port" addresses of the feeds (ANEL_FEED_PORT), tried in order
+    /// Where to start. Pass a Sequence to start at that message.
     std::variant<from::Oldest, from::End, Sequence, from::Time, from::Cursor> start = from::Oldest{};
-    std::optional<std::filesystem::path> key_file{};  ///< as for a Client
-    /// A named reader commits its cursor, and retention removes nothing after it (docs/guides/RETENTION.md). `start` then
-    /// counts only for a new name, unless it is a cursor. A message is taken as handled when the next one is asked for.
+    std::optional<std::filesystem::path> key_file{};  ///< see Options::key_file
+    /// A named reader commits its cursor to the ledger, and retention keeps all messages after that cursor
+    /// (docs/guides/RETENTION.md). If the name already exists, `start` is ignored unless it is a cursor. A message
+    /// counts as processed when you request the next one.
     std::string name{};
-    /// Called in next(), once in each outage, when no node has answered for five seconds. Without this function the reader
-    /// prints the line on standard error.
+    /// Called from next(), once per outage, when no node has responded for five seconds. By default, the warning is
+    /// printed to standard error.
     std::function<void(const std::string&)> on_warning{};
 };
 
@@ -49,44 +50,47 @@ struct ReaderOptions {
 struct ReadMessage {
     Sequence sequence;
     Round round;
-    WallTime wall_us = 0;  ///< the time of its round by the ring's clock, in microseconds since 1970
-    NodeId node;           ///< the node that took it
-    std::string payload;   ///< byte for byte as it was pushed
-    /// Store it together with the message's effect, and begin at from::Cursor the next time: then each message has its
-    /// effect exactly once (docs/guides/READING.md).
+    WallTime wall_us = 0;  ///< when the ring wrote the message's round, in microseconds since 1970
+    NodeId node;           ///< the node that received the message
+    std::string payload;   ///< the exact bytes that were pushed
+    /// To process each message exactly once, save this cursor in the same transaction as your results, and resume with
+    /// from::Cursor (docs/guides/READING.md).
     std::string cursor;
-    // Only in the format `jsonl`; else empty or 0.
+    // These fields are only set if the ledger's format is `jsonl`.
     std::string client_id;
     ClientSequence client_sequence;
     Timestamp timestamp = 0;
 };
 
-/// No node can give the next message. The reader stays where it is. The code is `removed`, `damaged`, `other_ledger`,
-/// `other_history` or `name_refused` (docs/PROTOCOL.md, section 3.3), and the text names the sequences.
+/// No node can provide the next message, so the reader does not advance. The code is `removed`, `damaged`,
+/// `other_ledger`, `other_history` or `name_refused` (docs/PROTOCOL.md, section 3.3). The text lists the affected
+/// sequences.
 struct Unreadable : ClientError {
-    std::optional<Sequence> resume;  ///< to go on without the lost messages, begin a new reader with this one
+    std::optional<Sequence> resume;  ///< to skip the lost messages, open a new reader at this sequence
 };
 
-/// For one thread at a time.
+/// Reads messages in order. This class is not thread-safe.
 ///
 ///     auto reader = anel::client::Reader::open({.feeds = {"127.0.0.1:7000", "127.0.0.1:7001"}}).value();
 ///     while (const auto message = reader.next(std::chrono::seconds{10}).value()) std::cout << message->payload;
 ///
-/// When a node is silent, gone, or cannot help, the reader goes to the next one, and continues with the same message.
+/// If a node is down, unresponsive or unable to serve a request, the reader resumes at the same position on the next
+/// node.
 class Reader {
 public:
-    /// The error says what is wrong with the options. No node is asked yet.
+    /// Creates a reader without connecting to a node. Returns `cannot_start` if the options are invalid.
     [[nodiscard]] static Expected<Reader> open(const ReaderOptions& options);
     Reader(Reader&&) noexcept;
     Reader& operator=(Reader&&) noexcept;
     ~Reader();
 
-    /// The next message; none if there was none within `timeout`. Then last_error() says whether nodes answered.
+    /// Returns the next message, or nullopt on timeout. After a timeout, check last_error() to see if the nodes are
+    /// reachable.
     [[nodiscard]] tl::expected<std::optional<ReadMessage>, Unreadable> next(std::chrono::milliseconds timeout);
-    /// For a reader with a name, before it ends: all messages that were given are handled. Without this call the next
-    /// start repeats the last ones. @return false: the folder has not confirmed it within `timeout`
+    /// Commits all messages returned so far. Call this before closing a named reader, or the next run will receive the
+    /// last few messages again. Returns false if the commit was not confirmed within `timeout`.
     [[nodiscard]] tl::expected<bool, Unreadable> done(std::chrono::milliseconds timeout);
-    /// Why no node has answered lately; none if all is well.
+    /// Returns the most recent connection or commit error, or nullopt if the reader is healthy.
     [[nodiscard]] std::optional<ClientError> last_error() const;
 
 private:

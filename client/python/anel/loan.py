@@ -94,14 +94,11 @@ class Loan:
     def _exchange(self, sent: Sent) -> None:
         terms, (message, told) = self._terms, sent
         acked = terms.acked if self._ack is None else self._ack.last
-        terms.redirect.on_busy(monotonic())
         self._link.send(wire.push(terms.client_id, terms.instance, acked + 1, [message]))
         frame = self._link.next_frame(TIMEOUT)
         answer = Tick() if frame is None else decoded(frame)
         if isinstance(answer, wire.Ack) and answer.last == acked + 1 and answer.client_id == terms.client_id:
-            now = monotonic()
-            terms.redirect.acked(answer.holder, terms.node, now)
-            terms.redirect.on_idle(now)
+            terms.redirect.acked(answer.holder, terms.node, monotonic())
             with self._lock:
                 is_done = not self._is_recalled and terms.redirect.target is None  # a move is the session's work
                 if is_done:

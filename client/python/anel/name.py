@@ -18,7 +18,7 @@ class Name(Asker):
     def __init__(self, feeds: list[Address], name: str) -> None:
         """@raise ValueError: this is no name."""
         if not _NAME.fullmatch(name):
-            raise ValueError(f"'{name}' is no name for a reader; allowed: 1 to 40 letters, digits, '.', '_' and '-', "
+            raise ValueError(f"'{name}' is not a valid reader name; allowed: 1 to 40 letters, digits, '.', '_' and '-', "
                              "beginning with a letter or a digit")
         super().__init__(feeds, self)
         self.has_fetched = False
@@ -40,9 +40,9 @@ class Name(Asker):
 
     def take(self, answer: Any) -> bool:
         match answer:
-            case [1, "committed", str(committed), int(is_copy), *_]:
+            case [1, "committed", str(committed), int(is_replica), *_]:
                 found = Cursor.parse(committed) if committed else None
-                if is_copy and len(self._dialer.nodes) > 1:
+                if is_replica and len(self._dialer.nodes) > 1:
                     # On several machines the first feed stores the name. On every machine that the reader visits it
                     # would block retention for good.
                     self.disconnect()

@@ -124,7 +124,7 @@ def parse_nodes(nodes: str | Iterable[str]) -> list[Address]:
             raise ValueError(f"'{one}' is not a range of ports such as 127.0.0.1:5000..5004")
         addresses += [Address(first.host, port) for port in range(first.port, last + 1)]
     if not addresses:
-        raise ValueError("no node is named; give at least one host:port, separated by commas")
+        raise ValueError("no nodes were specified; give at least one host:port, separated by commas")
     return addresses
 
 

@@ -58,7 +58,7 @@ def parse_state(text: str) -> ProducerState:
             raise ResumeError("state_newer", why)
         durable, last, instance, session_epoch, is_reset, ledger, sequence, digest, tried, *rest = map(int, words)
     except ValueError:
-        raise ResumeError("state_damaged", "the state is damaged, or is something else") from None
+        raise ResumeError("state_damaged", "the state is damaged, or is not a producer state") from None
     cursor = ClientCursor(ledger, sequence, f"{digest:016x}" if digest else "")
     return ProducerState(durable, last, instance, session_epoch, bool(is_reset), cursor, tuple(rest[:tried]),
                          frozenset(rest[tried:]))

@@ -1,4 +1,4 @@
-"""Whether a busy client goes to the node that its acks name as the holder, and by which address (docs/decisions/0041).
+"""Whether a client goes to the node that its acks name as the holder, and by which address (docs/decisions/0041).
 
 Pure: no socket, clock, thread or randomness. The C++ library has the same rule. No promise depends on it.
 """
@@ -10,16 +10,13 @@ from typing import Sequence
 
 from .options import Address
 
-BUSY_MIN = 0.1  # s; a client redirects when it has been busy for this long,
-SAME_HOLDER_ACKS_MIN = 16  # and this many acks have named the same holder
-IDLE_GAP_MAX = 0.01  # s; a client that has no message for longer than this is not busy
+SAME_HOLDER_ACKS_MIN = 8  # a client redirects after this many acks have named the same holder
 BACKOFF_MIN, BACKOFF_MAX = 0.2, 60.0  # s; the time between two moves doubles, from the first of these to the second
 
 
 class HolderRedirect:
-    """For example, a client at node 2 sends one message after the other, and each ack names node 0. After 100 ms node 0
-    is its `target`. With its next message it calls `begin_move`, and has `arrived` when it is welcomed. If it is not, `abort_move`
-    says where it came from.
+    """For example, a client at node 2 gets eight acks that name node 0, so node 0 becomes its `target`. Before its next
+    message, the client calls `begin_move` and connects there. It then calls `arrived`, or `abort_move` if that fails.
     """
 
     def __init__(self, named: Sequence[Address]) -> None:
@@ -28,8 +25,6 @@ class HolderRedirect:
         self._named = named
         self._living: dict[str, Address] = {}
         self._unreachable: set[Address] = set()  # moves there have failed since `_living` last changed
-        self._busy_since = inf
-        self._paused_at = inf
         self._holder = ""  # the last one that was named
         self._hints = 0  # how many acks have named it
         self._came_from: Address | None = None
@@ -42,19 +37,8 @@ class HolderRedirect:
             self._living, self._unreachable, self.target = living, set(), None
 
     def start_over(self) -> None:
-        """The load so far does not count any more."""
-        self._busy_since, self._paused_at, self._hints, self.target = inf, inf, 0, None
-
-    def on_busy(self, now: float) -> None:
-        """The client has messages without an outcome."""
-        if now - self._paused_at > IDLE_GAP_MAX:
-            self.start_over()
-        self._paused_at = inf
-        self._busy_since = min(self._busy_since, now)
-
-    def on_idle(self, now: float) -> None:
-        """The client has the outcome of all its messages."""
-        self._paused_at = min(self._paused_at, now)
+        """Forgets the acks counted so far."""
+        self._hints, self.target = 0, None
 
     def acked(self, holder: str, present: Address, now: float) -> None:
         """An ack has come from the node at `present`. holder: as in the ack; empty: it names none."""
@@ -63,7 +47,7 @@ class HolderRedirect:
         if holder != self._holder:
             self._holder, self._hints, self.target = holder, 0, None
         self._hints += 1
-        if self._hints >= SAME_HOLDER_ACKS_MIN and now >= max(self._busy_since + BUSY_MIN, self._backs_off_until):
+        if self._hints >= SAME_HOLDER_ACKS_MIN and now >= self._backs_off_until:
             address = self._address_of(holder)
             self.target = None if address == present or address in self._unreachable else address
 

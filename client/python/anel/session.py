@@ -15,7 +15,7 @@ from .plural import plural
 from .session_link import SessionLink
 
 HELLOS_IN_ROW_MAX = 3
-BUSY = "the node takes no more messages for now"
+BUSY = "the node is temporarily not accepting messages"
 HINTS = {  # what people can do about refusals that are not final
     "disk_full": "free some space on the disk of the data folder",
     "ledger_away": "check the servers that ANEL_LEDGER names on the nodes",
@@ -161,7 +161,7 @@ class Session(SessionLink):
         self._set_limits(welcome.limits)
         backlog = self.backlog
         if self._session_epoch_to_name() not in (0, welcome.session_epoch):
-            text = "what was sent belongs to a session that has ended"
+            text = "the pending messages belong to a session that has ended"
             self._lose_session(wire.Reject(self.client_id, 0, "session_retired", text), now)
             return
         self._session_epoch = welcome.session_epoch
@@ -216,8 +216,6 @@ class Session(SessionLink):
         self._final_refusals = 0
         self._clear_error()
         self._redirect.acked(ack.holder, self.node, now)
-        if self.backlog.messages == 0:
-            self._redirect.on_idle(now)
         self._probe_timeout.answered_in(self._slowest_probe)
         self._progress_timeout.answered_in(now - self._waiting_since)
         self._slowest_probe = 0.0
@@ -232,7 +230,6 @@ class Session(SessionLink):
             self.backlog.skip_numbers(returned.ack.last)
         if returned.sent is not None:
             self.backlog.add_sent(*returned.sent)
-            self._redirect.on_busy(now)
             self._expect_answer(now)
             self._expect_progress(now)
         if returned.ack is not None:

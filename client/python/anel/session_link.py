@@ -215,10 +215,7 @@ class SessionLink:
 
     def _redirect_to_holder(self, now: float) -> bool:
         """Goes to the holder if that is due, a message waits, and none is in flight. @return whether it did."""
-        if self.backlog.messages == 0:
-            return False
-        self._redirect.on_busy(now)
-        if self.backlog.numbered > 0 or self._redirect.target is None:
+        if self.backlog.messages == 0 or self.backlog.numbered > 0 or self._redirect.target is None:
             return False
         self._redirect.begin_move(self.node, now)
         self._reconnect(self._redirect.target, now)
@@ -277,7 +274,7 @@ class SessionLink:
         messages get new numbers, and the second reject would be applied to the message that has number 2 by then.
         """
         if batch.frame_bytes > self.limits.max_batch_bytes:
-            return f"the node takes frames of at most {self.limits.max_batch_bytes} bytes"
+            return f"the node accepts frames of at most {self.limits.max_batch_bytes} bytes"
         size, allowed = max(map(len, batch.messages)) - wire.MESSAGE_OVERHEAD, self.limits.max_message_bytes
         return f"the message has {size} bytes; the limit is {allowed}" if size > allowed else ""
 

@@ -27,7 +27,7 @@ from .session import Session
 Text = Union[str, bytes, bytearray, memoryview]
 Fresh = deque[tuple[bytes, Any]]  # each packed message that the session does not have yet, and its token
 
-NO_ACK = "no ack came in time"
+NO_ACK = "no ack arrived in time"
 CLOSE_TIMEOUT = 10.0  # s
 INTERRUPTED_CLOSE_TIMEOUT = 1.0  # s, if a block ends by Ctrl-C or is cancelled
 # The session's window limits the queues, and the dialer decides when to give up on a handshake.

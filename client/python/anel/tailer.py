@@ -6,8 +6,9 @@ import math
 import re
 import secrets
 from collections import deque
+from contextlib import suppress
 from datetime import datetime, timedelta, timezone
-from typing import Any, NamedTuple, Protocol, Union
+from typing import Any, Iterable, NamedTuple, Protocol, Union
 
 import msgpack
 
@@ -61,6 +62,7 @@ class Position:
 
     def __init__(self, start: Start) -> None:
         """@raise ValueError, TypeError: this is no start."""
+        self.can_fetch = False  # the current node sends decoded rows; nodes before 1.2 only send text
         self._start = start
         self._since: datetime | None = None
         self._cursor: Cursor | None = None  # None: the start is not found yet
@@ -103,7 +105,7 @@ class Position:
     def request(self) -> list[Any]:
         if not self._knows_format or self._removed:
             return [VERSION, "find", (self._since - _EPOCH) // _MICROSECOND if self._since else 0, 0, 0]
-        return [VERSION, "read", str(self._cursor), BATCH_BYTES if self.begun else 0]
+        return [VERSION, "fetch" if self.can_fetch else "read", str(self._cursor), BATCH_BYTES if self.begun else 0]
 
     def take(self, answer: Any) -> bool:
         """Takes the answer to request().
@@ -118,11 +120,14 @@ class Position:
             case [1, "bounds", str(ledger), _, int(oldest), int(end), int(first), _, _, _, *_] if asked == "find":
                 self._take_bounds(ledger, oldest, end, first)
                 return True
-            case [1, "batch", str(after), int(end), list(rounds), *_] if asked == "read":
-                cursor = Cursor.parse(after)
-                self._take_batch(cursor, [_round_text(one) for one in rounds])
-                self._empty_answers = 0 if rounds else (self._empty_answers + 1) % EMPTY_ANSWERS_MAX
-                return end >= cursor.sequence and bool(rounds or self._empty_answers)
+            case [1, "messages", str(after), int(end), list(rows), *_] if asked == "fetch":
+                messages = list(map(_message, rows))
+                return self._take_messages(Cursor.parse(after), end, [one.sequence for one in messages], messages)
+            case [1, "batch", str(after), int(end), list(parts), *_] if asked == "read":
+                cursor, rounds = Cursor.parse(after), list(map(_round_text, parts))
+                sequences = [sequence for one in rounds for sequence in range(one.first, one.last + 1)]
+                parsed = (message for one in rounds for message in one.messages(cursor.ledger))
+                return self._take_messages(cursor, end, sequences, parsed)
         raise ValueError("an answer of another kind")
 
     def refused(self, error: Unreadable) -> None:
@@ -145,23 +150,29 @@ class Position:
             self._cursor = Cursor(self._cursor.ledger, oldest - 1)
         self._knows_format = True
 
-    def _take_batch(self, after: Cursor, rounds: list[RoundText]) -> None:
+    def _take_messages(self, after: Cursor, end: int, sequences: list[int], messages: Iterable[Message]) -> bool:
         assert self._cursor is not None
-        ends = [self._cursor.sequence, *(one.last for one in rounds)]
-        has_gap = ends != [*(one.first - 1 for one in rounds), after.sequence]
+        expected = range(self._cursor.sequence + 1, after.sequence + 1)
+        has_gap = after.sequence - self._cursor.sequence != len(sequences) or sequences != list(expected)
         if has_gap or self._cursor.ledger not in ("", after.ledger):
             raise ValueError("it does not continue the cursor")
         received: deque[Message] = deque()
         broken = None
         try:
-            for one in rounds:
-                if self._since is None or one.time >= self._since:
-                    received.extend(one.messages(after.ledger))
+            received.extend(messages if self._since is None else (one for one in messages if one.time >= self._since))
         except Unreadable as error:
             broken = error
         # Only now, so that Ctrl-C during the parsing cannot move the cursor past messages that nobody was given.
         self._cursor, self._received, self._broken, self.begun = after, received, broken, self.begun or after
-        self._wants_oldest = self._wants_oldest and not rounds
+        self._wants_oldest = self._wants_oldest and not sequences
+        self._empty_answers = 0 if sequences else (self._empty_answers + 1) % EMPTY_ANSWERS_MAX
+        return end >= after.sequence and bool(sequences or self._empty_answers)
+
+
+def _message(row: Any) -> Message:
+    message = Message._make(row)
+    client_id: Any = message.client_id  # bytes if it is not UTF-8
+    return message._replace(client_id=client_id.decode(errors="surrogateescape")) if type(client_id) is bytes else message
 
 
 def _round_text(fields: Any) -> RoundText:
@@ -237,6 +248,8 @@ class Asker:
             self._dialer.failed(link, now)
             return False
         self._dialer.choose(link)
+        if is_new:
+            self._connected(frame)
         self._asked = None
         self._awaited.pop(link, None)
         if asked_at is None:
@@ -259,6 +272,9 @@ class Asker:
         """Closes all links. An open question is asked again at the next tick."""
         self._dialer.close_all()
 
+    def _connected(self, frame: bytes) -> None:
+        """Called with the answer to the `find` that opens each connection."""
+
     def _dials_from(self) -> float:
         if not self._dialer.link:
             return 0
@@ -276,12 +292,14 @@ class Asker:
                     if code in FINAL and not self._refusal:
                         self._refusal = Unreadable(code, text, resume or None)
                     return text
+                case [1, "reject", str(), int(), *_]:
+                    return "this is a client port; readers need the node's ANEL_FEED_PORT"
                 case answer:
                     is_current = self._questions.take(answer)
         except NewerFormat:
             return "its output has a format that is newer than this reader"
         except (ValueError, TypeError, OverflowError, msgpack.UnpackException):
-            return "it does not answer as a feed does; is this its ANEL_FEED_PORT?"
+            return "invalid feed response; is this the node's ANEL_FEED_PORT?"
         self._failed, self._refusal, self.error_text = set(), None, ""
         self._dialer.reset_backoff()
         self._dialer.close_others()
@@ -299,7 +317,7 @@ class Asker:
             self._dialer.reset_backoff()
             self._questions.refused(refusal)
         else:
-            self.error_text = f"no node answers; the last one: {feed}: {why}"
+            self.error_text = f"no node answers; last error: {feed}: {why}"
 
 
 class Tailer(Asker):
@@ -313,3 +331,10 @@ class Tailer(Asker):
         """Before the first question: it begins there, unless it was given a cursor of its own."""
         if not self.position.has_cursor:
             self._questions = self.position = Position(str(cursor))
+
+    def _connected(self, frame: bytes) -> None:
+        self.position.can_fetch = False
+        with suppress(ValueError, msgpack.UnpackException):
+            match unpack(frame, "replace"):
+                case [1, "bounds", _, _, _, _, _, _, _, _, 1, *_]:
+                    self.position.can_fetch = True

@@ -21,6 +21,7 @@ PUSH_OVERHEAD = 32 + CLIENT_ID_BYTES_MAX  # the most bytes of a push besides its
 # packed once, however often it is sent, and its size is known before.
 _MESSAGE_HEAD = struct.Struct(">BBqBI")  # fixarray of 2, int64, bin32
 _COUNT = struct.Struct(">BH")  # array16
+_AS_DATETIME = 3  # msgpack's option for unpacking timestamps
 
 
 class Limits(NamedTuple):
@@ -138,8 +139,8 @@ def unpack(frame: bytes, unicode_errors: str) -> Any:
     """As msgpack.unpackb(), but a field of the array that Python cannot hold becomes None, such as a map whose keys are
     numbers. It may be one that a later release has appended.   @raise ValueError, msgpack.UnpackException"""
     try:
-        return msgpack.unpackb(frame, unicode_errors=unicode_errors)
-    except (ValueError, TypeError):
+        return msgpack.unpackb(frame, unicode_errors=unicode_errors, timestamp=_AS_DATETIME)
+    except (ValueError, TypeError, OverflowError):
         unpacker = msgpack.Unpacker()
     unpacker.feed(frame)
     fields: list[Any] = []
@@ -147,8 +148,9 @@ def unpack(frame: bytes, unicode_errors: str) -> Any:
         begin = unpacker.tell()
         unpacker.skip()
         fields.append(None)
-        with contextlib.suppress(ValueError, TypeError):
-            fields[-1] = msgpack.unpackb(frame[begin : unpacker.tell()], unicode_errors=unicode_errors)
+        with contextlib.suppress(ValueError, TypeError, OverflowError):
+            field = frame[begin : unpacker.tell()]
+            fields[-1] = msgpack.unpackb(field, unicode_errors=unicode_errors, timestamp=_AS_DATETIME)
     if unpacker.tell() != len(frame):
         raise ValueError("bytes follow the array")
     return fields
@@ -181,6 +183,8 @@ def _reply(kind: str, fields: list[Any]) -> Reply:
             return Busy(client_id, first, retry_after_ms)
         case "reject", [str() as client_id, sequence, str() as code, str() as text, *_] if _is_integer(sequence):
             return Reject(client_id, sequence, code, text)
+        case "reject", [str(), str(), *_]:
+            raise Unreadable("this is a feed port, which only serves readers; use the node's client port")
         case "bye", [str() as client_id, *_]:
             return Byed(client_id)
         case "nodes", [ledger, list(nodes), *_] if _is_integer(ledger) and all(isinstance(node, str) for node in nodes):

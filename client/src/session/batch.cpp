@@ -10,7 +10,7 @@
 namespace anel::client {
 namespace {
 
-/// @return where the next value goes.
+/// Returns the position after the written value.
 template <class Integer>
 std::byte* put_big_endian(std::byte* at, std::uint8_t lead, Integer value) {
     const auto swapped = __builtin_bswap64(static_cast<std::uint64_t>(value)) >> (64 - 8 * sizeof value);
@@ -35,7 +35,7 @@ constexpr std::uint8_t lead_array16 = 0xdc;
 /// The start of [1, "push", client id, instance, first, messages], up to the length byte of the client id.
 constexpr std::string_view push_prefix = "\x96\x01\xa4push\xd9";
 constexpr std::size_t number_field_bytes = 9;
-/// The end of the head, which frame() writes: instance, first client sequence and count.
+/// The header fields that frame() fills in: instance, first client sequence and count.
 using Numbers = std::array<std::byte, 2 * number_field_bytes + 3>;
 
 }  // namespace
@@ -76,7 +76,7 @@ Blob Batch::frame(Instance instance, ClientSequence first) {
     put_big_endian(end, lead_array16, static_cast<std::uint16_t>(count_));
     const auto at = static_cast<std::ptrdiff_t>(head_bytes_ - fields.size());
     if (!std::equal(fields.begin(), fields.end(), bytes_->begin() + at)) {
-        // libzmq may still be sending the bytes as they are, so a frame that was given out is never changed.
+        // Copy on write, because libzmq may still be sending the previous frame.
         if (given_out_) bytes_ = std::make_shared<Bytes>(*bytes_);
         std::copy(fields.begin(), fields.end(), bytes_->begin() + at);
     }

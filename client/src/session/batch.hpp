@@ -1,4 +1,4 @@
-// A push frame that grows: each message is encoded once, when it is added, and the frame is sent without a copy.
+// Builds a push frame incrementally. Each message is encoded once, and the frame is sent without copying.
 #pragma once
 
 #include <cstdint>
@@ -9,9 +9,8 @@
 
 namespace anel::client {
 
-/// One `push` of the client protocol under construction. Its head has a fixed length, because its integers are written
-/// in their longest form, which every msgpack reader accepts. So the instance, the first client sequence and the count
-/// can be written into the head when the batch is sent.
+/// A `push` request under construction. Its header has a fixed length, because integers use their longest msgpack
+/// encoding. This allows the instance, first client sequence and count to be filled in when the batch is sent.
 class Batch {
 public:
     explicit Batch(std::string_view client_id, std::size_t expected_bytes = 0);
@@ -22,18 +21,17 @@ public:
     [[nodiscard]] std::uint32_t count() const { return count_; }
     [[nodiscard]] bool empty() const { return count_ == 0; }
     [[nodiscard]] std::size_t frame_bytes() const { return bytes_->size(); }
-    /// The size of the messages in it, without the head.
+    /// Returns the encoded size of the messages, excluding the header.
     [[nodiscard]] std::size_t messages_bytes() const { return bytes_->size() - head_bytes_; }
     /// The size of the largest payload. This reads all messages.
     [[nodiscard]] std::size_t largest_payload() const;
-    /// The most bytes that append() adds to the frame for a payload of this size.
+    /// Returns an upper bound on the bytes that append() adds for a payload of this size.
     [[nodiscard]] static std::size_t bytes_for(std::size_t payload_bytes) { return payload_bytes + 15; }
 
-    /// The frame, with its first message numbered `first` by this instance. Frames that were returned earlier do not
-    /// change.
+    /// Fills in the header and returns the frame. Frames returned by earlier calls are not modified.
     [[nodiscard]] Blob frame(Instance instance, ClientSequence first);
 
-    /// Cuts the batch: keeps the first `count` messages, and returns the others. 0 < count < count().
+    /// Keeps the first `count` messages, and returns the rest as a new batch. Requires 0 < count < count().
     [[nodiscard]] Batch split_after(std::uint32_t count);
 
     /// Calls `each(timestamp, payload)` for every message.

@@ -1,4 +1,4 @@
-// What a Producer asks of a session, and what it learns from it (docs/decisions/0051).
+// The interface between a Producer and its session (docs/decisions/0051).
 #pragma once
 
 #include <cstddef>
@@ -10,26 +10,25 @@
 
 namespace anel::client {
 
-/// A session with a claim has one instance and one session epoch for all its life, and its Nth message has the Nth
-/// client sequence after the `last` of its first welcome. Where another session would skip a message, or would continue
-/// as a new instance, this one ends.
+/// A claim pins a session to one instance and one session epoch. Its Nth message has client sequence `last` + N, where
+/// `last` comes from the first welcome. The session fails rather than skip a message or switch to a new instance.
 struct Claim {
     enum class Purpose {
-        probe,  ///< finds out whether the session still has this instance, and ends. It changes nothing in the ledger
-        take_over,  ///< creates the session or takes it over, and pushes. The instance must never have been used
+        probe,      ///< check whether this instance still owns the session, without changing the ledger
+        take_over,  ///< create or take over the session in order to push; requires an unused instance
     };
     Purpose purpose = Purpose::probe;
     Instance instance{};
-    Round session_epoch{};  ///< of the session that is probed; 0: any
+    Round session_epoch{};  ///< the session to probe, or 0 for any
     Cursor cursor{};
     std::set<LedgerId> former_ledgers{};
 };
 
 struct SessionState {
-    bool welcomed = false;  ///< until then, the three numbers are not those of the ledger
+    bool welcomed = false;  ///< the next three fields are only confirmed by the ring once this is true
     Round session_epoch{};
     ClientSequence durable{};       ///< the `last` of the first welcome, or of the last ack
-    std::size_t message_bytes = 0;  ///< the largest message that the client and its node take
+    std::size_t message_bytes = 0;  ///< the maximum message size that both the client and its node allow
     Cursor cursor{};
     std::set<LedgerId> former_ledgers{};
     std::optional<ClientError> ended{};  ///< why the session has ended

@@ -12,31 +12,31 @@
 
 namespace anel::client {
 
-/// Names one connection to one node. Numbers start at 1 and are never reused; 0 stands for no link.
+/// Identifies a connection to a node. Numbers start at 1 and are never reused; 0 means no link.
 using LinkNumber = std::uint64_t;
 
 // --- inputs --------------------------------------------------------------------------------------
-struct LookingUp {  ///< the name of the link's node is being looked up
+struct LookingUp {  ///< the node's host name is being resolved
     std::string name;
 };
-struct LookedUp {};    ///< its address is known, and the link is being made
+struct LookedUp {};    ///< the address is resolved, and the link is connecting
 struct Connected {};   ///< the handshake is complete
 struct Disconnected {  ///< the link dropped, was refused, or could not be made
     std::string why;
-    Code code = Code::unreachable;  ///< or `handshake`, or `unsupported`
+    Code code = Code::unreachable;  ///< `unreachable`, `handshake` or `unsupported`
 };
 struct Replied {
     ClientReply reply;
 };
 struct Ticked {};          ///< time has passed, or a message was added
-struct LeaveRequested {};  ///< say `bye` when the outcome of all messages is known
+struct LeaveRequested {};  ///< send `bye` once the outcome of every message is known
 using Input = std::variant<LookingUp, LookedUp, Connected, Disconnected, Replied, Ticked, LeaveRequested>;
 
-/// The input for a frame from a node. None for a reply of an unknown kind, which a newer node may send.
+/// Decodes a frame from a node. Returns nullopt for an unknown kind of reply, which a newer node may send.
 [[nodiscard]] std::optional<Input> decode_input(BytesView frame);
 
 // --- actions, to be performed in order -----------------------------------------------------------
-struct OpenLink {  ///< a new socket to the node at this address
+struct OpenLink {  ///< opens a new socket to the given node
     LinkNumber link;
     std::string node;
 };
@@ -47,9 +47,9 @@ struct SendFrame {
     LinkNumber link;
     Blob frame;
 };
-/// The first welcome of a session with a claim has come.
+/// Reports the first welcome of a session that has a Claim.
 struct Welcomed {};
-/// The `bye` is durable, or the session cannot continue. Nothing follows.
+/// The session's final action. Either the `bye` is durable, or the session has failed.
 struct Ended {
     bool bye_is_durable = false;
 };

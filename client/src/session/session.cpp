@@ -10,7 +10,7 @@
 namespace anel::client {
 namespace {
 
-/// Reports the outcome of `count` messages. If they continue the run that was reported last, that one grows.
+/// Reports the outcome of `count` messages, extending the previous Settled range if possible.
 void report(Ordinal first, std::uint64_t count, Outcome outcome, Actions& actions) {
     const Ordinal last{first.value + count - 1};
     auto* run = actions.empty() ? nullptr : std::get_if<Settled>(&actions.back());
@@ -21,7 +21,7 @@ void report(Ordinal first, std::uint64_t count, Outcome outcome, Actions& action
     }
 }
 
-/// The same for durable messages whose sequences are known. Within one step they all come from the same ack.
+/// Reports durable messages whose sequences are known. Within one step, they all come from the same ack.
 void report(Ordinal first, SequenceRun known, Round round, Actions& actions) {
     auto* run = actions.empty() ? nullptr : std::get_if<Settled>(&actions.back());
     if (run == nullptr || run->sequences.empty() || run->last.next() != first) {
@@ -48,7 +48,7 @@ Session::Session(Options options, std::function<Instance()> fresh_instance, cons
     ledger_ = cursor_.ledger;
     former_ledgers_ = claim->former_ledgers;
     session_epoch_ = claim->session_epoch;
-    // No node creates a session, or takes one over, for a hello that says it has pushed something.
+    // Pretend that we have pushed before, so that the probe's hello cannot create or take over a session.
     if (claim_ == Claim::Purpose::probe) sent_ = {1};
 }
 
@@ -57,7 +57,7 @@ bool Session::has_capacity() const {
 }
 
 std::optional<Refused> Session::refusal(std::string_view payload) const {
-    // The size is checked before the message gets a number. So a message that is refused leaves no gap.
+    // Check the size before numbering the message, so that a rejected message leaves no gap.
     if (!fits(payload)) {
         return Refused{Code::too_large,
                        fmt::format("the message has {} bytes; the limit is {}", payload.size(), message_bytes())};
@@ -132,7 +132,7 @@ void Session::settle_acked(const Ack& ack, Actions& actions) {
     cursor_ = {ledger_, ack.sequence, ack.hash};
 }
 
-/// The index of the batch that has this client sequence.
+/// Returns the index of the batch that contains this client sequence.
 std::optional<std::size_t> Session::find(ClientSequence sequence) const {
     if (sequence.value == 0 || sequence <= acked_ || sequence > assigned_) return std::nullopt;
     // Numbered entries come first and in order (invariant 1).
@@ -144,7 +144,7 @@ std::optional<std::size_t> Session::find(ClientSequence sequence) const {
     return static_cast<std::size_t>(above - backlog_.begin());
 }
 
-/// Makes two batches of the one at `index`. The first keeps `count` messages.
+/// Splits the batch at `index` after `count` messages.
 void Session::split(std::size_t index, std::uint32_t count) {
     auto& entry = backlog_[index];
     const ClientSequence first{entry.numbered() ? entry.first.value + count : 0};
@@ -154,7 +154,7 @@ void Session::split(std::size_t index, std::uint32_t count) {
     if (index < next_) send_next_from(next_ + 1);
 }
 
-/// Cuts a batch, so that this client sequence is the first of one. Does nothing if it is not in the backlog.
+/// Splits a batch if necessary, so that `sequence` starts a batch. Does nothing if the sequence is not in the backlog.
 void Session::cut_before(ClientSequence sequence) {
     const auto index = find(sequence);
     if (!index || backlog_[*index].first == sequence) return;
@@ -187,10 +187,10 @@ void Session::take_numbers_back(std::size_t index) {
     send_next_from(std::min(next_, index));
 }
 
-/// Removes a message that was refused for good. No other node has seen its number or a higher one (`sent_before` is
-/// false), so the messages after it can go out again, with new numbers.
+/// Removes a permanently rejected message. No other node has seen its number or any later one (`sent_before` is false),
+/// so the following messages can safely be renumbered.
 ///
-/// For example, messages 5, 6 and 7 were sent, and the node refuses 6. The last message goes out again as number 6.
+/// For example, if messages 5, 6 and 7 were sent and the node rejects 6, message 7 is resent as number 6.
 void Session::refuse_entry(std::size_t index, const ClientError& error, Actions& actions) {
     ANEL_ASSERT(backlog_[index].batch.count() == 1);
     ANEL_ASSERT(!backlog_[index].sent_before);
@@ -199,13 +199,13 @@ void Session::refuse_entry(std::size_t index, const ClientError& error, Actions&
     backlog_.erase(backlog_.begin() + static_cast<std::ptrdiff_t>(index));
 }
 
-/// Settles all numbered messages as unknown, because their outcome can no longer be found out.
+/// Reports all numbered messages as Unknown, because their outcome can no longer be determined.
 void Session::settle_unknown(const ClientError& error, Actions& actions) {
     for (; has_numbered(); backlog_.pop_front()) settle(backlog_.front(), Unknown{error}, actions);
     send_next_from(0);
 }
 
-/// Ends the session, and settles all messages that are left.
+/// Ends the session and reports an outcome for every remaining message.
 void Session::end(const ClientError& error, Actions& actions) {
     state_ = LinkState::ended;
     last_error_ = error;
@@ -220,7 +220,7 @@ void Session::end(const ClientError& error, Actions& actions) {
 
 void Session::give_up(Actions& actions) {
     if (state_ == LinkState::ended) return;
-    const auto error = last_error_.value_or(ClientError{Code::unreachable, "no ack came in time"});
+    const auto error = last_error_.value_or(ClientError{Code::unreachable, "no ack arrived in time"});
     end(error.code == Code::unreachable ? ClientError{Code::closed, "gave up: " + error.text} : error, actions);
 }
 

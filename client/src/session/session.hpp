@@ -1,5 +1,5 @@
-// What a client says to nodes, and when: batches, window, resending and fail-over. Pure: no socket, file, clock, thread
-// or randomness. A shell (shell.cpp, or a simulator) does what the actions say.
+// The client's protocol logic: batching, flow control, retries and failover. It is a pure state machine without I/O,
+// clocks, threads or randomness. The shell (shell.cpp) or a simulator performs its actions.
 #pragma once
 
 #include <algorithm>
@@ -26,73 +26,73 @@ namespace anel::client {
 /// The state of the link to the current node.
 enum class LinkState {
     connecting,  ///< no link has answered `nodes` yet
-    greeting,    ///< `hello` was sent, and `welcome` has not come
-    pushing,     ///< sends batches
-    paused,      ///< the node said `busy`: sends nothing for the time that the node named
+    greeting,    ///< sent `hello`, and waiting for `welcome`
+    pushing,     ///< sending batches
+    paused,      ///< waiting for the retry delay in a `busy` reply
     leaving,     ///< `bye` was sent
-    ended,       ///< sends nothing any more
+    ended,       ///< permanently stopped
 };
 
-/// The messages of one client id that have no outcome yet, and the link that carries them. Its invariants:
-/// 1. The batches in `backlog_` are in the order of their pushes. Those with client sequences come first, and their
-///    sequences have no gaps.
-/// 2. Once a client sequence was sent, it names the same message for ever, unless the only node that saw it refused it
-///    for good.
+/// Manages one client's pending messages and its connection. Invariants:
+/// 1. The batches in `backlog_` are in push order. Numbered batches come first, and their client sequences have no
+///    gaps.
+/// 2. Once sent, a client sequence always refers to the same message, unless the only node that received it rejected it
+///    permanently.
 /// 3. The outcome of each message is reported exactly once.
-/// 4. Nothing is pushed to a ledger that does not contain `cursor_`, unless the user was told what is lost.
+/// 4. Nothing is pushed to a ledger that does not contain `cursor_`, unless the loss has been reported to the user.
 ///
-/// The Python library has the same rules, and both run the traces in tests/traces/sessions.
+/// The Python library follows the same rules, and both are tested with the traces in tests/traces/sessions.
 class Session {
 public:
-    /// @param options  must have a client id
-    /// @param fresh_instance  returns a random instance that was never used; not 0
+    /// @param options  must include a client id
+    /// @param fresh_instance  returns a new, random, nonzero instance
     Session(Options options, std::function<Instance()> fresh_instance, const std::optional<Claim>& claim = {});
 
-    /// Why this message cannot be accepted now: `too_large`, `would_block` (the window is full), or why the session
-    /// ended. None if it can be accepted.
+    /// Returns nullopt if the message can be accepted now. Otherwise, returns `too_large`, `would_block`, or the error
+    /// that ended the session.
     [[nodiscard]] std::optional<Refused> refusal(std::string_view payload) const;
-    /// Whether the message is small enough. When refusal() accepted the first message of a run, the others get only
-    /// this check, so a run may exceed the window.
+    /// Checks only the message size. When several messages are posted together, only the first goes through refusal(),
+    /// so the rest may exceed the window.
     [[nodiscard]] bool fits(std::string_view payload) const { return payload.size() <= message_bytes(); }
-    /// Adds a message to the backlog. If wants_step() is true after it, step with Ticked.
-    /// @return its ordinal
+    /// Adds a message to the backlog and returns its ordinal. If wants_step() is true afterwards, call step() with
+    /// Ticked.
     Ordinal add(Timestamp timestamp, std::string_view payload);
 
-    /// Takes one input at the time `now`. Appends what the shell must do, in this order.
-    /// @param link  where the input came from; ignored for Ticked and LeaveRequested
+    /// Processes one input, and appends the actions that the shell must perform in order.
+    /// @param link  the input's source; ignored for Ticked and LeaveRequested
     void step(const Input& input, LinkNumber link, Instant now, Actions& actions);
 
-    /// Whether something can be sent now, so that a step is due.
+    /// Returns true if step() has something to send now.
     [[nodiscard]] bool wants_step() const;
-    /// Whether the next step only sends the batch that was just filled, with nothing else in flight or due.
+    /// Returns true if the next step would only send the open batch, with nothing else in flight or due.
     [[nodiscard]] bool sends_alone() const;
-    /// When a Ticked is due at the latest; none if only another input can change anything.
+    /// Returns when the next Ticked input is due, or nullopt if no timer is running.
     [[nodiscard]] std::optional<Instant> next_wakeup() const;
 
-    /// Ends the session and reports the outcome of all messages that are left. Those that were sent are unknown, the
-    /// others are refused. The reason is what a node said last, or why there was no progress.
+    /// Ends the session. Remaining messages are reported as Unknown if they were sent, and as Refused otherwise, with
+    /// the most recent error as the reason.
     void give_up(Actions& actions);
 
     [[nodiscard]] LinkState state() const { return state_; }
     [[nodiscard]] Instance instance() const { return instance_; }
-    /// The address of the node that it is connected to, or is trying to reach.
+    /// Returns the address of the node that the session is using or trying to reach.
     [[nodiscard]] const std::string& node() const { return dialer_.node(); }
-    /// The link that carries its requests; 0 while it is connecting.
+    /// Returns the active link, or 0 while connecting.
     [[nodiscard]] LinkNumber link() const { return dialer_.link(); }
     [[nodiscard]] std::size_t unsettled_messages() const { return unsettled_messages_; }
     [[nodiscard]] std::size_t unsettled_bytes() const { return unsettled_bytes_; }
     [[nodiscard]] bool has_capacity() const;
-    /// The last ordinal that was given to a message.
+    /// Returns the ordinal of the most recently added message.
     [[nodiscard]] Ordinal last_ordinal() const { return last_ordinal_; }
-    /// Why there is no progress, or why the session has ended; none if all is well.
+    /// Returns the error that is blocking progress or that ended the session, if any.
     [[nodiscard]] const std::optional<ClientError>& last_error() const { return last_error_; }
-    /// These two are for a session with a claim.
+    /// These two accessors support sessions that have a Claim.
     [[nodiscard]] bool was_welcomed() const { return was_welcomed_; }
     [[nodiscard]] SessionState snapshot() const;
 
 private:
     struct Entry {
-        Ordinal ordinal;       ///< of the first message
+        Ordinal ordinal;       ///< the ordinal of the batch's first message
         ClientSequence first;  ///< 0 if the batch was never sent
         Batch batch;
         bool sent_before = false;  ///< it was sent over an earlier link, so another node may have it
@@ -100,10 +100,10 @@ private:
         [[nodiscard]] ClientSequence last() const { return {first.value + batch.count() - 1}; }
     };
 
-    /// A node has said that it lacks `cursor_`, and the others are being asked.
+    /// Set while we check the other nodes after one has reported that its ledger does not contain `cursor_`.
     struct SuspectedLoss {
         Instant since;
-        std::size_t at;  ///< what Dialer::failed_turns() was then
+        std::size_t at;  ///< the value of Dialer::failed_turns() at `since`
     };
 
     // session.cpp: the backlog
@@ -126,7 +126,7 @@ private:
     void end(const ClientError& error, Actions& actions);
     void send_next_from(std::size_t index);
 
-    // session_link.cpp: the link, what goes out over it, and timeouts
+    // session_link.cpp: connecting, sending and timeouts
     void tick(Instant now, Actions& actions);
     [[nodiscard]] bool is_dialing() const { return state_ == LinkState::connecting || is_silent_; }
     void dial(Instant now, Actions& actions);
@@ -144,7 +144,7 @@ private:
     [[nodiscard]] bool awaits_answer() const;
     void probe(Instant now, Actions& actions);
     void greet(Instant now, Actions& actions);
-    /// The session epoch that a hello has to name, because something was pushed in that session; otherwise 0.
+    /// Returns the session epoch to send in a hello, or 0 if nothing has been pushed yet.
     [[nodiscard]] Round session_epoch_to_name() const { return sent_.value == 0 ? Round{} : session_epoch_; }
     [[nodiscard]] bool may_send(const Entry& entry) const;
     void send_pending(Instant now, Actions& actions);
@@ -153,7 +153,7 @@ private:
     void expect_answer(Instant now);
     void expect_progress(Instant now) { progress_deadline_ = now + progress_timeout_.get(); }
 
-    // session_replies.cpp: the answers of a node
+    // session_replies.cpp: handling replies
     void dispatch(const ClientReply& reply, Instant now, Actions& actions);
     void on_reply(const NodesReply& ring, Instant now, Actions& actions);
     void on_reply(const Welcome& welcome, Instant now, Actions& actions);
@@ -162,7 +162,7 @@ private:
     void on_reply(const Reject& reject, Instant now, Actions& actions);
     void on_reply(const Byed&, Instant now, Actions& actions);
     template <class Other>
-    void on_reply(const Other&, Instant, Actions&) {}  // a status, for example, which nobody asked for here
+    void on_reply(const Other&, Instant, Actions&) {}  // ignore unsolicited replies, such as a status
     void learn_nodes(const std::vector<std::string>& living);
     void switch_ledger();
     void finish_leaving(Actions& actions);
@@ -180,22 +180,22 @@ private:
     Instance instance_;
     LinkState state_ = LinkState::connecting;
     Dialer dialer_;
-    LedgerId ledger_{};                  ///< the ledger of the last node of this ring; 0 until one is known
-    Cursor cursor_;                      ///< after the last message that was acked; each hello carries it
-    std::vector<std::string> living_;    ///< the nodes that the last node of this ring has reported
-    std::set<LedgerId> former_ledgers_;  ///< it never goes back to these
+    LedgerId ledger_{};                  ///< the ledger id last reported by a node of our ring, or 0
+    Cursor cursor_;                      ///< the position after the last acked message; sent in every hello
+    std::vector<std::string> living_;    ///< the live nodes last reported by a node of our ring
+    std::set<LedgerId> former_ledgers_;  ///< superseded ledgers, which the client must never use again
     HolderRedirect redirect_{options_.nodes};
     std::optional<SuspectedLoss> suspected_loss_;
-    std::set<std::string> lacking_;   ///< the nodes that have said that they lack `cursor_`, or are of another ring
+    std::set<std::string> lacking_;   ///< nodes that do not have `cursor_` or that belong to another ring
     std::size_t hellos_in_row_ = 0;   ///< hellos on this link since the last ack
-    std::size_t final_refusals_ = 0;  ///< of messages that another node may have, since the last ack
+    std::size_t final_refusals_ = 0;  ///< permanent rejections of resent messages since the last ack
     AdaptiveTimeout probe_timeout_{options_.timing.probe_timeout(), 256 * options_.timing.probe_timeout()};
     AdaptiveTimeout progress_timeout_{options_.timing.progress_timeout(), 32 * options_.timing.progress_timeout()};
-    Instant waiting_since_{};           ///< for the next welcome, ack or bye
-    Instant probe_deadline_{};          ///< for sending a probe, or for the answer to it
-    std::optional<Instant> probed_at_;  ///< none: the node has spoken since the last probe
-    Duration slowest_probe_{};          ///< since the last ack
-    bool is_silent_ = false;            ///< a probe has timed out. The link stays open, and others race against it
+    Instant waiting_since_{};           ///< when we started waiting for the next welcome, ack or bye
+    Instant probe_deadline_{};          ///< when to send a probe, or when the outstanding probe times out
+    std::optional<Instant> probed_at_;  ///< when the outstanding probe was sent, if there is one
+    Duration slowest_probe_{};          ///< the longest probe round trip since the last ack
+    bool is_silent_ = false;            ///< a probe timed out, so we are trying other nodes while this link stays open
     bool leave_requested_ = false;
     std::optional<Claim::Purpose> claim_;
     bool was_welcomed_ = false;
@@ -203,17 +203,17 @@ private:
     Instant pause_until_{};
     Instant progress_deadline_{};
     std::optional<ClientError> last_error_;
-    std::size_t last_error_at_ = 0;  ///< what Dialer::failed_turns() was then
+    std::size_t last_error_at_ = 0;  ///< the value of Dialer::failed_turns() when `last_error_` was set
 
     std::deque<Entry> backlog_;
     std::size_t next_ = 0;     ///< index of the next batch to send over this link
     std::size_t skipped_ = 0;  ///< the batches before this index are written, and only wait for an ack
-    Batch open_;               ///< the batch that new messages go to. It comes after all of backlog_
+    Batch open_;               ///< the batch that is being filled, which follows everything in `backlog_`
     Ordinal last_ordinal_{0};
-    ClientSequence sent_{0};  ///< the highest one that may have been pushed
-    Round session_epoch_{0};  ///< of the session in which they were pushed; 0 until the first welcome
+    ClientSequence sent_{0};  ///< the highest client sequence that may have been pushed
+    Round session_epoch_{0};  ///< identifies the current session; 0 until the first welcome
     ClientSequence acked_{0};
-    ClientSequence assigned_{0};       ///< the last one that was given to a message
+    ClientSequence assigned_{0};       ///< the last client sequence assigned to a message
     std::size_t in_flight_bytes_ = 0;  ///< size of the frames of the batches from skipped_ to next_
     std::size_t unsettled_messages_ = 0;
     std::size_t unsettled_bytes_ = 0;

@@ -1,4 +1,4 @@
-// How the session uses its link: hello, sending, timeouts, and fail-over.
+// The session's connection handling: hellos, sending, timeouts and failover.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -9,16 +9,16 @@
 namespace anel::client {
 namespace {
 
-/// The slowest network that a probe makes allowance for: 16 KiB/s.
+/// Probe timeouts allow for networks as slow as 16 KiB/s.
 constexpr std::chrono::microseconds time_per_kib_max{62'500};
 
-/// Why the batch is too large for a node, or none if it fits.
+/// Returns an error message if the batch exceeds the node's limits.
 ///
-/// The node must not be left to find that out. It disconnects a client whose frame is too large. And if it refuses the
-/// messages 1 and 2, the later ones get new numbers after the first reject, so the second one may name another message.
+/// We cannot leave this check to the node, because it disconnects clients that send oversized frames. Also, each
+/// rejection renumbers the later messages, so a second rejection could be attributed to the wrong message.
 std::optional<std::string> why_too_large(const Batch& batch, const limits::ClientLimits& node) {
     if (batch.frame_bytes() > node.batch_bytes)
-        return fmt::format("the node takes frames of at most {} bytes", node.batch_bytes);
+        return fmt::format("the node accepts frames of at most {} bytes", node.batch_bytes);
     if (batch.messages_bytes() <= node.message_bytes || batch.largest_payload() <= node.message_bytes)
         return std::nullopt;
     return fmt::format("the message has {} bytes; the limit is {}", batch.largest_payload(), node.message_bytes);
@@ -45,8 +45,7 @@ void Session::step(const Input& input, LinkNumber link, Instant now, Actions& ac
                        actions.emplace_back(SendFrame{link, Blob::of(encode(NodesRequest{}))});
                    },
                    [&](const Disconnected& gone) {
-                       if (gone.code == Code::unsupported)
-                           forget_suspected_loss();  // like any refusal that is not final
+                       if (gone.code == Code::unsupported) forget_suspected_loss();  // treated as a temporary rejection
                        link_failed(link, {gone.code, gone.why}, now, actions);
                    },
                    [&](const Replied& replied) { take_reply(link, replied.reply, now, actions); },
@@ -55,7 +54,8 @@ void Session::step(const Input& input, LinkNumber link, Instant now, Actions& ac
                input);
 }
 
-/// New messages wait for a move to the holder, because a message that is sent again may not learn its ledger sequence.
+/// New messages are held back while a redirect is pending, because the ack for a resent message may not include its
+/// ledger sequence.
 bool Session::may_send(const Entry& entry) const {
     if (!entry.numbered() && redirect_.target() && next_ > 0) return false;
     return in_flight_bytes_ == 0 || in_flight_bytes_ + entry.batch.frame_bytes() <= node_limits_.window_bytes;
@@ -133,11 +133,11 @@ void Session::heard_from_node(Instant now, Actions& actions) {
         dialer_.choose(link(), actions);
         if (last_error_ && last_error_->code == Code::unreachable) last_error_.reset();
     }
-    // Probes get rarer as the wait goes on, so that a slow ring does not drown in them.
+    // Probe less often the longer we wait, to avoid overloading a slow ring.
     probe_deadline_ = now + std::clamp<Duration>(now - waiting_since_, timing.probe_after(), timing.answer_timeout / 2);
 }
 
-/// The probe is `nodes`, which a node answers without the ring.
+/// Uses a `nodes` request as the probe, because a node can answer it without involving the ring.
 void Session::probe(Instant now, Actions& actions) {
     const auto longest =
         options_.timing.answer_timeout + time_per_kib_max * static_cast<std::int64_t>(in_flight_bytes_ / 1024);
@@ -146,7 +146,7 @@ void Session::probe(Instant now, Actions& actions) {
     actions.emplace_back(SendFrame{link(), Blob::of(encode(NodesRequest{}))});
 }
 
-/// Forgets what belonged to the chosen link. Everything without an ack will be sent again.
+/// Resets the per-link state. All unacked messages will be resent.
 void Session::leave_link() {
     state_ = LinkState::connecting;
     is_silent_ = false;
@@ -159,7 +159,7 @@ void Session::leave_link() {
     send_next_from(0);
 }
 
-/// A node's refusal says more than a failure to reach the other nodes, so it stays until it is that node's turn again.
+/// A rejection is more informative than a connection failure, so we keep it until all other nodes have been tried.
 void Session::record_error(const ClientError& error, const std::string& address) {
     const bool has_refusal = last_error_ && last_error_->code != Code::unreachable;
     const bool is_recent = dialer_.failed_turns() < last_error_at_ + dialer_.nodes().size();
@@ -168,7 +168,7 @@ void Session::record_error(const ClientError& error, const std::string& address)
     last_error_at_ = dialer_.failed_turns();
 }
 
-/// A client that cannot reach the holder returns to the node that it came from.
+/// If a redirect to the holder fails, the client returns to its previous node.
 void Session::record_failure(const Dialer::Attempt& attempt, const ClientError& error) {
     record_error(error, attempt.node);
     if (auto back = redirect_.abort_move(attempt.node)) dialer_.try_next(std::move(*back));
@@ -181,7 +181,7 @@ void Session::link_failed(LinkNumber link, const ClientError& error, Instant now
     dial(now, actions);
 }
 
-/// Replaces a link that has not failed.
+/// Closes a healthy link and connects to `address`.
 void Session::reconnect(const std::string& address, Instant now, Actions& actions) {
     dialer_.close_all(actions);
     dialer_.turn_to(address);
@@ -189,12 +189,10 @@ void Session::reconnect(const std::string& address, Instant now, Actions& action
     dial(now, actions);
 }
 
-/// Opens a link to the holder if that is due, there is a message to send, and none is in flight.
-/// @return whether it did.
+/// Reconnects to the holder if a redirect is due, a message is waiting, and nothing is in flight. Returns true if it
+/// reconnected.
 bool Session::redirect_to_holder(Instant now, Actions& actions) {
-    if (unsettled_messages_ == 0) return false;
-    redirect_.on_busy(now);
-    if (!redirect_.target() || has_numbered()) return false;
+    if (unsettled_messages_ == 0 || !redirect_.target() || has_numbered()) return false;
     redirect_.begin_move(node(), now);
     reconnect(*redirect_.target(), now, actions);
     return true;
@@ -236,8 +234,8 @@ void Session::send_pending(Instant now, Actions& actions) {
     if (!has_numbered()) expect_progress(now);
     if (next_ == 0) expect_answer(now);
     while (true) {
-        // If nothing is in flight, the open batch goes at once. Otherwise it waits until it is full, or for the next
-        // ack. So a lone message is not delayed, and under load batches are large.
+        // Send the open batch immediately if nothing is in flight. Otherwise, wait until it is full or an ack arrives.
+        // This gives single messages low latency, and produces large batches under load.
         if (backlog_.empty() && !open_.empty()) seal_open();
         if (next_ == backlog_.size() || !may_send(backlog_[next_])) break;
         const auto& entry = backlog_[next_];

@@ -1,4 +1,4 @@
-// What the session does with the answers of a node.
+// The session's handling of replies from nodes.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -13,7 +13,7 @@ namespace anel::client {
 namespace {
 
 constexpr std::size_t hellos_in_row_max = 3;
-constexpr auto busy_text = "the node takes no more messages for now";
+constexpr auto busy_text = "the node is temporarily not accepting messages";
 
 Code code_of(RejectCode code) {
     switch (code) {
@@ -59,10 +59,10 @@ void Session::dispatch(const ClientReply& reply, Instant now, Actions& actions) 
     std::visit(handle, reply);
 }
 
-/// Adds the nodes that a node reports, so that a client that was given one address survives the loss of that node.
+/// Adds discovered nodes to the list, so that a client configured with a single address can still fail over.
 ///
-/// Learned nodes are tried after the named ones, and may be unreachable from this client. So a named node gets another
-/// turn between any two of them. With node a named, and b, c and d learned, the order is a, b, a, c, a, d.
+/// Discovered nodes may be unreachable from this client, so they are tried last and interleaved with the configured
+/// ones. For example, if a is configured and b, c and d are discovered, the order is a, b, a, c, a, d.
 void Session::learn_nodes(const std::vector<std::string>& living) {
     redirect_.set_living_nodes(living);
     const auto& named = options_.nodes;
@@ -77,9 +77,9 @@ void Session::learn_nodes(const std::vector<std::string>& living) {
     dialer_.set_nodes(std::move(nodes));
 }
 
-/// Any address may lead to the node of another ring, and what the client sends must not go there. For example, a node
-/// of ours has stopped, and a stranger has taken its port. Or the client reaches its node through a tunnel, and that
-/// node calls itself 127.0.0.1:5000, which on the client's machine is a ring of its own.
+/// Verifies that the node belongs to our ring before we send it any messages. Another ring may have taken over the port
+/// of a stopped node. Or a node behind a tunnel may advertise 127.0.0.1:5000, where the client's machine runs a
+/// different ring.
 void Session::on_reply(const NodesReply& ring, Instant now, Actions& actions) {
     if (cursor_.ledger == LedgerId{}) cursor_.ledger = ring.ledger;
     const auto other_ledger = [&](std::string_view what) {
@@ -93,25 +93,25 @@ void Session::on_reply(const NodesReply& ring, Instant now, Actions& actions) {
     } else {
         ledger_ = ring.ledger;
         living_ = ring.nodes;
-        // An adopted copy beside the true ring must not make the client forget the nodes of that ring.
+        // An adopted backup that runs alongside the original ring must not replace our list of that ring's nodes.
         if (ledger_ == cursor_.ledger) learn_nodes(living_);
     }
 }
 
-/// Makes the ledger of this node the client's own, if `anel repair --adopt` has begun it. There is no way back.
+/// Permanently switches to the current node's ledger if `anel repair --adopt` has given it a new id.
 void Session::switch_ledger() {
     if (ledger_ == cursor_.ledger) return;
     former_ledgers_.insert(std::exchange(cursor_.ledger, ledger_));
     learn_nodes(living_);
 }
 
-/// Leaves a node at which the client cannot continue, however long it waits.
+/// Fails over from a node that will never be able to serve this client.
 void Session::pass_over(const ClientError& error, Instant now, Actions& actions) {
     lacking_.insert(node());
     fail_over(error, now, actions);
 }
 
-/// A node has the cursor, or may have it. So the earlier answers of other nodes no longer count.
+/// Called when a node may have our cursor after all, which overrides earlier reports of data loss.
 void Session::forget_suspected_loss() {
     suspected_loss_.reset();
     lacking_.clear();
@@ -122,23 +122,22 @@ void Session::on_reply(const Welcome& welcome, Instant now, Actions& actions) {
     redirect_.arrived();
     dialer_.close_others(actions);
     node_limits_ = welcome.limits;
-    // What was pushed in one session must not continue in another, which does not know what the first one wrote. (No
-    // node welcomes a client to a session other than the one that it names. But this process may have been restored
-    // from an earlier time.)
+    // We must not resend messages in a different session, because it could not deduplicate them. Nodes only welcome a
+    // client to the session that it requested, but this process may have been restored from a snapshot.
     if (session_epoch_to_name().value != 0 && welcome.session_epoch != session_epoch_) {
-        leave_session({Code::session_retired, "what was sent belongs to a session that has ended"}, now, actions);
+        leave_session({Code::session_retired, "the pending messages belong to a session that has ended"}, now, actions);
         return;
     }
     session_epoch_ = welcome.session_epoch;
     if (sent_.value == 0 || (claim_ && !was_welcomed_)) {
-        // The session is new, or an earlier instance has written to it. Our numbers follow those that it has.
+        // The session is new or was used by an earlier instance. Continue numbering after its last message.
         acked_ = welcome.last;
         assigned_ = welcome.last;
     } else if (welcome.last > assigned_) {
-        end({Code::conflict, "another process pushes under this client id and instance"}, actions);
+        end({Code::conflict, "another process is pushing under this client id and instance"}, actions);
         return;
     } else if (welcome.last < acked_) {
-        // The node could not check the cursor, because its index is damaged there.
+        // The node did not detect the loss from our cursor, because that part of its index is damaged.
         const auto text = fmt::format("the ledger no longer has the last {} acked to this client",
                                       plural(acked_.value - welcome.last.value, "message"));
         lose_history({std::nullopt, cursor_.sequence, text}, now, actions);
@@ -147,8 +146,8 @@ void Session::on_reply(const Welcome& welcome, Instant now, Actions& actions) {
     switch_ledger();
     forget_suspected_loss();
     if (claim_ && !std::exchange(was_welcomed_, true)) {
-        // Every later hello names the session epoch, even if nothing was pushed. Otherwise the client could take the
-        // session back from a stranger, and its numbers would begin elsewhere.
+        // Include the session epoch in all later hellos, even if nothing has been pushed. Otherwise, we could take the
+        // session back from another process, and our numbering would shift.
         sent_ = std::max(welcome.last, ClientSequence{1});
         actions.emplace_back(Welcomed{});
     }
@@ -156,11 +155,11 @@ void Session::on_reply(const Welcome& welcome, Instant now, Actions& actions) {
         end({Code::closed, "the probe has its answer"}, actions);
         return;
     }
-    // A welcome is not an ack: what it calls written need not be durable yet. So the last message that is written is
-    // sent again, in a batch of its own. Its ack covers all before it.
+    // A welcome is not an ack, so the messages that it reports as written may not be durable yet. Resend the last
+    // written message on its own to get an ack that covers them all.
     //
-    // For example, messages 1 to 9 were sent, and the welcome says 6. Message 6 goes out again, alone, and 7 to 9
-    // follow. The ack for 6 settles 1 to 6.
+    // For example, we sent messages 1 to 9 and the welcome reports 6. We resend 6 alone, followed by 7 to 9. The ack
+    // for 6 confirms 1 to 6.
     if (welcome.last > acked_) {
         cut_before(welcome.last.next());
         resend_from(welcome.last);
@@ -169,7 +168,8 @@ void Session::on_reply(const Welcome& welcome, Instant now, Actions& actions) {
     }
     skipped_ = next_;
     in_flight_bytes_ = 0;
-    // A refusal stays while messages wait: a node with a full disk, for example, welcomes and then refuses again.
+    // Keep the last rejection while messages are pending. A node with a full disk, for example, accepts the hello but
+    // rejects the next push.
     if (unsettled_messages_ == 0 || (last_error_ && last_error_->code == Code::unreachable)) last_error_.reset();
     if (unsettled_messages_ == 0) dialer_.reset_backoff();
     state_ = LinkState::pushing;
@@ -186,7 +186,6 @@ void Session::on_reply(const Ack& ack, Instant now, Actions& actions) {
     hellos_in_row_ = 0;
     final_refusals_ = 0;
     if (!options_.stay) redirect_.acked(ack.holder, node(), now);
-    if (unsettled_messages_ == 0) redirect_.on_idle(now);
     probe_timeout_.answered_in(std::exchange(slowest_probe_, {}));
     progress_timeout_.answered_in(now - waiting_since_);
     expect_answer(now);
@@ -208,11 +207,11 @@ void Session::on_reply(const Busy& busy, Instant now, Actions& actions) {
     record_error({Code::busy, busy_text}, node());
 }
 
-/// The session is over: the ledger has forgotten it, or another instance has the client id. If this answers a push, it
-/// comes after all acks, and from `sequence` on nothing was written and never will be. So those messages can go out
-/// again under another instance.
+/// Handles a session that was retired or taken over by another instance. If the rejection refers to a push, all acks
+/// have already arrived, and messages from `sequence` onward will never be written. They can safely be resent by a new
+/// instance.
 void Session::lose_session(const Reject& reject, Instant now, Actions& actions) {
-    // Another instance said its first hello in the same round, and won. Its process may be dead by now.
+    // Another instance sent its first hello in the same round and won. Retry, since that process may have exited.
     if (sent_.value == 0 && reject.code == RejectCode::conflict) {
         fail_over(error_of(reject), now, actions);
         return;
@@ -222,19 +221,19 @@ void Session::lose_session(const Reject& reject, Instant now, Actions& actions) 
     leave_session(error_of(reject), now, actions);
 }
 
-/// Ends the session. The outcome of the messages that still have numbers stays unknown. The client continues as a new
-/// instance if it lost nothing but a session that was idle for long.
+/// Continues as a new instance if the session merely expired and no message is in doubt. Otherwise, stops the client
+/// and reports the numbered messages as Unknown.
 void Session::leave_session(const ClientError& error, Instant now, Actions& actions) {
     if (error.code == Code::session_retired && !has_numbered() && !claim_) renew_instance(now, actions);
     else end(error, actions);
 }
 
-/// This node lacks messages that were acked. It may be an old copy beside the true ring, so every other node is asked
-/// first. Silence is no answer: the true ring may be restarting. But a machine may also be dead for good, so the client
-/// waits for a named node only up to the loss timeout.
+/// Handles a node that is missing acked messages. It may be running on an old backup while the real ring still exists,
+/// so we try every other node first. An unreachable node may be either restarting or permanently gone, so we wait for
+/// configured nodes until the loss timeout.
 ///
-/// Then the user is told, and the client continues as a new instance: no number of the old one is used again, so no new
-/// message can be taken for a repeat of a lost one.
+/// We then report the loss and continue as a new instance, so that new messages cannot be mistaken for duplicates of
+/// lost ones.
 void Session::lose_history(const Lost& lost, Instant now, Actions& actions) {
     const ClientError error{Code::other_history, lost.text};
     if (!suspected_loss_) suspected_loss_ = SuspectedLoss{now, dialer_.failed_turns()};
@@ -259,8 +258,8 @@ void Session::lose_history(const Lost& lost, Instant now, Actions& actions) {
     renew_instance(now, actions);
 }
 
-/// Continues as a new instance, with the messages that have no numbers. It opens a new link, so that no late answer to
-/// the old instance can be mistaken for an answer to the new one.
+/// Continues as a new instance with the unsent messages. Uses a new link, so that late replies to the old instance
+/// cannot be misattributed.
 void Session::renew_instance(Instant now, Actions& actions) {
     ANEL_ASSERT(!has_numbered());
     instance_ = fresh_instance_();
@@ -277,7 +276,7 @@ void Session::on_reply(const Reject& reject, Instant now, Actions& actions) {
         case RejectCode::too_large:
         case RejectCode::malformed: on_refused_batch(reject, now, actions); return;
         case RejectCode::session_retired:
-            // The ring has decided the bye, or needs none.
+            // If we are closing, the session is already gone, so no bye is needed.
             if (leave_requested_ && unsettled_messages_ == 0) finish_leaving(actions);
             else lose_session(reject, now, actions);
             return;
@@ -291,8 +290,8 @@ void Session::on_reply(const Reject& reject, Instant now, Actions& actions) {
         }
         case RejectCode::gap:
         case RejectCode::hello_first:
-            // With a sequence, this answers a batch sent before the hello, and the answer to the hello is still to
-            // come. Without one, it answers the hello: the session changed while the hello waited.
+            // With a sequence, this rejects a batch from before our hello, so keep waiting for the welcome. Without
+            // one, it rejects the hello itself, because the session changed while the hello was queued.
             if (state_ == LinkState::greeting && reject.sequence.value != 0) return;
             if (hellos_in_row_ >= hellos_in_row_max) fail_over(error_of(reject), now, actions);
             else greet(now, actions);
@@ -311,12 +310,13 @@ void Session::on_reply(const Reject& reject, Instant now, Actions& actions) {
     }
 }
 
-/// `too_large` or `malformed` is final for one message. If its batch has several, the batch is halved until the message
-/// is found. The messages after it must not be lost.
+/// Handles `too_large` and `malformed`, which permanently reject one message. Bisects the batch to isolate that
+/// message, so that the others are still delivered.
 void Session::on_refused_batch(const Reject& reject, Instant now, Actions& actions) {
     const auto error = error_of(reject);
     if ((state_ == LinkState::greeting && reject.sequence.value == 0) || claim_) {
-        // The hello itself is refused, as any node would do. Or this client must leave no message out.
+        // Either the hello is invalid, so every node would reject it, or this is a Producer, which must not skip
+        // messages.
         end(error, actions);
         return;
     }
@@ -337,8 +337,8 @@ void Session::on_refused_batch(const Reject& reject, Instant now, Actions& actio
     send_pending(now, actions);
 }
 
-/// Another node may have taken the message, so its number cannot be reused. Tries the other nodes for two laps, and
-/// then gives up the session.
+/// Another node may have accepted the message, so its number cannot be reused. Tries every node twice before ending the
+/// session.
 void Session::retry_elsewhere(const ClientError& error, Instant now, Actions& actions) {
     if (++final_refusals_ > 2 * dialer_.nodes().size()) end(error, actions);
     else fail_over(error, now, actions);

@@ -1,5 +1,4 @@
-// Numbers that mean something have a type of their own. For example, an epoch cannot be compared with a sequence by
-// mistake.
+// Strongly typed integers, which prevent mistakes such as comparing an epoch with a sequence number.
 #pragma once
 
 #include <compare>
@@ -8,7 +7,7 @@
 
 namespace anel {
 
-/// A 64-bit number with one meaning. It converts to and from other numbers only explicitly, by `value`.
+/// A 64-bit integer without implicit conversions. Use `value` to access the raw number.
 template <class Tag>
 struct Strong {
     std::uint64_t value = 0;

@@ -25,8 +25,8 @@ void Answers::reply_to_hello(const NodeClient& client, ClientReply answer) {
     reply(client.connection, std::move(answer));
 }
 
-/// After a refusal the client's later batches are dropped silently, until one has the expected client sequence. If its
-/// session is in doubt, it has to say hello first.
+/// After a rejection, the client's batches are silently dropped until one has the expected client sequence. If the
+/// session may no longer be valid, the client must send a new hello first.
 void Answers::reject(NodeClient& client, ClientSequence sequence, RejectCode code, std::string text) {
     client.dropping = true;
     if (code == RejectCode::conflict || code == RejectCode::session_retired || code == RejectCode::hello_first ||
@@ -48,11 +48,11 @@ void Answers::owe(NodeClient& client, Round round, ClientReply answer) {
     if (!recheck_at_) recheck_after(context_.config.timing.durable_recheck);
 }
 
-/// Owes the client an ack for all that its session has written, once for each round that changed the session.
+/// Schedules an ack for everything the session has written, at most once per round.
 ///
-/// Messages that an earlier instance wrote are never acked to this one. For example, instance A wrote 1 to 5, and
-/// instance B took the session over. B gets no ack until it has written 6.
-/// @param runs  of the messages that the round wrote; none if this node did not see that round
+/// An instance never gets an ack for an earlier instance's messages. For example, if instance A wrote 1 to 5 and
+/// instance B took over the session, B gets no ack until it has written 6.
+/// @param runs  the sequences assigned in the round, or empty if this node did not see that round
 void Answers::owe_ack(NodeClient& client, const SessionEntry& session, SequenceRuns runs) {
     if (session.last <= session.inherited || client.ack_owed_for >= session.round) return;
     client.ack_owed_for = session.round;
@@ -80,7 +80,7 @@ std::optional<ClientReply> Answers::take_own() {
 }
 
 void Answers::check_invariants() const {
-    // An answer is owed only while its round is not durable.
+    // Replies are only deferred for rounds that are not yet durable.
     ANEL_ASSERT(owed_.empty() || owed_.begin()->first > context_.durable);
 }
 

@@ -1,4 +1,4 @@
-// The answers to clients: sent at once, or owed until a round is durable.
+// Sends replies to clients, either immediately or once a round is durable.
 #pragma once
 
 #include <deque>
@@ -12,20 +12,20 @@
 
 namespace anel {
 
-/// A reason to refuse that holds for all clients of this node.
+/// A reason for rejecting requests from all of this node's clients.
 struct NodeRefusal {
     RejectCode code;
     std::string why;
 };
 
-/// Texts of refusals that both hellos and pushes get.
+/// Rejection messages shared by hellos and pushes.
 namespace refusal_text {
-constexpr auto no_session = "the ledger has no session of this client id any more";
+constexpr auto no_session = "the ledger has no session for this client id anymore";
 constexpr auto no_space = "no space is left for the ledger; nothing was written";
 [[nodiscard]] std::string another_instance(const SessionEntry& session);
 }  // namespace refusal_text
 
-/// The ack for all that a session has written.
+/// Builds an ack that covers everything the session has written.
 [[nodiscard]] Ack ack_of(const std::string& client_id, const SessionEntry& session, SequenceRuns runs = {});
 
 class Answers {
@@ -38,24 +38,24 @@ public:
     void reject(NodeClient& client, ClientSequence sequence, RejectCode code, std::string text);
     void owe(NodeClient& client, Round round, ClientReply answer);
     void owe_ack(NodeClient& client, const SessionEntry& session, SequenceRuns runs = {});
-    /// `context.durable` was raised: sends the answers that waited for it.
+    /// Sends the replies that are now due. Call this after `context.durable` advances.
     void durable_raised();
     [[nodiscard]] bool owes_any() const { return !owed_.empty(); }
 
-    /// The next answer for the node's own client, which has no socket.
+    /// Pops the next reply for the node's internal client, which has no socket.
     [[nodiscard]] std::optional<ClientReply> take_own();
 
-    /// An answer waits for a round to become durable.
+    /// Records that a reply is waiting for a round to become durable.
     void await_durable() {
         if (!stalled_since_) stalled_since_ = context_.now.steady;
     }
     void await_nothing() { stalled_since_.reset(); }
-    /// Answers have waited for this long, and no round became durable meanwhile.
+    /// Returns true if replies have been waiting for `time` without any round becoming durable.
     [[nodiscard]] bool stalled_for(Duration time) const {
         return stalled_since_ && context_.durable < context_.tip.round && context_.now.steady >= *stalled_since_ + time;
     }
 
-    /// When this node reads the segment's state if clients still wait then, because a DurableNotice may be lost.
+    /// When to poll the segment's state if clients are still waiting. This covers for a lost DurableNotice.
     [[nodiscard]] std::optional<Instant> recheck_at() const { return recheck_at_; }
     void recheck_after(Duration time) { recheck_at_ = context_.now.steady + time; }
     void cancel_recheck() { recheck_at_.reset(); }
@@ -69,7 +69,7 @@ private:
     };
 
     Context& context_;
-    std::map<Round, std::vector<Owed>> owed_;  ///< by the round that has to be durable first
+    std::map<Round, std::vector<Owed>> owed_;  ///< deferred replies, keyed by the round that they are waiting for
     std::deque<ClientReply> own_replies_;
     std::optional<Instant> stalled_since_;
     std::optional<Instant> recheck_at_;

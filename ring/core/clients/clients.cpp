@@ -60,13 +60,13 @@ void Clients::judge_by_round(bool was_decided) {
 
 void Clients::add_copies(Wake& wake) const {
     queue_.add_copies(wake);
-    // A waiting hello needs the token, too: while another node holds it and decides more rounds, this table lags
-    // behind.
+    // A waiting hello also needs the token, because our session table lags behind for as long as another node keeps the
+    // token and decides rounds.
     if (hellos_.any_waits()) wake.all = false;
 }
 
 void Clients::bid_round_closed(bool disk_full) {
-    // They leave the queue first, because a refusal removes the client's later batches from it.
+    // Dequeue the bid's requests first, because rejecting one also removes the client's later batches from the queue.
     queue_.take_bid(closed_bid_);
     std::set<const NodeClient*> notified;
     for (const auto& pending : closed_bid_) {
@@ -84,11 +84,12 @@ void Clients::bid_again() {
     ANEL_ASSERT(!queue_.has_bid());
     queue_.drop_waiting([this](const Pending& pending) { return answer_if_decided(pending); });
     hellos_.poll_again();
-    answers_.recheck_after({});  // no DurableNotice may come for rounds of the last epoch, so this node polls
+    answers_.recheck_after({});  // poll now: there may be no DurableNotice for the previous epoch's rounds
     serve_own_client();
 }
 
-/// @return false if no round has decided the request: it has to be bid (again), or refused.
+/// Returns false if no round has decided the request, in which case the caller must keep it for a later bid or reject
+/// it.
 bool Clients::answer_if_decided(const Pending& pending) {
     return pending.kind == Pending::Kind::hello ? hellos_.answer_if_decided(pending)
                                                 : pushes_.answer_if_decided(pending);
@@ -99,7 +100,7 @@ void Clients::apply_round(RoundResult& result) {
     own_client_.record_sequences(result);
     pushes_.round_applied(result);
     hellos_.round_applied(result);
-    // Pushes that a round took from a wake, or from another node, need not be bid any more.
+    // Drop pushes that have already been written through a wake message or another node.
     queue_.drop_front_while([this](const Pending& pending) {
         return pending.kind == Pending::Kind::push && pushes_.answer_if_decided(pending);
     });
@@ -164,7 +165,7 @@ void Clients::refuse_all(RejectCode code, std::string why) {
     serve_own_client();
 }
 
-/// Hands the answers for this node's own client to it, and handles the requests that it sends in return.
+/// Delivers replies to the node's internal client, and handles any requests that it sends in response.
 void Clients::serve_own_client() {
     while (const auto answer = answers_.take_own()) {
         for (const auto& frame : own_client_.replied(*answer)) handle_request({own_connection(), frame});

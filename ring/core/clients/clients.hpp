@@ -1,5 +1,4 @@
-// The clients of this node: which requests were accepted, which of those are in the open round, and which answers they
-// are owed.
+// Tracks this node's clients, their accepted requests, and the replies that they are waiting for.
 #pragma once
 
 #include <optional>
@@ -14,103 +13,112 @@
 
 namespace anel {
 
-/// Takes the requests of clients, makes bids of them, and answers when their round is durable.
+/// Accepts client requests, collects them into bids, and replies when their round is durable.
 ///
-/// How a push becomes an ack. Client "tea" pushes its messages 4 and 5 at node 1:
-/// 1. arrived() checks the batch and puts it into the queue. (Daemon::take_clients() has read it from the socket.)
-/// 2. make_bid() puts it into the open round when the token comes (token_handler.hpp). It stays in the queue, too.
-/// 3. The holder decides round 9 with both messages. Its result comes to node 1 with the token, and apply_round()
-///    changes the session table: "tea" has written up to 5 now. So node 1 owes "tea" an ack for 5, which covers
-///    all before it. The result also says which ledger sequences 4 and 5 got, and the ack passes that on.
-/// 4. bid_round_closed() takes the batch out of the queue, because the table covers it.
-/// 5. The holder's sync returns, it sends node 1 a DurableNotice for round 9, and durable_raised() sends the ack.
+/// For example, client "tea" pushes its messages 4 and 5 to node 1:
+/// 1. Daemon::take_clients() reads the batch from the socket, and arrived() validates and queues it.
+/// 2. When the token arrives, make_bid() adds the batch to the open round. The batch also stays in the queue.
+/// 3. The holder decides round 9, which contains both messages. The token carries the result to node 1, where
+///    apply_round() updates the session table and schedules a cumulative ack for message 5. The ack includes the ledger
+///    sequences of both messages.
+/// 4. bid_round_closed() removes the batch from the queue, because the session table now covers it.
+/// 5. When the holder's sync completes, it sends node 1 a DurableNotice for round 9, and durable_raised() sends the
+///    ack.
 ///
-/// If the token rests when the push comes, steps 2 to 4 are different: add_copies() sends a copy with the wake, the
-/// holder puts the copy into its round and sends the result with the DurableNotice, and apply_round() takes the batch
-/// out of the queue. If "tea" sends 4 and 5 again later, they are covered by the table, and arrived() acks them once
-/// more. The table has the ledger sequence of 5 only, so that ack has no runs.
+/// Steps 2 to 4 differ if the token is idle at another node. In that case, add_copies() attaches a copy of the batch to
+/// the wake message. The holder writes the copy and returns the result in the DurableNotice, and apply_round() removes
+/// the batch from the queue.
 ///
-/// This class only connects its parts. Each of them uses only parts that are above it here:
+/// If "tea" later resends 4 and 5, arrived() finds them in the session table and acks them again. That ack has no runs,
+/// because the table only stores the ledger sequence of the last message.
 ///
-///     KnownClients   the clients that have said hello here
-///     RequestQueue   what they sent and no round has decided; makes the bids
-///     Answers        what they are told, at once or when a round is durable
-///     Hellos         welcomes or refuses a hello
-///     Pushes         takes, acks or refuses a push or a bye
-///     OwnClient      pushes plain text, as a client inside the node
+/// This class wires together the following components. Each depends only on those listed above it.
+///
+///     KnownClients   tracks the clients that have sent a hello to this node
+///     RequestQueue   holds undecided requests, and builds bids
+///     Answers        sends replies, immediately or once a round is durable
+///     Hellos         accepts or rejects hellos
+///     Pushes         accepts, acks or rejects pushes and byes
+///     OwnClient      is the internal client that pushes plain text messages
 class Clients {
 public:
     explicit Clients(Context& context) : context_{context} {}
-    Clients(const Clients&) = delete;  // its parts refer to each other
+    Clients(const Clients&) = delete;  // the members hold references to each other
     Clients& operator=(const Clients&) = delete;
     ~Clients() = default;
 
-    /// One frame of a client. It is refused at once, or answered when what the answer says is durable.
+    /// Handles one client frame. The request is either rejected immediately, or answered once its effect is durable.
     void arrived(const ClientArrived& arrived);
 
-    /// Something waits that is in no bid.
+    /// Returns true if any request is waiting to be put in a bid.
     [[nodiscard]] bool has_work() const { return queue_.has_work() || hellos_need_round(); }
-    /// Something is in a bid whose round is not closed.
+    /// Returns true if this node has a bid in a round that is still open.
     [[nodiscard]] bool has_bid() const { return queue_.has_bid() || proof_ == Proof::empty_bid; }
 
-    /// Makes a bid of waiting frames: at least one, and more up to `bid_bytes`. If not all fit, senders take turns.
-    /// @param capacity  bytes that are left on the token. An empty token takes a first frame of any size.
-    /// @param is_opener  the limit is opener_bid_bytes() instead
-    /// @return none if there is no work or nothing fits: the vote is "none".
+    /// Builds a bid from queued frames, up to `bid_bytes` (the first frame may exceed this). If the frames do not all
+    /// fit, senders take turns.
+    /// @param capacity  the bytes left on the token. An empty token accepts a first frame of any size.
+    /// @param is_opener  use opener_bid_bytes() as the limit instead
+    /// @return nullopt if there is no work or nothing fits, in which case the node votes "none".
     [[nodiscard]] std::optional<Bid> make_bid(std::size_t capacity, bool token_is_empty, bool is_opener = false);
 
-    /// Copies the first pushes that wait into a wake, as many as fit. They stay in the queue.
+    /// Copies as many queued pushes as fit into a wake message, without dequeuing them.
     void add_copies(Wake& wake) const;
 
-    /// The round that has this node's bid is closed and applied. @param disk_full  nothing of it was written.
+    /// Called after the round with this node's bid has been closed and applied. If `disk_full` is set, nothing was
+    /// written.
     void bid_round_closed(bool disk_full);
-    /// Follows bid_round_closed(). With a remote ledger, a round replaces the poll, whose barrier would make the servers
-    /// refuse the holder's append. The round was appended after the bid was made, so the session table is now up to date
-    /// for the hellos that came before. A node that has only hellos makes an empty bid.
+    /// Evaluates waiting hellos after bid_round_closed(). With a remote ledger, we use a round instead of a poll,
+    /// because a poll's barrier would make the servers reject the holder's append. The round was appended after the bid
+    /// was built, so the session table is up to date for all hellos that arrived before the bid. A node that has only
+    /// hellos submits an empty bid.
     void judge_by_round(bool was_decided);
-    /// The epoch is over, so its bids are void. The ledger will show whether the last one was decided.
+    /// Abandons the current bid when the epoch ends. The ledger will show later whether that bid was decided.
     void epoch_left() {
         queue_.give_up_bid();
         hellos_.forget_poll();
         proof_ = Proof::none;
     }
-    /// All that was decided before the new epoch is applied. What is written leaves the queue, the rest is bid again.
+    /// Called once all rounds from earlier epochs have been applied. Dequeues the requests that were written, and
+    /// leaves the rest for the next bid.
     void bid_again();
 
-    /// Applies the next decided round to the session table, and owes acks to the clients whose messages it wrote.
-    /// @param result  the runs of clients that pushed here move from it into their acks. No other node needs them
+    /// Applies the next decided round to the session table, and schedules acks for its messages.
+    /// @param result  the runs of this node's clients are moved into their acks, since no other node needs them
     void apply_round(RoundResult& result);
-    /// Does the same where the journal does not reach back that far, and a checkpoint replaces many rounds.
+    /// Like apply_round(), but applies a checkpoint. Used when the journal no longer contains the missing rounds.
     void apply_snapshot(const Snapshot& snapshot);
-    /// `context.durable` was raised: sends the answers that waited for it.
+    /// Sends the replies that are now due. Call this after `context.durable` advances.
     void durable_raised();
 
-    /// Whether this node should read from the segment how many rounds are decided and durable (a "poll"). A hello needs
-    /// that to know that the session table is up to date. An ack needs it if no DurableNotice has come in time.
+    /// Returns true if this node should poll the segment for its last decided and durable rounds. Hellos need a poll to
+    /// confirm that the session table is up to date. Acks need one if a DurableNotice is overdue.
     [[nodiscard]] bool wants_segment_state() const;
-    /// Schedules a poll even if no client waits for one. It never delays a poll that a client does wait for.
+    /// Schedules a poll even if no client needs one. This never postpones a poll that a client is waiting for.
     void poll_soon() {
         if (any_client_waits() && answers_.recheck_at()) return;
         answers_.recheck_after(context_.config.timing.durable_recheck);
     }
-    /// A poll begins. A hello that comes later has to wait for the next one.
+    /// Marks the start of a poll. Hellos that arrive later must wait for the next poll.
     void segment_state_asked();
-    /// Judges the hellos that came before the poll, if the session table has every round that was decided by then.
-    /// @param decided  the last such round; none: unknown, because the ledger continues in another segment
+    /// Evaluates the hellos that arrived before the poll, provided that the session table has caught up with `decided`.
+    /// @param decided  the last decided round, or nullopt if the ledger has moved on to another segment
     void segment_state_read(std::optional<Round> decided);
-    /// Judges those hellos now, if the session table was behind at the poll and has caught up since.
+    /// Evaluates waiting hellos if the session table was behind at the last poll and has since caught up.
     void judge_if_caught_up();
-    /// Answers have waited for a whole token timeout, and nothing became durable. The writer may have been frozen
-    /// before its sync. Then any member may sync instead (docs/decisions/0010).
+    /// Returns true if replies have waited a full token timeout without any round becoming durable. The writer may have
+    /// frozen before syncing, in which case any member may sync on its behalf.
     [[nodiscard]] bool wants_sync() const { return answers_.stalled_for(context_.config.timing.token_timeout); }
-    /// Answers have waited long enough that this node reads the segment's state itself, and nothing became durable.
+    /// Returns true if replies have waited for `durable_recheck` without any round becoming durable.
     [[nodiscard]] bool misses_sync() const { return answers_.stalled_for(context_.config.timing.durable_recheck); }
-    /// Answers have waited for far longer than a slow disk takes. This node serves nobody.
+    /// Returns true if replies have waited much longer than even a slow sync takes, so the node is effectively
+    /// unavailable.
     [[nodiscard]] bool without_sync() const { return answers_.stalled_for(context_.config.timing.ledger_timeout); }
 
-    /// This node is in no ring, or it leaves: refuses what waits and what comes, until accept_all().
+    /// Rejects all queued requests, and all new ones until accept_all(). Used when the node has no ring or is shutting
+    /// down.
     void refuse_all(RejectCode code, std::string why);
-    /// Refuses only what comes from now on.
+    /// Rejects new requests, but keeps those already queued.
     void refuse_new(RejectCode code, std::string why) { refusal_ = NodeRefusal{code, std::move(why)}; }
     void accept_all() { refusal_.reset(); }
     [[nodiscard]] bool refusing() const { return refusal_.has_value(); }
@@ -118,7 +126,7 @@ public:
         return refusal_ ? std::optional{refusal_->code} : std::nullopt;
     }
 
-    /// Nothing waits, and no answer is owed.
+    /// Returns true if no requests or replies are pending.
     [[nodiscard]] bool idle() const { return queue_.empty() && !any_client_waits(); }
     [[nodiscard]] std::size_t pending_messages() const { return queue_.messages(); }
     [[nodiscard]] std::size_t pending_bytes() const { return queue_.bytes(); }
@@ -130,12 +138,13 @@ public:
     void check_invariants() const;
 
 private:
-    /// What is going to show that the session table is up to date, with a remote ledger. There is one proof at a time.
+    /// How this node will confirm that its session table is up to date with a remote ledger. Only one check runs at a
+    /// time.
     enum class Proof {
         none,
-        bid,        ///< the round that has this node's bid
-        empty_bid,  ///< the same, and the bid has no other purpose
-        poll,       ///< a holder of release 1.1 has ignored the empty bid
+        bid,        ///< wait for the round that contains this node's bid
+        empty_bid,  ///< like `bid`, but the bid was submitted only for this check
+        poll,       ///< fall back to a poll, because a 1.1 holder ignored the empty bid
     };
     [[nodiscard]] bool may_begin_proof() const { return context_.config.remote_ledger && proof_ == Proof::none; }
     [[nodiscard]] bool hellos_need_round() const { return may_begin_proof() && hellos_.any_waits(); }
@@ -153,8 +162,8 @@ private:
     Pushes pushes_{context_, known_, queue_, answers_, rates_};
     OwnClient own_client_{context_, rates_};
     Proof proof_ = Proof::none;
-    std::optional<NodeRefusal> refusal_;  ///< why this node takes nothing at all now
-    std::vector<Pending> closed_bid_;     ///< used by bid_round_closed() alone; keeps its capacity
+    std::optional<NodeRefusal> refusal_;  ///< set while this node rejects all new requests
+    std::vector<Pending> closed_bid_;     ///< scratch space for bid_round_closed(), reused to avoid allocations
 };
 
 }  // namespace anel

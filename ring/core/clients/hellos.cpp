@@ -10,7 +10,7 @@
 namespace anel {
 namespace {
 
-constexpr auto session_changed = "the session of this client id changed while the hello waited; say hello again";
+constexpr auto session_changed = "the session of this client id changed while the hello was queued; say hello again";
 constexpr auto said_elsewhere = "this client has also said hello on another connection; say hello again";
 
 }  // namespace
@@ -36,8 +36,8 @@ void Hellos::arrived(const ClientArrived& arrived, const HelloRequest& hello,
         answers_.reply(connection, Busy{hello.client_id, {}, 1000});
         return;
     }
-    // A hello that is repeated on a welcomed connection continues the same session, even if it names no session epoch:
-    // pushes that the client sent after that welcome may come right after it.
+    // A repeated hello on an established connection resumes the same session, even without a session epoch. It may be
+    // followed by pushes that the client sent in response to the earlier welcome.
     const bool said_again = !own && (client->connection.same_socket(connection) ||
                                      (client->rival && client->rival->same_socket(connection)));
     const auto continues = hello.session_epoch.value == 0 && said_again ? client->session_epoch : hello.session_epoch;
@@ -48,15 +48,15 @@ void Hellos::arrived(const ClientArrived& arrived, const HelloRequest& hello,
     client->sent = hello.sent;
     client->dropping = false;
     client->has_moved = false;
-    client->poll = polls_ + 1;  // also for a repeat, because the client may have written elsewhere since its last hello
+    client->poll = polls_ + 1;  // even for a repeated hello: the client may have written through another node
     if (client->greeting == NodeClient::Greeting::none || client->greeting == NodeClient::Greeting::welcomed) {
         judge_later(*client, NodeClient::Greeting::asking);
     }
 }
 
-/// After a stall, a client may have hellos waiting on several connections, of which only one is still open. libzmq does
-/// not deliver them in the order of arrival, so a displaced connection must not be left waiting. The newest one (libzmq
-/// counts its routing ids up) shares the answer if it has said the same. Any other is asked to say hello again.
+/// After a stall, a client may have hellos waiting on several connections, only one of which is still open. libzmq does
+/// not deliver them in arrival order, so every displaced connection must get a reply. The newest one (routing ids
+/// increase) shares the reply if its hello was identical. The others are asked to send a new hello.
 void Hellos::displace_connections(NodeClient& client, const Connection& by, bool is_same_hello) {
     auto rival = std::exchange(client.rival, std::nullopt);
     if (client.references == 0 || client.greeting == NodeClient::Greeting::none) return;  // nobody is waiting
@@ -69,13 +69,11 @@ void Hellos::displace_connections(NodeClient& client, const Connection& by, bool
     }
 }
 
-/// A hello has to be judged by a table that has every decided round. So this node first reads the segment's state,
-/// which shows whether its table is up to date.
+/// Defers a hello until a poll confirms that the session table includes every decided round.
 ///
-/// For example, node 1 was paused and has applied rounds up to 8, by which client "tea" has written up to 6. Meanwhile
-/// round 9 wrote its message 7. If node 1 answered a hello with "the last one written is 6", the client could give the
-/// number 7 to its next message, which would then count as a repeat and never be written. The segment says that round 9
-/// is decided, so the hello waits until node 1 has applied it.
+/// For example, node 1 was paused after round 8, when client "tea" had written up to message 6. Meanwhile, round 9
+/// wrote message 7. If node 1 reported 6 as the last message, the client could reuse 7 for a new message, which would
+/// be dropped as a duplicate. The poll shows that round 9 is decided, so the hello waits until node 1 has applied it.
 void Hellos::judge_later(NodeClient& client, NodeClient::Greeting greeting) {
     client.greeting = greeting;
     ++client.references;
@@ -107,11 +105,11 @@ void Hellos::polled(std::optional<Round> decided) {
         --client->references;
         judge_hello(*client);
     }
-    // A hello that still has to wait is judged after the next round, or at the recheck.
+    // Any remaining hellos are evaluated after the next round, or at the next recheck.
     poll_due_ = more_came;
 }
 
-/// Called with a table that has every decided round.
+/// The session table must include every decided round.
 void Hellos::judge_hello(NodeClient& client) {
     const auto* session = context_.sessions.find(client.client_id);
     const bool continues = client.continues.value != 0;
@@ -124,7 +122,8 @@ void Hellos::judge_hello(NodeClient& client) {
     else refuse_hello(client, session);
 }
 
-/// @return false if the session's last change is not durable: a power cut could still undo what the welcome says.
+/// Returns false without replying if the session's last change is not yet durable, since power loss could still undo
+/// it.
 bool Hellos::welcome(NodeClient& client, const SessionEntry& session) {
     if (context_.durable < session.round) {
         answers_.await_durable();
@@ -143,7 +142,7 @@ bool Hellos::welcome(NodeClient& client, const SessionEntry& session) {
     return true;
 }
 
-/// Puts the hello into the next bid. The round that decides it makes a session, or gives the existing one to the new
+/// Queues the hello for the next bid. Its round will create a session, or transfer the existing one to the new
 /// instance.
 void Hellos::propose_hello(NodeClient& client) {
     client.greeting = NodeClient::Greeting::proposed;
@@ -156,8 +155,8 @@ void Hellos::propose_hello(NodeClient& client) {
                 Blob::of(encode(HelloRequest{client.client_id, client.instance, {}}))});
 }
 
-/// Refuses a hello that can neither continue the session of its client id nor create a new one.
-/// @param session  of that client id; null: there is none
+/// Rejects a hello that can neither resume a session nor create one.
+/// @param session  the client id's current session, or null
 void Hellos::refuse_hello(NodeClient& client, const SessionEntry* session) {
     client.greeting = NodeClient::Greeting::none;
     const bool has_pushed = client.continues.value != 0 || client.sent.value > 0;
@@ -167,14 +166,14 @@ void Hellos::refuse_hello(NodeClient& client, const SessionEntry* session) {
     if (session && session->instance != client.instance) {
         answers_.reject(client, {}, RejectCode::conflict, refusal_text::another_instance(*session));
     } else if (has_pushed) {
-        // Its session has ended. Any session that this instance has now came from a stale hello in a paused node, and
-        // knows nothing of these pushes.
+        // The client's session has ended. If this instance has another session, it was created by a stale hello on a
+        // paused node, and has no record of the client's pushes.
         answers_.reject(client, {}, RejectCode::session_retired, refusal_text::no_session);
     } else if (may_add_session(sessions, of_family, context_.config.sessions)) {
-        // Its session was made, and has ended again.
+        // The session was created, but has already ended.
         answers_.reject(client, {}, RejectCode::hello_first, session_changed);
     } else {
-        auto text = fmt::format("the ledger has {} sessions and none that is idle", sessions);
+        auto text = fmt::format("the ledger has {} sessions, and none is idle", sessions);
         if (of_family > 0) text += fmt::format("; {} of them begin with '{}'", of_family, family);
         answers_.reject(client, {}, RejectCode::too_many_sessions, std::move(text));
     }
@@ -195,10 +194,10 @@ void Hellos::refuse_untaken(const Pending& pending, bool disk_full) {
         client.greeting = NodeClient::Greeting::none;
         answers_.reject(client, {}, RejectCode::disk_full, refusal_text::no_space);
     } else if (client.greeting != NodeClient::Greeting::proposed) {
-        return;  // the client has said hello again since
+        return;  // the client has sent a newer hello
     } else if (pending.session_epoch == (session ? session->session_epoch : Round{})) {
         judge_later(client, NodeClient::Greeting::decided);
-    } else {  // the session is not the one by which the hello was judged, so this hello may be an old one
+    } else {  // the session has changed since the hello was evaluated, so the hello may be stale
         client.greeting = NodeClient::Greeting::none;
         answers_.reject(client, {}, session ? RejectCode::conflict : RejectCode::hello_first,
                         session ? refusal_text::another_instance(*session) : session_changed);
@@ -217,13 +216,13 @@ void Hellos::snapshot_applied() {
     drop_hellos([](const std::string&) { return true; });
 }
 
-/// Drops the hellos that wait while their session changes, and asks their clients to say hello again.
+/// Drops waiting hellos whose session has changed, and asks their clients to send a new hello.
 ///
-/// Such a hello says what its client had sent at that time. Since then the client may have continued at another node,
-/// and its session may even have ended. Such a hello looks just like a new one. For example, "tea" says hello at node
-/// 1, which is frozen. It moves to node 2, pushes 1 to 5 and says bye. If node 1 now bid the old hello, that would make
-/// a new session that has written nothing, and a copy of message 1 that is still under way would be written twice.
-/// @param changed  says whether the session of a client id may have changed.
+/// A stale hello looks exactly like a new one, but its client may have moved to another node or even ended its session.
+/// For example, "tea" sends a hello to node 1, which is frozen. It fails over to node 2, pushes messages 1 to 5, and
+/// sends bye. If node 1 then submitted the old hello, it would create an empty session, and a delayed duplicate of
+/// message 1 would be written again.
+/// @param changed  returns true if the given client id's session may have changed
 void Hellos::drop_hellos(const std::function<bool(const std::string&)>& changed) {
     std::erase_if(to_judge_, [&](NodeClient* client) {
         const bool drop = client->greeting == NodeClient::Greeting::asking && client->sent.value == 0 &&
@@ -238,9 +237,9 @@ void Hellos::drop_hellos(const std::function<bool(const std::string&)>& changed)
     });
 }
 
-/// Refuses a hello that waited while the session of its client id changed. @return false where that does no harm.
+/// Rejects a hello whose session changed while it was waiting. Returns false if the hello is safe to keep.
 bool Hellos::refuse_overtaken(NodeClient& client) {
-    // The node's own client says hello nowhere else, and pushes nothing before it is welcomed.
+    // The internal client never uses another node, and never pushes before its welcome.
     if (client.connection == own_connection()) return false;
     const auto* session = context_.sessions.find(client.client_id);
     if (session && session->instance == client.instance) return false;

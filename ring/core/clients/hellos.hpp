@@ -1,4 +1,4 @@
-// How a hello becomes a welcome, or a refusal.
+// Handles hello requests, which create or resume a session.
 #pragma once
 
 #include <functional>
@@ -10,16 +10,16 @@
 
 namespace anel {
 
-/// A hello is judged only by a session table that has every decided round. To know that, this node reads the segment's
-/// state: a "poll". With a remote ledger, a round serves as the poll (Clients::judge_by_round).
+/// A hello may only be evaluated against a session table that includes every decided round. The node confirms this by
+/// polling the segment's state. With a remote ledger, a round serves as the poll (see Clients::judge_by_round).
 ///
-/// For example, "tea" is new and says hello:
-/// 1. arrived() lets it wait for the next poll.
-/// 2. polled() finds the table up to date, and no session of "tea" in it. So the hello goes into the queue.
-/// 3. A round makes the session. answer_if_decided() lets the hello wait for a poll once more.
-/// 4. When that round is durable, polled() sends the welcome.
+/// For example, a new client "tea" sends a hello:
+/// 1. arrived() defers the hello until the next poll.
+/// 2. polled() finds that the table is up to date and has no session for "tea", so it queues the hello.
+/// 3. A round creates the session, and answer_if_decided() defers the hello until another poll.
+/// 4. Once that round is durable, polled() sends the welcome.
 ///
-/// A client whose session exists gets its welcome at step 2.
+/// If the session already exists, the client gets its welcome in step 2.
 class Hellos {
 public:
     Hellos(Context& context, KnownClients& known, RequestQueue& queue, Answers& answers)
@@ -27,29 +27,30 @@ public:
 
     void arrived(const ClientArrived& arrived, const HelloRequest& hello, const std::optional<NodeRefusal>& refusal);
 
-    /// Whether a hello waits to be judged.
+    /// Returns true if any hello is waiting to be evaluated.
     [[nodiscard]] bool any_waits() const { return !to_judge_.empty(); }
     [[nodiscard]] bool want_poll() const;
     /// Asks for another poll, because a waiting hello may be acceptable now.
     void poll_again() { poll_due_ = true; }
-    /// A poll begins. A hello that comes later has to wait for the next one.
+    /// Marks the start of a poll. Hellos that arrive later must wait for the next poll.
     void poll_begins();
     /// See Clients::segment_state_read().
     void polled(std::optional<Round> decided);
-    /// The round that the last poll found decided, if the session table lacked it then and has it now.
+    /// If the session table was behind at the last poll and has since caught up, returns the round reported by that
+    /// poll.
     [[nodiscard]] std::optional<Round> caught_up_to() const {
         return awaited_round_ && *awaited_round_ <= context_.tip.round ? awaited_round_ : std::nullopt;
     }
     void forget_poll() { awaited_round_.reset(); }
 
-    /// @return whether a round has decided this queued hello. If so, its answer is on its way.
+    /// If a round has decided this queued hello, schedules the reply and returns true.
     [[nodiscard]] bool answer_if_decided(const Pending& pending);
-    /// Tells the client why the round that had this hello in a bid did not take it.
+    /// Handles a hello that was in a bid but was left out of the round, and tells the client why.
     void refuse_untaken(const Pending& pending, bool disk_full);
-    /// The session table was changed by this round, or by a checkpoint.
+    /// Called after a round or a checkpoint has changed the session table.
     void round_applied(const RoundResult& result);
     void snapshot_applied();
-    /// Refuses the hellos that wait to be judged.
+    /// Rejects all hellos that are waiting to be evaluated.
     void refuse_all(const NodeRefusal& refusal);
 
 private:
@@ -66,11 +67,11 @@ private:
     KnownClients& known_;
     RequestQueue& queue_;
     Answers& answers_;
-    std::vector<NodeClient*> to_judge_;  ///< their hellos wait for a table that is known to be fresh
+    std::vector<NodeClient*> to_judge_;  ///< clients whose hellos are waiting for an up-to-date session table
     bool poll_due_ = false;
-    std::uint64_t polls_ = 0;  ///< how often this node has read the segment's state
-    /// The last poll found this round decided, and the session table did not have it yet. This node waits for that
-    /// round instead of polling again: under a busy holder, every new poll would find still more rounds.
+    std::uint64_t polls_ = 0;  ///< the number of polls started so far
+    /// A decided round that the last poll reported, but that has not been applied yet. We wait for this round instead
+    /// of polling again, because with a busy holder every poll would find us behind.
     std::optional<Round> awaited_round_;
 };
 

@@ -9,15 +9,15 @@ NodeClient* KnownClients::find(std::string_view client_id, Instance instance) {
     return found == by_name_.end() ? nullptr : &*found->second;
 }
 
-/// @return none if this node knows as many clients as it may, and all of them wait for something.
+/// Returns null if the table is full and no client can be evicted.
 NodeClient* KnownClients::find_or_make(const HelloRequest& hello) {
     if (auto* known = find(hello.client_id, hello.instance)) {
         heard(*known);
         return known;
     }
     if (clients_.size() >= clients_max_) {
-        // Forgets the client that was silent for longest and waits for nothing. Nearly all clients wait for nothing, so
-        // only the first few are checked.
+        // Evict the least recently used client that has nothing pending. Most clients qualify, so a short scan is
+        // enough.
         auto idlest = clients_.begin();
         for (int checked = 0; checked < 64 && idlest != clients_.end() && idlest->references > 0; ++checked) ++idlest;
         if (idlest == clients_.end() || idlest->references > 0) return nullptr;
@@ -33,7 +33,7 @@ NodeClient* KnownClients::find_or_make(const HelloRequest& hello) {
     return &client;
 }
 
-/// What is in the queue stays counted under the sender with which it came, so a client's requests keep their order.
+/// The sender does not change while the client has queued requests, because that could reorder them.
 void KnownClients::set_sender(NodeClient& client, const Sender& sender) {
     if (client.pending_bytes > 0 || (client.share && client.share->sender == sender)) return;
     leave_share(client);
@@ -47,7 +47,7 @@ void KnownClients::leave_share(NodeClient& client) {
 }
 
 void KnownClients::check_invariants() const {
-    // Every client is found by its name.
+    // Every client is in the name index.
     ANEL_ASSERT(clients_.size() == by_name_.size());
     // No share outlives its clients.
     ANEL_ASSERT(shares_.size() <= clients_.size());

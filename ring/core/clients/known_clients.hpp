@@ -1,4 +1,4 @@
-// The clients that have said hello at this node, and what the node remembers of each.
+// Per-client state for the clients that have sent a hello to this node.
 #pragma once
 
 #include <list>
@@ -12,48 +12,48 @@
 
 namespace anel {
 
-/// What the clients of one sender have in the queue together.
+/// The combined queue usage of all clients that belong to one sender.
 struct SenderShare {
     Sender sender;
     std::size_t clients = 0;
     std::size_t bytes = 0;
-    std::uint64_t turn = 0;  ///< of their last request
+    std::uint64_t turn = 0;  ///< the turn of the sender's most recent request
 };
 
 /// One instance of a client id at this node.
 struct NodeClient {
     enum class Greeting {
-        none,      ///< has to say hello (again)
-        asking,    ///< in Hellos: its session is looked up when the table is known to be fresh
+        none,      ///< the client must send a hello
+        asking,    ///< waiting in Hellos for a poll before its session is looked up
         proposed,  ///< its hello is in the queue or in a bid
-        decided,   ///< in Hellos: the hello's round is closed, and the next poll shows whether it is welcome
+        decided,   ///< the hello's round is closed; waiting in Hellos for the next poll
         welcomed,  ///< may push
     };
 
     std::string client_id;
     Instance instance;
-    Connection connection;  ///< the one that said the last hello, with the envelope of the last request
-    /// Another connection that has said the same hello. It gets the answer, too, and the first push decides between them.
+    Connection connection;  ///< the connection of the latest hello, with the envelope of the latest request
+    /// A second connection that sent an identical hello. Both get the reply, and the first one to push wins.
     std::optional<Connection> rival;
     Greeting greeting = Greeting::none;
-    ClientSequence sent;                ///< the highest one it ever pushed, as its hello said
-    Round continues;                    ///< the session epoch that its hello continues; 0: it may start a new one
-    Round session_epoch;                ///< of the session under which its batches are accepted
-    std::optional<SessionEntry> ended;  ///< if that session is over: as it was at its end
-    ClientSequence accepted;            ///< the last one that was taken or written
-    bool dropping = false;              ///< after a refusal: batches are dropped until the expected one comes
+    ClientSequence sent;                ///< the highest client sequence ever pushed, according to the hello
+    Round continues;                    ///< the session epoch to resume, or 0 if a new session is allowed
+    Round session_epoch;                ///< identifies the session in which batches are accepted
+    std::optional<SessionEntry> ended;  ///< the final state of that session, once it has ended
+    ClientSequence accepted;            ///< the last client sequence that was queued or written
+    bool dropping = false;              ///< set after a rejection, to drop batches until the expected one arrives
     bool bye_waits = false;             ///< its bye is in the queue or in a bid
-    bool has_moved = false;             ///< it has written messages through another node since it was last heard here
-    std::uint64_t poll = 0;             ///< for a client in Hellos: the first poll that can judge its hello
-    Round ack_owed_for;                 ///< the last round for which it was owed an ack
-    Round end_owed_for;                 ///< the last round after which it was to be told that its session is over
+    bool has_moved = false;             ///< the client has written through another node since its last request here
+    std::uint64_t poll = 0;             ///< the first poll that can be used to evaluate the waiting hello
+    Round ack_owed_for;                 ///< the last round for which an ack was scheduled
+    Round end_owed_for;                 ///< the last round for which an end-of-session rejection was scheduled
     std::size_t pending_bytes = 0;
-    SenderShare* share = nullptr;          ///< under which `pending_bytes` are counted
-    std::size_t references = 0;            ///< from RequestQueue, Answers and Hellos
+    SenderShare* share = nullptr;          ///< the share that `pending_bytes` is charged to
+    std::size_t references = 0;            ///< counts references from RequestQueue, Answers and Hellos
     std::list<NodeClient>::iterator self;  ///< its position in KnownClients
 
-    /// The session under which its batches are accepted: as it is now, or as it was at its end. None: it ended in
-    /// rounds that this node did not read one by one, because a checkpoint replaced them.
+    /// Returns the client's session, or its final state if it has ended. Returns null if it ended during rounds that
+    /// this node skipped by loading a checkpoint.
     [[nodiscard]] const SessionEntry* session(const SessionTable& sessions) const {
         if (ended) return &*ended;
         const auto* found = sessions.find(client_id);
@@ -61,15 +61,14 @@ struct NodeClient {
     }
 };
 
-/// A table of bounded size. A client stays at its address until it is forgotten, and it is forgotten only while nothing
-/// refers to it.
+/// A bounded LRU table of clients. Entries have stable addresses, and are never evicted while they are referenced.
 class KnownClients {
 public:
     explicit KnownClients(std::size_t clients_max) : clients_max_{clients_max} {}
 
     [[nodiscard]] NodeClient* find(std::string_view client_id, Instance instance);
     [[nodiscard]] NodeClient* find_or_make(const HelloRequest& hello);
-    /// The client was heard just now, so it is the last one to be forgotten.
+    /// Marks the client as the most recently used.
     void heard(NodeClient& client) { clients_.splice(clients_.end(), clients_, client.self); }
     void set_sender(NodeClient& client, const Sender& sender);
 
@@ -89,9 +88,9 @@ private:
     void leave_share(NodeClient& client);
 
     std::size_t clients_max_;
-    std::list<NodeClient> clients_;  ///< the one that was heard last is last
-    std::unordered_map<Name, std::list<NodeClient>::iterator, NameHash> by_name_;  ///< names point into clients_
-    std::map<Sender, SenderShare> shares_;                                         ///< of the senders of these clients
+    std::list<NodeClient> clients_;                                                ///< least recently used first
+    std::unordered_map<Name, std::list<NodeClient>::iterator, NameHash> by_name_;  ///< keys point into clients_
+    std::map<Sender, SenderShare> shares_;
 };
 
 }  // namespace anel

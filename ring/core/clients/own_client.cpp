@@ -22,14 +22,15 @@ std::vector<Blob> OwnClient::text_arrived(const ClientArrived& arrived) {
         context_.act(ReplyClient{arrived.connection, TextError{code, std::move(why)}});
         return std::vector<Blob>{};
     };
-    if (text.empty()) return refuse(RejectCode::malformed, "an empty message; one byte of UTF-8 text at least");
+    if (text.empty())
+        return refuse(RejectCode::malformed, "an empty message is not allowed; send at least one byte of UTF-8 text");
     const auto& limits = context_.config.client_limits;
     if (text.size() > limits.message_bytes) {
         return refuse(RejectCode::too_large,
                       fmt::format("the message has {} bytes; the limit is {}", text.size(), limits.message_bytes));
     }
     if (!is_utf8(text.text())) return refuse(RejectCode::malformed, "plain text must be UTF-8");
-    // As with pushes, a sender gets more only if as much stays free as it has already.
+    // As with pushes, a sender must leave at least as much space free as it is already using.
     const auto found = bytes_of_.find(sender);
     const auto has = found == bytes_of_.end() ? 0 : found->second;
     if (!waiting_.empty() && waiting_bytes_ + has + text.size() > limits.window_bytes)
@@ -57,7 +58,7 @@ std::vector<Blob> OwnClient::replied(const ClientReply& reply) {
                    [&](const Welcome& welcome) {
                        if (greeting_ == Greeting::welcomed) return;
                        greeting_ = Greeting::welcomed;
-                       // The waiting texts were not pushed in this session. The welcome says where its numbers begin.
+                       // The waiting messages have not been pushed in this session, so number them now.
                        last_ = welcome.last;
                        for (auto& waiting : waiting_) {
                            if (waiting.written.value != 0) continue;
@@ -69,8 +70,7 @@ std::vector<Blob> OwnClient::replied(const ClientReply& reply) {
                        while (!waiting_.empty() && waiting_.front().sequence.value != 0 &&
                               waiting_.front().sequence <= ack.last) {
                            auto& done = waiting_.front();
-                           // If a checkpoint replaced the rounds, only the ledger sequence of the last message is
-                           // known.
+                           // After loading a checkpoint, only the last message's ledger sequence is known.
                            if (done.sequence == ack.last) done.written = ack.sequence;
                            if (done.written.value != 0) {
                                context_.act(ReplyClient{done.connection, TextOk{done.written}});
@@ -88,7 +88,7 @@ std::vector<Blob> OwnClient::replied(const ClientReply& reply) {
                        if (busy.first.value == 0) greeting_ = Greeting::none;
                    },
                    [&](const Reject& reject) {
-                       // With a client sequence, only that push was refused. Without one it was the hello.
+                       // A rejection with a client sequence refers to a push. Otherwise, it refers to the hello.
                        const bool push_only = reject.code == RejectCode::disk_full || reject.code == RejectCode::gap ||
                                               reject.code == RejectCode::too_large;
                        const bool goes_on = push_only && reject.sequence.value != 0;
@@ -126,7 +126,8 @@ void OwnClient::give_up(std::optional<ClientSequence> first_unbid, RejectCode co
         context_.act(ReplyClient{waiting.connection, is_unbid ? refused : unknown});
         release(waiting);
     }
-    // A bid may still be decided, so its numbers must not be used again. The next welcome says where numbers begin.
+    // An earlier bid may still be decided, so we must not reuse its numbers. The next welcome provides a new starting
+    // point.
     greeting_ = Greeting::none;
 }
 
@@ -146,8 +147,8 @@ void OwnClient::release(const Waiting& waiting) {
     if (of_sender->second == 0) bytes_of_.erase(of_sender);
 }
 
-/// Refuses the texts from `first` on that are not written. Their numbers are used again: either no bid has them, or the
-/// next welcome says where numbers begin.
+/// Rejects the unwritten messages starting at `first`. Reusing their numbers is safe: either they are not in any bid,
+/// or the next welcome resets the numbering.
 void OwnClient::refuse_from(ClientSequence first, RejectCode code, const std::string& why) {
     while (!waiting_.empty() && waiting_.back().written.value == 0 && waiting_.back().sequence >= first) {
         const auto& refused = waiting_.back();

@@ -1,5 +1,5 @@
-// Plain text. A frame that is no msgpack is one message, and its sender speaks no protocol. The node takes it as a
-// client of itself, with a session of its own.
+// Support for plain text senders, which do not speak the client protocol. Each frame that is not msgpack is one
+// message. The node pushes these messages through an internal client with its own session.
 #pragma once
 
 #include <deque>
@@ -12,48 +12,48 @@
 
 namespace anel {
 
-/// The client id under which a node pushes the plain text that it was given. Each incarnation has another one.
+/// Returns the id of a node's internal client. Each incarnation uses a different id.
 [[nodiscard]] std::string anonymous_client_id(NodeId node, Incarnation incarnation);
 
-/// Stands for the connection of the node's own client. What is sent there goes to that client and not to a socket.
+/// A placeholder connection. Replies sent to it are delivered to the internal client instead of a socket.
 [[nodiscard]] inline const Connection& own_connection() {
     static const Connection connection{};
     return connection;
 }
 
-/// The node's own client. It speaks the client protocol with the node that it lives in: its frames go to Clients, and
-/// the replies come to replied().
+/// The node's internal client. It uses the normal client protocol: it sends frames to Clients, and receives replies
+/// through replied().
 ///
-/// For example, somebody sends the text "hi" to node 2. The client says hello as `anon:2:...`, is welcomed, and pushes
-/// "hi" as its message 1. A round gives it the ledger sequence 42. When the ack comes, the sender reads `OK 42`.
+/// For example, a program sends the text "hi" to node 2. The internal client opens a session as `anon:2:...` and pushes
+/// "hi" as message 1. A round assigns it ledger sequence 42. When the ack arrives, the program receives `OK 42`.
 class OwnClient {
 public:
     OwnClient(Context& context, Rates& rates);
 
-    /// One frame of plain text. @return the frames that this client now sends to its node.
+    /// Handles one plain text message. Returns the request frames to pass to the node.
     [[nodiscard]] std::vector<Blob> text_arrived(const ClientArrived& arrived);
     [[nodiscard]] std::vector<Blob> replied(const ClientReply& reply);
-    /// A round was applied. Records which ledger sequences it gave to the messages of this client.
+    /// Records the ledger sequences that a round assigned to this client's messages.
     void record_sequences(const RoundResult& result);
-    /// This node is in no ring, or leaves it: answers every text that waits. A refusal promises that the text is never
-    /// written, so a text that has been in a bid gets `unknown` instead.
+    /// Fails all pending messages, because the node has no ring or is shutting down. A rejection guarantees that a
+    /// message will never be written, so messages that have been in a bid get `unknown` instead.
     ///
-    /// For example, node 1 bids "hi" and is paused. Node 0 decides the round. When node 1 wakes up it has no ring, and
-    /// cannot tell whether "hi" is in the ledger.
-    /// @param first_unbid  the first message of this client that was never in a bid; none: there is no such message
+    /// For example, node 1 puts "hi" in a bid and is paused, and node 0 decides the round. When node 1 resumes, it has
+    /// no ring and cannot tell whether "hi" is in the ledger.
+    /// @param first_unbid  the first message that has never been in a bid, if any
     void give_up(std::optional<ClientSequence> first_unbid, RejectCode code, const std::string& why);
 
 private:
     enum class Greeting {
-        none,      ///< it has not said hello, or was refused
-        helloed,   ///< it waits for the welcome
-        welcomed,  ///< it may push
+        none,      ///< no hello has been sent, or it was rejected
+        helloed,   ///< waiting for the welcome
+        welcomed,  ///< ready to push
     };
     struct Waiting {
         Connection connection;
-        ClientSequence sequence;  ///< 0: it has none before the welcome says where numbers begin
+        ClientSequence sequence;  ///< 0 until the welcome provides the starting number
         Blob text;
-        Sequence written;  ///< its ledger sequence; 0: it is not written yet
+        Sequence written;  ///< the ledger sequence, or 0 until the message is written
         Sender sender;
         [[nodiscard]] std::size_t cost() const { return text.size() + sizeof(Waiting); }
     };
@@ -67,10 +67,10 @@ private:
     Rates& rates_;
     std::string client_id_;
     Greeting greeting_ = Greeting::none;
-    ClientSequence last_;  ///< the last one that was given to a message
+    ClientSequence last_;  ///< the last client sequence assigned to a message
     std::deque<Waiting> waiting_;
-    std::size_t waiting_bytes_ = 0;           ///< of the texts, including their overhead
-    std::map<Sender, std::size_t> bytes_of_;  ///< the same for each sender that has a text here
+    std::size_t waiting_bytes_ = 0;           ///< total size of `waiting_`, including overhead
+    std::map<Sender, std::size_t> bytes_of_;  ///< `waiting_bytes_` broken down by sender
 };
 
 }  // namespace anel

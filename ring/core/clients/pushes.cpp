@@ -12,8 +12,8 @@ namespace {
 
 std::string expected_text(ClientSequence next) { return fmt::format("expected client sequence {}", next.value); }
 
-/// The ledger sequences of what a client id wrote in this round. If the round also ended its session, they are in the
-/// first of its two changes.
+/// Returns the ledger sequences that a round assigned to a client. If the round also ended the session, the client has
+/// two changes, and the first one contains the sequences.
 SequenceRuns runs_of(const std::string& client_id, const RoundResult& result) {
     const auto change = std::ranges::find(result.changes, client_id, &SessionChange::client_id);
     return change == result.changes.end() ? SequenceRuns{} : change->runs;
@@ -28,10 +28,10 @@ void Pushes::arrived(const ClientArrived& arrived, const PushRequest& push, cons
     client->has_moved = false;
     const auto* session = client->session(context_.sessions);
     if (session) client->accepted = std::max(client->accepted, session->last);
-    // The client was refused and told where to continue. Batches that were already on their way get no answer.
+    // The client has been told where to resume, so ignore batches that were in flight before that rejection.
     if (client->dropping && push.first > client->accepted.next()) return;
     if (session && push.first > session->inherited && push.last() <= session->last) {
-        // All of it is written, so it is acked again, at once if it is durable.
+        // The whole batch is a duplicate. Ack it again as soon as it is durable.
         if (context_.durable >= session->round) {
             answers_.reply(client->connection, ack_of(client->client_id, *session));
         } else {
@@ -40,7 +40,7 @@ void Pushes::arrived(const ClientArrived& arrived, const PushRequest& push, cons
         return;
     }
     if (refuse_by_session(*client, push.first)) return;
-    if (push.last() <= client->accepted) return;  // taken already: its ack will come
+    if (push.last() <= client->accepted) return;  // already queued, and will be acked later
     known_.set_sender(*client, arrived.sender);
     if (push.first > client->accepted.next()) {
         return answers_.reject(*client, push.first, RejectCode::gap, expected_text(client->accepted.next()));
@@ -54,7 +54,7 @@ void Pushes::arrived(const ClientArrived& arrived, const PushRequest& push, cons
 
 void Pushes::arrived(const Connection& connection, const ByeRequest& bye) {
     auto* client = find_welcomed(connection, bye.client_id, bye.instance, {});
-    if (!client || client->bye_waits) return;  // a repeated bye; the answer will come
+    if (!client || client->bye_waits) return;  // a duplicate bye needs no separate reply
     queue_.add({client, Pending::Kind::bye, client->session_epoch, {}, {}, Blob::of(encode(bye))});
 }
 
@@ -69,19 +69,20 @@ NodeClient* Pushes::find_welcomed(const Connection& connection, std::string_view
         return nullptr;
     }
     client->rival.reset();
-    // A REQ socket that numbers its requests takes only an answer with the number of the last one.
+    // A REQ socket that uses request ids only accepts a reply with the latest id.
     if (client->connection.envelope != connection.envelope) client->connection.envelope = connection.envelope;
     return client;
 }
 
-/// Refuses a push or a bye if its session is over, or if its number belongs to a message of another instance.
-/// @param first  client sequence of the push; 0: it is a bye   @return whether it was refused.
+/// Rejects a push or bye if its session has ended, or if another instance has already used its client sequence.
+/// @param first  the push's first client sequence, or 0 for a bye
+/// @return true if the request was rejected
 bool Pushes::refuse_by_session(NodeClient& client, ClientSequence first) {
     const auto* session = client.session(context_.sessions);
     if (!session) {
-        // The session ended in rounds that this node did not read one by one, so it does not know what the session
-        // wrote last. A program learns more from its next hello. Plain text has no numbers, and its sender must not
-        // take this for "not written".
+        // The session ended during rounds that this node skipped, so its last message is unknown. A regular client
+        // finds out more from its next hello. A plain text sender cannot, and must not be told that nothing was
+        // written.
         const bool own = client.connection == own_connection();
         answers_.reject(client, first, own ? RejectCode::unknown : RejectCode::hello_first,
                         "the session of this client id ended, and this node does not know what it wrote last");
@@ -89,7 +90,7 @@ bool Pushes::refuse_by_session(NodeClient& client, ClientSequence first) {
     }
     if (first.value != 0 && first <= session->inherited) {
         answers_.reject(client, first, RejectCode::conflict,
-                        "that number is a message of another instance; " + expected_text(client.accepted.next()));
+                        "that number was used by another instance; " + expected_text(client.accepted.next()));
         return true;
     }
     if (!client.ended) return false;
@@ -97,17 +98,17 @@ bool Pushes::refuse_by_session(NodeClient& client, ClientSequence first) {
     return true;
 }
 
-/// The session has ended, and this node knows its last message. What comes after that was not written, and never will
-/// be, because no node takes it under this session epoch any more. So the client is acked what the session wrote, and
-/// then the rest is refused. Both answers are sent when the end of the session is durable.
+/// Replies to a request for an ended session whose last message is known. Later messages will never be written, because
+/// no node accepts this session epoch anymore. We therefore ack the written messages and reject the rest. Both replies
+/// are deferred until the end of the session is durable.
 ///
-/// For example, a session had written up to 5 when its client was idle for a day and it was retired. Now the client
-/// pushes 6. It gets `ack 5` and `reject 6, session_retired`, and can send that message again as another instance.
+/// For example, a session expires after writing message 5, and the client then pushes 6. It receives `ack 5` and
+/// `reject 6, session_retired`, and can resend the message as a new instance.
 void Pushes::refuse_after_end(NodeClient& client, const SessionEntry& ended) {
     const auto* session = context_.sessions.find(client.client_id);
     client.dropping = true;
     client.accepted = ended.last;
-    if (client.end_owed_for > context_.durable) return;  // or each repeat would take memory while the disk is slow
+    if (client.end_owed_for > context_.durable) return;  // do not pile up replies to retries while the disk is slow
     client.end_owed_for = context_.tip.round;
     if (ended.last > ended.inherited) {  // an ack that was sent before may have gone to an older connection
         answers_.owe(client, context_.tip.round, ack_of(client.client_id, ended));
@@ -118,8 +119,8 @@ void Pushes::refuse_after_end(NodeClient& client, const SessionEntry& ended) {
                session ? refusal_text::another_instance(*session) : refusal_text::no_session});
 }
 
-/// Tells the client to wait if its window is full, this node's queue is full, or its sender has used up its rate.
-/// @return whether it did.
+/// Replies `busy` and returns true if the client's window is full, the queue is full, or the sender is over its rate
+/// limit.
 bool Pushes::refuse_as_busy(NodeClient& client, const PushRequest& push, const ClientArrived& arrived) {
     const std::size_t size = push.messages.size();
     const bool window_full =
@@ -142,7 +143,8 @@ void Pushes::round_applied(RoundResult& result) {
         if (client->pending_bytes > 0) {
             answers_.owe_ack(*client, *change.session, std::exchange(change.runs, {}));
         } else if (client->greeting == NodeClient::Greeting::welcomed && !client->has_moved) {
-            // It may have come here after it pushed these messages. If it has left instead, this ack is its last.
+            // The client may have failed over to us after pushing these messages. If it has moved away instead, stop
+            // after this ack.
             answers_.owe_ack(*client, *change.session, change.runs);
             client->has_moved = change.session->last > std::max(client->sent, client->accepted);
         }
@@ -155,8 +157,8 @@ void Pushes::snapshot_applied() {
     }
 }
 
-/// Records the final state of each session that this round has ended. Its client is acked what the session wrote, even
-/// in the very round that ended it.
+/// Records the final state of each session that this round ended, and acks all of its messages, including any in this
+/// round.
 void Pushes::record_ended_sessions(const RoundResult& result) {
     for (const auto& [client_id, session] : context_.sessions.ended()) {
         auto* client = known_.find(client_id, session.instance);
@@ -190,8 +192,7 @@ void Pushes::refuse_untaken(const Pending& pending, bool disk_full) {
     else answers_.reject(client, pending.first, RejectCode::gap, expected_text(client.accepted.next()));
 }
 
-/// Forgets this client's requests that were accepted but not written. It has to continue after its last written
-/// message.
+/// Discards the client's waiting requests. The client must resume after its last written message.
 void Pushes::start_over(NodeClient& client) {
     if (const auto* session = client.session(context_.sessions)) client.accepted = session->last;
     queue_.drop_waiting_of(client);

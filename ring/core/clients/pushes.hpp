@@ -1,4 +1,4 @@
-// What a welcomed client sends, pushes and its bye: whether each is taken, and how it is acked or refused.
+// Handles push and bye requests from clients that have a session.
 #pragma once
 
 #include <optional>
@@ -9,9 +9,8 @@
 
 namespace anel {
 
-/// Every decision about a message depends on the session table alone. Once a round is applied, a batch either is
-/// covered by its session or was not taken. So it does not matter which node's copy of a batch was written, or in which
-/// epoch.
+/// All decisions are based on the session table alone. After a round is applied, a batch has been written if and only
+/// if its session covers it. It therefore does not matter which node submitted the batch, or in which epoch.
 class Pushes {
 public:
     Pushes(Context& context, KnownClients& known, RequestQueue& queue, Answers& answers, Rates& rates)
@@ -20,18 +19,18 @@ public:
     void arrived(const ClientArrived& arrived, const PushRequest& push, const std::optional<NodeRefusal>& refusal);
     void arrived(const Connection& connection, const ByeRequest& bye);
 
-    /// The session table was changed by this round, or by a checkpoint: owes acks for what was written.
+    /// Schedules acks after a round or a checkpoint has changed the session table.
     void round_applied(RoundResult& result);
     void snapshot_applied();
-    /// @return whether a round has decided this queued push or bye. If so, its answer is on its way.
+    /// Returns true if a round has decided this queued push or bye, in which case its reply has been scheduled.
     [[nodiscard]] bool answer_if_decided(const Pending& pending);
-    /// Tells the client why the round that had this push or bye in a bid did not take it. The refusal also covers all
-    /// that the client sent after it.
+    /// Rejects a push or bye that was in a bid but was left out of the round. The rejection also applies to the
+    /// client's later requests.
     void refuse_untaken(const Pending& pending, bool disk_full);
     void start_over(NodeClient& client);
 
 private:
-    /// The client, if it was welcomed on this connection. If not, it is told to say hello.
+    /// Returns the client if it was welcomed on this connection. Otherwise, replies `hello_first` and returns null.
     [[nodiscard]] NodeClient* find_welcomed(const Connection& connection, std::string_view client_id, Instance instance,
                                             ClientSequence first);
     [[nodiscard]] bool refuse_by_session(NodeClient& client, ClientSequence first);

@@ -1,4 +1,4 @@
-// How fast a sender may push at this node.
+// Per-sender rate limiting.
 #pragma once
 
 #include <algorithm>
@@ -11,14 +11,14 @@
 namespace anel {
 
 /// A leaky bucket for each sender, stored as the time when it will be empty (the generic cell rate algorithm, ITU-T
-/// I.371). A batch of any size is taken while the bucket holds less than a second's worth.
+/// I.371). A batch of any size is accepted while the bucket holds less than one second's worth of bytes.
 ///
-/// For example, alice may push 100,000 bytes a second, and pushes three batches of 60,000 at once. The first two are
-/// taken. Then her bucket needs 1.2 s to get empty, and the third is told to wait that long.
+/// For example, alice is limited to 100,000 bytes per second, and pushes three 60,000-byte batches at once. The first
+/// two are accepted. Her bucket then needs 1.2 s to drain, so she is told to retry the third after that time.
 class Rates {
 public:
-    /// Counts the bytes if they may be taken now. @return zero, or how long the client has to wait.
-    /// @param rate  bytes a second; 0: no limit
+    /// Charges `bytes` to the sender and returns zero, or returns the time to wait if the sender is over its limit.
+    /// @param rate  bytes per second, or 0 for unlimited
     [[nodiscard]] std::chrono::milliseconds take(const Sender& sender, std::uint64_t rate, std::size_t bytes,
                                                  Instant now) {
         if (rate == 0) return {};
@@ -32,7 +32,7 @@ public:
 private:
     using Fine =
         std::chrono::time_point<MonotonicTime, std::chrono::nanoseconds>;  ///< a message may cost less than 1 us
-    std::map<Sender, std::map<std::uint64_t, Fine>> empty_at_;  ///< a key whose rate was changed has a new bucket
+    std::map<Sender, std::map<std::uint64_t, Fine>> empty_at_;  ///< changing a key's rate starts a new bucket
 };
 
 }  // namespace anel

@@ -8,13 +8,14 @@
 namespace anel {
 namespace {
 
-/// Smaller frames are copied into one chunk. Larger ones stay where they are, each a chunk of its own.
+/// Frames below this size are packed into a shared chunk. Larger frames become separate chunks, which avoids copying
+/// them.
 constexpr std::size_t packed_below = 8 * 1024;
 
-/// A message makes about as much work as this many bytes do, even if it is empty: it becomes a line of the output.
+/// The fixed cost of a message for fair queuing. Even an empty message produces a line of output.
 constexpr std::size_t bytes_per_message = 64;
 
-/// Puts frames into a bid with few chunks and few copies.
+/// Packs frames into a bid, keeping both the number of chunks and the amount of copying low.
 class ChunkPacker {
 public:
     explicit ChunkPacker(Bid& bid) : bid_{bid} {}
@@ -38,8 +39,9 @@ private:
 
 }  // namespace
 
-/// A client gets more only if as much stays free as its sender has already (dynamic thresholds, Choudhury and Hahne,
-/// 1998). Of 64 MiB, fifteen greedy senders get 4 MiB each, and 4 MiB are left for those that ask for little.
+/// A sender may only queue more if the free space is at least as large as its current usage (dynamic thresholds,
+/// Choudhury and Hahne, 1998). With 64 MiB, fifteen greedy senders get 4 MiB each, which leaves 4 MiB for light
+/// senders.
 bool RequestQueue::has_capacity(const NodeClient& client, std::size_t bytes) const {
     return pending_bytes_ + std::max(bytes + client.pending_bytes, client.share->bytes) <= config_.pending_bytes;
 }
@@ -81,14 +83,14 @@ std::optional<Bid> RequestQueue::make_bid(std::size_t capacity, bool token_is_em
     std::size_t messages = 0;
     while (has_work()) {
         auto& pending = queue_[in_bid_];
-        turn_ = std::max(turn_, pending.turn);  // also if it does not fit, so that smaller ones cannot pass it for ever
+        turn_ = std::max(turn_, pending.turn);  // even if it does not fit, so that small requests cannot starve it
         const std::size_t after = bytes + pending.frame.size();
         if (in_bid_ > 0 && after > limit) break;
         messages += pending.messages();
         if (in_bid_ > 0 && messages > limits::bid_messages_max) break;
         if (after > capacity && !(token_is_empty && in_bid_ == 0)) break;
-        // If a bye ended the session in the round that has the push, this node could not see whether the push was
-        // written.
+        // Keep a bye out of the round that contains the client's push. Otherwise, we could not tell whether the push
+        // was written.
         if (pending.kind == Pending::Kind::bye && has_request_in_bid(*pending.client)) break;
         packer.add(pending.frame, pending.session_epoch);
         pending.was_bid = true;
@@ -100,15 +102,13 @@ std::optional<Bid> RequestQueue::make_bid(std::size_t capacity, bool token_is_em
     return bid;
 }
 
-/// Gives each sender the same share of the bytes, by self-clocked fair queuing (Golestani, 1994). A request's turn is
-/// its size, with `bytes_per_message` for each message, plus the turn of the sender's request before it. A sender that
-/// had nothing waiting begins at `turn_`.
+/// Gives each sender an equal share of the bytes, using self-clocked fair queuing (Golestani, 1994). A request's turn
+/// is its cost plus the turn of the sender's previous request, or plus `turn_` if the sender was idle. The cost is the
+/// request's size plus `bytes_per_message` for each message. Each sender's requests stay in arrival order.
 ///
-/// For example, `turn_` is 0 and "bulk" pushes eighty batches of 100,000 bytes: their turns are 100,000 to 8,000,000. A
-/// bid takes five and stops at the sixth, at turn 600,000. Now "tea" pushes 100 bytes. Its turn is 600,100, so it is
-/// the second in the next bid, and does not wait for fifteen rounds.
-///
-/// The requests of one sender keep the order in which they came.
+/// For example, `turn_` is 0 and "bulk" pushes eighty 100,000-byte batches, which get turns 100,000 to 8,000,000. A bid
+/// takes five and stops at the sixth, at turn 600,000. Now "tea" pushes 100 bytes. Its turn is 600,100, so it comes
+/// second in the next bid instead of waiting for fifteen rounds.
 void RequestQueue::order_by_turns() {
     const auto earlier = [](const Pending& left, const Pending& right) { return left.turn < right.turn; };
     const auto newcomers = std::is_sorted_until(queue_.begin(), queue_.end(), earlier);
@@ -121,12 +121,12 @@ bool RequestQueue::has_request_in_bid(const NodeClient& client) const {
                        [&](const Pending& pending) { return pending.client == &client; });
 }
 
-/// Only pushes are copied. A copy of a push may come late and does no harm: its session has ended, belongs to another
-/// instance, or has those messages already. A hello that comes late could bring back a session that its client has
+/// Only pushes are copied. A delayed push is harmless, because by then its session has ended, belongs to another
+/// instance, or already contains the messages. A delayed hello, however, could revive a session that its client has
 /// ended.
 ///
-/// Pushes of this node's own client are not copied. When a full disk refuses a text, that client gives the text's
-/// number to the next one, and a late copy of the first text would be written instead of the second.
+/// The internal client's pushes are not copied either. When a message is rejected because the disk is full, that client
+/// reuses its number, so a delayed copy could be written in place of the next message.
 void RequestQueue::add_copies(Wake& wake) const {
     if (in_bid_ > 0) return;
     Bytes frames;
@@ -150,7 +150,7 @@ void RequestQueue::take_front(std::size_t count, std::vector<Pending>& taken) {
 }
 
 void RequestQueue::drop_waiting_of(const NodeClient& client) {
-    if (client.pending_bytes == 0) return;  // a new client should not cost a scan of the queue
+    if (client.pending_bytes == 0) return;  // avoid scanning the queue for every new client
     drop_waiting([&](const Pending& pending) { return pending.client == &client; });
 }
 

@@ -1,4 +1,4 @@
-// The requests that this node has accepted and no round has decided yet, and the bids that are made of them.
+// Queues accepted requests until a round decides them, and builds bids from them.
 #pragma once
 
 #include <deque>
@@ -16,48 +16,48 @@ struct Pending {
 
     NodeClient* client = nullptr;
     Kind kind = Kind::push;
-    /// Of the session under which it was accepted. For a hello, of the session by which it was judged; 0: there was
-    /// none.
+    /// The session in which the request was accepted. For a hello, this is the session that existed when it was
+    /// evaluated, or 0.
     Round session_epoch;
     ClientSequence first;
     ClientSequence last;
     Blob frame;
-    std::uint64_t turn = 0;  ///< a lower one is bid first: see order_by_turns()
-    bool was_bid = false;    ///< in any epoch, so another node may decide it
+    std::uint64_t turn = 0;  ///< requests with lower turns go first; see order_by_turns()
+    bool was_bid = false;    ///< the request has been in a bid, so another node may have decided it
     [[nodiscard]] std::size_t messages() const { return kind == Kind::push ? last.value - first.value + 1 : 0; }
     [[nodiscard]] std::size_t cost() const { return frame.size() + sizeof(Pending); }
 };
 
 /// Invariants:
-/// 1. The requests at the front are this node's bid in the open round. The others wait.
-/// 2. The requests of one client are in the order in which they came.
-/// 3. A request is counted in its client's `pending_bytes` and `references`, and in its sender's share.
+/// 1. The requests in this node's current bid are at the front of the queue.
+/// 2. Each client's requests are in arrival order.
+/// 3. Every request is counted in its client's `pending_bytes` and `references`, and in its sender's share.
 class RequestQueue {
 public:
     explicit RequestQueue(const NodeConfig& config) : config_{config} {}
 
-    /// Whether the node has capacity for `bytes` more of this client.
+    /// Returns true if the queue has room for another `bytes` from this client.
     [[nodiscard]] bool has_capacity(const NodeClient& client, std::size_t bytes) const;
     void add(Pending pending);
 
     /// See Clients::make_bid().
     [[nodiscard]] std::optional<Bid> make_bid(std::size_t capacity, bool token_is_empty, bool is_opener);
-    /// Copies the first pushes that wait into a wake, as many as fit. They stay in the queue.
+    /// Copies as many queued pushes as fit into a wake message, without dequeuing them.
     void add_copies(Wake& wake) const;
-    /// Moves the requests of the bid out of the queue, to the end of `taken`.
+    /// Dequeues the requests in the current bid, and appends them to `taken`.
     void take_bid(std::vector<Pending>& taken) { take_front(std::exchange(in_bid_, 0), taken); }
     void take_all(std::vector<Pending>& taken) {
         give_up_bid();
         take_front(queue_.size(), taken);
     }
-    /// The requests of the bid wait again.
+    /// Makes the requests in the current bid available for a later bid.
     void give_up_bid() { in_bid_ = 0; }
 
     /// Removes the waiting requests for which `drop` returns true.
     template <class Drop>
     void drop_waiting(Drop drop);
     void drop_waiting_of(const NodeClient& client);
-    /// Removes requests from the front for as long as `drop` returns true; none while there is a bid.
+    /// Removes requests from the front while `drop` returns true. Does nothing if a bid is outstanding.
     template <class Drop>
     void drop_front_while(Drop drop);
 
@@ -77,9 +77,9 @@ private:
 
     const NodeConfig& config_;
     std::deque<Pending> queue_;
-    std::size_t in_bid_ = 0;  ///< how many at the front of queue_ are in the open round
-    std::uint64_t turn_ = 0;  ///< of the request at which the last bid stopped
-    std::size_t hellos_ = 0;  ///< how many of queue_ are hellos
+    std::size_t in_bid_ = 0;  ///< the number of requests in the current bid
+    std::uint64_t turn_ = 0;  ///< the turn of the request at which the last bid stopped
+    std::size_t hellos_ = 0;  ///< the number of queued hellos
     std::size_t pending_bytes_ = 0;
     std::size_t pending_messages_ = 0;
 };

@@ -1,4 +1,4 @@
-// Who a request comes from, for all rules that share a node among its clients and readers.
+// Identifies the source of a request, for rate limits and fair sharing.
 #pragma once
 
 #include <string>
@@ -6,9 +6,9 @@
 
 namespace anel {
 
-/// All requests with the same key have one sender, whatever their connections and client ids. Without a key, a
-/// connection of the client port is one sender. At the feed the sender is the address, because a reader's connection
-/// has only one request.
+/// All requests that use the same key count as one sender, regardless of their connections and client ids. Without
+/// keys, each connection to the client port is a sender. The feed identifies senders by address instead, because a
+/// reader's connection carries only one request at a time.
 struct Sender {
     std::string name;
     bool is_key = false;

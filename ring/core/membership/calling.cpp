@@ -7,7 +7,7 @@
 namespace anel {
 namespace {
 
-/// How many candidates may hold an offer of this node at one time. One more makes the oldest offer void.
+/// The maximum number of outstanding offers. Beyond this, the oldest offer is withdrawn.
 constexpr std::size_t offers_max = 4;
 
 }  // namespace
@@ -31,7 +31,7 @@ void Calling::again(Duration wait) {
 void Calling::read_register() {
     context_.act(ReadRegister{});
     reads_register_ = true;
-    poll_at_ = answers_until_ = context_.after(&Timing::call_again);  // if no LivingNodes comes
+    poll_at_ = answers_until_ = context_.after(&Timing::call_again);  // retry if LivingNodes never arrives
 }
 
 void Calling::ticked() {
@@ -57,11 +57,11 @@ void Calling::go_on() {
     }
 }
 
-/// When this node calls. For example, with a token timeout of 300 ms, node 0 of five was killed: node 1 calls at once,
-/// node 2 after 20 ms unless it was called, node 3 after 40 ms.
+/// Returns when it is this node's turn to call. For example, if node 0 is killed and the token timeout is 300 ms, node
+/// 1 calls immediately, node 2 after 20 ms and node 3 after 40 ms, unless they receive a call first.
 ///
-/// A node that found no space for an epoch calls after all others, because one of them may find some. If it called
-/// first each time, the others would answer it, and there would never be a ring.
+/// A node whose grant failed on a full disk goes last, because another node may have space. If it always went first,
+/// the others would keep answering it and no ring would ever form.
 Instant Calling::calls_at() const {
     if (first_) return not_before_;
     std::int64_t rank = context_.now.steady < others_first_until_ ? std::ssize(living_) : 0;
@@ -80,7 +80,7 @@ std::set<NodeId> Calling::expected() const {
     return nodes;
 }
 
-/// The candidate first binds a link for itself. When that has its address, link_bound() sends the calls.
+/// Binds the candidate's own link. Once its address is known, link_bound() sends the calls.
 void Calling::call() {
     phase_ = Phase::calling;
     first_ = false;
@@ -131,8 +131,8 @@ std::optional<Calling::Inbound> Calling::end(const std::string& address) {
     return inbound;
 }
 
-/// This node has just answered another candidate with a lower id, or knows of its grant. That one gets some time to form
-/// its view.
+/// Returns true if this node is giving a different candidate time to form its view. That applies if we recently
+/// answered a candidate with a lower id, or know that a grant is in progress.
 bool Calling::trusts_another(NodeId candidate) const {
     if (context_.now.steady < awaited_until_) return candidate != awaited_;
     return std::any_of(offers_.begin(), offers_.end(), [&](const Offer& offer) {
@@ -142,7 +142,7 @@ bool Calling::trusts_another(NodeId candidate) const {
 }
 
 void Calling::call_arrived(NodeId from, const Call& call) {
-    if (call.disk_full) disk_full_ = true;  // a candidate that does not say so may not have tried yet
+    if (call.disk_full) disk_full_ = true;  // never clear it here: the candidate may not have tried a grant yet
     if (phase_ == Phase::granting) return;
     if (phase_ == Phase::calling) {
         if (from > context_.config.self) return;  // the lower id wins: that candidate will answer this node's call
@@ -179,7 +179,7 @@ void Calling::link_bound(LinkId link, const std::string& address) {
     }
 }
 
-/// Tells the candidate where this node's predecessor may connect, and gives it time before this node calls itself.
+/// Sends the candidate the address for this node's predecessor to connect to, and postpones this node's own call.
 void Calling::answer(const Offer& offer) {
     context_.send(offer.candidate, Answer{offer.call, context_.highest, offer.address});
     again(context_.adapted(&Timing::answer_backoff));
@@ -201,7 +201,7 @@ void Calling::answer_arrived(NodeId from, Incarnation incarnation, const Answer&
     else if (!had_most && most_answered()) answers_until_ = context_.after(&Timing::late_answers);
 }
 
-/// One node may have been frozen. If most are late, the calls do not wait long enough.
+/// A single late node may have been frozen. If most nodes are late, the timeout is too short.
 void Calling::answer_came_late(NodeId from) {
     late_.insert(from);
     if (late_.size() < 2 || 2 * late_.size() < living_.size()) return;
@@ -217,13 +217,13 @@ bool Calling::all_answered() const {
 
 bool Calling::most_answered() const { return 2 * (answers_.size() + 1) > expected().size(); }
 
-/// Nobody else will answer this call, and this node has read the register again.
+/// Called after the call has timed out and the register has been reread.
 void Calling::answers_are_over() {
     if (all_answered() || most_answered() ||
         context_.now.steady >= silent_since_ + context_.adapted(&Timing::ring_silent)) {
         ask_for_epoch();
     } else {
-        // Two candidates that call in the same moment should not do so for ever.
+        // Add jitter so that two candidates do not keep colliding.
         again(Duration{context_.random() % 20'000});
     }
 }
@@ -237,7 +237,7 @@ void Calling::ask_for_epoch() {
 }
 
 void Calling::repeat_call(const Waiting& waiting) {
-    // A view with a node that has died or frozen since its answer would need a second grant.
+    // Drop nodes that have died or frozen since they answered, because including them would force another view change.
     std::erase_if(answers_, [&](const auto& one) {
         return !living_.contains(one.first) || one.second.at + context_.overdue_after() < called_at_;
     });
@@ -247,7 +247,7 @@ void Calling::repeat_call(const Waiting& waiting) {
         context_.send(node, waiting);
         context_.send(node, Call{call_, granting_after_, disk_full_});
     }
-    if (!all_answered()) context_.act(SendHeartbeat{});  // for nodes that cannot hear this one
+    if (!all_answered()) context_.act(SendHeartbeat{});  // for nodes that our messages cannot reach
     context_.act(ReadRegister{});
 }
 

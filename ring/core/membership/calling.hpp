@@ -1,5 +1,4 @@
-// How a node that is in no ring finds the next one: which nodes are alive, which of them calls the others, and when the
-// candidate asks the ledger for an epoch.
+// Ring formation: finds the live nodes, picks a candidate to call the others, and requests an epoch from the ledger.
 #pragma once
 
 #include <deque>
@@ -14,89 +13,90 @@
 
 namespace anel {
 
-/// The search for the next epoch, from the end of one until a view is entered.
+/// Runs from the end of one epoch until the node enters the next view.
 ///
-/// The ledger's register lists the living nodes, and a node that died is gone from it at once. So there is no fixed
-/// number of nodes that a ring needs. The rules:
-/// 1. The living nodes call in the order of their ids, 20 ms apart, so that as a rule one calls and the others answer.
-/// 2. When all living nodes have answered, the candidate asks the ledger for an epoch.
-/// 3. When more than half have answered, the others get 20 ms more. Nodes that are still silent then are left out.
-/// 4. With half or fewer, the silent ones may have a ring themselves. Such a ring writes a beat to the register every
-///    100 ms. The candidate asks for an epoch only after 600 ms without a beat.
-/// 5. While a grant takes long, the candidate repeats its call. Nobody else calls meanwhile, and the view gets all nodes
-///    that still answer at the end.
+/// The register lists the live nodes, and a dead node disappears from it immediately, so no fixed quorum is needed. The
+/// rules are:
+/// 1. Live nodes send a Call in id order, 20 ms apart. Usually the first one calls and all the others answer.
+/// 2. Once all live nodes have answered, the candidate requests an epoch from the ledger.
+/// 3. Once a majority has answered, the remaining nodes get another 20 ms before they are left out.
+/// 4. Without a majority, the other nodes may have their own ring, which would write a heartbeat to the register every
+///    100 ms. The candidate therefore only requests an epoch after 600 ms without a heartbeat.
+/// 5. During a slow grant, the candidate repeats its call, and no other node calls. The view includes all nodes that
+///    are still answering when the grant completes.
 ///
-/// For example, nodes 0 to 4 have a ring, and 0, 3 and 4 are killed at once. Nodes 1 and 2 see links drop, and find
-/// only themselves in the register. Node 1 calls, node 2 answers, and that is everyone. Had the same three nodes been
-/// frozen, nodes 1 and 2 would be two of five, and would continue after 600 ms. Had a network cut them off, the three
-/// would have a ring at once and write beats, and nodes 1 and 2 would send their clients there.
+/// For example, nodes 0, 3 and 4 of a five-node ring are killed. Nodes 1 and 2 see their links drop, and find only
+/// themselves in the register. Node 1 calls, node 2 answers, and the new ring is complete. If the three nodes were
+/// frozen instead, nodes 1 and 2 would be a minority and would wait 600 ms. In a network partition, the three would
+/// form a ring and write heartbeats, and nodes 1 and 2 would tell their clients to fail over.
 ///
-/// On a slow machine all these times grow (timeout_factor.hpp).
+/// All these timeouts increase on a slow machine (timeout_factor.hpp).
 ///
-/// None of this is needed for safety: the ledger grants each epoch once, and nobody can write under an older one.
+/// Safety does not depend on these rules: the ledger grants each epoch once, and rejects writes from older epochs.
 class Calling {
 public:
     Calling(Context& context, Exclusions& excluded) : context_{context}, excluded_{excluded} {}
 
-    /// The node has just left an epoch, or started.
+    /// Starts looking for a ring, at startup or after leaving an epoch.
     void begin();
-    /// Looks for a ring again after `wait`, when it is this node's turn.
+    /// Retries after `wait`, once it is this node's turn.
     void again(Duration wait);
-    /// As begin(), but this node calls before all others.
+    /// Like begin(), but calls without waiting for this node's turn.
     void begin_first();
-    /// A message came from this node, so it is alive.
+    /// Marks a node as alive after receiving a message from it.
     void heard_of(NodeId node) { living_.insert(node); }
-    /// Another ring has given a sign of life.
+    /// Records that another ring is active.
     void ring_lives() { silent_since_ = context_.now.steady; }
 
     void living_nodes(const LivingNodes& found);
-    /// Takes the next step now that this node has read the register: waits for its turn, calls, or ends the wait for
-    /// answers.
+    /// Continues after the register has been read: keeps waiting for this node's turn, sends a call, or stops
+    /// collecting answers.
     void go_on();
-    /// Another candidate calls, and this node is in no epoch.
+    /// Handles another candidate's call while this node is not in an epoch.
     void call_arrived(NodeId from, const Call& call);
     void answer_arrived(NodeId from, Incarnation incarnation, const Answer& answer);
     void link_bound(LinkId link, const std::string& address);
     void grant_refused(const GrantRefused& refused);
-    /// This node's grant takes long. Tells all living nodes, and asks them whether they are still there.
+    /// During a slow grant, tells all live nodes to keep waiting, and checks that they still respond.
     void repeat_call(const Waiting& waiting);
-    /// Another candidate's grant takes long. For one token timeout this node answers only that candidate, and does not call.
+    /// Waits for another candidate's slow grant. For one token timeout, this node sends no calls and answers only that
+    /// candidate.
     void wait_for_grant(NodeId candidate);
     [[nodiscard]] Instant granting_since() const { return granting_since_; }
-    /// The predecessor of the next view learned of that view before this node, and has sent its link hello.
+    /// Saves a LinkHello from a predecessor that received the next view before this node did.
     void keep_early_hello(LinkId link, const LinkHello& hello);
 
-    /// The ledger has answered ask_for_epoch(). @return whether this node still waits for that answer: meanwhile it may
-    /// have entered the view of another candidate.
+    /// Records the ledger's response to ask_for_epoch(). Returns false if the response is obsolete, for example because
+    /// this node has since entered another candidate's view.
     [[nodiscard]] bool takes_answer() { return --asked_ == 0 && phase_ == Phase::granting; }
-    /// The members of an epoch that was granted to this node: itself, and all that have answered.
+    /// Builds the view for a granted epoch from this node and all the nodes that answered.
     [[nodiscard]] View view_of(const Grant& grant);
-    /// Whether this node has told a candidate this link address.
+    /// Returns true if this node has offered the link address to a candidate.
     [[nodiscard]] bool has_offered(const std::string& address) const;
     struct Inbound {
         LinkId link;
         std::optional<LinkHello> early_hello;
     };
-    /// A view was entered: hands over the link that it names, and closes all others.
+    /// Called on entering a view. Returns the link with the given address, and closes all other offered links.
     [[nodiscard]] std::optional<Inbound> end(const std::string& address);
 
     void ticked();
     [[nodiscard]] Instant next_wakeup() const { return phase_ == Phase::calling ? answers_until_ : poll_at_; }
-    /// Seeking, calling or granting.
+    /// Returns `seeking`, `calling` or `granting`.
     [[nodiscard]] Phase phase() const { return phase_; }
-    /// The nodes are in no epoch because the ledger has no space for one.
+    /// Returns true if a full disk is preventing a new epoch.
     [[nodiscard]] bool disk_full() const { return disk_full_; }
     [[nodiscard]] const std::set<NodeId>& living() const { return living_; }
 
 private:
-    /// A link that this node has bound for one call. Its address is told to the candidate, for this node's predecessor.
+    /// A link bound in response to one call. The candidate passes its address on to this node's predecessor.
     struct Offer {
         CallId call;
         NodeId candidate;
         LinkId link;
         std::string address;
         std::optional<LinkHello> early_hello;
-        Instant until;  ///< the candidate gets this time before this node calls itself
+        Instant until;  ///< this node defers to the candidate until then
     };
     void read_register();
     void call();
@@ -116,15 +116,15 @@ private:
     Exclusions& excluded_;
     Phase phase_ = Phase::seeking;
     std::set<NodeId> living_;      ///< as last read from the register, plus the nodes heard from since
-    std::uint64_t beats_ = 0;      ///< LivingNodes::beats at that read; a change means that some ring works
-    Instant silent_since_;         ///< no other ring has given a sign of life since then
-    Instant not_before_;           ///< when the turns begin
-    Instant poll_at_;              ///< seeking: when to read the register next
-    bool reads_register_ = false;  ///< it has asked for the living nodes, and waits for the answer
+    std::uint64_t beats_ = 0;      ///< the last heartbeat count read; it changes while a ring is active
+    Instant silent_since_;         ///< when another ring was last seen to be active
+    Instant not_before_;           ///< when the first candidate's turn starts
+    Instant poll_at_;              ///< when to read the register next while seeking
+    bool reads_register_ = false;  ///< a ReadRegister action is outstanding
     bool first_ = false;           ///< this node need not wait for its turn
-    bool disk_full_ = false;       ///< the last grant found no space: seen here, or told by a candidate
-    Instant others_first_until_;   ///< this node found no space for an epoch, so until then all others may call first
-    int asked_ = 0;                ///< epochs that the ledger was asked for, and has not answered
+    bool disk_full_ = false;       ///< the last grant, ours or another candidate's, failed on a full disk
+    Instant others_first_until_;   ///< after our grant fails on a full disk, other nodes call first until this time
+    int asked_ = 0;                ///< the number of outstanding AskGrant actions
     CallId call_;
     Instant called_at_;  ///< when `call_` was last sent
     struct Answered {
@@ -133,13 +133,14 @@ private:
     };
     std::map<NodeId, Answered> answers_;
     Instant granting_since_;
-    /// The highest epoch when the ledger was asked. A call with a newer one would end that epoch.
+    /// The highest known epoch when the grant was requested. Repeated calls use this value, because sending a newer
+    /// epoch would make its members abandon it.
     Epoch granting_after_;
     NodeId awaited_;  ///< another candidate, whose grant is in progress
     Instant awaited_until_;
-    std::set<NodeId> late_;  ///< they have answered a call that was over, since most answered one in time
+    std::set<NodeId> late_;  ///< nodes that answered too late since a majority last answered in time
     Instant answers_until_;
-    std::deque<Offer> offers_;  ///< the newest is last. Older ones are kept: their candidates may have got the grant
+    std::deque<Offer> offers_;  ///< oldest first; older offers are kept because their candidates may still win
 };
 
 }  // namespace anel

@@ -44,17 +44,16 @@ void Membership::leave_epoch() {
     clients_.epoch_left();
 }
 
-/// Leaves the epoch, if there is one, and seeks the next one.
+/// Leaves the current epoch, if any, and starts looking for a new ring.
 ///
-/// The links stay open until the next view is entered: a neighbour takes a closed link to mean that this node died. For
-/// example, node 1 suspects the token and leaves the epoch. If it closed its links now, node 2 might see that before it
-/// hears node 1's `suspect`, and would name node 1 to all members as the cause.
+/// The links stay open until the next view, because neighbors interpret a closed link as a crash. If node 1 closed its
+/// links now, node 2 might notice that before receiving the Suspect message, and wrongly report node 1 as the cause.
 void Membership::seek() {
     if (in_epoch()) leave_epoch();
     go(Stage::searching);
     admit_at_.reset();
     beat_at_.reset();
-    callers_.clear();  // they call again by themselves
+    callers_.clear();  // they will retry
     calling_.begin();
 }
 
@@ -68,8 +67,8 @@ void Membership::call_arrived(NodeId from, Incarnation incarnation, const Call& 
     if (excluded(from)) return;
     calling_.heard_of(from);
     if (in_epoch()) {
-        // A member that calls has left this epoch. `highest` distinguishes this call from one that it made before it
-        // entered.
+        // A call from a member means that it has left this epoch. Checking `highest` rules out delayed calls from
+        // before the epoch.
         const bool left_it = view_->has(from, incarnation) && call.highest >= view_->epoch;
         if (left_it || call.highest > view_->epoch) {
             seek();
@@ -77,14 +76,14 @@ void Membership::call_arrived(NodeId from, Incarnation incarnation, const Call& 
             send_ring_works(from);
             return;
         } else {
-            callers_.insert(from);  // answered when the holder of the token gives a sign of life
+            callers_.insert(from);  // reply once the token holder responds
             token_handler_.probe();
             return;
         }
     } else if (excluded(context_.config.self)) {
-        return;  // links with this node do not work, and the others can do without it
+        return;  // our links are failing, so let the others form a ring without us
     }
-    // A node that cannot read the ledger would never be ready, so no view with it would get a token.
+    // If we cannot read the ledger, we would never become ready, and would block any view that included us.
     if (context_.ledger_hangs()) return;
     context_.highest = std::max(context_.highest, call.highest);
     calling_.call_arrived(from, call);
@@ -104,15 +103,15 @@ void Membership::ring_works_arrived(NodeId from, Incarnation incarnation, const 
     if (works.coordinator == context_.config.self || phase() == Phase::granting || phase() == Phase::stopped) return;
     calling_.ring_lives();
     calling_.again(context_.adapted(&Timing::call_again));
-    // The number alone does not name an epoch: a ledger that was put back to a snapshot grants it again.
+    // Comparing epoch numbers is not enough, because a ledger restored from a snapshot grants the same numbers again.
     if (view_ && works.epoch == view_->epoch && works.coordinator == view_->coordinator &&
         view_->has(from, incarnation)) {
-        // This node has left that very epoch, and the members have not heard so. They still count it as a member, so
-        // they would answer a `join` with the same message for ever. It tells them that the epoch has to end.
+        // We have left this epoch, but the other members have not noticed. They would answer every Join with RingWorks,
+        // so tell them to end the epoch instead.
         send_to_members(Suspect{view_->epoch, SuspectReason::join, context_.config.self});
     } else if (!excluded(works.coordinator)) {  // this node would not answer the call of an excluded coordinator
-        // After a `join` the ring is stopped until this node has read what was decided without it. So it reads
-        // most of that first, and then asks in ask_to_join().
+        // Joining pauses the ring until we have caught up with the ledger. To keep that pause short, catch up first,
+        // and send Join afterwards from ask_to_join().
         const bool reads = std::exchange(coordinator_to_join_, works.coordinator).has_value();
         if (!reads) context_.act(CatchUp{context_.tip.round, works.epoch});
     }
@@ -135,16 +134,18 @@ void Membership::view_arrived(NodeId from, const View& view) {
     context_.act(CatchUp{context_.tip.round, view.epoch});
 }
 
-/// Whether the very next epoch has all members of the last one, in the same incarnations. Then nobody was dead, only
-/// slow. A node that comes back an epoch later does not count, because it was the silent one.
+/// Returns true if the immediately following epoch contains every previous member with the same incarnation, which
+/// means that the suspected node was only slow. A node that rejoins in a later epoch does not count, since it really
+/// was unresponsive.
 bool Membership::nobody_is_gone(const View& before, const View& now) {
     if (now.epoch != before.epoch.next()) return false;
     return std::ranges::all_of(before.members,
                                [&](const Member& known) { return now.has(known.id, known.incarnation); });
 }
 
-/// On a very slow machine no epoch has all members of the last one, because some are always late. There it shows in one
-/// epoch after the other that ends for a silence at once. A link that is blocked does that, too, and is no such sign.
+/// Increases the timeouts if the last epoch ended by mistake. On a very slow machine, some members always miss the next
+/// view, so nobody_is_gone() is not enough. We also look for a series of epochs that time out quickly, ignoring those
+/// with a failed link.
 void Membership::learn_from_ending(const View& next) {
     const auto ending = std::exchange(ending_, {});
     if (!ending.was_brief || (ending.had_token && !ending.was_silent)) brief_epochs_ = 0;
@@ -152,8 +153,8 @@ void Membership::learn_from_ending(const View& next) {
     if (ending.was_silent && (nobody_is_gone(*view_, next) || brief_epochs_ > 1)) context_.note_false_suspicion();
 }
 
-/// The ledger has granted an epoch to this node, which coordinates it. Nobody uses the epoch if this node was slow
-/// between the grant and the end of its reading, and another one has the next epoch by now.
+/// Enters the granted epoch as its coordinator. The grant is discarded if another node obtained a newer epoch while
+/// this node was reading the ledger.
 void Membership::granted(const Grant& grant, Epoch newest) {
     if (!calling_.takes_answer()) return;
     if (newest > grant.epoch) return calling_.grant_refused({newest, false});
@@ -188,7 +189,7 @@ void Membership::enter(const View& view) {
 }
 
 void Membership::caught_up() {
-    // An answer that was under way when this node entered the view may lack rounds. The next one has them.
+    // A read that started before we entered the view may be missing rounds, so wait for the next one.
     if (stage_ != Stage::entering || context_.ledger_wait.is_waiting() || context_.tip.epoch < view_->epoch) return;
     caught_up_ = true;
     context_.tip.epoch = view_->epoch;
@@ -219,7 +220,7 @@ void Membership::link_hello_arrived(LinkId link, const LinkHello& hello) {
 
 void Membership::link_welcome_arrived(LinkId link, const LinkWelcome& welcome) {
     if (late_link_ && link == late_link_->link) {
-        // The link works, and this node did not wait long enough.
+        // The link works after all, so our timeout was too short.
         context_.note_false_suspicion();
         excluded_.link_works(late_link_->successor);
         context_.act(CloseLink{link});
@@ -261,10 +262,9 @@ void Membership::token_came() {
     if (coordinates()) check_missing();
 }
 
-/// Living nodes that are not in this ring may be unable to reach it. The coordinator writes regular beats to the
-/// register, so that they do not form a ring of their own.
-///
-/// They may also be idle in an older epoch, unaware that it is over. So the coordinator sends them RingWorks regularly.
+/// Handles live nodes that are outside this ring. They may be unable to reach us, so the coordinator writes heartbeats
+/// to the register to keep them from forming their own ring. They may also be idle in an epoch that has ended, so it
+/// periodically sends them RingWorks.
 void Membership::check_missing() {
     const auto now = context_.now.steady;
     const bool is_notice_due = now >= notify_missing_at_;
@@ -279,16 +279,17 @@ void Membership::check_missing() {
     else if (!beat_at_) beat_at_ = now;
 }
 
-/// How long an epoch may take until its first token. The coordinator waits a little longer than the others, so that a
-/// member whose link does not work can say so first.
+/// Returns how long to wait for an epoch's first token. The coordinator waits slightly longer, so that a member with a
+/// failed link can report it first.
 Duration Membership::start_timeout() const {
     const auto timeout = context_.adapted(&Timing::token_timeout);
     return coordinates() ? timeout * 5 / 4 : timeout;
 }
 
-/// The link to the successor never worked, so the successor is left out of the next views for a while (Exclusions). A
-/// node reports that only if its own predecessor has reached it. A node with no working link at all is more likely the
-/// cause itself, and would take a good member out of the ring. @return whether it was reported, which ends the epoch.
+/// Reports that the link to the successor never came up, which temporarily excludes the successor (see Exclusions). We
+/// only do this if our inbound link works. If neither link works, the fault is probably ours, and we would exclude a
+/// healthy member.
+/// @return true if the failure was reported, which ends the epoch
 bool Membership::accuse_successor() {
     if (!inbound_works_ || outbound_works_) return false;
     const auto cause = excluded_.cause_of_dead_link(successor().id);
@@ -309,7 +310,8 @@ void Membership::start_overdue() {
 
 // --- a view change that waits for a ledger (docs/decisions/0065) ---------------------------------
 
-/// When to tell the others again that the view change waits for this node's ledger; none: it does not, or that hangs.
+/// Returns when to send the next Waiting message. Returns nullopt if the view change is not waiting for this node's
+/// ledger, or if the ledger is hung.
 std::optional<Instant> Membership::waiting_due_at() const {
     const bool is_granting = phase() == Phase::granting;
     const bool is_reading = stage_ == Stage::entering && context_.ledger_wait.is_waiting();
@@ -337,8 +339,8 @@ bool Membership::waiting_arrived(NodeId from, Incarnation incarnation, const Wai
     return true;
 }
 
-/// Restarts the timeout for the first token. Clients are not sent away either, because no other node could serve them
-/// sooner. But they are told if the ledger is away or full.
+/// Restarts the timeout for the first token. Also postpones rejecting clients, since no other node could serve them
+/// sooner, unless the ledger is unreachable or the disk is full.
 void Membership::extend_view_change(const Waiting& waiting) {
     const auto now = context_.now.steady;
     if (stage_ == Stage::entering) since_ = now;
@@ -365,11 +367,11 @@ void Membership::suspect_arrived(NodeId from, Incarnation incarnation, const Sus
     if (suspect.epoch != view_->epoch || !view_->has(from, incarnation)) return;
     record(suspect);
     if (!in_epoch()) return;
-    // The sender waited for the first token in vain and does not know which link is missing. This node may know.
+    // The sender timed out waiting for the first token, but does not know which link failed. Check whether it was ours.
     const bool known_why =
         suspect.reason == SuspectReason::start_overdue && stage_ == Stage::entering && accuse_successor();
     if (!known_why) seek();
-    // The coordinator ended the epoch to admit somebody, and is about to call.
+    // The coordinator ended the epoch to admit a node, so wait for its call.
     if (suspect.reason == SuspectReason::join && from == view_->coordinator) {
         calling_.again(context_.adapted(&Timing::call_stagger));
     }
@@ -378,7 +380,7 @@ void Membership::suspect_arrived(NodeId from, Incarnation incarnation, const Sus
 /// Records what a suspicion implies for the next epoch.
 void Membership::record(const Suspect& suspect) {
     if (suspect.reason == SuspectReason::bid_lost) context_.bid_was_lost();
-    // A link that does not come up in time also counts as a silence.
+    // A link that does not come up in time also counts as a timeout.
     const bool link_failed = suspect.reason == SuspectReason::link_failed;
     ending_.link_failed |= link_failed;
     ending_.was_silent |=
@@ -386,9 +388,9 @@ void Membership::record(const Suspect& suspect) {
     if (link_failed && suspect.about != context_.config.self) leave_out(suspect.about);
 }
 
-/// A working link that drops means that the neighbour is gone. A link that drops before it ever worked does not: the
-/// node at its other end answers calls, so it would be in the next view, and the link would fail again. It is reported
-/// as a link that failed, as soon as the predecessor has reached this node and so shown that the cause is not here.
+/// If an established link drops, the neighbor is gone. If a link drops before it is established, the neighbor may still
+/// answer calls, and the link would fail again in the next view. We report that case as `link_failed` once our inbound
+/// link is up, which shows that the fault is not ours.
 void Membership::link_dropped(LinkId link) {
     if (late_link_ && link == late_link_->link) late_link_.reset();
     if (is_inbound(link)) {
@@ -397,20 +399,21 @@ void Membership::link_dropped(LinkId link) {
         suspect({SuspectReason::link_dropped, successor().id});
     } else if (is_outbound(link) && !accuse_successor()) {
         outbound_failed_ = true;
-        send_to_members(Join{view_->epoch});  // if the others have left this epoch, their answers name the new one
+        send_to_members(Join{view_->epoch});  // if the others have moved on, they reply with the new epoch
     }
 }
 
 void Membership::join_arrived(NodeId from, Incarnation incarnation) {
     if (stage_ != Stage::operational || excluded(from)) return;
     if (!coordinates() || view_->has(from, incarnation)) {
-        // This node does not admit anybody, or the sender is a member already: it was asleep, or this message is old.
+        // Either we are not the coordinator, or the sender is already a member (it was paused, or the message is
+        // stale).
         send_ring_works(from);
         return;
     }
     calling_.heard_of(from);
-    // Other nodes may be about to ask as well, so the change waits a moment and admits all of them.
-    // On a slow disk it waits for a few syncs, so that clients get an ack between two grants.
+    // Delay the view change briefly, so that other nodes can join at the same time. On a slow disk, wait long enough
+    // for a few syncs, so that clients still get acks between view changes.
     if (admit_at_) return;
     joiner_ = from;
     const auto delay = context_.ledger_wait.scaled(context_.adapted(&Timing::admit_after));
@@ -418,7 +421,7 @@ void Membership::join_arrived(NodeId from, Incarnation incarnation) {
     if (*admit_at_ <= context_.now.steady) admit(from);
 }
 
-/// Ends the epoch on purpose, and calls all living nodes.
+/// Ends the epoch to admit new nodes, and calls all live nodes.
 void Membership::admit(NodeId joiner) {
     suspect({SuspectReason::join, joiner});
     calling_.begin_first();
@@ -429,8 +432,8 @@ void Membership::answer_callers() {
     for (const auto caller : std::exchange(callers_, {})) send_ring_works(caller);
 }
 
-/// Deadlines have passed while this process did not run, and that is not the fault of others. So it blames nobody, and
-/// asks the members whether there is a newer epoch.
+/// Timeouts that expired while this process was paused say nothing about the other nodes. Restart them, and ask the
+/// members whether there is a newer epoch.
 void Membership::was_asleep() {
     if (in_epoch()) {
         since_ = context_.now.steady;

@@ -1,4 +1,4 @@
-// The members of the ring: how the members of a view enter it until the token can start, and how an epoch ends.
+// Ring membership: entering a view, starting its token, and ending an epoch.
 #pragma once
 
 #include <optional>
@@ -14,25 +14,25 @@
 
 namespace anel {
 
-/// The view change (docs/DESIGN.md, section 5). Safety needs two things of it: the coordinator starts one token in an
-/// epoch, and a view names incarnations and link addresses. All the rest decides only how soon there is a ring again.
+/// Implements view changes (docs/DESIGN.md, section 5). Safety requires only two things: the coordinator creates one
+/// token per epoch, and a view specifies each member's incarnation and link address. Everything else only affects
+/// recovery time.
 ///
 /// For example, nodes 0, 1 and 2 are in epoch 4, and node 0 is killed while it holds the token:
-/// 1. The links of nodes 1 and 2 to node 0 drop: link_dropped(). Each tells the other with `suspect`, leaves the epoch
-///    and seeks the next one (Calling).
-/// 2. Node 1 has the lowest id of the living nodes, so it calls. Node 2 answers, and the ledger grants epoch 5 to node
-///    1 alone: granted(). The grant also syncs and writes what node 0 had decided (ring/ledger/grant.cpp).
-/// 3. Nodes 1 and 2 enter the view {1, 2}, read what was decided since, and say hello over the new links: enter(),
-///    caught_up().
-/// 4. Node 2 says that it is ready. Node 1 coordinates, and starts the token: start_if_all_ready().
+/// 1. Nodes 1 and 2 lose their links to node 0 (link_dropped). Each sends the other a Suspect message, leaves the
+///    epoch, and starts looking for a new ring (Calling).
+/// 2. Node 1 has the lowest live id, so it calls. Node 2 answers, and the ledger grants epoch 5 to node 1 (granted).
+///    The grant also syncs and writes out any rounds that node 0 had decided (ring/ledger/grant.cpp).
+/// 3. Both nodes enter the view {1, 2}, catch up with the ledger, and connect their new links (enter, caught_up).
+/// 4. Node 2 reports that it is ready, and node 1, the coordinator, creates the token (start_if_all_ready).
 ///
-/// Clients of nodes 1 and 2 lose nothing: their messages stay in the queue, and those that node 0 had not decided are
-/// bid again (Clients::bid_again()). Clients of node 0 send theirs again, to another node.
+/// No messages are lost. Nodes 1 and 2 resubmit the undecided requests in their queues (Clients::bid_again), and node
+/// 0's clients resend theirs to another node.
 class Membership {
 public:
     Membership(Context& context, Clients& clients, TokenHandler& token_handler);
 
-    /// The node has read the ledger and begins to look for a ring.
+    /// Starts looking for a ring. The ledger must already be loaded.
     void start();
 
     void living_nodes(const LivingNodes& found);
@@ -56,23 +56,25 @@ public:
     void grant_refused(const GrantRefused& refused) {
         if (calling_.takes_answer()) calling_.grant_refused(refused);
     }
-    /// This node has read the ledger. If it did so in order to join a working ring, it now asks that ring's
+    /// Called after reading the ledger. If this node was catching up to join a working ring, sends Join to its
     /// coordinator.
     void ask_to_join();
-    /// This node has read the ledger. If it is entering a view, it is now ready as soon as both its links work.
+    /// Called after reading the ledger. If this node is entering a view, it becomes ready as soon as both of its links
+    /// are up.
     void caught_up();
 
-    /// The epoch cannot continue: tells all members, leaves it and seeks the next one.
+    /// Ends the epoch, notifies all members, and starts looking for a new ring.
     void suspect(const Suspicion& suspicion);
-    /// The token is here. The first time in an epoch, this makes the node operational.
+    /// Called when the token arrives. The first arrival in an epoch makes the node operational.
     void token_came();
-    /// The token is known to be alive. Nodes that called while that was not clear are told that this ring works.
+    /// Sends RingWorks to the nodes that called while we were checking whether the token was still alive.
     void answer_callers();
-    /// True once after each SendHeartbeat: nodes outside this ring may have a newer epoch, so see whether the segment is sealed.
+    /// Returns true once after each SendHeartbeat. The caller should then check whether the segment is sealed, because
+    /// nodes outside this ring may have started a newer epoch.
     [[nodiscard]] bool take_seal_check() { return std::exchange(may_be_over_, false); }
-    /// This process did not run for a while.
+    /// Called when this process resumes after a pause.
     void was_asleep();
-    /// Tells the members that this node leaves the ring.
+    /// Tells the members that this node is leaving the ring.
     void leave();
     void ticked();
 
@@ -82,21 +84,21 @@ public:
         return in_epoch() && view_->has(node, incarnation);
     }
     [[nodiscard]] bool in_epoch() const { return stage_ == Stage::entering || stage_ == Stage::operational; }
-    /// This node has applied everything that was decided before the epoch.
+    /// Returns true once this node has applied all rounds from earlier epochs.
     [[nodiscard]] bool may_take_token() const { return in_epoch() && caught_up_; }
     [[nodiscard]] bool is_inbound(LinkId link) const { return in_epoch() && inbound_ == link; }
     [[nodiscard]] bool is_outbound(LinkId link) const { return in_epoch() && outbound_ == link; }
-    /// When this node begins to refuse its clients, unless it is in a working ring by then.
+    /// Returns when this node will start rejecting clients if it still has no working ring.
     [[nodiscard]] Instant no_ring_at() const { return no_ring_at_; }
-    /// The nodes are in no epoch because the ledger has no space for one.
+    /// Returns true if a full disk is preventing a new epoch.
     [[nodiscard]] bool disk_full() const { return calling_.disk_full(); }
     [[nodiscard]] std::optional<Instant> next_wakeup() const;
 
 private:
     enum class Stage {
-        searching,    ///< in no view; `calling_` looks for the next one
-        entering,     ///< in a view whose token has not come yet
-        operational,  ///< in a view whose token has come
+        searching,    ///< not in a view; `calling_` is looking for one
+        entering,     ///< in a view, waiting for the first token
+        operational,  ///< in a view, and has received the token
         stopped,      ///< has left the ring
     };
     void go(Stage stage);
@@ -135,9 +137,9 @@ private:
     Instant since_;  ///< when this stage began
     Instant no_ring_at_;
     Instant waiting_sent_at_;
-    std::optional<NodeId> coordinator_to_join_;  ///< to be asked for admission, once this node has read the ledger
+    std::optional<NodeId> coordinator_to_join_;  ///< the node to send Join to after catching up with the ledger
 
-    std::optional<View> view_;  ///< the present one, or the last one
+    std::optional<View> view_;  ///< the current or most recent view
     Instant entered_at_;
     /// How the last epoch ended.
     struct Ending {
@@ -146,26 +148,26 @@ private:
         bool had_token = false;
         bool was_brief = false;  ///< it lasted for a few timeouts at most
     } ending_;
-    int brief_epochs_ = 0;  ///< that ended for a silence, since the last one that worked
+    int brief_epochs_ = 0;  ///< short epochs that have timed out since the last healthy one
     std::optional<LinkId> inbound_;
     std::optional<LinkId> outbound_;
     bool inbound_works_ = false;
     bool outbound_works_ = false;
-    bool outbound_failed_ = false;  ///< its connection went away before the successor had said welcome
+    bool outbound_failed_ = false;  ///< the outbound link dropped before LinkWelcome arrived
     struct LateLink {
         LinkId link;
         NodeId successor;
     };
-    std::optional<LateLink> late_link_;  ///< it did not work in time, and this node has accused its successor
+    std::optional<LateLink> late_link_;  ///< a timed-out link, kept open to detect whether it was merely slow
     bool caught_up_ = false;
     std::set<NodeId> ready_;
-    Instant repeat_at_;                ///< when to send link hello, ready and view again
+    Instant repeat_at_;                ///< when to resend LinkHello, Ready and NewView
     std::optional<Instant> admit_at_;  ///< when this coordinator ends the epoch to let `joiner_` in
-    NodeId joiner_;                    ///< the first that asked. Others may have done so since
-    Instant notify_missing_at_;        ///< when to send RingWorks again to living nodes outside this ring
+    NodeId joiner_;                    ///< the first node that asked to join
+    Instant notify_missing_at_;        ///< when to resend RingWorks to live nodes outside this ring
     bool may_be_over_ = false;
-    std::optional<Instant> beat_at_;  ///< some living nodes are not in this ring: when to write the next beat
-    std::set<NodeId> callers_;        ///< nodes that called while it was not clear whether the token is alive
+    std::optional<Instant> beat_at_;  ///< the next heartbeat; set while live nodes are outside this ring
+    std::set<NodeId> callers_;        ///< nodes that called while we were checking on the token
 };
 
 }  // namespace anel

@@ -7,7 +7,7 @@
 namespace anel {
 
 void Gathering::append_took(Duration took) {
-    // It doubles at most, so that one stalled append causes no long wait.
+    // Let the estimate at most double, so that one stalled append does not cause a long wait.
     append_ = std::clamp(took, remote_wait_min, 2 * append_.value_or(remote_wait_min));
     if (took < remote_wait_min) is_log_near_ = true;
 }

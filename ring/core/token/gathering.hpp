@@ -1,9 +1,9 @@
-// Gathering before a sync, as group commit does in databases (DeWitt and others, 1984). Clients that were acked together
-// come back together, so the holder waits a moment for them all (docs/decisions/0042).
+// Group commit (DeWitt et al., 1984). Clients that are acked together tend to push again together, so the holder
+// briefly waits for all of them before closing a round.
 //
-// For example, one sync has acked five clients. The first of them pushes again 60 us later, and the last one 150 us
-// later. The holder closes the round then, and one sync serves all five. Without the wait the first push would get a
-// sync of its own, and the other four would wait for two.
+// For example, one sync acks five clients, which push again between 60 and 150 us later. The holder closes the round
+// after the last push, so one sync serves all five. Without the wait, the first push would get its own sync, and the
+// other four would have to wait for two syncs.
 #pragma once
 
 #include <chrono>
@@ -16,41 +16,41 @@ namespace anel {
 
 class Gathering {
 public:
-    /// The longest wait, from the first request on. That is about the time of a quick sync.
+    /// The maximum wait after the first request. This is roughly the duration of a fast sync.
     static constexpr Duration wait_max = std::chrono::microseconds{200};
-    /// With a replicated log the wait may be as long as an append takes, and at least this long. A wait pays off only
-    /// if the clients are back sooner than that, so it is used only if they were the last time (docs/decisions/0061).
+    /// With a replicated log, the wait is limited to the duration of an append, or to this value if that is longer.
+    /// Waiting only pays off if the clients respond within the limit, so we only wait if they did so last time.
     static constexpr Duration remote_wait_min = std::chrono::milliseconds{2};
-    /// If none of the clients has come back this long after their acks, they are not expected any more.
+    /// Stop expecting the clients if none of them has pushed again within this time after the acks.
     static constexpr Duration expected_for = std::chrono::milliseconds{3};
-    /// A round with this many bytes is worth a sync already.
+    /// A round of this size is large enough to sync without waiting for more.
     static constexpr std::size_t enough_bytes = 64 * 1024;
 
-    /// A replicated log has decided a round of this node in this time.
+    /// Records the latency of an append to the replicated log.
     void append_took(Duration took);
-    /// A sync has returned, and these actions have its acks. If several clients get one, all are expected back.
+    /// Counts the clients that `actions` acks after a sync. If there are several, we expect each of them to push again.
     void acks_sent(const Actions& actions, Instant now);
-    /// A request of a client has come, or a member's wake.
+    /// Records the arrival of a client request or a wake.
     void request_came(Instant now);
-    /// Whether the holder, which could close a round now, should wait. The first call that says so begins the wait.
-    /// @param bytes  of the requests that are here
+    /// Returns true if the holder should delay closing the round. The timer starts the first time this returns true.
+    /// @param bytes  the total size of the queued requests
     [[nodiscard]] bool waits(std::size_t bytes, Instant now);
-    /// When the wait is over at the latest; none: there is no wait.
+    /// Returns the deadline of the current wait, if any.
     [[nodiscard]] std::optional<Instant> until() const { return until_; }
-    /// The round is closed, or the token has left. Nobody is expected until the next acks.
+    /// Stops waiting, because the round was closed or the token was forwarded.
     void end() {
         expected_ = 0;
         until_.reset();
     }
 
 private:
-    /// How long the next wait may last; 0: there is none.
+    /// Returns the maximum duration of the next wait, or 0 if there should be no wait.
     [[nodiscard]] Duration wait_limit() const;
 
-    std::optional<Duration> append_;  ///< about the time of the last one; none: the ledger is local
-    bool is_log_near_ = false;       ///< some append was quicker than `remote_wait_min`, so that much is always allowed
-    bool are_clients_near_ = false;  ///< the last clients that were acked together all came back within `append_`
-    std::size_t returning_ = 0;      ///< how many of those are not back yet, whether we wait for them or not
+    std::optional<Duration> append_;  ///< the approximate latency of the last append; unset for a local ledger
+    bool is_log_near_ = false;        ///< an append took less than `remote_wait_min`, so we may always wait that long
+    bool are_clients_near_ = false;   ///< all clients in the last acked group pushed again within `append_`
+    std::size_t returning_ = 0;       ///< clients in that group that have not pushed again, even if we are not waiting
     std::size_t expected_ = 0;
     Instant acked_at_;
     std::optional<Instant> until_;

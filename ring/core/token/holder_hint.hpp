@@ -1,8 +1,9 @@
-// Which member this node names to its busy clients as the holder (docs/decisions/0041). It is only a hint.
+// Chooses the member that this node recommends to busy clients as the token holder (docs/decisions/0041). This is only
+// a hint.
 //
-// For example, node 0 is the coordinator, and busy clients are at nodes 1, 2 and 3, which write in turn. All three name
-// node 0, so their clients meet there, and the token follows. If node 2 holds the token instead, then after 50 ms nodes
-// 1 and 3 name node 2.
+// For example, nodes 1, 2 and 3 have busy clients and take turns writing. All three recommend the coordinator, node 0,
+// so the clients converge there and the token follows. If node 2 keeps the token instead, nodes 1 and 3 start
+// recommending it after 50 ms.
 #pragma once
 
 #include <chrono>
@@ -15,22 +16,22 @@ namespace anel {
 
 class HolderHint {
 public:
-    /// A member is named when it has written all rounds for this long. It is less than the time for which a client of
-    /// our libraries has to be busy, so the name has settled when they go.
+    /// The hint changes to a member once that member has written every round for this long.
     static constexpr Duration settled_after = std::chrono::milliseconds{50};
 
-    /// An epoch begins.
+    /// Resets the hint at the start of an epoch.
     void begin(NodeId coordinator) {
         named_ = coordinator;
         writer_.reset();
     }
-    /// This node has applied a round that `writer` wrote.
+    /// Records that this node has applied a round from `writer`.
     void round_of(NodeId writer, Instant now) {
         if (writer_ != writer) since_ = now;
         writer_ = writer;
         if (now >= since_ + settled_after) named_ = writer;
     }
-    /// None: the clients of this node should stay, because it is named itself, or the token may just have come here.
+    /// Returns nullopt if clients should stay, because this node is the recommended one or may have just received the
+    /// token.
     [[nodiscard]] std::optional<NodeId> for_clients_of(NodeId self) const {
         if (!writer_ || writer_ == self || named_ == self) return std::nullopt;
         return named_;
@@ -38,8 +39,8 @@ public:
 
 private:
     NodeId named_;
-    std::optional<NodeId> writer_;  ///< of the last round
-    Instant since_;                 ///< it has written all rounds since then
+    std::optional<NodeId> writer_;  ///< the writer of the last round
+    Instant since_;                 ///< when `writer_` last changed
 };
 
 }  // namespace anel

@@ -8,8 +8,7 @@
 namespace anel {
 namespace {
 
-/// Whether a later change of each session can replace this result's changes. It cannot if the session begins or ends
-/// here.
+/// Returns true if no session starts or ends in this result. Only then can later changes replace its changes.
 bool only_advances_sessions(const RoundResult& result) {
     return std::ranges::all_of(result.changes, [](const SessionChange& change) {
         return change.session && change.session->session_epoch < change.session->round;
@@ -27,19 +26,19 @@ std::size_t weight_of(const RoundResult& result) {
 bool merge(RoundResult& result, const RoundResult& next) {
     if (result.segment != next.segment) return false;
     if (!only_advances_sessions(result) || !only_advances_sessions(next)) return false;
-    // build_round() makes such changes in the order of their client ids, so they can be found by bisection.
+    // build_round() sorts these changes by client id, which allows a binary search.
     if (!std::ranges::is_sorted(next.changes, {}, &SessionChange::client_id)) return false;
     auto newer = next.changes;
     for (auto& old : result.changes) {
         const auto change = std::ranges::lower_bound(newer, old.client_id, {}, &SessionChange::client_id);
         if (change == newer.end() || change->client_id != old.client_id) continue;
         old.session.reset();  // marks it as replaced
-        // Runs count back from the last message. If those of this round were taken out, the older ones would mislead.
+        // Runs are counted back from the last message, so the older runs are unusable if the newer ones were removed.
         if (change->runs.empty()) continue;
         for (const auto& run : change->runs) append_run(old.runs, run);
         change->runs = std::move(old.runs);
     }
-    // The last change comes last, so that all members agree on which session was idle for longest.
+    // Keep the changes in chronological order, so that all members agree on the least recently used session.
     std::erase_if(result.changes, [](const SessionChange& change) { return !change.session; });
     std::ranges::move(newer, std::back_inserter(result.changes));
     result.round = next.round;
@@ -59,7 +58,7 @@ RoundResult rest_after(const Tip& applied, const RoundResult& result) {
                      .first = first,
                      .count = result.first.value + result.count - first.value,
                      .wall_us = result.wall_us,
-                     .output_bytes = result.output_bytes / result.rounds * rounds,  // only an estimate is made of it
+                     .output_bytes = result.output_bytes / result.rounds * rounds,  // an estimate is enough
                      .changes = {},
                      .rounds = rounds};
     for (const auto& [client_id, session, runs] : result.changes) {

@@ -1,24 +1,25 @@
-// One result for several rounds, so that a token stays small however long one node holds it.
+// Merges the results of consecutive rounds, so that the token stays small no matter how long one node holds it.
 //
-// For example, "tea" writes its message 4 in round 7 and 5 in round 9, and "milk" its message 2 in round 8. The merged
-// result says: after the three rounds up to 9, "milk" is at 2 and "tea" at 5. That brings a member to round 9 from
-// round 6, and also from 7 or 8, because a change says what a session is now, and not what was added to it. The
-// runs of a change are joined, so that the change of "tea" has the ledger sequences of both its messages.
+// For example, "tea" writes message 4 in round 7 and message 5 in round 9, and "milk" writes message 2 in round 8. The
+// merged result states that after round 9, "milk" is at 2 and "tea" is at 5. Changes contain absolute state rather than
+// deltas, so a member can apply this result at round 6, 7 or 8. Runs are concatenated, so the change for "tea" includes
+// the ledger sequences of both messages.
 #pragma once
 
 #include "ring/core/ledger.hpp"
 
 namespace anel {
 
-/// A measure of a result's size in a message. Each change counts once for each of its runs, and at least once.
+/// Estimates a result's encoded size as its number of runs, counting at least one per change.
 [[nodiscard]] std::size_t weight_of(const RoundResult& result);
 
-/// Extends `result` to cover the next round. @return false, with nothing changed, if members have to see that round
+/// Extends `result` to cover the next round. Returns false and leaves it unchanged if the rounds must be applied
 /// separately.
 [[nodiscard]] bool merge(RoundResult& result, const RoundResult& next);
 
-/// The part of a result that is new to a member. It would mistake the changes that it has applied for new ones.
-/// @param applied  its `round` is before the last one of `result`, and its `sequence` is the last one up to that round
+/// Returns the part of a merged result that a member has not yet applied, so that it does not mistake old changes for
+/// new ones.
+/// @param applied  the member's last applied round and sequence; the round must precede `result.round`
 [[nodiscard]] RoundResult rest_after(const Tip& applied, const RoundResult& result);
 
 }  // namespace anel

@@ -15,16 +15,16 @@
 namespace anel {
 namespace {
 
-/// A message that may be written in this round, and the time and node by which it is ordered.
+/// A candidate message for this round, with its sort key.
 struct Item {
-    Timestamp time = 0;  ///< the message's own, or a later one (choose_messages)
-    NodeId rank;         ///< the same for the node
-    NodeId node;         ///< the node that took it
+    Timestamp time = 0;  ///< the timestamp to sort by, which choose_messages() may raise
+    NodeId rank;         ///< the node id to sort by, which choose_messages() may replace
+    NodeId node;         ///< the node that received the message
     ClientSequence sequence;
     Message message;
 };
 
-/// A batch, as one node has bid it.
+/// A batch and the node that submitted it.
 struct Batch {
     NodeId node;
     PushRequest push;
@@ -66,7 +66,8 @@ public:
         for (auto& [client_id, share] : shares_) choose_messages(share);
         write_in_order();
         change_sessions();
-        // An empty bid asks for a round that shows its node's session table to be up to date (Clients::judge_by_round).
+        // A node submits an empty bid when it needs a round to confirm that its session table is current
+        // (Clients::judge_by_round).
         const bool is_wanted = context_.config.remote_ledger &&
                                std::ranges::any_of(bids, [](const Bid& bid) { return bid.entries.empty(); });
         if (record_.changes.empty() && !is_wanted && !context_.round_is_due()) return std::nullopt;
@@ -86,9 +87,8 @@ private:
             if (chunk == bid.chunks.size() || entry.bytes > bid.chunks[chunk].size() - offset) return;
             const auto frame = bid.chunks[chunk].bytes().subspan(offset, entry.bytes);
             offset += entry.bytes;
-            // Only the node that writes the round reads the frames. The others apply what it decided. If this node
-            // cannot read a frame that a newer program took, the frame is not written, and its client is told to
-            // continue after the last message that was.
+            // Only the writer decodes the frames, so members cannot disagree. If a newer node accepted a frame that we
+            // cannot decode, we skip it, and its client is told to resume after its last written message.
             const auto request = decode_taken(frame);
             if (request) read(bid.node, entry, *request);
         }
@@ -100,8 +100,8 @@ private:
                 [&](const PushRequest& push) { read(node, entry, push); },
                 [&](const HelloRequest& hello) {
                     auto& share = share_of(hello.client_id);
-                    // The session must be the one by which the hello was judged. Otherwise a hello that waited
-                    // in a paused node could take the session from a newer instance.
+                    // The session must not have changed since the hello was evaluated. Otherwise, a stale hello from a
+                    // paused node could steal the session from a newer instance.
                     const bool judged_by_this =
                         entry.session_epoch == (share.session ? share.session->session_epoch : Round{});
                     if (!share.hello && hello.sent.value == 0 && judged_by_this) share.hello = hello.instance;
@@ -123,7 +123,7 @@ private:
         auto& share = share_of(push.client_id);
         const auto* session = share.session;
         if (!session || session->session_epoch != entry.session_epoch || session->instance != push.instance) return;
-        if (push.first <= session->inherited) return;  // those numbers are another instance's messages
+        if (push.first <= session->inherited) return;  // an earlier instance has used these numbers
         share.batches.push_back({node, push});
     }
 
@@ -135,8 +135,8 @@ private:
         return share;
     }
 
-    /// Lists the messages of the client's batches that are not written yet. The node that took a batch has checked it.
-    /// If it cannot be read here, none of it counts.
+    /// Collects the client's unwritten messages. The receiving node has already validated each batch, but if one still
+    /// fails to decode, the whole batch is skipped.
     static void list(ClientShare& share) {
         std::size_t count = 0;
         for (const auto& batch : share.batches) count += batch.push.count;
@@ -153,8 +153,8 @@ private:
         }
     }
 
-    /// Leaves out repeats, so that the copy of the lowest node id stays, and everything after a missing number. Then
-    /// raises time and node where a message would otherwise come before the client's last one.
+    /// Drops duplicates (the lowest node id wins) and everything after a gap. Then adjusts the sort keys so that no
+    /// message sorts before the client's previous one.
     static void choose_messages(ClientShare& share) {
         list(share);
         auto& items = share.items;
@@ -185,8 +185,7 @@ private:
         }
     }
 
-    /// Writes the messages of all clients. Those of one client are in order already, so this merges the clients by
-    /// (time, node, client id).
+    /// Merges the clients' already sorted messages by (time, node, client id), and appends them to the record.
     void write_in_order() {
         std::vector<Run> runs;
         std::size_t bytes = 0;
@@ -203,7 +202,7 @@ private:
         while (!waiting.empty()) {
             auto* run = waiting.top();
             waiting.pop();
-            // Stays with one client as long as it is its turn. Mostly that is one long run.
+            // Keep writing this client's messages while they sort first. This usually avoids most heap operations.
             do {
                 write_first(*run);
             } while (!run->items.empty() && (waiting.empty() || later(waiting.top(), run)));
@@ -238,8 +237,8 @@ private:
                 change.session->round = record_.round;
                 change.session->wall_us = record_.wall_us;
             }
-            // If a session wrote messages in the round that ends it, the round has two changes of it: its last message,
-            // and its end. From the first, its client learns which of its messages are written.
+            // A session that writes messages and ends in the same round gets two changes. The first records its last
+            // message, so that the client can be acked, and the second ends the session.
             if (!ends || !share.items.empty()) record_.changes.push_back(std::move(change));
             if (!ends) continue;
             record_.changes.push_back({client_id, std::nullopt, {}});
@@ -247,8 +246,8 @@ private:
         }
     }
 
-    /// A hello of a client that has pushed nothing makes a session, or gives the existing one to the new instance.
-    /// @return whether anything changed.
+    /// Creates a session for a client that has not pushed yet, or transfers the existing session to the new instance.
+    /// Returns true if anything changed.
     bool greet(const ClientShare& share, SessionChange& change) {
         if (change.session) {
             if (change.session->instance == *share.hello) return false;
@@ -261,7 +260,7 @@ private:
         const auto limit = context_.config.sessions;
         const auto of_family = size_of(family);
         if (!may_add_session(sessions_after_, of_family, limit)) {
-            // A family that would be too large even in a table of its own may replace only its own sessions.
+            // If the family would exceed its quota even with the table to itself, it may only evict its own sessions.
             if (!retire_idlest(may_add_session(of_family, of_family, limit) ? "" : family)) return false;
         }
         ++sessions_after_;
@@ -270,8 +269,8 @@ private:
         return true;
     }
 
-    /// An upper bound of when a session was last used. A wrong clock may have put its own time into the future. But the
-    /// list is in the order of last use, so the next session with a possible time bounds it.
+    /// Returns an upper bound on when a session was last used. A wrong clock may have put its timestamp in the future.
+    /// Since the list is ordered by last use, the next plausible timestamp serves as the bound.
     [[nodiscard]] WallTime last_use(std::list<SessionTable::Entry>::const_iterator session) const {
         const auto end = context_.sessions.by_idleness().end();
         const auto known = std::find_if(
@@ -279,9 +278,8 @@ private:
         return known == end ? record_.wall_us : known->second.wall_us;
     }
 
-    /// Ends the session that was idle for longest, to free a slot for a new one. A client that has something in this
-    /// round is not idle.
-    /// @param family  only a session of this family; empty: any
+    /// Retires the least recently used session to free a slot. Clients with a request in this round are skipped.
+    /// @param family  if not empty, only sessions in this family are considered
     bool retire_idlest(const std::string& family) {
         const auto& sessions = context_.sessions.by_idleness();
         for (auto& idle = idle_.try_emplace(family, sessions.begin()).first->second; idle != sessions.end(); ++idle) {
@@ -297,13 +295,13 @@ private:
         return false;
     }
 
-    /// How many sessions a family has, with those that this round has made and retired so far.
+    /// Returns the number of sessions in a family, including this round's changes so far.
     std::size_t& size_of(const std::string& family) {
         return families_.try_emplace(family, context_.sessions.size_of(family)).first->second;
     }
 
-    /// Ends the sessions of nodes' own clients whose node is in the view with a newer incarnation: nothing can come
-    /// from the earlier one any more.
+    /// Ends the internal client sessions left behind by members that have restarted, since their old processes can no
+    /// longer push.
     void retire_replaced_nodes() {
         for (const auto& client_id : context_.sessions.anonymous()) {
             const auto retired_already = [&](const SessionChange& change) { return change.client_id == client_id; };
@@ -321,12 +319,12 @@ private:
     const Context& context_;
     const View& view_;
     RoundRecord record_;
-    std::string time_;  ///< of the round, as its lines show it
+    std::string time_;  ///< the round's formatted time
     std::map<std::string, ClientShare, std::less<>> shares_;
     std::size_t sessions_after_ = 0;
     std::map<std::string, std::size_t> families_;  ///< see size_of()
     std::set<std::string_view> retired_;
-    /// Where the search for an idle session continues, for each argument of retire_idlest().
+    /// The position at which retire_idlest() resumes its search, for each family.
     std::map<std::string, std::list<SessionTable::Entry>::const_iterator> idle_;
 };
 

@@ -1,10 +1,9 @@
-// Spilled bids. The frames of a large bid need not travel with the token. The bidder writes them to a file that every
-// member can read, and the token carries their length and hash.
+// Large bids can be spilled instead of traveling with the token. The bidder writes the frames to a file that every
+// member can read, and the token carries only their length and hash.
 //
-// A node has one bid in the ring at a time, so it has one file for them and overwrites it with its next bid. Nothing
-// depends on what is in it: the member that closes a round takes the bytes only if they match the hash on the token. If
-// they do not, because a paused process wrote or read too late, the epoch ends and all bids are made again
-// (docs/decisions/0014).
+// A node has at most one outstanding bid, so it reuses a single file. Safety does not depend on that file: the member
+// that closes the round only uses its contents if they match the hash. A paused process can cause a mismatch by writing
+// or reading too late. In that case, the epoch ends and all bids are resubmitted.
 #pragma once
 
 #include <span>
@@ -13,17 +12,17 @@
 
 namespace anel {
 
-/// The bid files of all nodes of a ring, as one of them sees them.
+/// One node's access to the ring's bid files.
 class BidStore {
 public:
     BidStore() = default;
     BidStore(const BidStore&) = delete;
     BidStore& operator=(const BidStore&) = delete;
     virtual ~BidStore() = default;
-    /// Writes `chunks` one after the other to this node's own file. @return false: it cannot, and the bid travels with
-    /// the token.
+    /// Writes `chunks` to this node's file. Returns false on failure, in which case the bid stays on the token.
     [[nodiscard]] virtual bool put(std::span<const Blob> chunks) = 0;
-    /// Reads the first `bytes` bytes of a node's file. Fewer if the file is shorter or cannot be read.
+    /// Reads up to `bytes` from the start of a node's file. The result is shorter if the file is truncated or
+    /// unreadable.
     [[nodiscard]] virtual Blob get(NodeId node, std::size_t bytes) = 0;
 };
 

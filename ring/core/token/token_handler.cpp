@@ -7,16 +7,15 @@
 namespace anel {
 namespace {
 
-/// After this many rounds in a row that held nothing but the copies of one other member, the token goes to rest there.
-constexpr unsigned hand_over_after = 3;
-/// Results of this weight (weight_of()) fit into a DurableNotice. The largest result of weight 1 has at most 189 bytes
-/// beside its client id.
+/// The token moves to another member after this many consecutive rounds with only that member's messages. The libraries
+/// wait for more acks than this before they redirect, so a lone client attracts the token and never has to reconnect.
+constexpr unsigned hand_over_after = 6;
+/// The maximum total weight_of() of the results in a DurableNotice. A result of weight 1 takes at most 189 bytes plus
+/// its client id.
 constexpr std::size_t notice_weight_max = 256;
 static_assert(notice_weight_max * (limits::client_id_bytes_max + 189) < limits::control_bytes_max);
-/// A held token goes round when its results have this weight.
+/// A held token must start a lap when its results reach this weight.
 constexpr std::size_t held_weight_max = 4096;
-/// It also goes round after this many rounds, so that no member's status is far behind. One message waits for that lap.
-constexpr std::uint64_t held_rounds_max = 1024;
 
 RoundResult result_of(const RoundRecord& record, SegmentNumber segment) {
     return {segment, record.round, record.first, record.count, record.wall_us, record.text.size(), record.changes};
@@ -64,17 +63,17 @@ void TokenHandler::start() {
 
 void TokenHandler::token_arrived(Token token) {
     if (token.epoch != view_.epoch || !outbound_) return;
-    if (has_seen(token.hop) || held_) return;  // the hop was sent again; the caller acks it
+    if (has_seen(token.hop) || held_) return;  // a duplicate, which the caller acks
     last_hop_ = token.hop;
     held_ = std::move(token);
-    sent_.reset();  // a token that has come round shows that every hop before this one arrived
+    sent_.reset();  // the token's return implicitly acks all earlier hops
     const bool came_for_work = wait_.token_came();
     apply_closed_rounds();
     if (!suspicion_) serve(came_for_work && !clients_.has_work());
 }
 
-/// Applies the rounds that other members closed. A round that this node closed was applied when it was written, and has
-/// made its lap now.
+/// Applies the rounds that other members have closed. Our own rounds are removed from the token, since we applied them
+/// when we wrote them and they have now completed their lap.
 void TokenHandler::apply_closed_rounds() {
     std::erase_if(held_->closed, [&](const ClosedRound& round) { return round.writer == context_.config.self; });
     for (auto& round : held_->closed) {
@@ -83,8 +82,8 @@ void TokenHandler::apply_closed_rounds() {
         if (round.result && round.result->continues(context_.tip.round)) {
             apply_round(*round.result, round.writer);
         } else if (round.result && round.result->round > context_.tip.round) {
-            // A round before this one is missing here. In the next epoch this node reads it from the ledger.
-            suspicion_ = Suspicion{SuspectReason::fenced, context_.config.self};
+            // We have missed a round. End the epoch, so that we catch up from the ledger.
+            suspicion_ = Suspicion{SuspectReason::epoch_must_end, context_.config.self};
             return;
         }
         if (round.disk_full) context_.found_no_space();
@@ -97,7 +96,7 @@ void TokenHandler::apply_closed_rounds() {
     }
 }
 
-/// The next round has to be decided in the segment that the last holder used, whichever member closes it.
+/// Switches to the last writer's segment. The next round must be decided there, no matter which member closes it.
 void TokenHandler::enter(SegmentNumber segment) {
     if (segment <= segment_) return;
     segment_ = segment;
@@ -113,12 +112,11 @@ void TokenHandler::apply_round(RoundResult& result, NodeId writer) {
         clients_.apply_round(rest);
     }
     hint_.round_of(writer, context_.now.steady);
-    // An estimate is enough: it only says when a new segment or a checkpoint is due.
+    // An estimate is enough, because it is only used to schedule segment rotations and checkpoints.
     const auto changes = std::max<std::uint64_t>(result.changes.size(), result.rounds);
     const auto journal_bytes = new_rounds * (256 + (result.output_bytes + 192 * changes) / result.rounds);
     segment_bytes_ += journal_bytes;
-    checkpoint_bytes_ += journal_bytes;
-    checkpoint_rounds_ += new_rounds;
+    backlog_.add(journal_bytes, new_rounds);
 }
 
 void TokenHandler::serve(bool handed_over) {
@@ -127,7 +125,7 @@ void TokenHandler::serve(bool handed_over) {
     } else if (held_->open) {
         wait_.holder_is(held_->open->opener);
         watch_holder();
-        reported_.forget_copies();  // another member closes this round; those who sent copies bid the messages there
+        reported_.forget_copies();  // another member closes this round, and the senders will bid in it themselves
         const std::size_t bytes = bid_bytes();
         vote(context_.config.token_bytes - std::min(bytes, context_.config.token_bytes), bytes == 0);
         forward();
@@ -140,29 +138,28 @@ void TokenHandler::serve(bool handed_over) {
     }
 }
 
-/// A busy holder may have all clients, and then no other member would miss the token if it froze. So after a lap with
-/// results its successor polls the segment. If that has further rounds, it asks for the token, and polls again later.
+/// If all clients are connected to the holder, no other member would notice it freezing. Its successor therefore polls
+/// the segment after each lap that carries results. If the poll finds newer rounds, the successor requests the token
+/// and polls again later.
 void TokenHandler::watch_holder() {
     if (context_.config.remote_ledger || held_->closed.empty()) return;
     if (view_.predecessor(context_.config.self).id == held_->open->opener) clients_.poll_soon();
 }
 
-/// This node's open round has come back, so the lap is complete. If it gathered nothing, it stays open while the token
-/// rests here. The others' votes remain valid: each of them has voted "none".
+/// Handles a round that this node opened, after it has completed its lap. If there are no bids, the token is parked
+/// with the round still open, and the other members' "none" votes remain valid.
 ///
-/// For example, node 0 parks the token with the round that it opened at hop 9. A minute later a client pushes at node
-/// 0. All votes but its own are there, so it closes the round at once, without another lap. The same happens when node
-/// 1 wakes it and the wake brings a copy of the push.
+/// For example, node 0 parks the token, and receives a push a minute later. It already has all the other votes, so it
+/// closes the round immediately, without another lap. The same applies to a push that arrives in a wake from node 1.
 void TokenHandler::serve_own_round() {
     if (has_bids_here() || !held_->open->bids.empty()) {
         close_round();
     } else if (!elected()) {
-        suspicion_ = Suspicion{SuspectReason::fenced, context_.config.self};
+        suspicion_ = Suspicion{SuspectReason::epoch_must_end, context_.config.self};
     } else if (reported_.wants_token()) {
         open_round();
     } else if (!held_->closed.empty()) {
-        // Results of other members cannot be here, because they made their lap while this round made its own. If there
-        // are any all the same, they are forwarded.
+        // Other members' results should have completed their lap by now. If any remain, forward them.
         held_->open.reset();
         forward();
     } else {
@@ -190,7 +187,7 @@ void TokenHandler::vote(std::size_t capacity, bool token_is_empty) {
     if (auto bid = clients_.make_bid(capacity, token_is_empty, is_opener)) {
         open.bids.push_back(std::move(*bid));
         bid_in_ = open.opened;
-        // As the opener this node could have bid more, so it asks for its turn.
+        // The opener may submit a larger bid, so ask for a turn as the opener.
         if (context_.config.remote_ledger && !is_opener && clients_.has_work()) open.full = true;
     } else if (clients_.has_work()) {
         open.full = true;
@@ -198,9 +195,9 @@ void TokenHandler::vote(std::size_t capacity, bool token_is_empty) {
     open.votes |= bit_of(context_.config.self);
 }
 
-/// The opener's own bid does not travel. It is added when the round has come back.
+/// The opener does not put its own bid on the token, but adds it when the round returns.
 void TokenHandler::open_round() {
-    reported_.forget_copies();  // the members bid these messages on this lap
+    reported_.forget_copies();  // the members will put these messages in their own bids on this lap
     wait_.holder_is(context_.config.self);
     held_->open = OpenRound{held_->hop, context_.config.self, 0, false, {}};
     reported_.forget_members();
@@ -209,11 +206,11 @@ void TokenHandler::open_round() {
 
 void TokenHandler::close_round() {
     gathering_.end();
-    vote(context_.config.opener_bid_bytes(), true);  // this node's bid does not travel, so it always fits
+    vote(context_.config.opener_bid_bytes(), true);  // our bid is never sent with the token, so it always fits
     if (!elected()) {
-        // A member sent the token on without its vote, which no correct node does. The epoch ends, and all bids are
-        // made again in the next one.
-        suspicion_ = Suspicion{SuspectReason::fenced, context_.config.self};
+        // A member forwarded the token without voting, which violates the protocol. End the epoch, so that all bids are
+        // resubmitted.
+        suspicion_ = Suspicion{SuspectReason::epoch_must_end, context_.config.self};
         return;
     }
     auto& open = *held_->open;
@@ -263,7 +260,7 @@ void TokenHandler::output_full(RoundRecord record) {
 void TokenHandler::rotated(SegmentNumber segment) {
     if (!takes_answer()) return;
     enter(segment);
-    segment_bytes_ = 0;  // also if it is the same segment, as with a remote ledger
+    segment_bytes_ = 0;  // even if the segment is unchanged, as it is with a remote ledger
     decide(*std::exchange(record_, std::nullopt));
 }
 
@@ -275,13 +272,15 @@ void TokenHandler::decide(RoundRecord record) {
     context_.act(DecideRound{segment_, std::move(record)});
 }
 
-/// Also answers a rotation. If that found no space for a new segment, the old one stays in use.
+/// Also handles a failed rotation. If there was no space for a new segment, the old one stays in use.
 void TokenHandler::round_refused(DecideRefusal why) {
     if (!takes_answer()) return;
     result_.reset();
     record_.reset();
     switch (why) {
-        case DecideRefusal::fenced: suspicion_ = Suspicion{SuspectReason::fenced, context_.config.self}; return;
+        case DecideRefusal::epoch_must_end:
+            suspicion_ = Suspicion{SuspectReason::epoch_must_end, context_.config.self};
+            return;
         case DecideRefusal::disk_full: break;
     }
     context_.found_no_space();
@@ -303,19 +302,17 @@ void TokenHandler::round_written(std::uint64_t hash) {
     finish_round(std::move(closed));
 }
 
-/// A checkpoint is due after many rounds, bytes or segments, and when a file of the output is rotated: until a
-/// checkpoint covers that file, all nodes keep it open and the journal keeps its rounds.
+/// A checkpoint is due after enough rounds, bytes or segments. It is also due after an output rotation, because all
+/// nodes keep the old file open, and the journal keeps its rounds, until a checkpoint covers it.
 bool TokenHandler::checkpoint_if_due() {
-    const auto& config = context_.config;
-    const bool is_much = checkpoint_bytes_ >= config.checkpoint_bytes || checkpoint_rounds_ >= config.checkpoint_rounds;
-    if (!is_much && !file_rotated_ && !context_.has_many_segments) return false;
+    if (!backlog_.is_due(context_.config, file_rotated_) && !context_.has_many_segments) return false;
     checkpoint_began();
     context_.act(WriteCheckpoint{});
     return true;
 }
 
 void TokenHandler::checkpoint_began() {
-    checkpoint_bytes_ = checkpoint_rounds_ = 0;
+    backlog_ = {};
     file_rotated_ = context_.has_many_segments = false;
 }
 
@@ -323,7 +320,7 @@ ClosedRound TokenHandler::closed_round() const {
     return {held_->open->opened, context_.config.self, segment_, false, std::nullopt};
 }
 
-/// Rounds that were decided while the token was held share one `opened`. Most of them merge into one entry.
+/// Rounds decided while the token is held have the same `opened` hop, and can usually be merged into one entry.
 void TokenHandler::add_to_token(ClosedRound closed) {
     if (!held_->closed.empty()) {
         auto& last = held_->closed.back();
@@ -340,21 +337,22 @@ void TokenHandler::finish_round(ClosedRound closed) {
     wait_.holder_is(context_.config.self);
     const bool own_bid = bid_in_ == closed.opened;
     const bool disk_full = closed.disk_full;
+    if (held_->closed.empty()) hold_until_ = context_.now.steady + context_.config.timing.hold_token;
     add_to_token(std::move(closed));
     if (own_bid) {
         bid_in_.reset();
         clients_.bid_round_closed(disk_full);
         clients_.judge_by_round(held_->closed.back().result.has_value());
     }
-    // Who opens the next round?
-    // - If other members had bids on the token, the ring is busy: the next member with work opens, so all take turns in
+    // Choose who opens the next round:
+    // - If other members had bids, the ring is busy. The next member with work opens, so that members take turns
     //   writing.
-    // - If all work comes from one other member, that one opens, and from now on the token rests there. For example, a
-    //   client pushes one message after the other at node 2, and each comes to node 0 as a copy with a wake. After the
-    //   third such round node 0 opens none, node 2 does, and the fourth message needs no wake.
-    // - Else the round stays open here for what comes next, if the token may stay.
-    // - Else this node opens, even if nobody is known to have work. The lap that delivers the result then gathers the
-    //   next votes.
+    // - If all work comes from one other member, hand the token over to it. For example, a client pushes messages one
+    //   at a time to node 2, which forwards each to node 0 in a wake. After six such rounds, node 0 lets node 2 open
+    //   the next one, so the seventh message needs no wake.
+    // - Otherwise, keep the token and leave the round open, if may_hold() allows it.
+    // - Failing that, open a new round even without any work, so that the lap that delivers the result also collects
+    //   votes.
     const bool hand_over = lone_rounds_ >= hand_over_after && !reported_.by_others_than(*lone_bidder_);
     if (hand_over) {
         reported_.forget_members();
@@ -366,26 +364,23 @@ void TokenHandler::finish_round(ClosedRound closed) {
     else forward();
 }
 
-/// Whether the token may stay although it has results for the others. It may not if a member has work that was not
-/// copied. Nor may it after a round of copies in which nothing was new: the member that sent them has missed a result.
+/// Returns true if we can keep the token even though it carries undelivered results. We must forward it if a member has
+/// work that did not fit in a wake. We must also forward it after a round of only duplicates, because their sender has
+/// missed a result.
 bool TokenHandler::may_hold(const OpenRound& open) const {
     if (solo()) return held_->closed.back().result.has_value();
     if (open.full || others_bid_ || reported_.wants_token() || !held_->closed.back().result) return false;
     std::size_t weight = 0;
-    std::uint64_t rounds = 0;
     for (const auto& closed : held_->closed) {
-        if (!closed.result) continue;
-        rounds += closed.result->rounds;
-        weight += weight_of(*closed.result);
+        if (closed.result) weight += weight_of(*closed.result);
     }
-    return weight < held_weight_max && rounds < held_rounds_max;
+    return weight < held_weight_max && context_.now.steady < hold_until_;
 }
 
-/// Holds the token here after a round, and leaves the round open: the others' votes count for the next one, too.
+/// Keeps the token here after a round, and leaves the round open, so that the other members' votes count again.
 ///
-/// For example, a client at node 0 pushes one message after the other, each when the last one is acked. Node 0 decides
-/// each in a round of its own, and the token does not leave. When the client pauses for 3 ms, or after 1024 rounds, one
-/// lap delivers all results and asks for new votes.
+/// For example, clients at node 0 push 50 messages a second. Node 0 decides each message in a round of its own without
+/// forwarding the token. One second after the first round, a single lap delivers all results and collects new votes.
 void TokenHandler::hold_here(OpenRound open) {
     open.bids.clear();
     open.votes &= ~bit_of(context_.config.self);
@@ -396,7 +391,6 @@ void TokenHandler::hold_here(OpenRound open) {
         return;
     }
     hold_ = Hold::held;
-    hold_until_ = context_.now.steady + context_.config.timing.hold_token;
 }
 
 void TokenHandler::forward() {
@@ -415,7 +409,7 @@ void TokenHandler::forward() {
     send();
 }
 
-/// In a ring of one the token is back at once.
+/// In a single-node ring, the token returns immediately.
 void TokenHandler::go_solo() {
     last_hop_ = held_->hop;
     held_->closed.clear();
@@ -444,7 +438,7 @@ void TokenHandler::wake_arrived(NodeId from, const Wake& wake) {
     reported_.add(from, wake);
     gathering_.request_came(context_.now.steady);
     if (!held_) return;
-    // A member whose wake held all its work needs no WakeAck, because it soon gets a DurableNotice.
+    // If the wake contained all of the member's work, the upcoming DurableNotice makes a WakeAck unnecessary.
     if (wake.all || context_.ledger_hangs()) return;
     context_.send(from, WakeAck{view_.epoch});
     if (context_.ledger_is_away()) context_.send(from, Waiting{view_.epoch, true});
@@ -467,7 +461,7 @@ void TokenHandler::probe() {
 }
 
 void TokenHandler::found_sealed() {
-    if (held_) suspicion_ = Suspicion{SuspectReason::fenced, context_.config.self};
+    if (held_) suspicion_ = Suspicion{SuspectReason::epoch_must_end, context_.config.self};
     else probe();
 }
 
@@ -488,8 +482,6 @@ void TokenHandler::ticked() {
 }
 
 void TokenHandler::became_durable(Round round) {
-    // The wait for more work restarts: until now the clients were silent only because they waited for their acks.
-    hold_until_ = context_.now.steady + context_.config.timing.hold_token;
     std::uint64_t waiting = 0;
     while (!undurable_.empty() && undurable_.front().first <= round) {
         waiting |= undurable_.front().second;
@@ -502,8 +494,8 @@ void TokenHandler::became_durable(Round round) {
     }
 }
 
-/// The results on the token that this member has not been sent yet. If they do not fit into a control message, the
-/// token goes round with them.
+/// Returns the results that this member has not been sent yet. If they do not all fit in a control message, schedules a
+/// lap to deliver the rest.
 std::vector<RoundResult> TokenHandler::results_for(NodeId member) {
     std::vector<RoundResult> results;
     if (!held_) return results;
@@ -528,7 +520,7 @@ void TokenHandler::results_arrived(NodeId holder, std::vector<RoundResult> resul
     if (held_ || results.empty() || results.back().round <= context_.tip.round) return;
     for (auto& result : results) {
         if (result.round <= context_.tip.round) continue;
-        // An earlier notice of the holder was lost. This node keeps waking it, and then the token brings all results.
+        // We missed an earlier notice. We keep sending wakes, so the token will bring all the results.
         if (!result.continues(context_.tip.round)) return;
         enter(result.segment);
         apply_round(result, holder);
@@ -537,7 +529,7 @@ void TokenHandler::results_arrived(NodeId holder, std::vector<RoundResult> resul
     wait_.served();
 }
 
-/// With a linger, rounds are meant to wait for all members.
+/// Clients are not redirected if `linger` is set, because rounds are then meant to collect messages from all members.
 std::optional<NodeId> TokenHandler::holder_hint() const {
     if (context_.config.linger > Duration::zero()) return std::nullopt;
     return hint_.for_clients_of(context_.config.self);
@@ -556,7 +548,7 @@ std::optional<Instant> TokenHandler::next_wakeup() const {
     if (gathering_.until() && has_bids_here()) return gathering_.until();
     std::optional<Instant> soonest;
     if (hold_ == Hold::held) sooner(soonest, hold_until_);
-    if (hold_ == Hold::parked) sooner(soonest, context_.check_file_at());
+    if (hold_ == Hold::parked || hold_ == Hold::held) sooner(soonest, context_.check_file_at());
     if (sent_) sooner(soonest, std::min(resend_at_, sent_at_ + context_.overdue_after()));
     if (!held_) sooner(soonest, wait_.next_wakeup());
     return soonest;
@@ -565,14 +557,13 @@ std::optional<Instant> TokenHandler::next_wakeup() const {
 void TokenHandler::check_invariants() const {
     // The hold state is `none` while the token is elsewhere.
     ANEL_ASSERT(held_.has_value() || hold_ == Hold::none);
-    // A token that is held is not on its way to the successor as well.
+    // The token cannot be both held and in flight to the successor.
     ANEL_ASSERT(!held_ || !sent_);
-    // Only a token that rests here lingers.
+    // Only a parked or held token can linger.
     ANEL_ASSERT(!linger_until_ || hold_ == Hold::parked || hold_ == Hold::held);
-    // Only a token that rests here waits for more requests.
+    // Only a parked or held token can wait for a group commit.
     ANEL_ASSERT(!gathering_.until() || hold_ == Hold::parked || hold_ == Hold::held);
-    // A parked token carries no results, and no bids: at most an open round of this node in which the others voted
-    // "none".
+    // A parked token carries no results or bids. It may carry our open round, in which the others have voted "none".
     ANEL_ASSERT(hold_ != Hold::parked || held_->closed.empty());
     ANEL_ASSERT(hold_ != Hold::parked || !held_->open || held_->open->bids.empty());
 }

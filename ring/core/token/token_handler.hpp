@@ -1,10 +1,11 @@
-// The token's way through this node: take or drop it, vote, close rounds, forward it, send a hop again, let it rest.
+// Token handling: receiving, voting, closing rounds, forwarding, retransmitting and parking.
 #pragma once
 
 #include <deque>
 #include <map>
 #include <optional>
 
+#include "ring/core/checkpoint_backlog.hpp"
 #include "ring/core/clients/clients.hpp"
 #include "ring/core/context.hpp"
 #include "ring/core/messages.hpp"
@@ -14,46 +15,48 @@
 
 namespace anel {
 
-/// Why an epoch has to end, as this node found it.
+/// A reason for this node to end the epoch.
 struct Suspicion {
     SuspectReason reason = SuspectReason::token_overdue;
     NodeId about;
 };
 
-/// One epoch's token as one member sees it.
+/// Handles the current epoch's token on one member.
 ///
-/// An epoch has one token. Its coordinator starts it once; a member takes it only from the link of the present view,
-/// and only at a hop above every hop that it has seen. Safety depends on all three (docs/DESIGN.md, section 3).
+/// Three rules guarantee that an epoch has only one token, and safety depends on all of them (docs/DESIGN.md, section
+/// 3). The coordinator creates the token once. A member only accepts it on the current view's link. And the hop number
+/// must be higher than any that the member has seen.
 ///
-/// For example, node 0 sends the token to node 1 at hop 7, and node 1 sends it on at hop 8. Node 1 does not ack hop 7,
-/// because the token comes round soon, which proves the same and more. If it does not come round within 50 ms (a sixth
-/// of the timeout), node 0 sends hop 7 again. Node 1 has seen hop 7: it acks it and drops it.
+/// For example, node 0 sends hop 7 to node 1, which forwards the token as hop 8. Node 1 does not ack, because the
+/// token's return to node 0 proves that it arrived. If it does not return within 50 ms (a sixth of the timeout), node 0
+/// resends hop 7. Node 1 then acks the duplicate and drops it.
 ///
-/// How a round passes through the functions below, with nodes 0, 1 and 2, and a push at node 1:
-/// 1. Node 0 holds the token and opens a round: open_round(), forward().
-/// 2. Nodes 1 and 2 each vote, node 1 with a bid: token_arrived(), serve(), vote(), forward().
-/// 3. The token is back at node 0 with all votes: close_round() puts the messages in order and decide() asks the ledger
-///    for the next slot (build_round(), FileLedger::commit()). The answer is round_written(), or round_refused().
-/// 4. finish_round() puts the round's result on the token and forwards it. Node 1, which was waiting with more work,
-///    opens the next round. So one lap delivers the result and gathers the next bids.
-/// 5. If no other member had a bid on the token, node 0 holds it: hold_here(). The others have voted "none", and those
-///    votes count for its next rounds, too. A member that gets work sends a copy to node 0, and gets the result from
-///    it: wake_arrived(), became_durable(), results_arrived().
+/// A round with nodes 0, 1 and 2, and a push at node 1, works as follows:
+/// 1. Node 0 holds the token and opens a round (open_round, forward).
+/// 2. Nodes 1 and 2 vote, and node 1 adds a bid (token_arrived, serve, vote, forward).
+/// 3. The token returns to node 0 with all votes. close_round() sorts the messages, and decide() asks the ledger to
+///    commit them. The outcome arrives through round_written() or round_refused().
+/// 4. finish_round() puts the result on the token and forwards it. If node 1 has more work, it opens the next round, so
+///    a single lap both delivers the result and collects new bids.
+/// 5. If no other member had a bid, node 0 keeps the token (hold_here), and reuses their "none" votes for further
+///    rounds. A member that receives a push sends a copy to node 0 and gets the result back directly (wake_arrived,
+///    became_durable, results_arrived).
 ///
-/// With `linger`, a token that rests stays for that long when work comes, and then one lap gathers all work.
+/// If `linger` is set, an idle token waits that long after work arrives, and then collects all work in one lap.
 ///
-/// If the token is overdue or a step is fenced, this class only records it: take_suspicion(). Membership ends the
-/// epoch.
+/// This class only records failures, such as an overdue token or a fenced write (see take_suspicion). Membership ends
+/// the epoch.
 class TokenHandler {
 public:
     TokenHandler(Context& context, Clients& clients)
         : context_{context}, clients_{clients}, wait_{context, clients, view_} {}
 
-    /// The node enters a view. @param outbound  the link to the successor; none where this node is the only member.
+    /// Called when the node enters a view.
+    /// @param outbound  the link to the successor, or nullopt if this node is the only member
     void begin(const View& view, std::optional<LinkId> outbound);
-    /// The epoch is over: a token that is held here is dropped.
+    /// Called when the epoch ends. Discards the token if this node holds it.
     void end();
-    /// The coordinator makes the epoch's only token.
+    /// Creates the epoch's token. Only the coordinator calls this, and only once.
     void start();
 
     void token_arrived(Token token);
@@ -61,52 +64,52 @@ public:
     void wake_arrived(NodeId from, const Wake& wake);
     void wake_acked() { wait_.wake_acked(); }
     void request_arrived() { gathering_.request_came(context_.now.steady); }
-    /// The actions of this step have the acks of rounds that this node wrote.
+    /// Called once this step's actions include the acks for rounds that this node wrote.
     void acks_sent() { gathering_.acks_sent(context_.actions, context_.now.steady); }
-    /// Acts on the work that earlier steps brought: a holder closes or opens a round, another member wakes the holder.
-    /// Called after every step that brought no new work itself (see `work_waits_` in node.cpp).
+    /// Processes queued work. The holder closes or opens a round, and any other member wakes the holder. Called after
+    /// every step that did not add work (see `work_waits_` in node.cpp).
     void act_on_work();
     void ticked();
-    /// Asks the holder for a sign of life, because it may have stopped.
+    /// Checks that the holder is still responsive.
     void probe();
-    /// The segment is sealed. Either the holder did it, and continues in another segment, or the epoch is over.
+    /// Handles a sealed segment, which means that either the holder has rotated it or the epoch has ended.
     void found_sealed();
 
-    // What the ledger answers. An answer that comes after the end of its epoch changes nothing: this node reads in the
-    // next epoch what was decided.
+    // Outcomes of ledger calls. Those that arrive after their epoch has ended are ignored, because the node catches up
+    // with the ledger in the next epoch.
     void round_written(std::uint64_t hash = 0);
     void round_refused(DecideRefusal why);
-    /// The ledger says that this round begins a new file of the output.
+    /// Rotates the output file, and then retries the round.
     void output_full(RoundRecord record);
     void rotated(SegmentNumber segment);
-    /// This node's own sync has reached `round`: tells the members that have messages in the rounds up to there.
+    /// Called when this node has synced up to `round`. Notifies the members that had bids in the synced rounds.
     void became_durable(Round round);
-    /// The holder has sent the results of rounds that it decided while it held the token.
+    /// Applies results that the holder sent directly, without forwarding the token.
     void results_arrived(NodeId holder, std::vector<RoundResult> results);
 
-    /// The reason why the epoch has to end, if one was found since the last call.
+    /// Returns and clears the pending reason to end the epoch, if any.
     [[nodiscard]] std::optional<Suspicion> take_suspicion() { return std::exchange(suspicion_, std::nullopt); }
-    /// The token is here, or passed here or gave a sign of life within the last token timeout.
+    /// Returns true if we hold the token, or have seen it or heard from its holder within the last token timeout.
     [[nodiscard]] bool token_is_alive() const { return held_ || wait_.token_is_alive(); }
     [[nodiscard]] const std::optional<Token>& held() const { return held_; }
     [[nodiscard]] bool holds() const { return held_.has_value(); }
-    /// The ring needs nothing more of this node: the token is elsewhere or rests here, and all that was written here is
-    /// durable. (Results that are on the token are in the ledger, too, where the next epoch reads them.)
+    /// Returns true if the token is idle or elsewhere, and all rounds that this node wrote are durable. Undelivered
+    /// results do not matter, because the next epoch reads them from the ledger.
     [[nodiscard]] bool may_leave() const {
         return (!held_ || hold_ == Hold::parked || hold_ == Hold::held) && undurable_.empty();
     }
     [[nodiscard]] bool has_seen(Hop hop) const { return hop <= last_hop_; }
-    /// The token is here and stays until this node acts on work, or a remote ledger answers.
+    /// Returns true if the token will stay here until there is work to do, or until a remote ledger responds.
     [[nodiscard]] bool stays_here() const {
         if (context_.config.remote_ledger) return holds();
         return hold_ == Hold::parked || hold_ == Hold::held;
     }
-    /// The token rests here, and nobody is known to have work.
+    /// Returns true if the token is parked here and no member is known to have work.
     [[nodiscard]] bool parked() const { return hold_ == Hold::parked && !linger_until_; }
     /// See Node::holder_hint().
     [[nodiscard]] std::optional<NodeId> holder_hint() const;
     [[nodiscard]] SegmentNumber segment() const { return segment_; }
-    /// This process did not run for a while: restarts the timeouts, so that it blames no other node.
+    /// Restarts the timeouts after this process was paused, so that it does not wrongly suspect other nodes.
     void forgive() {
         wait_.forgive();
         sent_at_ = context_.now.steady;
@@ -117,15 +120,16 @@ public:
 private:
     enum class Hold {
         none,      ///< the token is elsewhere
-        rotating,  ///< the ledger was asked for a new segment
-        deciding,  ///< the ledger was asked to decide and write a round
-        held,      ///< as parked, but the token has results that it has to bring to the others before long
+        rotating,  ///< waiting for the ledger to create a new segment
+        deciding,  ///< waiting for the ledger to commit a round
+        held,      ///< like `parked`, but the token carries results that must be delivered soon
         parked,    ///< nobody has work; if the token has an open round, every other member has voted "none" in it
     };
 
-    /// Does what the token needs here: closes this node's round, votes, opens a round, parks the token, or forwards it.
-    /// @param handed_over  this node waited for the token, and its work is written by now. It opens a round all the
-    ///                     same, so that the token comes to rest here
+    /// Takes the next step with the token: closes this node's round, votes, opens a round, parks the token, or forwards
+    /// it.
+    /// @param handed_over  this node was waiting for the token, but its requests have since been written. It opens a
+    /// round anyway, so that the token ends up parked here.
     void serve(bool handed_over);
     void serve_own_round();
     void park();
@@ -146,24 +150,25 @@ private:
     void forward();
     void go_solo();
     void send();
-    /// The token that is sent has a bid of this node that is large enough to be spilled to the volume.
+    /// Returns true if this node's bid on the outgoing token should be spilled to the shared volume.
     [[nodiscard]] bool spills_bid() const;
     void enter(SegmentNumber segment);
     void apply_round(RoundResult& result, NodeId writer);
     void watch_holder();
-    /// @return whether one was begun.
+    /// Returns true if a checkpoint was started.
     [[nodiscard]] bool checkpoint_if_due();
     void checkpoint_began();
     [[nodiscard]] bool solo() const { return view_.members.size() == 1; }
     [[nodiscard]] std::uint64_t all_votes() const;
     [[nodiscard]] bool elected() const;
-    /// The ledger has answered. @return whether that is what this node waits for, and not an answer from an older epoch
+    /// Records a response from the ledger. Returns false if the response belongs to an earlier epoch.
     [[nodiscard]] bool takes_answer() { return --asked_ == 0 && (hold_ == Hold::deciding || hold_ == Hold::rotating); }
-    /// There is something for a round that closes here beside the bids on the token. The end of a period counts, too.
+    /// Returns true if there is local work for a round: queued requests, copies from wakes, or a due rotation or
+    /// checkpoint.
     [[nodiscard]] bool has_bids_here() const {
         return clients_.has_work() || reported_.has_copies() || context_.round_is_due();
     }
-    /// This node or another member is known to have something for a round.
+    /// Returns true if this node or another member is known to have work.
     [[nodiscard]] bool has_work() const { return has_bids_here() || reported_.wants_token(); }
     void count_lone_bidder(const OpenRound& open);
 
@@ -175,32 +180,31 @@ private:
     Hop last_hop_;
     Hold hold_ = Hold::none;
     std::optional<Token> held_;
-    std::optional<Token> sent_;  ///< forwarded, and neither acked nor come round
+    std::optional<Token> sent_;  ///< the forwarded token, kept for resending until it is acked or returns
     Instant sent_at_;
     Instant resend_at_;
-    std::optional<Instant> linger_until_;  ///< the token rests here although there is work; then a round is opened
-    Instant hold_until_;
-    int asked_ = 0;                      ///< rounds and rotations that the ledger has not answered, of any epoch
-    std::optional<RoundRecord> record_;  ///< complete, and waits for a new segment
-    std::optional<RoundResult> result_;  ///< of the round that is being decided
-    std::uint64_t bidders_ = 0;          ///< members with a bid in the round that is being decided
-    bool others_bid_ = false;            ///< other members had bids on the token of that round
-    std::optional<Hop> bid_in_;          ///< the open round that has this node's bid
+    std::optional<Instant> linger_until_;  ///< when to stop lingering and open a round
+    Instant hold_until_;                   ///< when the results on a held token must be delivered
+    int asked_ = 0;                        ///< outstanding commits and rotations, including those of earlier epochs
+    std::optional<RoundRecord> record_;    ///< a record that is waiting for a new segment
+    std::optional<RoundResult> result_;    ///< the result of the round that is being decided
+    std::uint64_t bidders_ = 0;            ///< members with a bid in the round that is being decided
+    bool others_bid_ = false;              ///< the token carried bids from other members for that round
+    std::optional<Hop> bid_in_;            ///< the open round that contains this node's bid
 
     TokenWait wait_;
     ReportedWork reported_;
     Gathering gathering_;
     Instant deciding_since_;
     HolderHint hint_;
-    std::optional<NodeId> lone_bidder_;  ///< the last rounds that closed here held nothing but this member's copies
-    unsigned lone_rounds_ = 0;           ///< how many such rounds there were in a row
+    std::optional<NodeId> lone_bidder_;  ///< the member whose wakes supplied all messages in our recent rounds
+    unsigned lone_rounds_ = 0;           ///< the number of consecutive rounds supplied by `lone_bidder_`
 
-    std::deque<std::pair<Round, std::uint64_t>> undurable_;  ///< rounds written here, and the members with bids in them
+    std::deque<std::pair<Round, std::uint64_t>> undurable_;  ///< our unsynced rounds, each with a mask of its bidders
     std::uint64_t segment_bytes_ = 0;
-    std::uint64_t checkpoint_bytes_ = 0;
-    std::uint64_t checkpoint_rounds_ = 0;
-    bool file_rotated_ = false;  ///< this node began a new output.txt, and no checkpoint covers the rotated file yet
-    std::map<NodeId, Tip> results_sent_;  ///< how far a member was told results without the token
+    CheckpointBacklog backlog_;
+    bool file_rotated_ = false;           ///< this node rotated output.txt, and no checkpoint covers the old file yet
+    std::map<NodeId, Tip> results_sent_;  ///< the last result sent to each member in a DurableNotice
     std::optional<Suspicion> suspicion_;
 };
 

@@ -5,7 +5,7 @@ namespace anel {
 void TokenWait::begin() {
     end();
     presumed_holder_ = view_.coordinator;
-    sign_of_life_at_ = context_.now.steady;
+    last_heard_at_ = context_.now.steady;
 }
 
 void TokenWait::end() {
@@ -22,9 +22,9 @@ bool TokenWait::token_came() {
 
 void TokenWait::wait_if_needed() {
     if (since_ || !needs_token()) return;
-    since_ = sign_of_life_at_ = context_.now.steady;
+    since_ = last_heard_at_ = context_.now.steady;
     if (left_with_bids_) {
-        // The token is on a busy lap and comes by itself. Only if it does not come soon, somebody is woken.
+        // The token is circulating and should return on its own. Only send a wake if it is late.
         wake_at_ = context_.after(&Timing::wake_delay);
         return;
     }
@@ -38,16 +38,16 @@ void TokenWait::probe() {
 }
 
 void TokenWait::wake_acked() {
-    sign_of_life_at_ = context_.now.steady;
+    last_heard_at_ = context_.now.steady;
     probing_ = false;
     if (wake_at_) wake_at_ = context_.after(&Timing::wake_delay);
 }
 
 void TokenWait::served() {
-    // A member learns how slow the servers are from its waits, so that it knows before its own first append.
+    // Estimate the servers' latency from this wait, so that we have a value before our own first append.
     if (since_ && context_.config.remote_ledger)
         context_.ledger_wait.step_took(context_.now.steady - *since_ - context_.config.linger, context_.now.steady);
-    sign_of_life_at_ = context_.now.steady;
+    last_heard_at_ = context_.now.steady;
     wake_at_.reset();
     since_.reset();
     probing_ = false;
@@ -57,11 +57,11 @@ bool TokenWait::ticked() {
     const auto now = context_.now.steady;
     if (!needs_token()) since_.reset();
     if (!since_) return true;
-    if (now >= sign_of_life_at_ + context_.overdue_after()) return false;
+    if (now >= last_heard_at_ + context_.overdue_after()) return false;
     if (wake_at_ && now >= *wake_at_) {
         wake_at_ = context_.after(&Timing::wake_resend);
         auto message = wake();
-        message.all = false;  // the answer to the last wake may be lost, so this one asks for the token itself
+        message.all = false;  // the reply to the last wake may have been lost, so request the token itself
         for (const auto& member : view_.members) {
             if (member.id != context_.config.self) context_.send(member.id, message);
         }
@@ -76,12 +76,12 @@ Wake TokenWait::wake() const {
 }
 
 bool TokenWait::token_is_alive() const {
-    return context_.now.steady < sign_of_life_at_ + context_.config.timing.token_timeout;
+    return context_.now.steady < last_heard_at_ + context_.config.timing.token_timeout;
 }
 
 std::optional<Instant> TokenWait::next_wakeup() const {
     if (!since_) return std::nullopt;
-    std::optional<Instant> soonest = sign_of_life_at_ + context_.overdue_after();
+    std::optional<Instant> soonest = last_heard_at_ + context_.overdue_after();
     sooner(soonest, wake_at_);
     return soonest;
 }

@@ -1,5 +1,5 @@
-// Waking the holder. Where nobody has work, the token rests at one member. A member that gets work tells the holder
-// with a `wake`. TokenWait is the member that wakes, ReportedWork is what the holder remembers of wakes.
+// When the ring is idle, the token is parked at one member. A member that receives work notifies the holder with a Wake
+// message. TokenWait implements the sending side, and ReportedWork the holder's side.
 #pragma once
 
 #include <map>
@@ -12,46 +12,44 @@
 
 namespace anel {
 
-/// What a member does while the token is elsewhere and its clients have work: it wakes the holder, and notices when the
-/// token is overdue.
+/// Wakes the holder when this node needs the token, and detects when the token is overdue.
 ///
-/// For example, with a token timeout of 300 ms, a client pushes at node 2 while the token rests at node 0. Node 2
-/// sends a `wake` to node 0 at once. If neither the token nor an answer comes within 20 ms, node 2 sends the wake to
-/// all members, and again every 20 ms. After 300 ms without any sign of the token it is overdue, and node 2 ends the
-/// epoch.
+/// For example, a client pushes to node 2 while the token is parked at node 0. Node 2 immediately sends a wake to node
+/// 0. If neither the token nor a reply arrives, it resends the wake to all members every 20 ms. After the 300 ms token
+/// timeout, node 2 ends the epoch.
 class TokenWait {
 public:
-    /// @param view  of the present epoch; outlives this object
+    /// @param view  the current view, which must outlive this object
     TokenWait(Context& context, const Clients& clients, const View& view)
         : context_{context}, clients_{clients}, view_{view} {}
 
-    /// A new epoch begins. Its coordinator starts the token.
+    /// Resets the state for a new epoch, in which the coordinator is the first holder.
     void begin();
     void end();
 
-    /// Wakes go to this member first, because the token rests there when nobody has work.
+    /// Records where the token is likely to be parked. Wakes are sent to this member first.
     void holder_is(NodeId node) { presumed_holder_ = node; }
-    /// This node sends the token on. @param with_bids  it will come back with their result, so nobody has to be woken
-    /// for it.
+    /// Records that this node forwarded the token. If it carries bids, it will return with their result, so no wake is
+    /// needed.
     void token_left(bool with_bids) { left_with_bids_ = with_bids; }
-    /// The token has come here. @return whether this node was waiting for it because its clients had work.
+    /// Records the token's arrival. Returns true if this node was waiting for it on behalf of clients.
     bool token_came();
 
-    /// Called while the token is elsewhere: begins to wait if the clients here need the token and no wait has begun.
+    /// Starts waiting for the token if this node needs it and is not already waiting.
     void wait_if_needed();
-    /// Begins to wait although no client needs the token, because its holder may have stopped.
+    /// Requests the token even though no client needs it, to check that the holder is responsive.
     void probe();
-    /// The holder is alive and will send the token on.
+    /// Records that the holder is alive and will forward the token.
     void wake_acked();
-    /// The holder has done this node's work, and the token stays there.
+    /// Ends the wait, because the holder has written this node's messages without forwarding the token.
     void served();
-    /// Wakes again when that is due. @return false: the token is overdue.
+    /// Resends the wake when it is due. Returns false if the token is overdue.
     [[nodiscard]] bool ticked();
 
-    /// The token was here, or its holder gave a sign of life, within the last token timeout.
+    /// Returns true if we have seen the token or heard from its holder within the last token timeout.
     [[nodiscard]] bool token_is_alive() const;
-    /// This process did not run for a while, so the silence may be its own fault: the wait restarts.
-    void forgive() { sign_of_life_at_ = context_.now.steady; }
+    /// Restarts the timeout after this process was paused.
+    void forgive() { last_heard_at_ = context_.now.steady; }
     [[nodiscard]] std::optional<Instant> next_wakeup() const;
 
 private:
@@ -65,19 +63,19 @@ private:
     bool left_with_bids_ = false;
     std::optional<Instant> since_;
     bool probing_ = false;
-    Instant sign_of_life_at_;         ///< of the token
-    std::optional<Instant> wake_at_;  ///< the next wake is due
+    Instant last_heard_at_;           ///< when we last saw the token or heard from its holder
+    std::optional<Instant> wake_at_;  ///< when the next wake is due
 };
 
-/// What wakes have told the holder: which members have work, and copies of the first messages that wait there.
+/// The holder's record of received wakes: which members need the token, and the pushes that they attached.
 class ReportedWork {
 public:
     void add(NodeId from, const Wake& wake);
 
-    /// The member cannot be served without the token.
+    /// Records that the member needs the token itself.
     void needs_token(NodeId member) { members_ |= bit_of(member); }
 
-    /// A member has work that was not copied.
+    /// Returns true if a member has work that was not included in its wake.
     [[nodiscard]] bool wants_token() const { return members_ != 0; }
     [[nodiscard]] bool by_others_than(NodeId node) const { return (members_ & ~bit_of(node)) != 0; }
     void forget_members() { members_ = 0; }
@@ -89,7 +87,7 @@ public:
     void forget_copies() { copies_.clear(); }
 
 private:
-    std::uint64_t members_ = 0;  ///< those that want the token, a bit for each, as in votes
+    std::uint64_t members_ = 0;  ///< a bit mask of the members that need the token
     std::map<NodeId, Bid> copies_;
 };
 

@@ -36,7 +36,7 @@ ReadResult<void> FolderReader::refresh(Sequence needed) {
         rounds_.emplace(files_, std::move(opened), reach_);
         check_records_at_ = {};
     }
-    auto refreshed = rounds_->refresh(Evidence::words);
+    auto refreshed = rounds_->refresh(Evidence::counters);
     if (refreshed && !remote_boot_ && (end() < needed || env().now() >= check_records_at_)) {
         refreshed = rounds_->refresh(Evidence::records);
         check_records_at_ = env().now() + std::chrono::seconds{1};
@@ -76,7 +76,7 @@ ReadResult<Bounds> FolderReader::find(const Search& search) {
                   .first = found->first,
                   .last = found->last,
                   .unnumbered_bytes = identity.unnumbered_bytes,
-                  .is_copy = ANEL_TRY(is_replica(rounds_->ledger().folders))};
+                  .is_replica = ANEL_TRY(is_replica(rounds_->ledger().folders))};
 }
 
 Result<Sequence> FolderReader::find_by_offset(std::uint64_t offset) {
@@ -95,8 +95,8 @@ ReadResult<ReadBatch> FolderReader::read(const Cursor& cursor, std::size_t bytes
     if (!rounds_ || cursor.sequence > end()) ANEL_TRY(refresh(cursor.sequence));
     auto batch = read_after(cursor, bytes);
     if (!batch && batch.error().fault == ReadFault::damaged) {
-        // What was output.txt at the last refresh may have been rotated since, and removed with its index. Or a
-        // checkpoint has just written text that was missing, and trimmed its record.
+        // Retry after a refresh. Our output.txt may since have been rotated and deleted along with its index, or a
+        // checkpoint may have just written the missing text and trimmed its record.
         ANEL_TRY(refresh());
         batch = read_after(cursor, bytes);
     }
@@ -108,7 +108,7 @@ ReadResult<ReadBatch> FolderReader::read_after(const Cursor& cursor, std::size_t
     ReadBatch batch{.rounds = {}, .next = ANEL_TRY(check(cursor)), .end = end()};
     if (bytes == 0 || cursor.sequence >= end()) return batch;
     const Sequence wanted = cursor.sequence.next();
-    // A feed gives a large round in parts, and need not read it again for each.
+    // The feed delivers a large round in several parts, so avoid rereading it for each part.
     if (loaded_.empty() || wanted <= loaded_.back().first || wanted > loaded_.back().last()) {
         const auto entry = ANEL_TRY(round_of(wanted));
         if (entry) ANEL_TRY(load(*entry, bytes));
@@ -129,9 +129,10 @@ ReadResult<Cursor> FolderReader::check(const Cursor& cursor) {
     const auto at = cursor.sequence.value;
     if (cursor.ledger != LedgerId{} && cursor.ledger != ledger) {
         std::string why = "it is another ring";
-        if (are_related(cursor.ledger, ledger)) why = "anel repair --adopt began one of them";
+        if (are_related(cursor.ledger, ledger)) why = "one of them was created by anel repair --adopt";
         if (const auto left = identity().left(cursor.ledger)) {
-            why = fmt::format("anel repair --adopt began it, and the two have the same messages up to {}", left->value);
+            why = fmt::format("it was created by anel repair --adopt, and the two have the same messages up to {}",
+                              left->value);
         }
         return read_failure(ReadFault::other_ledger,
                             fmt::format("the reader is at sequence {} of ledger {:016x}, but this is ledger {:016x}, "
@@ -147,7 +148,7 @@ ReadResult<Cursor> FolderReader::check(const Cursor& cursor) {
                                         "messages now; the ledger ends with {}",
                                         was_restored, at, end().value));
     }
-    // Retention has removed the index. If the next message is gone, too, the reader gets an error when it reads on.
+    // Retention has deleted the index. If the next message is gone too, the next read will report an error.
     if (cursor.sequence <= end() && ANEL_TRY(rounds_->output().is_removed(file_of(cursor.sequence)))) return found;
     if (cursor.sequence <= end()) {
         return read_failure(ReadFault::damaged,
@@ -198,7 +199,7 @@ Result<void> FolderReader::load(const IndexEntry& first, std::size_t bytes) {
     for (Round round = first.round.next(); round <= last; round = round.next()) {
         if (entries_.back().output_end() - first.output_offset >= bytes) break;
         const auto entry = ANEL_TRY(rounds_->first_intact(round, round));
-        // A gap is left to the next call, which passes over blanks, and explains anything else.
+        // Stop at a gap. The next call skips it if it is filler, and reports an error otherwise.
         if (!entry || entry->output_offset != entries_.back().output_end()) break;
         if (entry->first != entries_.back().last().next()) break;
         if (entry->count > 0) entries_.push_back(*entry);
@@ -207,7 +208,7 @@ Result<void> FolderReader::load(const IndexEntry& first, std::size_t bytes) {
     if (text_.size() < size) text_.resize(size);
     const auto into = std::as_writable_bytes(std::span{text_}).first(size);
     const auto read = rounds_->output().read(into, first.output_offset);
-    // explain() says why a rotated file cannot be read.
+    // Read errors in rotated files are reported by explain().
     if (!read && !rounds_->output().is_rotated(first.output_offset)) return tl::unexpected{read.error()};
     const std::size_t got = read.value_or(0);
     for (const auto& entry : entries_) {
@@ -255,17 +256,18 @@ ReadResult<ReadBatch> FolderReader::explain(Sequence sequence, const std::option
         const bool has_index = ANEL_TRY(is_named(rounds_->ledger().folders.data.get(), index_name(file.number)));
         return refuse(ReadFault::removed, retained->base_sequence.next(),
                       fmt::format("{}{} {} not there; {}", name, others, others.empty() ? "is" : "are",
-                                  has_index ? "a file that is put back is read again"
-                                            : "what retention has removed can be read from a backup"));
+                                  has_index ? "restore the missing files to read these messages"
+                                            : "messages deleted by retention can be read from a backup"));
     }
     if (const auto size = output.size_of(file); !size && file.number < output.newest().number) {
         return refuse(ReadFault::damaged, manifest().after(file.number).base_sequence.next(), size.error().message());
     }
     const Sequence resume = ANEL_TRY(next_readable(sequence));
     if (entry) {
-        return refuse(ReadFault::damaged, resume,
-                      fmt::format("{} was changed or cut after its byte {}{}{}", name, entry->output_offset - file.base,
-                                  name.ends_with(".zst") ? " of text" : "", repair_hint));
+        return refuse(
+            ReadFault::damaged, resume,
+            fmt::format("{} was changed or truncated after byte {}{}{}", name, entry->output_offset - file.base,
+                        name.ends_with(".zst") ? " of text" : "", repair_hint));
     }
     const auto reaches_it = [&](const IndexEntry& one) { return one.last() >= sequence; };
     const Round round = ANEL_TRY(first_round_that(*rounds_, {1}, last_round(), reaches_it));

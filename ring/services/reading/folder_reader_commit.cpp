@@ -17,22 +17,22 @@ tl::unexpected<ReadError> refuse_name(const std::string& name, std::string_view 
 
 /// Each name may hold back retention, so clients that cannot write the folder get a lower limit.
 ReadResult<void> check_name_limit(const std::string& name, const std::vector<ReaderName>& all, const NameUser& user) {
-    constexpr auto hint = "anel reader list shows them, and anel reader remove takes one away";
+    constexpr auto hint = "anel reader list shows them, and anel reader remove deletes one";
     const auto most = user.is_at_feed ? limits::reader_names_feed_max : limits::reader_names_max;
     if (all.size() >= most) {
-        return refuse_name(name, fmt::format("cannot be made: the folder has {} names; {}", all.size(), hint));
+        return refuse_name(name, fmt::format("cannot be created: the folder has {} names; {}", all.size(), hint));
     }
     const auto own = static_cast<std::size_t>(std::ranges::count(all, user.key, &ReaderName::key));
     if (user.key.empty() || own < limits::reader_names_of_key_max) return {};
-    return refuse_name(name, fmt::format("cannot be made: the key {} has {} names; {}", user.key, own, hint));
+    return refuse_name(name, fmt::format("cannot be created: the key {} has {} names; {}", user.key, own, hint));
 }
 
-/// A node may be able to write again later. A program that cannot write the folder needs a hint.
+/// A node's write failure may be temporary. A program without write access needs a hint instead.
 tl::unexpected<ReadError> cannot_commit(const std::string& name, const Error& error, const NameUser& user) {
     if (error.code == ErrorCode::modified_externally) return read_failure(ReadFault::name_refused, error.message());
     if (user.is_at_feed || error.code == ErrorCode::disk_full)
         return read_failure(ReadFault::unreadable, error.message());
-    return refuse_name(name, fmt::format("cannot commit its cursor in this folder ({}): if it may not write there, "
+    return refuse_name(name, fmt::format("cannot commit its cursor in this folder ({}): if it has no write access, "
                                          "let it read from a feed (ANEL_FEED_PORT)",
                                          error.message()));
 }
@@ -46,15 +46,17 @@ ReadResult<CommittedCursor> FolderReader::commit_cursor(const CommitCursor& requ
     ANEL_TRY(refresh());
     auto found = ANEL_TRY(find_reader(files_, rounds_->ledger().folders, name));
     if (found && found->committed_to > end())
-        ANEL_TRY(refresh(found->committed_to));  // another process may have moved it just now
-    // Otherwise the reader would wait without an error, and skip the new messages up to its committed cursor.
+        ANEL_TRY(refresh(found->committed_to));  // another process may have just advanced the cursor
+    // Reject a cursor that is past the end. Otherwise the reader would silently skip new messages until the ledger
+    // reached it.
     if (found && found->committed_to > end() && !ANEL_TRY(rounds_->may_be_behind())) {
         return tl::unexpected{ends_before({.sequence = found->committed_to}, end())};
     }
-    if (request.done) ANEL_TRY(read(*request.done, 0));  // checks that it is of this history
-    // A reader of another machine's copy may be ahead of this one.
+    if (request.done) ANEL_TRY(read(*request.done, 0));  // checks that the cursor belongs to this history
+    // A reader that comes from another replica may be ahead of this one.
     const Sequence done = std::min(request.done.value_or(Cursor{}).sequence, end());
-    // A name has no hash that could show another history. So not even a power cut may leave it ahead of its folder.
+    // A committed cursor has no hash, so it cannot detect a diverged history. It must therefore never be ahead of its
+    // folder, even after a power cut.
     if (request.done && (!found || done > found->committed_to)) {
         if (const auto synced = rounds_->make_durable_here(); !synced) return cannot_commit(name, synced.error(), user);
     }
@@ -66,14 +68,16 @@ ReadResult<CommittedCursor> FolderReader::commit_cursor(const CommitCursor& requ
         const Sequence first = std::max(done, std::min(ANEL_TRY(rounds_->output().oldest()).base_sequence, end()));
         const auto made = make_reader(files_, folders, {name, first, user.key});
         if (!made) return cannot_commit(name, made.error(), user);
-        found = ANEL_TRY(find_reader(files_, folders, name));  // another process may have been first
+        found = ANEL_TRY(find_reader(files_, folders, name));  // another process may have created it first
     }
     if (found && !user.key.empty() && found->key != user.key) {
-        return refuse_name(name, fmt::format("was not made with the key {0}: take another name, or run anel reader "
-                                             "remove {1}",
-                                             user.key, name));
+        return refuse_name(name,
+                           fmt::format("was not created with the key {0}: choose another name, or run anel reader "
+                                       "remove {1}",
+                                       user.key, name));
     }
-    // A reader that starts relies on its name, whose maker may have died before the name was durable.
+    // A starting reader depends on its name being durable, and the process that created it may have died before
+    // syncing.
     if (found && (!request.done || request.may_make)) {
         if (const auto synced = sync_reader_names(files_, folders); !synced)
             return cannot_commit(name, synced.error(), user);
@@ -83,10 +87,11 @@ ReadResult<CommittedCursor> FolderReader::commit_cursor(const CommitCursor& requ
         const auto raised = found ? raise_reader(files_, folders, name, done) : std::optional<Sequence>{};
         if (!raised) return cannot_commit(name, raised.error(), user);
         if (!*raised)
-            return refuse_name(name, "was removed, so its cursor is not committed; a new start makes it again");
+            return refuse_name(name,
+                               "was removed, so its cursor is not committed; restart the reader to create it again");
         committed_to = *raised;
     }
-    CommittedCursor committed{.cursor = {}, .is_copy = ANEL_TRY(is_replica(folders))};
+    CommittedCursor committed{.cursor = {}, .is_replica = ANEL_TRY(is_replica(folders))};
     if (committed_to) committed.cursor = Cursor{identity().id, *committed_to, 0};
     return committed;
 }

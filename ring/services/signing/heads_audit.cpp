@@ -122,7 +122,8 @@ private:
             {std::min(judged_, bounds_.end).next(), newest().last(),
              fmt::format("truncated: the ledger ends at sequence {}, but is signed up to {}{}{}", bounds_.end.value,
                          newest().last().value,
-                         bounds_.is_copy ? "; this is one machine's copy, and others may have more" : "", stranger())});
+                         bounds_.is_replica ? "; this is one machine's copy, and others may have more" : "",
+                         stranger())});
     }
 
     [[nodiscard]] const char* stranger() const {
@@ -258,7 +259,7 @@ private:
 /// Waits up to two seconds for a replica to reach `last`, because the signer may have read from another machine.
 ReadResult<Bounds> bounds_up_to(FolderReader& reader, Sequence last) {
     auto bounds = reader.find({});
-    for (int refresh = 0; refresh < 20 && bounds && bounds->is_copy && bounds->end < last; ++refresh) {
+    for (int refresh = 0; refresh < 20 && bounds && bounds->is_replica && bounds->end < last; ++refresh) {
         env().sleep(std::chrono::milliseconds{100});
         bounds = reader.find({});
     }

@@ -145,7 +145,7 @@ private:
         const Sequence needed = named_sequence();
         auto bounds = ANEL_TRY(find({}));
         for (const auto until = steady_now() + replica_timeout;
-             bounds && bounds->is_copy && bounds->end < needed && steady_now() < until;) {
+             bounds && bounds->is_replica && bounds->end < needed && steady_now() < until;) {
             sleep_for(20ms);
             bounds = ANEL_TRY(find({}));
         }
@@ -182,7 +182,7 @@ private:
 
     [[nodiscard]] std::string not_there(const Bounds& bounds) const {
         return fmt::format("the ledger ends with sequence {} here, and has no later one yet{}", bounds.end.value,
-                           bounds.is_copy ? "; this is one machine's copy, and others may have more" : "");
+                           bounds.is_replica ? "; this is one machine's copy, and others may have more" : "");
     }
 
     /// Applies `-n`, and moves the start of a time window up to the oldest retained message.
@@ -432,7 +432,7 @@ private:
     ReadResult<bool> take_name(const Cursor& start, const Bounds& bounds) {
         const bool is_new = !named_->committed();
         // The folder would clamp a cursor that is past its end. Only a reader coming from another replica may be ahead.
-        if (start.sequence > bounds.end && !(bounds.is_copy && (start.hash != 0 || !is_new))) {
+        if (start.sequence > bounds.end && !(bounds.is_replica && (start.hash != 0 || !is_new))) {
             return read_failure(ReadFault::malformed,
                                 fmt::format("the reader {} cannot begin with sequence {}: {}", named_->name(),
                                             start.sequence.next().value, not_there(bounds)));

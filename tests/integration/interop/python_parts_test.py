@@ -26,6 +26,7 @@ class Reading(unittest.TestCase):
     """What a reader makes of answers that real nodes give only in a race, or never. reader_test.py has the others."""
 
     now = 0
+    greeting = b""  # the answer to the `find` that opens a connection
 
     def begin(self, start=f"{LEDGER}:4:{HASH}", feeds="a:1"):
         self.tailer = Tailer(parse_nodes(feeds), start)
@@ -37,7 +38,7 @@ class Reading(unittest.TestCase):
         self.now += 1
         self.tailer.tick(self.now)
         if isinstance(opened := self.tailer.actions[-1], OpenLink):
-            self.tailer.answered(opened.link, b"", self.now)
+            self.tailer.answered(opened.link, self.greeting, self.now)
             self.tailer.tick(self.now)
         return self.tailer.actions[-1]
 
@@ -67,8 +68,24 @@ class Reading(unittest.TestCase):
                 self.begin()
                 self.answer(*bad)
                 self.assertIsNone(self.tailer.position.next())
-                self.assertIn("does not answer as a feed does", self.tailer.error_text)
+                self.assertIn("invalid feed response", self.tailer.error_text)
                 self.assertEqual(self.answer(*batch(4))[1], f"{LEDGER}:4:{HASH}")
+
+    def test_rows_are_fetched_only_from_a_node_that_offers_them_and_must_continue_the_cursor(self):
+        def messages(*sequences):
+            rows = [[one, 7, msgpack.Timestamp(1), 0, b"tea", f"{LEDGER}:{one}:{HASH}", None, None, None] for one in sequences]
+            return "messages", f"{LEDGER}:6:{HASH}", 9, rows
+        self.begin()
+        self.greeting = msgpack.packb([1, *extent(5), 1])
+        self.tailer.disconnect()
+        for bad in messages(6), messages(5), messages(6, 5), messages(4, 5, 6), (*messages()[:3], [[5], [6]]):
+            self.assertEqual(self.answer(*bad)[:2], ["fetch", f"{LEDGER}:4:{HASH}"])
+            self.assertIsNone(self.tailer.position.next())
+        self.answer(*messages(5, 6))
+        self.assertEqual([self.tailer.position.next().sequence for _ in range(2)], [5, 6])
+        self.greeting = msgpack.packb([1, *extent(5)])
+        self.tailer.disconnect()
+        self.assertEqual(self.answer(*batch(6))[:2], ["read", f"{LEDGER}:6:{HASH}"])
 
     def test_text_that_no_ring_writes_is_an_error_after_the_messages_before_it(self):
         line = (b'{"sequence":6,"round":7,"time":"t","node":0,"client":"a","client_sequence":1,"timestamp":0,'

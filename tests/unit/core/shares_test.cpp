@@ -341,7 +341,7 @@ BOOST_AUTO_TEST_CASE(the_ids_of_one_key_leave_sessions_for_others) {
     desk.arrive("a", hello("alice/late", 1));
     desk.run();
     BOOST_TEST(desk.only<Reject>().text ==
-               "the ledger has 80 sessions and none that is idle; 80 of them begin with 'alice/'");
+               "the ledger has 80 sessions, and none is idle; 80 of them begin with 'alice/'");
 
     desk.arrive("a", bye("alice/0", 1));
     desk.run();
