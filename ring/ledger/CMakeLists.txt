@@ -1,5 +1,5 @@
 # The ledger on the shared volume. Its modules build on each other: output (output.txt and the rotated files),
-# journal (segments, records, checkpoints, index), and here what a node calls.
+# journal (segments, records, checkpoints, index), and the top-level API for nodes.
 add_library(ring_ledger STATIC
   output/archive.cpp
   output/output_rotated.cpp
@@ -25,7 +25,7 @@ add_library(ring_ledger STATIC
   markers.cpp
   newest_segment.cpp
   grant.cpp
-  recover_output.cpp
+  output_recovery.cpp
   register_files.cpp
   open.cpp
   output_settings.cpp

@@ -14,7 +14,7 @@ BidFiles::BidFiles(FileSystem& files, const std::filesystem::path& data, NodeId 
 }
 
 void BidFiles::find_folder() {
-    files_.make_folder(AT_FDCWD, reachable(path_).c_str(), 0777);  // if this fails, the open below decides
+    files_.make_folder(AT_FDCWD, reachable(path_).c_str(), 0777);  // the open below detects a failure
     folder_ = Descriptor{files_.open(AT_FDCWD, path_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC, 0)};
 }
 
@@ -30,7 +30,7 @@ Descriptor BidFiles::open(NodeId node, int flags) {
 }
 
 bool BidFiles::put(std::span<const Blob> chunks) {
-    // The others find the file by its name, so make a new one if it was removed.
+    // Other nodes open the file by name, so recreate it if it was deleted.
     if (!own_.valid() || status_at(own_.get(), "").value_or(FileStatus{}).names == 0) {
         own_ = open(self_, O_WRONLY | O_CREAT);
     }
@@ -45,7 +45,7 @@ bool BidFiles::put(std::span<const Blob> chunks) {
             pieces[index] = {const_cast<std::byte*>(view.data()), view.size()};
             bytes += view.size();
         }
-        // A short write means a full disk: then the bid travels on the token.
+        // A short write means that the disk is full. The bid then travels on the token.
         const auto written =
             files_.write(own_.get(), pieces.data(), static_cast<int>(count), static_cast<off_t>(offset));
         if (written < 0 || static_cast<std::uint64_t>(written) != bytes) return false;
@@ -56,14 +56,14 @@ bool BidFiles::put(std::span<const Blob> chunks) {
 }
 
 Blob BidFiles::get(NodeId node, std::size_t bytes) {
-    // Open the file each time, because its bidder may have made a new one.
+    // Reopen the file each time, because the bidder may have recreated it.
     const auto file = open(node, O_RDONLY);
     if (!file.valid()) return {};
-    // The requested size came over the network and cannot be trusted, so allocate no more than the file has.
+    // The requested size came from the network and cannot be trusted, so cap it at the file size.
     const auto status = status_at(file.get(), "");
     if (!status) return {};
     bytes = std::min<std::size_t>(bytes, status->bytes);
-    const std::shared_ptr<std::byte[]> buffer{new std::byte[bytes]};  // not zeroed first
+    const std::shared_ptr<std::byte[]> buffer{new std::byte[bytes]};  // deliberately uninitialized
     const auto read = read_at(file.get(), {buffer.get(), bytes}, 0, "a bid");
     return {buffer, {buffer.get(), read.value_or(0)}};
 }

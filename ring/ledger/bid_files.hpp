@@ -1,5 +1,5 @@
-// Large bids are passed on the volume, not on the token: each node has a file for them, `.anel/bids/<id>`, and writes
-// every bid over the one before.
+// Large bids are passed through the shared volume instead of on the token. Each node has one file, `.anel/bids/<id>`,
+// and overwrites it with each new bid.
 #pragma once
 
 #include "ring/core/token/spilled_bids.hpp"
@@ -9,7 +9,7 @@ namespace anel {
 
 class BidFiles : public BidStore {
 public:
-    /// If the folder cannot be opened or made, every put() returns false, and bids travel on the token.
+    /// If the folder cannot be opened or created, put() returns false and bids travel on the token.
     BidFiles(FileSystem& files, const std::filesystem::path& data, NodeId self);
 
     [[nodiscard]] bool put(std::span<const Blob> chunks) override;

@@ -1,8 +1,9 @@
-// Whether the folder still has what a running node knows. Somebody may have put it back while the node was paused.
+// Checks that the ledger still contains the rounds that a running node has applied. An operator may have restored an
+// older version of the folder while the node was paused.
 //
-// For example, node 1 has applied round 70 and is paused. A copy with 50 rounds is written over the same files, and
-// new nodes decide other rounds 51 to 90. If node 1 simply read on from round 71, it would know sessions and messages
-// that the ledger does not have.
+// For example, node 1 applies round 70 and is paused. A backup with 50 rounds is copied over the same files, and new
+// nodes decide different rounds 51 to 90. If node 1 simply continued from round 71, its sessions and messages would no
+// longer match the ledger.
 #include <fcntl.h>
 
 #include <cerrno>
@@ -14,7 +15,8 @@
 namespace anel {
 namespace {
 
-/// For a round whose segment is trimmed. True also if the index cannot tell: old files must not stop a node.
+/// Looks up a round whose segment has been trimmed. Also returns true if the index has no usable entry, because damage
+/// to old files must not stop a node.
 Result<bool> index_contains(const LedgerView& view, const Tip& known) {
     const auto manifest = ANEL_TRY(read_manifest(view.files, view.folders.anel.get()));
     auto index = ANEL_TRY(IndexReader::open(view.files, view.folders, manifest.with_round(known.round)));
@@ -27,8 +29,8 @@ Result<bool> index_contains(const LedgerView& view, const Tip& known) {
 Result<bool> FileLedger::contains(const Tip& known) {
     ANEL_TRY(go_to_newest());
     if (newest() == nullptr) return true;
-    // A segment loses its name only after it was sealed. If the journal is whole without an open one, it is another
-    // journal.
+    // A segment is unlinked only after it has been sealed. If our unsealed segment is gone but the journal is complete,
+    // the journal has been replaced.
     const bool has_name = newest()->status_in(folders_.journal.get()).has_value();
     if (!has_name && !newest()->sealed() && !newest()->from_earlier_boot() && find_untrimmed_journal(view()))
         return false;
@@ -49,7 +51,7 @@ Result<bool> FileLedger::contains(const Tip& known) {
 
 Result<void> FileLedger::check_contains(const Tip& known) {
     if (ANEL_TRY(contains(known))) return {};
-    // The disk may have lost the round before it was durable, and then nobody has put anything back.
+    // Rule out a disk failure first: the round may have been lost before it became durable.
     for (const auto& [number, segment] : segments_) {
         if (files_.fdatasync(segment->fd()) != 0)
             return sync_failure(fmt::format(".anel/journal/{}", number.value), errno);
@@ -59,18 +61,20 @@ Result<void> FileLedger::check_contains(const Tip& known) {
 
 Result<void> FileLedger::check_path() const {
     const auto own = ANEL_TRY(status_of(folders_.data.get(), "the data folder"));
-    const auto named = status_at(AT_FDCWD, (folders_.path / ".").c_str());  // with the dot, a link is followed
+    const auto named = status_at(AT_FDCWD, (folders_.path / ".").c_str());  // the dot resolves a symlink
     if (!named && errno != ENOENT && errno != ENOTDIR) return {};           // cannot be checked now
     if (named && named->inode == own.inode && named->device == own.device) return file_.check_name(folders_);
     return modified_externally(
         fmt::format("{} was moved, removed or replaced while this node ran", folders_.path.string()),
-        "keep the old folder, which has what this node has acked, and start this node again to continue with what is "
+        "keep the old folder, which contains the messages this node acked, and start this node again to continue with "
+        "what is "
         "there now");
 }
 
 tl::unexpected<Error> FileLedger::was_put_back(std::string_view known) const {
     return modified_externally(
-        fmt::format("{} was put back to an earlier state while this node ran, which knew it up to {}: acked messages "
+        fmt::format("{} was put back to an earlier state while this node ran, although the node had already seen {}: "
+                    "acked messages "
                     "may be lost",
                     folders_.path.string(), known),
         fmt::format("run anel verify {}, and start this node again to continue with what is there",

@@ -12,7 +12,7 @@
 namespace anel {
 namespace {
 
-/// @param mark  none: only what was there before the ledger is certain to have been written
+/// Without a checkpoint, only the text that predates the ledger is known to be on disk.
 Result<void> check_output(const Folders& folders, const LedgerIdentity& identity,
                           const std::optional<CheckpointMark>& mark, const OutputReader& output) {
     const std::string where = (folders.path / output_name).string();
@@ -42,12 +42,13 @@ Result<void> check_files(const Folders& folders, const LedgerFile& file, const O
     const std::string where = folders.path.string();
     if (!same_file(file.present(), file.identity().file)) {
         if (ANEL_TRY(is_bound_to_log(folders))) {
-            return modified_externally(fmt::format("{}/.anel was copied or restored", where),
-                                       fmt::format("a node with ANEL_LEDGER takes it over if it is whole; otherwise {}",
-                                                   hints::start_on_backup));
+            return modified_externally(
+                fmt::format("{}/.anel was copied or restored", where),
+                fmt::format("a node with ANEL_LEDGER takes it over if it is complete; otherwise {}",
+                            hints::start_on_backup));
         }
         return modified_externally(
-            fmt::format("{}/.anel was copied or restored (.anel/ledger is not the file that was made here)", where),
+            fmt::format("{}/.anel was copied or restored (.anel/ledger is not the original file)", where),
             hints::adopt(folders.path, "to continue with it, "));
     }
     const bool rotated = ANEL_TRY(is_named(folders.data.get(), rotated_name(output.newest().number))) ||
@@ -68,7 +69,7 @@ Result<void> check_no_remains(FileSystem& files, const Folders& folders) {
     }
     for (const auto& [folder, name] : {std::pair{&folders.journal, "journal"}, {&folders.checkpoint, "checkpoint"}}) {
         if (!folder->valid() || ANEL_TRY(list_numbers(folder->get(), name)).empty()) continue;
-        // Another node may have made the ledger since we checked.
+        // Another node may have created the ledger since we checked.
         if (!ANEL_TRY(LedgerFile::open(files, folders, true))) {
             if (ANEL_TRY(is_bound_to_log(folders))) {
                 return ledger_damaged(fmt::format("{}/.anel/ledger is missing", folders.path.string()),
@@ -76,7 +77,8 @@ Result<void> check_no_remains(FileSystem& files, const Folders& folders) {
             }
             auto hint = hints::put_back(folders.path);
             hint.text += fmt::format(
-                "; a copy of that file will do if it is not older than the last repair with --adopt (then anel repair "
+                "; you can also use a copy of that file if it is not older than the last repair with --adopt (then "
+                "anel repair "
                 "--adopt {})",
                 folders.path.string());
             return ledger_damaged(
@@ -88,14 +90,15 @@ Result<void> check_no_remains(FileSystem& files, const Folders& folders) {
 }
 
 Result<void> check_inner_folders(Folders& folders) {
-    // They are made before the ledger, but maybe after we checked.
+    // Another node may have created these folders, and then the ledger, since we last looked.
     ANEL_TRY(open_inner_folders(folders));
     for (const auto& [folder, name] : {std::pair{&folders.journal, "journal"}, {&folders.checkpoint, "checkpoint"}}) {
         if (!folder->valid()) {
             const auto path = folders.path / ledger_folder / name;
-            return ledger_damaged(fmt::format("{} is missing", path.string()),
-                                  fmt::format("if it was empty, and a copy has dropped it, run mkdir {}; otherwise {}",
-                                              path.string(), hint_for(folders, hints::put_back(folders.path)).text));
+            return ledger_damaged(
+                fmt::format("{} is missing", path.string()),
+                fmt::format("if it was empty and got dropped during a copy, run mkdir {}; otherwise {}", path.string(),
+                            hint_for(folders, hints::put_back(folders.path)).text));
         }
     }
     return {};
@@ -114,7 +117,7 @@ Result<void> check_no_rotated_files(const Folders& folders) {
         const auto number = rotated_number(name);
         if (!number || (name != rotated_name(*number) && name != archive_name(*number))) continue;
         return unusable(fmt::format("{} is a rotated file of an earlier ledger", (folders.path / name).string()),
-                        "move all of those to another folder");
+                        "move all such files to another folder");
     }
     return {};
 }
@@ -126,15 +129,15 @@ Result<void> check_is_no_replica(const Folders& folders) {
     ANEL_TRY(check_not_closed(folders));
     return unusable(
         fmt::format("{} belongs to a ring on several machines", folders.path.string()),
-        "set ANEL_LEDGER. For a ring of its own, make a copy with anel backup, and run anel repair --adopt on that");
+        "set ANEL_LEDGER. For a standalone ring, make a copy with anel backup, and run anel repair --adopt on that");
 }
 
 tl::unexpected<Error> output_is_missing(const Folders& folders) {
     auto hint = hints::adopt(folders.path, "put it back, or ");
     hint.text +=
-        fmt::format("; to start afresh, the hidden folder .anel must go, too: anel reset {}", folders.path.string());
+        fmt::format("; to start over, delete the hidden .anel folder too: anel reset {}", folders.path.string());
     return modified_externally(
-        fmt::format("{} is missing, but its ledger is there", (folders.path / output_name).string()),
+        fmt::format("{} is missing, but its ledger still exists", (folders.path / output_name).string()),
         hint_for(folders, std::move(hint)));
 }
 

@@ -1,5 +1,5 @@
-// What a node checks before it uses a ledger. If something other than the ring has changed the files, the error says
-// what happened and what to do.
+// The checks that a node runs before it uses a ledger. If the files were modified externally, the error explains what
+// happened and how to fix it.
 #pragma once
 
 #include "ring/ledger/journal/checkpoint_file.hpp"
@@ -8,34 +8,34 @@
 
 namespace anel {
 
-/// For a folder without `.anel/ledger`: checks that no other part of a ledger is there either. `ledger_damaged`.
+/// Fails with `ledger_damaged` if a folder without `.anel/ledger` contains other parts of a ledger.
 [[nodiscard]] Result<void> check_no_remains(FileSystem& files, const Folders& folders);
 
-/// Checks that the folders of a ledger are there. `ledger_damaged`.
+/// Fails with `ledger_damaged` if the journal or checkpoint folder is missing.
 [[nodiscard]] Result<void> check_inner_folders(Folders& folders);
 
-/// Checks that `.anel/ledger` and output.txt are still the same files, and not copies. `modified_externally`.
+/// Fails with `modified_externally` if `.anel/ledger` or output.txt is a copy rather than the original file.
 [[nodiscard]] Result<void> check_files(const Folders& folders, const LedgerFile& file, const OutputReader& output);
 
-/// Which file must have output.txt's name while `file` is the newest.
+/// Returns the identity that output.txt must have while `file` is the newest output file.
 [[nodiscard]] const FileIdentity& output_of(const LedgerIdentity& identity, const OutputFile& file);
 
-/// Checks that the files are not copies, that output.txt was not shortened, and that its end was not changed.
-/// `modified_externally`, `ledger_damaged`. `folder_unusable`: the ledger was moved.
-/// @param mark  of the newest checkpoint, read before `output` was opened: since then a running ring may have started a
-/// new file and made a checkpoint there
+/// Checks that the files are the originals, and that output.txt was neither truncated nor modified near its end. Fails
+/// with `modified_externally` or `ledger_damaged`, or with `folder_unusable` if the ledger was migrated.
+/// @param mark  the newest checkpoint. Read it before opening `output`, because a running ring may start a new file and
+/// checkpoint it in the meantime.
 [[nodiscard]] Result<void> check_start(const Folders& folders, const LedgerFile& file,
                                        const std::optional<CheckpointMark>& mark, const OutputReader& output);
 
-/// Whether the folder is a copy of a replicated log (ring/services/replicated). A backup of it is not.
+/// Whether the folder is a replica (see ring/services/replicated). A backup of a replica does not count as one.
 [[nodiscard]] Result<bool> is_replica(const Folders& folders);
-/// Checks that the folder is not such a copy. Without that log, a node would decide other rounds with the same numbers.
-/// `folder_unusable`.
+/// Fails with `folder_unusable` if the folder is a replica. Without the replicated log, a node would reuse round
+/// numbers for different rounds.
 [[nodiscard]] Result<void> check_is_no_replica(const Folders& folders);
 
 [[nodiscard]] tl::unexpected<Error> output_is_missing(const Folders& folders);
 
-/// Checks that there are no rotated files of an earlier ledger: this ledger will need their names for its own files.
+/// Checks that no rotated files remain from an earlier ledger, because the new ledger will need their names.
 [[nodiscard]] Result<void> check_no_rotated_files(const Folders& folders);
 
 }  // namespace anel

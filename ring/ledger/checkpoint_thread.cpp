@@ -36,12 +36,13 @@ Result<void> CheckpointThread::catch_up(SegmentNumber newest) {
     auto mark = ANEL_TRY(view_.newest_mark());
     const Round written = output_.opened_after();
     if (written > (mark ? mark->round : Round{})) {
-        // A round that is not durable may still be lost, and then its text must not be written.
+        // Wait for durability first, so that we never write the text of a round that is later lost.
         auto walk = sync_.wait_durable(newest, written).and_then([&] { return walk_to(written, mark); });
-        // If the ring has moved on meanwhile, the next checkpoint writes the text.
+        // If the ring has moved on, leave the text to the next checkpoint.
         if (!walk) {
             const auto code = walk.error().code;
-            return code == ErrorCode::fenced || code == ErrorCode::try_again ? Result<void>{} : forward_error(walk);
+            return code == ErrorCode::epoch_must_end || code == ErrorCode::try_again ? Result<void>{}
+                                                                                     : forward_error(walk);
         }
     }
     output_.opened_before({});
@@ -50,7 +51,7 @@ Result<void> CheckpointThread::catch_up(SegmentNumber newest) {
 
 void CheckpointThread::close_rotated() {
     if (!output_.has_rotated()) return;
-    // If the checkpoint cannot be read, the next one reports why.
+    // Ignore read errors here; the next checkpoint will report them.
     if (auto mark = view_.newest_mark(); mark && *mark) {
         output_.forget_below((*mark)->output_end);
     }
@@ -99,7 +100,7 @@ void CheckpointThread::run() {
             written = write(*job);
         }
         close_rotated();
-        // A full disk only means that the journal stays longer; the next checkpoint tries again.
+        // A full disk only delays trimming the journal. The next checkpoint will retry.
         if (!written && written.error().code == ErrorCode::disk_full) {
             limit_spares(view_.files, view_.folders, 0);
         } else if (!written) {
@@ -114,7 +115,7 @@ void CheckpointThread::run() {
 Result<void> CheckpointThread::write(Job& job) {
     const Round round = job.snapshot.round;
     if (const auto durable = sync_.wait_durable(job.segment, round); !durable) {
-        return durable.error().code == ErrorCode::fenced ? Result<void>{} : durable;  // a later checkpoint will do
+        return durable.error().code == ErrorCode::epoch_must_end ? Result<void>{} : durable;  // skip this checkpoint
     }
     ANEL_TRY(check_folder());
     while (true) {
@@ -134,7 +135,8 @@ Result<void> CheckpointThread::write(Job& job) {
 Result<void> CheckpointThread::finish(const Walk& walk, const std::optional<CheckpointMark>& previous,
                                       Snapshot& snapshot) {
     const Position& at = walk.position;
-    // The disk may have lost the snapshot's round, and another one has its number now. This node is about to notice.
+    // The disk may have lost the snapshot's round, and its number may have been reused. Skip the checkpoint; the node
+    // will detect the loss shortly.
     if (at.sequence != snapshot.sequence || at.wall_us != snapshot.wall_us) return {};
     ANEL_TRY(store_text(walk, previous));
     ANEL_TRY(check_tail(walk, previous));
@@ -151,8 +153,8 @@ Result<void> CheckpointThread::finish(const Walk& walk, const std::optional<Chec
 
     output_.evict_old_text(previous ? previous->output_end : 0, at.output_end);
     ANEL_TRY(walk.index.write(view_.files, view_.folders));
-    // The node that made this segment may be paused before it syncs the folder. The checkpoint needs the segment, and
-    // all older ones are about to be removed, so its name must be durable first.
+    // The node that created this segment may have been paused before syncing the folder. The checkpoint depends on the
+    // segment, and all older segments are about to be deleted, so make its directory entry durable first.
     if (view_.file.named_segment() < mark.segment) {
         ANEL_TRY(fsync_folder(view_.files, view_.folders.journal.get(), ".anel/journal"));
     }
@@ -178,12 +180,12 @@ Result<void> CheckpointThread::store_text(const Walk& walk, const std::optional<
     const std::uint64_t from = previous ? previous->output_end : 0;
     if (ANEL_TRY(is_stored(walk))) return output_.make_durable(from);
     ANEL_TRY(output_.drop_cache_from(from));
-    // Later rounds may have been in those pages, too.
+    // The dropped pages may also have contained later rounds.
     const Round durable{walk.segment->base_round().value + walk.segment->durable()};
     ANEL_TRY(walk_to(std::max(walk.position.round, durable), previous));
-    const bool is_cured = ANEL_TRY(is_stored(walk));
+    const bool is_repaired = ANEL_TRY(is_stored(walk));
     ANEL_TRY(output_.make_durable(from));
-    return is_cured ? Result<void>{} : not_stored(output_name);
+    return is_repaired ? Result<void>{} : not_stored(output_name);
 }
 
 Result<void> CheckpointThread::check_folder() const {
@@ -213,7 +215,8 @@ Result<void> CheckpointThread::check_tail(const Walk& walk, const std::optional<
         if (output_.is_rotated(begin) || end + checked_bytes <= walk.position.output_end) continue;
         if (ANEL_TRY(crc_of_output(sum.bytes)) != sum.crc) return changed(end - begin, end);
     }
-    // If little was written since, the new tail hash covers older text, too.
+    // If little was written since the previous checkpoint, the new tail hash also covers older text, so verify that
+    // too.
     if (!previous || previous->tail_hash == 0) return {};
     const auto tail = ANEL_TRY(output_.tail_hash(previous->output_end));
     if (tail == 0 || tail == previous->tail_hash) return {};
@@ -238,7 +241,7 @@ Result<CheckpointThread::Walk> CheckpointThread::begin_walk(const std::optional<
         walk.entry.rising_from = previous->rising_from;
         return walk;
     }
-    // Text that was there before the ledger has no records, so its checksum comes from the file.
+    // Text that predates the ledger has no records, so compute its checksum from the file.
     if (const ByteRange adopted{0, view_.file.identity().adopted_bytes}; adopted.end > 0) {
         ahead_.forget();
         walk.gaps.push_back({adopted, ANEL_TRY(crc_of_output(adopted)).value_or(0)});
@@ -250,7 +253,7 @@ Result<CheckpointThread::Walk> CheckpointThread::begin_walk(const std::optional<
 Result<void> CheckpointThread::take_gap(Walk& walk) {
     const auto& header = walk.segment->header();
     if (header.gap_begin == header.base_offset) return {};
-    // The node that made the segment may not have got to it, and a failed write-back may not be reported here.
+    // Rewrite the filler. The segment's creator may not have written it, or a write-back may have failed unnoticed.
     ANEL_TRY(output_.write_filler(header.gap_begin, header.base_offset));
     TextSum sum{{header.gap_begin, header.base_offset}};
     ANEL_TRY(for_each_filler(header.gap_begin, header.base_offset, [&](std::string_view part, std::uint64_t) {

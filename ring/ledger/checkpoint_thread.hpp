@@ -1,9 +1,9 @@
-// Makes checkpoints on a thread of its own, because that takes long. It also closes segments: the last close of a
-// removed one frees its space, which takes long as well.
+// Writes checkpoints on a background thread. The thread also closes segments, because closing the last descriptor of a
+// deleted file frees its blocks, which is slow.
 //
-// A checkpoint has these steps: wait until the round is durable, walk through the journal since the previous
-// checkpoint, write again what output.txt may lack, read back what a failed write may have affected, sync output.txt,
-// write the index, make the checkpoint, remove what it makes obsolete.
+// For each checkpoint, the thread waits until the round is durable and scans the journal from the previous checkpoint.
+// It rewrites any text that output.txt may be missing, reads back pages that a failed write may have affected, and
+// syncs the file. Finally, it writes the index and the checkpoint, and deletes obsolete files.
 #pragma once
 
 #include "ring/ledger/journal/round_index.hpp"
@@ -15,68 +15,67 @@ namespace anel {
 
 class CheckpointThread {
 public:
-    /// While this thread has rotated files of the output open, it checks this often whether it can close them.
+    /// How often the thread checks whether it can close rotated output files.
     static constexpr std::chrono::seconds check_interval{1};
-    /// @param output  opened for this thread alone
+    /// @param output  a writer that only this thread uses
     CheckpointThread(const LedgerView& view, SyncThread& sync, OutputWriter output);
     CheckpointThread(const CheckpointThread&) = delete;
     CheckpointThread& operator=(const CheckpointThread&) = delete;
     ~CheckpointThread();
 
-    /// The output continues in a new file. `output` was just opened for this thread alone.
+    /// Switches to a new output file. No other thread may use `output`.
     void take_output(OutputWriter output);
-    /// Soon writes again the text that was written before this thread had the new file open
-    /// (OutputWriter::opened_before).
-    /// The next checkpoint would do so, too, but by then the file may be rotated, and other programs would treat it as
-    /// new.
-    /// @param newest  the segment that has the last of those rounds
+    /// Schedules a rewrite of the text that was written before this thread opened the new file (see
+    /// OutputWriter::opened_before). The next checkpoint would also rewrite it, but the file may have been rotated by
+    /// then, and log shippers treat a modified rotated file as new.
+    /// @param newest  the segment that contains the last affected round
     void begin_catch_up(SegmentNumber newest);
-    /// Makes a checkpoint soon. If one still waits, this one replaces it.
+    /// Schedules a checkpoint, replacing any that has not started yet.
     void begin(SegmentNumber segment, Snapshot snapshot);
-    /// Closes a segment soon. @param segment  whatever owns a descriptor of it
+    /// Closes a segment in the background. `segment` is any object that owns its descriptor.
     void close(std::shared_ptr<void> segment);
-    /// Waits until nothing is under way (tests).
+    /// Waits until the thread is idle. Used by tests.
     void wait_idle();
 
 private:
     struct Job {
-        SegmentNumber segment;  ///< which holds the round
+        SegmentNumber segment;  ///< the segment that contains the snapshot's round
         Snapshot snapshot;
     };
-    /// How far a walk through the journal has come.
+    /// The state of a scan through the journal.
     struct Walk {
         JournalWalk journal;
         Segment* segment = nullptr;
         Position position{};
-        std::vector<TextSum> text{};  ///< of the rounds and the filler on the way
-        std::vector<TextSum> gaps{};  ///< for the checkpoint
+        std::vector<TextSum> text{};  ///< checksums of the rounds and filler scanned so far
+        std::vector<TextSum> gaps{};  ///< checksums of the gaps, to be stored in the checkpoint
         IndexWriter index{};
-        IndexEntry entry{};  ///< of the round at `position`
+        IndexEntry entry{};  ///< the index entry of the round at `position`
     };
     void run();
     [[nodiscard]] bool has_work() const {
         return waiting_ || catch_up_in_ || !unneeded_.empty() || !newer_outputs_.empty();
     }
     [[nodiscard]] Result<void> catch_up(SegmentNumber newest);
-    /// Closes the files that a checkpoint covers, perhaps another node's, and those that were removed.
+    /// Closes rotated files that were deleted or that any node's checkpoint now covers.
     void close_rotated();
-    /// Checks that the folder of checkpoints was not moved or replaced. `modified_externally`.
+    /// Fails with `modified_externally` if the checkpoint folder was moved or replaced.
     [[nodiscard]] Result<void> check_folder() const;
-    /// Compares the end of output.txt with the records and with the previous checkpoint. A difference is
-    /// `modified_externally`, because after the checkpoint a start would accept the changed text as the ring's own.
-    /// Rotated files are left to readers and audits: whatever happens to old text must not stop new writes.
+    /// Compares the end of output.txt with the records and the previous checkpoint. A mismatch fails with
+    /// `modified_externally`, because once the checkpoint exists, a starting node would accept the modified text.
+    /// Rotated files are left to readers and audits, since damage to old text must not block new writes.
     [[nodiscard]] Result<void> check_tail(const Walk& walk, const std::optional<CheckpointMark>& previous);
     [[nodiscard]] Result<std::optional<std::uint32_t>> crc_of_output(const ByteRange& bytes);
-    /// Whether the disk has the suspect text of this walk (OutputWriter::is_suspect).
+    /// Whether the suspect text in this scan has reached the disk (see OutputWriter::is_suspect).
     [[nodiscard]] Result<bool> is_stored(const Walk& walk);
-    /// Makes the text of this walk durable, and checks that on the disk where a sync proves nothing. `sync_failed`.
+    /// Syncs the scanned text, and reads it back wherever a sync cannot be trusted. May fail with `sync_failed`.
     [[nodiscard]] Result<void> store_text(const Walk& walk, const std::optional<CheckpointMark>& previous);
     [[nodiscard]] Result<void> write(Job& job);
-    /// The steps of write() that follow the walk. It consumes the snapshot, unless it fails with `try_again`.
+    /// Completes write() after the scan. Consumes the snapshot, unless it fails with `try_again`.
     [[nodiscard]] Result<void> finish(const Walk& walk, const std::optional<CheckpointMark>& previous,
                                       Snapshot& snapshot);
-    /// Walks from the previous checkpoint to `round`. `try_again`: a part of the journal is gone, usually because another
-    /// node made a newer checkpoint meanwhile.
+    /// Scans from the previous checkpoint to `round`. Fails with `try_again` if part of the journal is gone, usually
+    /// because another node has written a newer checkpoint.
     [[nodiscard]] Result<Walk> walk_to(Round round, const std::optional<CheckpointMark>& previous);
     [[nodiscard]] Result<Walk> begin_walk(const std::optional<CheckpointMark>& previous);
     [[nodiscard]] Result<void> take_slot(Walk& walk, std::uint64_t slot, Round last);

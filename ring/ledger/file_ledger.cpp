@@ -15,7 +15,7 @@
 namespace anel {
 namespace {
 
-/// If at most this much of the journal is waiting for a sync, the main loop may do that sync itself.
+/// The main loop may sync the journal itself if no more than this many bytes are unsynced.
 constexpr std::uint64_t small_sync_bytes = 256 * 1024;
 
 OutputFill fill_at(const Segment& segment, const Position& position) {
@@ -39,9 +39,9 @@ Result<void> FileLedger::check_names(const Segment& segment, std::uint64_t bytes
     const std::string name = fmt::format(".anel/journal/{}", segment.number().value);
     if (!status) {
         if (view().is_trimmed(segment.number()).value_or(false)) {
-            return fenced("the segment is sealed and trimmed");  // this node was paused
+            return epoch_must_end("the segment is sealed and trimmed");  // this node was paused
         }
-        if (find_untrimmed_journal(view())) return was_put_back(name);  // the journal is whole without it
+        if (find_untrimmed_journal(view())) return was_put_back(name);  // the journal was replaced
         return modified_externally(fmt::format("{} was removed while the ring ran", name),
                                    hints::put_back(folders_.path));
     }
@@ -53,16 +53,6 @@ Result<void> FileLedger::check_names(const Segment& segment, std::uint64_t bytes
     return file_.check_name(folders_);
 }
 
-Result<void> FileLedger::fenced_if_slept(const Segment& segment, Result<void> same) const {
-    if (same || same.error().code != ErrorCode::modified_externally) return same;
-    // Check the file first and then the checkpoint, as LedgerView::open_segment() does.
-    const bool next = ANEL_TRY(is_named(folders_.journal.get(), std::to_string(segment.number().next().value)));
-    if (next || ANEL_TRY(view().is_trimmed(segment.number()))) {
-        return fenced("the ring has moved past this segment");
-    }
-    return same;
-}
-
 Result<FileLedger::End> FileLedger::end() {
     ANEL_ASSERT(newest() != nullptr);
     const auto position = ANEL_TRY(newest()->position_at(newest()->decided()));
@@ -70,17 +60,17 @@ Result<FileLedger::End> FileLedger::end() {
 }
 
 Result<bool> FileLedger::ends_with_empty_segment() {
-    if (newest() == nullptr || may_lack_text_ || newest()->word() != 0) return false;
+    if (newest() == nullptr || recovery_.may_lack_text() || newest()->state() != 0) return false;
     return ANEL_TRY(newest()->count_records()) == 0 && ANEL_TRY(output_.size()) == newest()->header().base_offset;
 }
 
 Result<void> FileLedger::commit(SegmentNumber segment, RoundRecord&& record) {
     const Round round = record.round;
-    // A failed write leaves the record as it is, so it can be moved again.
+    // A failed write does not consume the record, so it is safe to move it again on a retry.
     ANEL_TRY(with_space_of_spares(files_, folders_, [&] { return write_record(segment, std::move(record)); }));
     ANEL_TRY(decide(segment, round));
     ANEL_TRY(write_output(round));
-    if (is_copy_) file_.wake_readers();  // the log has made the round durable
+    if (is_replica_) file_.wake_readers();  // the round is already durable in the replicated log
     return {};
 }
 
@@ -92,19 +82,19 @@ Result<void> FileLedger::write_record(SegmentNumber number, RoundRecord&& record
         found = segments_.find(number);
     }
     if (found == segments_.end() || found->second.get() != newest()) {
-        return fenced("segment {} is not the newest", number.value);
+        return epoch_must_end("segment {} is not the newest", number.value);
     }
     Segment& segment = *found->second;
     ANEL_ASSERT(record.round > segment.base_round());
     const std::uint64_t slots = record.round.value - segment.base_round().value - 1;
-    if (is_closed(segment) || segment.word() != slots) {
-        return fenced("segment {} was sealed, or its next slot taken", number.value);
+    if (is_closed(segment) || segment.state() != slots) {
+        return epoch_must_end("segment {} was sealed, or its next slot taken", number.value);
     }
     auto before = ANEL_TRY(segment.position_at(slots));
     ANEL_ASSERT(record.first == before.sequence.next());
     ANEL_TRY(check_names(segment, before.file_offset));
     ANEL_TRY(enter_output(segment));
-    ANEL_TRY(fenced_if_slept(segment, output_.check_end(before.output_end)));
+    ANEL_TRY(view().unless_superseded(segment, output_.check_end(before.output_end)));
     auto fill = fill_at(segment, before);
     fill.own_us = own_us_;
     if (rotation().begins_file(fill, record)) {
@@ -121,14 +111,15 @@ Result<void> FileLedger::write_record(SegmentNumber number, RoundRecord&& record
     const std::uint64_t end = before.file_offset + written_.header.length;
     ANEL_TRY(reservation_.ensure(files_, segment.fd(), before.file_offset, end, "record.reserve", "the journal"));
     ANEL_TRY(output_.reserve(before.output_end, before.output_end + record.text.size()));
-    // A complete record counts, so it must not be refused or replaced. All that may lack space comes before it.
-    ANEL_TRY(segment.touch_words());
+    // Once a record is complete, it counts and can no longer be rejected or replaced. Every step that can run out of
+    // space must therefore come before the write.
+    ANEL_TRY(segment.touch_counters());
     static constexpr std::array<std::byte, 8> zeros{};
     const BytesView pad{zeros.data(), padding(written_.header)};
     auto done = write_all(files_, segment.fd(), {head_, as_bytes(record.text), pad}, before.file_offset, "record.write",
                           "a record of the journal");
     if (!done && done.error().code == ErrorCode::disk_full && ANEL_TRY(segment.count_records(slots)) > slots) {
-        done = {};  // the bytes that found no space were there already
+        done = {};  // the file already contained the bytes that could not be written
     }
     if (done) {
         written_.text = std::move(record.text);
@@ -143,20 +134,20 @@ Result<void> FileLedger::decide(SegmentNumber number, Round round) {
     ANEL_ASSERT(!written_.decided);
     const auto found = segments_.find(number);
     fail_points::pass("decide.before");
-    if (found == segments_.end()) return fenced("segment {} is not the newest", number.value);
+    if (found == segments_.end()) return epoch_must_end("segment {} is not the newest", number.value);
     Segment& segment = *found->second;
-    is_pinned_ = is_copy_ || segment.pin(written_.slots + 1);
+    is_pinned_ = is_replica_ || segment.pin(written_.slots + 1);
     auto decided = segment.try_decide(written_.slots);
-    if (!decided && is_copy_) return forward_error(decided);
+    if (!decided && is_replica_) return forward_error(decided);
     if (!decided || !*decided) {
         segment.unpin();
-        return fenced("segment {} was sealed, or its slot taken", number.value);
+        return epoch_must_end("segment {} was sealed, or its slot taken", number.value);
     }
     segment.append(written_.header);
     written_.decided = true;
     own_us_ = written_.header.wall_us;
     fail_points::pass("decide.after");
-    // Without a pin, the text has to wait until the record cannot be lost any more.
+    // Without a pin, the text must not be written until the record is durable.
     return is_pinned_ ? Result<void>{} : sync_->wait_durable(number, round);
 }
 
@@ -165,9 +156,9 @@ Result<void> FileLedger::write_output(Round round) {
     ANEL_ASSERT(written_.header.round == round.value);
     auto done = written_.text.empty() ? Result<void>{} : output_.write(written_.text, written_.header.output_offset);
     if (const auto found = segments_.find(written_.segment); found != segments_.end()) found->second->unpin();
-    if (!done && done.error().code == ErrorCode::disk_full && !is_copy_) {
-        // The round is decided and cannot be taken back. The next grant writes its text.
-        done.error().code = ErrorCode::fenced;
+    if (!done && done.error().code == ErrorCode::disk_full && !is_replica_) {
+        // The round is decided and cannot be undone. The next grant will write its text.
+        done.error().code = ErrorCode::epoch_must_end;
     }
     if (!written_.text.empty()) fail_points::pass("output.written");
     return done;
@@ -177,12 +168,12 @@ void FileLedger::sync(SegmentNumber number, Round round, bool is_idle) {
     const auto found = segments_.find(number);
     ANEL_ASSERT(newest() != nullptr && number <= newest()->number());
     if (found != segments_.end() && found->second->from_earlier_boot()) {
-        return;  // the machine was restarted since; the next grant makes it durable
+        return;  // the segment predates a reboot, and the next grant will sync it
     }
-    // The main loop syncs only a round that this node wrote. If it steps in for a silent writer, the cause may be
-    // a disk that hangs, and the loop must not hang, too.
+    // The main loop syncs only rounds that this node wrote. If we are syncing for an unresponsive writer, the disk may
+    // be hanging, and the loop must not hang with it.
     const bool is_own = written_.decided && written_.segment == number && written_.header.round == round.value;
-    const bool may_wait = is_idle && is_own && found != segments_.end() &&  // it may be closed, after further epochs
+    const bool may_wait = is_idle && is_own && found != segments_.end() &&  // later epochs may have closed it
                           found->second->undurable_bytes() <= small_sync_bytes;
     sync_->request(number, round, may_wait);
     fail_points::pass("sync.requested");
@@ -191,11 +182,11 @@ void FileLedger::sync(SegmentNumber number, Round round, bool is_idle) {
 void FileLedger::checkpoint(Snapshot snapshot) {
     if (snapshot.round.value == 0 || newest() == nullptr || newest()->from_earlier_boot()) return;
     auto known = enter_output(*newest());
-    if (known && newer_output_) {
+    if (known && handover_.is_holding()) {
         known = go_to_newest();
     }
     if (!known) {
-        return;  // no checkpoint then; the next call that needs the journal reports the error
+        return;  // skip the checkpoint; the next call that needs the journal will report the error
     }
     checkpoints_->begin(newest()->number(), std::move(snapshot));
 }
@@ -219,8 +210,8 @@ Result<SegmentState> FileLedger::segment_state(SegmentNumber number) {
                             folders_.path.string(), number.value),
                 "run anel verify, and start this node again");
         }
-        // It was trimmed, so it was sealed. Where it ended is not known any more, and it may lack a round that this node
-        // has applied.
+        // A trimmed segment must have been sealed. Its last round is no longer known, and it may be missing a round
+        // that this node has applied.
         return SegmentState{.sealed = true, .decided = {}, .durable = {}};
     }
     Segment& segment = *entry->second;
@@ -228,7 +219,7 @@ Result<SegmentState> FileLedger::segment_state(SegmentNumber number) {
     if (const auto slots = segment.final_slots()) {
         return SegmentState{.sealed = true, .decided = {base + *slots}, .durable = {base + *slots}};
     }
-    // A hello must not be answered from an old session table, so a word that is behind does not do.
+    // Count the records, because the counter may lag and a hello must not be answered from a stale session table.
     const std::uint64_t slots = ANEL_TRY(segment.count_records(segment.from_earlier_boot() ? 0 : segment.decided()));
     return SegmentState{.sealed = is_closed(segment), .decided = {base + slots}, .durable = {base + segment.durable()}};
 }

@@ -1,13 +1,15 @@
-// Seals the newest segment and makes the next one: for a new epoch, or because the segment or output.txt is full.
+// Seals the newest segment and creates the next one, either for a new epoch or because the segment or output.txt is
+// full.
 //
-// Before a segment gets its name, the segment before it is durable, and so is its seal. The name also settles how many
-// rounds that one has. docs/internals/RECOVERY.md describes a start after a power cut or a lost volume.
+// A segment is linked into the journal only after its predecessor, including the seal, is durable. Linking it also
+// fixes the number of rounds in the predecessor. See docs/internals/RECOVERY.md for startup after a power cut or volume
+// failure.
 //
-// For example, the power fails when segment 8 has rounds 51 to 60. output.txt may lack some of them, and it may have
-// torn text after them. The next grant seals segment 8, writes the rounds since the last checkpoint again, and makes
-// segment 9, whose header says: round 60 ends at byte 7000, and the next text begins at byte 7300, the size of
-// output.txt. Bytes 7000 to 7300 become blanks only after segment 9 has its name, because until then another node might
-// make a segment 9 with other numbers.
+// For example, the power fails while segment 8 holds rounds 51 to 60. Some of them may be missing from output.txt, and
+// torn text may follow them. The next grant seals segment 8, rewrites the rounds since the last checkpoint, and creates
+// segment 9. Its header records that round 60 ends at byte 7000, and that new text starts at byte 7300, the size of
+// output.txt. Bytes 7000 to 7300 are blanked only after segment 9 is linked, because until then another node could
+// create a segment 9 with different offsets.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -28,10 +30,10 @@ Result<Grant> FileLedger::grant(Epoch highest_named) {
         return failure(ErrorCode::newer_epoch, fmt::format("the ledger has epoch {}, the highest named was {}",
                                                            newest()->epoch().value, highest_named.value));
     }
-    // If somebody removed the newest segment, nothing may follow it.
+    // Do not extend the journal if its newest segment has been deleted.
     if (newest() != nullptr) {
         ANEL_TRY(check_names(*newest(), 0));
-        ANEL_TRY(rotate_output(*newest()));
+        ANEL_TRY(recovery_.recover_previous_file(*newest()));
         ANEL_TRY(enter_output(*newest()));
     } else {
         ANEL_TRY(file_.check_name(folders_));
@@ -44,7 +46,7 @@ Result<Grant> FileLedger::grant(Epoch highest_named) {
     fail_points::pass("grant.sealed");
     const Epoch epoch = highest_named.next();
     auto number = make_next(std::move(prepared), epoch);
-    output_.forget_rotated();  // recovery may have opened rotated files of the output to write them again
+    output_.forget_rotated();  // recovery may have opened rotated files to rewrite them
     if (!number) return forward_error(number);
     return Grant{.epoch = epoch, .segment = *number};
 }
@@ -53,13 +55,13 @@ Result<SegmentNumber> FileLedger::rotate(SegmentNumber current, Round last, std:
     ANEL_TRY(sync_->check());
     ANEL_TRY(go_to_newest());
     if (newest() == nullptr || newest()->number() != current || newest()->from_earlier_boot()) {
-        return fenced("segment {} is not the newest", current.value);
+        return epoch_must_end("segment {} is not the newest", current.value);
     }
     ANEL_ASSERT(last >= newest()->base_round());
     ANEL_TRY(enter_output(*newest()));
     auto prepared = ANEL_TRY(prepare_segment());
     if (new_output) {
-        ANEL_TRY(fenced_if_slept(*newest(), output_.check_next()));
+        ANEL_TRY(view().unless_superseded(*newest(), output_.check_next()));
         prepared.output = ANEL_TRY(with_space_of_spares(files_, folders_, [&] { return output_.prepare_next(); }));
         prepared.output->begun_us = *new_output;
     }
@@ -68,13 +70,13 @@ Result<SegmentNumber> FileLedger::rotate(SegmentNumber current, Round last, std:
     if (!sealed || !*sealed) {
         forget(prepared.output);
         if (!sealed) return tl::unexpected{sealed.error()};
-        return fenced("segment {} was sealed, or has more rounds", current.value);
+        return epoch_must_end("segment {} was sealed, or has more rounds", current.value);
     }
     fail_points::pass("rotate.sealed");
     const Epoch epoch = newest()->epoch();
     auto next = make_next(std::move(prepared), epoch);
-    if (!next && next.error().code == ErrorCode::disk_full && !is_copy_) {
-        next.error().code = ErrorCode::fenced;  // it is sealed now, and only a grant can continue after that
+    if (!next && next.error().code == ErrorCode::disk_full && !is_replica_) {
+        next.error().code = ErrorCode::epoch_must_end;  // the segment is already sealed, so a new grant is needed
     }
     return next;
 }
@@ -117,10 +119,10 @@ Result<SegmentHeader> FileLedger::complete_sealed(PreparedSegment& prepared, Epo
     if (!slots) return forward_error(slots);
     const auto tip = ANEL_TRY(last.position_at(*slots));
     fail_points::pass("grant.durable");
-    // A candidate that finds fewer records than the sealed word says lowers it, and counts again. So it either finds
-    // those that we have just written again, or we see its lower word here.
+    // A candidate that finds fewer records than the sealed counter shows lowers the counter and recounts. Either it
+    // finds the records that we just rewrote, or we see its lower count here.
     prepared.agreed_slots = last.from_earlier_boot() ? tip.slots : std::min(tip.slots, last.decided());
-    ANEL_TRY(recover_agreed_text(last, prepared.agreed_slots, tip.slots));
+    ANEL_TRY(recovery_.recover_agreed_text(last, prepared.agreed_slots, tip.slots));
     header.number = last.number().next().value;
     header.previous_slots = tip.slots;
     header.base_round = tip.round.value;
@@ -128,12 +130,13 @@ Result<SegmentHeader> FileLedger::complete_sealed(PreparedSegment& prepared, Epo
     header.base_wall_us = tip.wall_us;
     header.base_hash = tip.hash;
     header.gap_begin = header.base_offset = tip.output_end;
-    // After a power cut a file may end with any bytes. Otherwise only those of a lost round are the ring's to remove.
+    // After a power cut, the file may end with arbitrary bytes. Otherwise, we may remove only the remains of a lost
+    // round.
     const bool is_torn = last.from_earlier_boot() || ANEL_TRY(output_.has_torn_round_at(tip.output_end, format()));
-    if (is_torn && is_copy_) {
+    if (is_torn && is_replica_) {
         ANEL_TRY(output_.cut_off(header.base_offset));
     } else if (is_torn) {
-        // They become a line of blanks.
+        // The torn bytes will become a line of blanks.
         header.base_offset = std::max(header.base_offset, ANEL_TRY(output_.size()));
     }
     if (prepared.output) {
@@ -150,7 +153,7 @@ Result<SegmentNumber> FileLedger::make_next(PreparedSegment prepared, Epoch epoc
     const auto output = prepared.output;
     auto header = complete_sealed(prepared, epoch);
     auto linked = header ? link_next(std::move(prepared), *header) : forward_error(header);
-    if (!linked && linked.error().code == ErrorCode::fenced) {
+    if (!linked && linked.error().code == ErrorCode::epoch_must_end) {
         forget(output);
     }
     return linked;
@@ -163,44 +166,45 @@ Result<SegmentNumber> FileLedger::link_next(PreparedSegment prepared, SegmentHea
     const int fd = spare != nullptr ? spare->fd.get() : std::get<NewFile>(prepared.file).fd();
     header.life = spare != nullptr ? env().random() : 0;
     const Bytes pages = Segment::first_pages(header);
-    // These are the steps of NewFile::publish(), for a spare as well, and with one more in between.
+    // This mirrors NewFile::publish(), but also handles spares and adds a folder sync before the link.
     ANEL_TRY(write_all(files_, fd, {pages}, 0, "segment.write", "a segment"));
     if (files_.fsync(fd) != 0) return sync_failure("a segment", errno);
-    // The node that made the previous segment may have been paused before it synced the folder. A power cut must not
-    // lose that name and keep this one.
+    // The node that created the previous segment may have been paused before syncing the folder. A power cut must not
+    // lose that segment's directory entry while keeping this one.
     ANEL_TRY(fsync_folder(files_, folders_.journal.get(), ".anel/journal"));
     fail_points::pass("grant.before_link");
-    if (is_stopping_) return fenced("this node is exiting");  // its segment would only defeat the next candidate
+    // Linking now would only make the next candidate fail.
+    if (is_stopping_) return epoch_must_end("this node is exiting");
     const auto linked = link_file(files_, fd, folders_.journal.get(), name);
     if (!linked && spare != nullptr) {
-        // Somebody has removed the spare meanwhile, and a file that has lost its last name cannot get a new one.
+        // The spare was deleted in the meantime, and a file with no remaining links cannot be linked again.
         checkpoints_->close(std::make_shared<Descriptor>(std::move(spare->fd)));
         auto fresh = ANEL_TRY(prepare_new_segment());
         fresh.agreed_slots = prepared.agreed_slots;
         return link_next(std::move(fresh), header);
     }
     if (!linked) return tl::unexpected{linked.error()};
-    if (!*linked) return fenced("another node made segment {} first", name);
+    if (!*linked) return epoch_must_end("another node created segment {} first", name);
     fail_points::pass("grant.linked");
     ANEL_TRY(fsync_folder(files_, folders_.journal.get(), ".anel/journal"));
-    // If this node was paused for a long time, the number may have been used and trimmed before: then this segment does
-    // not count.
+    // If this node was paused for a long time, the number may already have been used and trimmed. In that case the new
+    // segment is invalid.
     if (ANEL_TRY(view().is_trimmed(number))) {
         files_.unlink(folders_.journal.get(), name.c_str());
-        return fenced("the journal up to segment {} was trimmed already", name);
+        return epoch_must_end("the journal up to segment {} has already been trimmed", name);
     }
     if (spare != nullptr) remove_spare(files_, folders_, spare->name);
     file_.raise_named_segment(number);
     if (newest() != nullptr) {
-        ANEL_TRY(recover_last_text(*newest(), prepared.agreed_slots, header.previous_slots));
+        ANEL_TRY(recovery_.recover_last_text(*newest(), prepared.agreed_slots, header.previous_slots));
         newest()->raise_durable(header.previous_slots);
         file_.wake_readers();
     }
     auto segment = ANEL_TRY(view().open_segment(number, Access::write));
-    if (!segment) return fenced("segment {} was trimmed already", name);
+    if (!segment) return epoch_must_end("segment {} has already been trimmed", name);
     ANEL_TRY(switch_to(std::move(segment), true));
     ANEL_TRY(output_.write_filler(header.gap_begin, header.base_offset));
-    if (newer_output_) ANEL_TRY(go_to_newest());
+    if (handover_.is_holding()) ANEL_TRY(go_to_newest());
     return number;
 }
 

@@ -1,5 +1,5 @@
-// `.anel/last-backup`: when the last successful `anel backup --update` of this folder began. Only the status and the
-// metrics use it.
+// `.anel/last-backup` records when the last successful `anel backup --update` of this folder started. It is used only
+// for status and metrics.
 #pragma once
 
 #include <chrono>
@@ -11,9 +11,9 @@ namespace anel {
 
 [[nodiscard]] Result<void> write_last_backup(FileSystem& files, const Folders& folders, std::chrono::sys_seconds time);
 
-/// None: there is no such file, or it cannot be read.
+/// Returns nullopt if the file is missing or unreadable.
 [[nodiscard]] std::optional<std::chrono::sys_seconds> read_last_backup(FileSystem& files, const Folders& folders);
-/// How long ago that was; 0 if it seems to lie ahead.
+/// Returns the time since the last backup, or 0 if its timestamp is in the future.
 [[nodiscard]] std::optional<std::chrono::seconds> age_of_last_backup(FileSystem& files, const Folders& folders,
                                                                      std::chrono::sys_seconds now);
 

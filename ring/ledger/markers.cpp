@@ -85,11 +85,12 @@ Result<void> check_not_closed(const Folders& folders) {
             "run it again");
     }
     if (ANEL_TRY(has_marker(folders, Marker::moved))) {
-        return unusable(fmt::format("the ledger in {} was moved by anel migrate, and continues in its copies",
-                                    folders.path.string()),
-                        fmt::format("start the nodes there. To take the move back, without what was acked since, stop "
-                                    "those and run anel repair --adopt {}",
-                                    folders.path.string()));
+        return unusable(
+            fmt::format("the ledger in {} was moved by anel migrate, and continues in its copies",
+                        folders.path.string()),
+            fmt::format("start the nodes there. To undo the migration and discard everything acked since, stop "
+                        "those and run anel repair --adopt {}",
+                        folders.path.string()));
     }
     return {};
 }

@@ -1,7 +1,9 @@
-// Marker files that say what a folder is, and who may continue its ledger. A folder without any has that right itself.
+// Marker files record a folder's role and whether its ledger may be extended. A folder without markers is an ordinary
+// data folder.
 //
-// For example, `anel migrate old a b` leaves `old` moved. `a` and `b` are replicas and newcomers, and `a` is the
-// founder. Its node makes the log, the node on `b` waits for that, and then both are only replicas.
+// For example, `anel migrate old a b` marks `old` as moved. It marks `a` and `b` as replicas and newcomers, and `a`
+// also as the founder. The node on `a` creates the replicated log while the node on `b` waits. Afterwards, both folders
+// keep only the replica marker.
 #pragma once
 
 #include <string>
@@ -12,38 +14,38 @@
 namespace anel {
 
 enum class Marker {
-    replica,       ///< a replicated log decides what is in this folder (ring/services/replicated)
-    newcomer,      ///< that log may not be there yet
-    founder,       ///< this folder may begin it
-    moved,         ///< the ledger continues elsewhere, and nothing is added here
-    backup,        ///< `anel backup` has made this folder, and nobody has adopted it yet
-    new_rotation,  ///< the other machines do not have this folder's rotation yet (shared_rotation.hpp)
+    replica,       ///< this folder follows a replicated log (ring/services/replicated)
+    newcomer,      ///< the replicated log may not exist yet
+    founder,       ///< this folder's node may create the replicated log
+    moved,         ///< the ledger continues elsewhere, and this folder accepts no more writes
+    backup,        ///< this folder is a backup that has not been adopted
+    new_rotation,  ///< the rotation policy has not been shared with the other machines yet (shared_rotation.hpp)
     may_remove,  ///< `anel settings --yes` has allowed retention to remove an oversized file (ring/services/retention)
-    unfinished,  ///< `anel migrate` or `anel restore` has not finished this folder. This one lies beside `.anel`
+    unfinished,  ///< `anel migrate` or `anel restore` is incomplete; stored next to `.anel` rather than inside it
 };
 
-/// The text of the marker `unfinished` if a restore has put it there.
+/// The contents of an `unfinished` marker created by a restore.
 inline constexpr std::string_view unfinished_restore = "restore\n";
 
-/// Its name in its folder.
+/// Returns the marker's file name.
 [[nodiscard]] const char* name_of(Marker marker);
 
 [[nodiscard]] Result<bool> has_marker(const Folders& folders, Marker marker);
-/// Both are durable, and may be repeated.
+/// put_marker() and remove_marker() are durable and idempotent.
 [[nodiscard]] Result<void> put_marker(FileSystem& files, const Folders& folders, Marker marker,
                                       std::string_view text = {});
 [[nodiscard]] Result<void> remove_marker(FileSystem& files, const Folders& folders, Marker marker);
 /// Whether the marker exists and has exactly this text.
 [[nodiscard]] Result<bool> marker_says(FileSystem& files, const Folders& folders, Marker marker, std::string_view text);
-/// Gives `to` the markers that tie `from` to a log.
+/// Copies the markers that bind `from` to a replicated log.
 [[nodiscard]] Result<void> copy_markers(FileSystem& files, const Folders& from, const Folders& to);
 
-/// Whether a log still decides what is in this folder. An adoption would then make a second ledger beside that log.
+/// Whether this folder still follows a replicated log. Adopting such a folder would fork the ledger.
 [[nodiscard]] Result<bool> is_bound_to_log(const Folders& folders);
-/// The part of a hint that applies to this folder, which may be bound to a log.
+/// Selects the replica variant of a hint if the folder follows a replicated log.
 [[nodiscard]] Hint hint_for(const Folders& folders, Hint hint);
 
-/// Checks that the folder is neither moved nor unfinished. `folder_unusable`.
+/// Fails with `folder_unusable` if the folder is marked as moved or unfinished.
 [[nodiscard]] Result<void> check_not_closed(const Folders& folders);
 
 }  // namespace anel

@@ -1,5 +1,4 @@
-// Finds the newest segment, however long this node was paused and whatever was trimmed meanwhile. (The journal
-// is trimmed when a checkpoint removes the segments that it covers.)
+// Finds the newest segment, no matter how long this node was paused or how many segments were trimmed in the meantime.
 #include <limits>
 
 #include "ring/ledger/file_ledger.hpp"
@@ -7,48 +6,46 @@
 namespace anel {
 
 bool FileLedger::is_closed(const Segment& segment) const {
-    // A node of release 1.0 does not sync its seal, so the page cache may lose it.
+    // Version 1.0 does not sync its seals, so the sealed bit alone is not reliable.
     return segment.sealed() || segment.from_earlier_boot() || file_.named_segment() > segment.number();
 }
 
 Result<void> FileLedger::go_to_newest() {
     ANEL_TRY(open_newest());
-    if (newest() != nullptr && std::exchange(must_catch_up_, false)) checkpoints_->begin_catch_up(newest()->number());
+    if (newest() != nullptr && handover_.needs_catch_up()) handover_.begin_catch_up(*checkpoints_, newest()->number());
     return {};
 }
 
 Result<void> FileLedger::open_newest() {
     ANEL_TRY(walk_segments());
-    if (newer_output_ && newest() != nullptr) {
-        // No segment follows this one now. So what was written before the descriptor was opened belongs to rounds up to
-        // here.
+    if (handover_.is_holding() && newest() != nullptr) {
+        // This is the newest segment, so any text written before the descriptor was opened belongs to its last round or
+        // an earlier one.
         auto slots = ANEL_TRY(newest()->count_records());
-        newer_output_->opened_before({newest()->base_round().value + slots});
-        checkpoints_->take_output(std::move(*std::exchange(newer_output_, std::nullopt)));
-        must_catch_up_ = true;
+        handover_.hand_over(*checkpoints_, {newest()->base_round().value + slots});
     }
     return {};
 }
 
 bool FileLedger::may_block() const {
-    // Moving on to a new file of the output takes syncs.
+    // Switching to a new output file requires syncs.
     return newest() == nullptr || is_closed(*newest()) || newest()->header().output.number > output_.newest().number ||
            !is_pinned_;
 }
 
 Result<void> FileLedger::refresh() {
     if (newest() == nullptr) return {};
-    // Not go_to_newest(): all idle nodes would write the same megabytes again, and the holder's syncs would wait.
+    // Avoid go_to_newest() here. Every idle node would rewrite the same megabytes and delay the holder's syncs.
     const auto opened = open_newest();
-    // The next call that needs the journal meets most errors again. But a failed sync must not be retried, and
-    // sync() needs a segment.
+    // Most errors will recur on the next call that needs the journal. Report only two cases now: a failed sync must
+    // never be retried, and sync() requires an open segment.
     return !opened && (newest() == nullptr || opened.error().code == ErrorCode::sync_failed) ? opened : Result<void>{};
 }
 
 Result<void> FileLedger::walk_segments() {
     while (newest() != nullptr) {
         if (!is_closed(*newest())) return {};
-        const SegmentNumber named = file_.named_segment();  // read first, so the search below has to find it
+        const SegmentNumber named = file_.named_segment();  // read first, so the search below must find this segment
         auto next = ANEL_TRY(view().open_segment(newest()->number().next(), Access::write));
         if (next) {
             ANEL_TRY(switch_to(std::move(next), false));
@@ -57,7 +54,7 @@ Result<void> FileLedger::walk_segments() {
         if (newest()->status_in(folders_.journal.get()) && !ANEL_TRY(view().is_trimmed(newest()->number()))) {
             return named > newest()->number() ? missing_segment(folders_, named) : Result<void>{};
         }
-        break;  // it was trimmed meanwhile, or is about to be
+        break;  // our segment has been trimmed, or is about to be
     }
     return find_newest();
 }
@@ -79,14 +76,9 @@ Result<void> FileLedger::enter_output(const Segment& segment) {
     if (file.number <= output_.newest().number) return output_.show_move();
     ANEL_TRY(output_.rename_next(file));
     output_.forget_rotated();
-    if (!checkpoints_) return output_.show_move();
-    // Opened as soon as we know of the file, because a descriptor misses write errors from before it was opened.
-    auto own = ANEL_TRY(OutputWriter::reopen(files_, folders_));
-    if (newer_output_) {
-        newer_output_->take(std::move(own));
-    } else {
-        newer_output_ = std::move(own);
-    }
+    if (is_starting()) return output_.show_move();
+    // Open the file as early as possible, because a descriptor misses write errors that predate it.
+    handover_.hold(ANEL_TRY(OutputWriter::reopen(files_, folders_)));
     return output_.show_move();
 }
 
@@ -97,24 +89,24 @@ Result<void> FileLedger::switch_to(std::unique_ptr<Segment> segment, bool made_h
     } else {
         keep_segments(0);
     }
-    // The sync thread gets a descriptor of its own, opened as soon as we know of the segment.
+    // Open a separate descriptor for the sync thread as early as possible.
     auto own = ANEL_TRY(view().open_segment(number, Access::write));
     if (!own || !segment->status_in(folders_.journal.get())) {
         keep_segments(0);  // trimmed between the two opens
         return find_newest();
     }
-    // If the disk is full, the next write tries again; reading needs no new file. At the start the previous file may be
-    // torn, and then a grant has to write it again first.
-    auto entered = !checkpoints_ || segment->from_earlier_boot() ? Result<void>{} : enter_output(*segment);
+    // Ignore a full disk: reads do not need the new file, and the next write will retry. At startup, the previous file
+    // may be torn, so a grant may have to repair it before we switch.
+    auto entered = is_starting() || segment->from_earlier_boot() ? Result<void>{} : enter_output(*segment);
     if (!entered && entered.error().code != ErrorCode::disk_full) return entered;
-    // Records that are older than `own` are written again before its first sync counts (sync_thread.hpp). For example,
-    // with 7 records that is up to slot 8, whose record may be half written.
+    // Records that predate `own` must be rewritten before its first sync can be trusted (see sync_thread.hpp). Include
+    // one extra slot, because the next record may be partly written.
     std::uint64_t older = std::numeric_limits<std::uint64_t>::max();
     if (made_here) older = 0;
     else if (!is_closed(*segment)) older = ANEL_TRY(segment->count_records()) + 1;
     sync_->watch(std::move(own), older);
     for (auto& forgotten : sync_->forget_before(*segment)) {
-        if (checkpoints_) checkpoints_->close(std::move(forgotten));
+        if (!is_starting()) checkpoints_->close(std::move(forgotten));
     }
     reservation_ = Reservation{Reservation::FileSize::grows};
     segments_.emplace(number, std::move(segment));
@@ -125,7 +117,7 @@ Result<void> FileLedger::switch_to(std::unique_ptr<Segment> segment, bool made_h
 void FileLedger::keep_segments(std::size_t count) {
     while (segments_.size() > count) {
         auto oldest = segments_.extract(segments_.begin());
-        if (checkpoints_) {
+        if (!is_starting()) {
             checkpoints_->close(std::move(oldest.mapped()));
         }
     }

@@ -1,4 +1,4 @@
-// Opens the ledger of a data folder, or makes one, and checks it.
+// Opens or creates the ledger in a data folder, and validates it.
 #include <fmt/format.h>
 
 #include "common/plural.hpp"
@@ -12,7 +12,7 @@
 namespace anel {
 namespace {
 
-/// Checks the text that is in output.txt before the ledger is made. Without `adopt` there may be none.
+/// Inspects output.txt before a ledger is created. Unless `adopt` is set, the file must be empty or missing.
 Result<void> inspect_output(FileSystem& files, const Folders& folders, bool adopt, LedgerIdentity& identity) {
     auto output = ANEL_TRY(OutputReader::open(files, folders));
     if (!output) return {};
@@ -59,7 +59,7 @@ Result<void> FileLedger::make(FileSystem& files, Folders& folders, const LedgerO
     auto checked = check_no_rotated_files(folders).and_then(
         [&] { return inspect_output(files, folders, options.adopt, identity); });
     if (!checked) {
-        // Another node may have made the ledger, and written text, since we checked.
+        // Another node may have created the ledger and written text since we checked.
         auto opened = open_inner_folders(folders);
         auto file = opened && *opened ? LedgerFile::open(files, folders, true) : std::optional<LedgerFile>{};
         return file && *file ? Result<void>{} : checked;
@@ -69,7 +69,7 @@ Result<void> FileLedger::make(FileSystem& files, Folders& folders, const LedgerO
     ANEL_TRY(OutputWriter::create(files, folders));
     const auto output = ANEL_TRY(OutputWriter::reopen(files, folders));
     identity.output = output.identity();
-    identity.id = options.copy_of ? *options.copy_of : LedgerId{env().random()};
+    identity.id = options.replica_of ? *options.replica_of : LedgerId{env().random()};
     ANEL_TRY(seed_settings(files, folders, options.settings));
     ANEL_TRY(LedgerFile::create(files, folders, identity));
     return {};
@@ -80,14 +80,14 @@ Result<std::unique_ptr<FileLedger>> FileLedger::open(const LedgerOptions& option
     FileSystem& files = options.files != nullptr ? *options.files : real;
     auto folders = ANEL_TRY(open_data_folder(options.folder, options.file_system));
     ANEL_TRY(share_folder_lock(folders.data.get(), folders));
-    ANEL_TRY(check_not_closed(folders));  // before a ledger is made in an unfinished copy
+    ANEL_TRY(check_not_closed(folders));  // never create a ledger in an unfinished copy
     const auto explained = [&](Error error) { return as_of_folder(folders, std::move(error)); };
     auto file = ANEL_TRY(open_or_make_ledger(files, folders, options).map_error(explained));
     ANEL_TRY(share_folder_lock(file.fd(), folders));
     ANEL_TRY(check_inner_folders(folders));
-    if (!options.copy_of) ANEL_TRY(check_is_no_replica(folders));
+    if (!options.replica_of) ANEL_TRY(check_is_no_replica(folders));
     ANEL_TRY(void_unfinished_ledger(files, folders));
-    // The node that made these entries may have died before its own fsync of the folders.
+    // The node that created these directory entries may have died before syncing them.
     for (const int folder : {folders.data.get(), folders.anel.get()}) {
         ANEL_TRY(fsync_folder(files, folder, "the data folder"));
     }
@@ -96,7 +96,7 @@ Result<std::unique_ptr<FileLedger>> FileLedger::open(const LedgerOptions& option
     if (!output) return output_is_missing(folders);
     ANEL_TRY(check_start(folders, file, mark, *output));
     const auto boot = options.boot ? *options.boot : ANEL_TRY(this_boot());
-    const auto rotation = options.copy_of ? OutputRotation{} : ANEL_TRY(read_rotation(files, folders));
+    const auto rotation = options.replica_of ? OutputRotation{} : ANEL_TRY(read_rotation(files, folders));
     std::unique_ptr<FileLedger> ledger{
         new FileLedger{files, std::move(folders), std::move(file), std::move(*output), boot, rotation}};
     ANEL_TRY(ledger->start(options));
@@ -104,19 +104,18 @@ Result<std::unique_ptr<FileLedger>> FileLedger::open(const LedgerOptions& option
 }
 
 Result<void> FileLedger::start(const LedgerOptions& options) {
-    is_copy_ = options.copy_of.has_value();
+    is_replica_ = options.replica_of.has_value();
     auto callback = options.durable ? options.durable : [](const tl::expected<Round, Error>&) {};
     sync_ = std::make_unique<SyncThread>(files_, file_, std::move(callback), options.sync_took);
     auto own = ANEL_TRY(OutputWriter::reopen(files_, folders_));
     ANEL_TRY(go_to_newest());
-    may_lack_text_ = newest() != nullptr && (newest()->from_earlier_boot() || !ANEL_TRY(has_all_text()));
-    if (newest() != nullptr && !may_lack_text_) {
+    if (newest() != nullptr) ANEL_TRY(recovery_.inspect(*newest()));
+    if (newest() != nullptr && !recovery_.may_lack_text()) {
         // If the disk is full, the next write tries again.
         const auto entered = enter_output(*newest());
         if (!entered && entered.error().code != ErrorCode::disk_full) return entered;
     }
-    // The output may have moved to a new file since `own` was opened. Open that one, too, and then check what is
-    // decided.
+    // The output may have rotated since `own` was opened. Open the new file too, and only then count the records.
     while (own.newest().number < output_.newest().number) {
         ANEL_TRY(own.open_up_to(output_.newest()));
         ANEL_TRY(go_to_newest());

@@ -38,7 +38,7 @@ OutputRotation OutputSettings::rotation_in_force() const {
     auto result = rotation;
     if (retention.bytes != 0) {
         if (result.bytes == 0) result.bytes = std::min(retention.bytes / 8, retained_file_bytes_max);
-        result.seconds_min = 0;  // within seconds one file could outgrow the limit and the disk
+        result.seconds_min = 0;  // one file could exceed the limit and fill the disk within seconds
     }
     if (retention.days != 0 && result.seconds == 0) result.seconds = seconds_of_day;
     if (compress != Compress::off && result.bytes == 0 && result.seconds == 0) result.bytes = archived_file_bytes;
@@ -85,7 +85,7 @@ Result<void> replace_settings(FileSystem& files, const Folders& folders, const O
 
 Result<void> copy_settings(FileSystem& files, const Folders& from, const Folders& to) {
     const auto fd = ANEL_TRY(open_existing(files, from.anel.get(), settings_name, O_RDONLY | O_NONBLOCK));
-    const RightsFor writing{to.path};
+    const PermissionsFor writing{to.path};
     return fd.valid() ? copy_whole(files, fd.get(), to.anel.get(), settings_name) : Result<void>{};
 }
 

@@ -1,5 +1,5 @@
-// `.anel/settings`: how the output is rotated, retained and compressed. All nodes of a folder go by this file, so that no
-// single one can remove what the others retain (docs/decisions/0054).
+// `.anel/settings` controls rotation, retention and compression. All nodes in a folder use this file, so one node
+// cannot delete data that the others would retain.
 #pragma once
 
 #include <cstdint>
@@ -11,46 +11,47 @@ namespace anel {
 
 inline constexpr std::uint64_t seconds_of_day = 86'400;
 
-/// A file is removed when either limit is exceeded. 0: no limit.
+/// Files are deleted when either limit is exceeded. A value of 0 means no limit.
 struct RetentionLimits {
-    std::uint64_t bytes = 0;  ///< of all files of the output, as they are on the disk, with their index
+    std::uint64_t bytes = 0;  ///< the total on-disk size of all output files and their indexes
     std::uint64_t days = 0;
     [[nodiscard]] bool any() const { return bytes != 0 || days != 0; }
     friend bool operator==(const RetentionLimits&, const RetentionLimits&) = default;
 };
 
-/// Whether rotated files become archives.
+/// Whether rotated files are compressed.
 enum class Compress : std::uint64_t { off, zstd };
 
-/// As the operator gave them. It has the same layout in the file as in memory.
+/// The settings as the operator specified them. The on-disk layout matches this struct.
 struct OutputSettings {
     OutputRotation rotation{.seconds_min = 10};
     RetentionLimits retention{};
     Compress compress = Compress::off;
 
-    /// Only rotated files are removed or compressed. So this is `rotation`, with a size or a period where the other
-    /// settings need one.
+    /// Returns `rotation`, with a default size or period added if retention or compression needs one. Only rotated
+    /// files can be deleted or compressed.
     [[nodiscard]] OutputRotation rotation_in_force() const;
     friend bool operator==(const OutputSettings&, const OutputSettings&) = default;
 };
 
-/// The defaults, which remove nothing, if there is no such file. `ledger_damaged`, `unsupported`, `io_failed`.
+/// Returns the defaults, which retain everything, if the file is missing. Fails with `ledger_damaged`, `unsupported` or
+/// `io_failed`.
 [[nodiscard]] Result<OutputSettings> read_settings(FileSystem& files, const Folders& folders);
 
-/// The rotation for a node that starts. Damaged settings stop no node: it does not rotate, and its retention thread warns
-/// of them. `unsupported`, `io_failed`.
+/// Reads the rotation policy at startup. If the settings are damaged, the node runs without rotation and its retention
+/// thread logs a warning. Fails with `unsupported` or `io_failed`.
 [[nodiscard]] Result<OutputRotation> read_rotation(FileSystem& files, const Folders& folders);
 
-/// Gives a new ledger its settings, durably, unless another node was first.
+/// Writes and syncs a new ledger's settings, unless another node already has.
 [[nodiscard]] Result<void> seed_settings(FileSystem& files, const Folders& folders, const OutputSettings& settings);
 
-/// Keeps others from changing the settings for as long as the result is open. It waits for them; readers never wait.
+/// Blocks until the settings are locked against other writers. Closing the descriptor unlocks them. Readers never
+/// block.
 [[nodiscard]] Result<Descriptor> lock_settings(FileSystem& files, const Folders& folders);
 
-/// Replaces the settings of a ledger, durably. The file gets the owner and rights of `.anel/ledger`, whoever calls this.
+/// Durably replaces the settings. The new file always gets the owner and permissions of `.anel/ledger`.
 [[nodiscard]] Result<void> replace_settings(FileSystem& files, const Folders& folders, const OutputSettings& settings);
 
-/// Gives `to` the settings of `from`.
 [[nodiscard]] Result<void> copy_settings(FileSystem& files, const Folders& from, const Folders& to);
 
 }  // namespace anel

@@ -1,5 +1,4 @@
-// How a node that starts or has missed rounds reads them: a checkpoint first if the journal begins too late, then
-// records.
+// Reads the rounds that a starting or lagging node has missed. If they have been trimmed, a checkpoint is loaded first.
 
 #include <algorithm>
 
@@ -10,7 +9,7 @@
 namespace anel {
 
 tl::unexpected<Error> FileLedger::lost_after(Round round) const {
-    // If the folder still shows which part is missing, that is the better error.
+    // Prefer an error that identifies the missing segment.
     ANEL_TRY(find_untrimmed_journal(view()));
     return ledger_damaged(fmt::format("the journal in {} after round {} is missing, and no checkpoint covers it",
                                       folders_.path.string(), round.value),
@@ -23,7 +22,7 @@ Result<History> FileLedger::read(Round applied) {
         ANEL_TRY(go_to_newest());
         if (newest() == nullptr) return history;
         Round from = applied;
-        // A node that starts takes the checkpoint even if the journal has all rounds, because that is shorter.
+        // A starting node uses the checkpoint even if the journal is complete, because that is faster.
         auto lowest = applied.value == 0 ? std::nullopt : ANEL_TRY(segment_after(applied));
         if (!lowest) {
             auto checkpoint = ANEL_TRY(newest_checkpoint(files_, folders_, id()));
@@ -34,21 +33,21 @@ Result<History> FileLedger::read(Round applied) {
             } else if (applied.value == 0) {
                 lowest = SegmentNumber{1};
             } else if (checkpoint && checkpoint->mark.segment > newest()->number()) {
-                continue;  // the ring has moved on since go_to_newest(), without a new round
+                continue;  // new segments without rounds have appeared since go_to_newest()
             } else {
                 return lost_after(applied);
             }
         }
         if (*lowest > newest()->number()) {
-            continue;  // this node was paused since it found the newest segment, and that one is sealed by now
+            continue;  // the ring moved to a newer segment while this node was paused
         }
         const auto oldest = ANEL_TRY(view().newest_mark()).value_or(CheckpointMark{}).segment;
         history.has_many_segments = newest()->number().value >= oldest.value + many_segments;
         if (ANEL_TRY(read_rounds(from, *lowest, history))) return history;
-        // A segment vanished meanwhile. If no newer checkpoint explains that, it is lost.
+        // A segment has disappeared. Unless a newer checkpoint trimmed it, it is lost.
         if (!ANEL_TRY(view().is_trimmed(*lowest))) return lost_after(from);
     }
-    // No ring makes that many checkpoints in so short a time. So the newest one has a valid header and damaged
+    // A ring cannot write this many checkpoints so quickly, so the newest one must have a valid header but damaged
     // sessions.
     return checkpoint_is_damaged(folders_);
 }
@@ -73,12 +72,12 @@ Result<bool> FileLedger::read_rounds(Round applied, SegmentNumber from, History&
     const SegmentNumber last = newest()->number();
     JournalWalk walk{view(), from};
     for (SegmentNumber number = from; number <= last; number = number.next()) {
-        // The newest ones are open, and already know where their records are.
+        // Reuse the open segments, which have already cached their record offsets.
         const auto known = segments_.find(number);
         auto segment = known != segments_.end() ? Result<Segment*>{known->second.get()} : walk.next();
         if (!segment && segment.error().code == ErrorCode::try_again) return false;
         if (!segment) return forward_error(segment);
-        if (*segment == nullptr) return false;  // one is missing between others
+        if (*segment == nullptr) return false;  // the journal has a gap
         ANEL_TRY(read_segment(**segment, applied, history));
     }
     if (history.tip.round < applied) {
@@ -92,8 +91,8 @@ Result<bool> FileLedger::read_rounds(Round applied, SegmentNumber from, History&
 Result<void> FileLedger::read_segment(Segment& segment, Round applied, History& history) {
     auto slots = ANEL_TRY(segment.slots());
     const std::uint64_t base = segment.base_round().value;
-    // A node applies only rounds that it knows to be decided. If the word is behind, the next grant brings the rest.
-    if (!segment.final_slots() && !segment.from_earlier_boot() && !is_copy_) {
+    // Apply only rounds that are known to be decided. If the counter lags, the next grant will supply the rest.
+    if (!segment.final_slots() && !segment.from_earlier_boot() && !is_replica_) {
         slots = std::min(slots, std::max(segment.decided(), std::max(applied.value, base) - base));
     }
     if (!history.rounds.empty()) {

@@ -33,10 +33,10 @@ constexpr off_t beat_bytes_max = 4096;
 
 std::string left_line(Incarnation incarnation) { return fmt::format("left {:016x}\n", incarnation.value); }
 
-/// Whether a node holds the lock. A reader cannot pretend that.
+/// Whether a node holds the lock. A process with only read access cannot fake this.
 bool is_locked(int fd) { return is_write_locked(fd, whole_file); }
 
-/// Opens the file of a node that may be alive. Invalid: there is none.
+/// Opens a node's entry. Returns an invalid descriptor if there is none.
 Descriptor open_entry(int folder, NodeId node) {
     return Descriptor{
         ::openat(folder, std::to_string(node.value).c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC)};
@@ -53,8 +53,8 @@ bool has_name(int file, int folder, const std::string& name) {
     return status && status_if_same(folder, name.c_str(), status->inode);
 }
 
-/// Takes the lock of an id. A reader may have locked the file of a dead node; then a new file takes its place.
-/// @return invalid: another process has the id, or is taking it
+/// Locks the entry for a node id. If a reader has locked a dead node's file, that file is replaced. Returns an invalid
+/// descriptor if another process holds the id or is acquiring it.
 Result<Descriptor> lock_entry(Descriptor file, int folder, const std::string& name) {
     const auto lock = lock_range(file.get(), LockKind::exclusive, whole_file);
     if (lock == Lock::taken && has_name(file.get(), folder, name)) return file;
@@ -62,21 +62,21 @@ Result<Descriptor> lock_entry(Descriptor file, int folder, const std::string& na
     FileSystem files;
     const auto anel = ANEL_TRY(open_existing(files, folder, "..", O_RDONLY | O_DIRECTORY));
     const auto alone = ANEL_TRY(lock_out_other_writers(files, anel.get()));
-    // With our own read lock no node gets the old file, even if the reader lets go now.
+    // Our own read lock keeps other nodes from taking the old file, even if the reader releases it now.
     if (lock_range(file.get(), LockKind::shared, whole_file) != Lock::taken || !has_name(file.get(), folder, name))
         return Descriptor{};
     // No reader may open the new file before it is locked.
     auto fresh =
         ANEL_TRY(NewFile::create(files, folder, {.kind = "node", .what = ".anel/nodes/" + name, .mode = 0600}));
     if (lock_range(fresh.fd(), LockKind::exclusive, whole_file) != Lock::taken) return Descriptor{};
-    ::fchmod(fresh.fd(), ANEL_TRY(status_of(file.get(), name)).rights);
+    ::fchmod(fresh.fd(), ANEL_TRY(status_of(file.get(), name)).permissions);
     ANEL_TRY(fresh.replace(name));
     return fresh.release();
 }
 
 tl::unexpected<Error> cannot_use(const std::string& path, int error) {
     return failure(error == ENOSPC || error == EDQUOT ? ErrorCode::disk_full : ErrorCode::folder_unusable,
-                   fmt::format("{}: {}; a node needs to read and write there", path, std::strerror(error)));
+                   fmt::format("{}: {}; a node needs read and write access", path, std::strerror(error)));
 }
 
 }  // namespace
@@ -137,9 +137,9 @@ Result<NodeId> RegisterFiles::take_id(std::optional<NodeId> wanted) {
             env().sleep(lock_retry_interval);
         } else {
             return failure(ErrorCode::id_taken,
-                           fmt::format("id = {}: a living node has it, perhaps a paused one ({}/{} says where)", name,
-                                       path_, name),
-                           "use an id that no living node has, or set none to get the lowest free one");
+                           fmt::format("id = {}: already used by a running or paused node ({}/{} shows its address)",
+                                       name, path_, name),
+                           "choose an unused id, or leave it unset to get the lowest free one");
         }
     }
     return failure(ErrorCode::id_taken,
@@ -167,7 +167,7 @@ bool RegisterFiles::is_in_place() const {
 }
 
 Result<void> RegisterFiles::register_node(const Registration& own) {
-    if (!self_) return {};  // it has deregistered
+    if (!self_) return {};  // this node has deregistered
     if (!is_in_place()) {
         const auto ledger = std::filesystem::path{path_}.parent_path();
         if (::access(reachable(ledger).c_str(), F_OK) != 0) {
@@ -182,7 +182,7 @@ Result<void> RegisterFiles::register_node(const Registration& own) {
     const auto entry =
         fmt::format("incarnation {:016x}\nnodes {}\nclients {}\nkey {}\nversion {}\nprotocols {}\nretention 2\nend\n",
                     own.incarnation.value, own.nodes, own.clients, own.key, own.version, fmt::join(own.protocols, ","));
-    // The file may have older bytes again, if somebody has put the folder back while this node was paused.
+    // Check the file too, because the folder may have been restored while this node was paused.
     std::string there(entry.size(), ' ');
     if (own_ == own && ::pread(fd, there.data(), there.size(), 0) >= 0 && there == entry) return {};
     // A reader may see a half-written entry. Writing blanks first makes sure that such an entry has no `end` line.
@@ -199,18 +199,18 @@ bool RegisterFiles::has_left(NodeId node, Incarnation incarnation) const {
 }
 
 void RegisterFiles::deregister() {
-    // If this fails, the others may only log the wrong reason.
+    // If this fails, the worst outcome is that other nodes log the wrong reason.
     if (self_ && own_) static_cast<void>(write(files_[self_->value].get(), *self_, left_line(own_->incarnation)));
     own_.reset();
-    if (self_) files_[self_->value] = Descriptor{};  // and with it the lock
+    if (self_) files_[self_->value] = Descriptor{};  // this releases the lock
     self_.reset();
 }
 
 std::optional<Registration> RegisterFiles::read(NodeId node) {
     auto& file = files_[node.value];
     if (!file.valid() || !is_locked(file.get())) {
-        // Somebody may have removed the file that was open here, and the node that started since has made another one.
-        // This does not wait for a free descriptor: a newcomer that is missed now calls again.
+        // Reopen the entry, because it may have been deleted and then recreated by a new node. Do not wait if
+        // descriptors are exhausted: a node that we miss now will contact us again.
         file = open_entry(folder_.get(), node);
         if (!file.valid() || !is_locked(file.get())) return std::nullopt;
     }
@@ -222,7 +222,7 @@ std::optional<Registration> RegisterFiles::read(NodeId node) {
         const auto name = take_until(' ', line);
         values[name] = line;
     }
-    // Only blanks: the node has taken the id and is still reading the ledger.
+    // A blank entry means that the node has taken the id but is still reading the ledger.
     for (const auto* name : {"incarnation", "nodes", "clients", "key", "end"}) {
         if (!values.contains(name)) return std::nullopt;
     }
@@ -255,11 +255,12 @@ bool RegisterFiles::take_changes() {
     return changed;
 }
 
-/// A beat changes the file's size. That takes no space, and it is exact, unlike the timestamp, which some file systems
-/// store in whole seconds.
+/// A heartbeat changes the file's size. This uses no disk space and is exact, whereas some file systems round
+/// timestamps to whole seconds.
 void RegisterFiles::heartbeat() {
     const auto bytes = static_cast<off_t>(beats() + 1) % beat_bytes_max;
-    (void)!::ftruncate(beats_.get(), bytes);  // if that fails, others may think this ring is dead, which costs an epoch
+    // On failure, other nodes may consider this ring dead and start a new epoch.
+    (void)!::ftruncate(beats_.get(), bytes);
 }
 
 std::uint64_t RegisterFiles::beats() const {

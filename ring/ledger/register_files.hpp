@@ -1,8 +1,8 @@
-// `.anel/nodes`: which nodes are alive, and where they are. Each id has a file there, and its node holds a lock on it.
+// `.anel/nodes` lists the live nodes and their addresses. Each node holds a lock on the file for its id.
 //
-// The kernel releases the lock when the process ends, however that happens, and shows it to all containers that share
-// the folder. A frozen process keeps it. So a lock shows that a node is alive. It does not give the node the right to
-// write the output: docs/DESIGN.md, section 3.
+// The lock is visible to all containers that share the folder, and the kernel releases it however the process exits. A
+// frozen process keeps its lock. The lock therefore shows only that a node is alive, and does not authorize it to write
+// the output (docs/DESIGN.md, section 3).
 //
 // For example, `.anel/nodes/3` has these lines while node 3 is alive:
 //
@@ -15,8 +15,8 @@
 //     retention 2
 //     end
 //
-// Blanks follow up to 512 bytes: the file never grows, so a node whose id was used before can start on a full
-// disk. A node that leaves gracefully replaces the lines by `left 5d1c07a9e5b7f3a2`.
+// The file is padded with blanks to 512 bytes and never grows, so a node that reuses an id can start on a full disk.
+// A node that leaves gracefully replaces the lines with `left 5d1c07a9e5b7f3a2`.
 #pragma once
 
 #include <array>
@@ -33,15 +33,15 @@ namespace anel {
 
 class RegisterFiles final : public NodeRegister {
 public:
-    /// Opens the register of a data folder, or makes it. Its ledger has to be there. `folder_unusable`.
+    /// Opens or creates the register. The folder must already contain a ledger. May fail with `folder_unusable`.
     [[nodiscard]] static Result<RegisterFiles> open(const std::filesystem::path& folder);
-    /// For a program that is no node. It only reads.
+    /// Lists the live nodes without modifying anything, for use by tools.
     [[nodiscard]] static Registrations living_in(const std::filesystem::path& folder);
-    /// Whether a process has an id there, even if it has not registered.
+    /// Whether any process holds a node id in this folder, even if it has not registered yet.
     [[nodiscard]] static bool has_node(const std::filesystem::path& folder);
 
-    /// Whether a living node has no line `retention`. Such a node is of release 1.0: it takes a new rotation only at its
-    /// start, and removes oversized files.
+    /// Whether a version 1.0 node is running, which is detected by its missing `retention` line. Such a node reads the
+    /// rotation policy only at startup, and deletes oversized files. A package upgrade can leave it running.
     [[nodiscard]] static bool has_node_of_1_0(const std::filesystem::path& folder);
 
     [[nodiscard]] Result<NodeId> take_id(std::optional<NodeId> wanted) override;
@@ -57,7 +57,7 @@ public:
 
 private:
     void watch_folder();
-    /// Whether this node's file is still there for others. Somebody may have removed it, or the whole folder.
+    /// Whether this node's entry still exists. The file or the whole folder may have been deleted.
     [[nodiscard]] bool is_in_place() const;
     [[nodiscard]] Result<void> write(int fd, NodeId node, std::string text) const;
     [[nodiscard]] std::optional<Registration> read(NodeId node);
@@ -66,7 +66,7 @@ private:
     Descriptor folder_;
     Descriptor beats_;
     Descriptor watch_;                                 ///< inotify on the folder
-    std::array<Descriptor, limits::nodes_max> files_;  ///< of each node that was ever seen
+    std::array<Descriptor, limits::nodes_max> files_;  ///< the entry of every node seen so far
     std::optional<NodeId> self_;
     std::optional<Registration> own_;
     Registrations known_;

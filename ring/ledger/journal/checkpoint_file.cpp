@@ -51,7 +51,7 @@ std::optional<Snapshot> decode_body(const CheckpointHeader& header, BytesView bo
 /// With `mark`, the sessions are not read, and the snapshot stays empty.
 enum class Want { mark, sessions };
 
-/// None: the file was removed meanwhile, or is not valid.
+/// Returns nullopt if the file is invalid or has just been deleted.
 Result<std::optional<Checkpoint>> read_one(FileSystem& files, const Folders& folders, LedgerId ledger,
                                            std::uint64_t round, Want want) {
     const std::string what = fmt::format(".anel/checkpoint/{}", round);
@@ -82,14 +82,14 @@ Result<std::optional<Checkpoint>> read_one(FileSystem& files, const Folders& fol
 }
 
 Result<std::optional<Checkpoint>> newest(FileSystem& files, const Folders& folders, LedgerId ledger, Want want) {
-    // A checkpoint is removed only after a higher one was made. So if one vanishes here, list again.
+    // A checkpoint is deleted only after a newer one exists, so list the folder again if one disappears.
     for (int attempt = 0; attempt < attempts_max; ++attempt) {
         auto rounds = ANEL_TRY(list_numbers(folders.checkpoint.get(), ".anel/checkpoint"));
         std::optional<Checkpoint> found;
         for (auto round = rounds.rbegin(); round != rounds.rend() && !found; ++round) {
             found = ANEL_TRY(read_one(files, folders, ledger, *round, want));
         }
-        // A checkpoint may have been made while the folder was listed. Two equal listings prove that none was missed.
+        // A checkpoint may have been created during the listing. Two identical listings prove that none was missed.
         auto again = ANEL_TRY(list_numbers(folders.checkpoint.get(), ".anel/checkpoint"));
         if (again == rounds) return found;
     }

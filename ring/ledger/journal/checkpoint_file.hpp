@@ -1,5 +1,5 @@
-// `.anel/checkpoint/<round>`: the session table after a durable round, and where that round ends in journal and output.
-// A start needs nothing older, so the journal before it may be removed.
+// `.anel/checkpoint/<round>` stores the session table after a durable round, and where that round ends in the journal
+// and the output. Startup needs nothing older, so earlier segments can be deleted.
 #pragma once
 
 #include "ring/core/ledger.hpp"
@@ -8,21 +8,22 @@
 
 namespace anel {
 
-/// Where the round of a checkpoint ends.
+/// The position at the end of a checkpoint's round.
 struct CheckpointEnd {
     Round round;
     Sequence sequence;
     WallTime wall_us = 0;
-    SegmentNumber segment;         ///< the journal is needed from here on; lower segments may be trimmed
-    std::uint64_t output_end = 0;  ///< bytes
-    std::uint64_t hash = 0;        ///< of the round's record
-    std::uint64_t tail_hash = 0;   ///< of the last 64 KiB of output before output_end; 0: that text was removed
-    Round rising_from{};           ///< as in the round's entry of the index
+    SegmentNumber segment;         ///< the oldest segment that is still needed
+    std::uint64_t output_end = 0;  ///< a byte offset
+    std::uint64_t hash = 0;        ///< the hash of the round's record
+    /// Hash of the 64 KiB before output_end, or 0 if that text is no longer in output.txt.
+    std::uint64_t tail_hash = 0;
+    Round rising_from{};  ///< see IndexEntry::rising_from
     friend bool operator==(const CheckpointEnd&, const CheckpointEnd&) = default;
 };
 /// A checkpoint without its sessions.
 struct CheckpointMark : CheckpointEnd {
-    std::vector<TextSum> gaps;  ///< of the text before output_end that belongs to no round; mostly there is none
+    std::vector<TextSum> gaps;  ///< checksums of earlier text that belongs to no round; usually empty
     friend bool operator==(const CheckpointMark&, const CheckpointMark&) = default;
 };
 
@@ -31,22 +32,22 @@ struct Checkpoint {
     Snapshot snapshot;
 };
 
-/// Makes the checkpoint, durably. If another node made one of the same round, that one will do.
+/// Writes and syncs a checkpoint. Also succeeds if another node has already written one for the same round.
 [[nodiscard]] Result<void> write_checkpoint(FileSystem& files, const Folders& folders, LedgerId ledger,
                                             const Checkpoint& checkpoint);
 
-/// The checkpoint of the highest round that is valid; none: there is none.
+/// Returns the newest valid checkpoint, if any.
 [[nodiscard]] Result<std::optional<Checkpoint>> newest_checkpoint(FileSystem& files, const Folders& folders,
                                                                   LedgerId ledger);
-/// The same, without reading the sessions.
+/// Like newest_checkpoint(), but does not read the sessions.
 [[nodiscard]] Result<std::optional<CheckpointMark>> newest_mark(FileSystem& files, const Folders& folders,
                                                                 LedgerId ledger);
 
-/// The error for a newest checkpoint whose header can be read, but whose sessions cannot.
+/// Returns the error to report when the newest checkpoint has a valid header but unreadable sessions.
 [[nodiscard]] tl::unexpected<Error> checkpoint_is_damaged(const Folders& folders);
 
-/// Removes older checkpoints, and the segments that this one makes obsolete. Their files become spares. None of it
-/// has to be durable: if a power cut brings back the name of a segment, the checkpoint says that it does not count.
+/// Deletes older checkpoints and turns obsolete segments into spares. No sync is needed: if a segment reappears after a
+/// power cut, the checkpoint shows that it is obsolete.
 [[nodiscard]] Result<void> trim_below(FileSystem& files, const Folders& folders, const CheckpointMark& mark);
 
 }  // namespace anel

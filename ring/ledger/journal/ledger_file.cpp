@@ -28,7 +28,7 @@ Result<std::optional<LedgerFile>> LedgerFile::open(FileSystem& files, const Fold
     const std::string what = (folders.path / ".anel/ledger").string();
     const auto header = ANEL_TRY(read_header<LedgerHeader>(fd.get(), MappedPage::bytes, what));
     if (header.magic != ledger_magic) {
-        return ledger_damaged(fmt::format("{} is not the file of a ledger", what), hints::good_copy);
+        return ledger_damaged(fmt::format("{} is not a ledger file", what), hints::good_copy);
     }
     ANEL_TRY(check_version(header.version, what));
     if (header.crc != crc_of_header(header) || header.identity.format > OutputFormat::jsonl) {
@@ -36,7 +36,7 @@ Result<std::optional<LedgerFile>> LedgerFile::open(FileSystem& files, const Fold
     }
     LedgerFile file;
     file.identity_ = header.identity;
-    file.words_ = ANEL_TRY(MappedPage::map(fd.get(), writable, what));
+    file.counters_ = ANEL_TRY(MappedPage::map(fd.get(), writable, what));
     file.present_ = ANEL_TRY(identity_of(fd.get(), what));
     file.fd_ = std::move(fd);
     return std::optional{std::move(file)};
@@ -63,15 +63,16 @@ Result<void> LedgerFile::check_name(const Folders& folders) const {
     return {};
 }
 
-SegmentNumber LedgerFile::named_segment() const { return {words_.load(named_segment_word)}; }
+SegmentNumber LedgerFile::named_segment() const { return {counters_.load(named_segment_counter)}; }
 void LedgerFile::raise_named_segment(SegmentNumber number) {
-    // On a full disk the word stays too low, which does no harm.
-    static_cast<void>(words_.raise(named_segment_word, number.value));
+    // On a full disk the counter stays too low, which is harmless.
+    static_cast<void>(counters_.raise(named_segment_counter, number.value));
 }
 
 void LedgerFile::wake_readers() const {
     char ignored = 0;
-    // The byte is in the page that is mapped, so it is in memory. After an error the readers time out.
+    // The byte is in the mapped page, so the read needs no disk access. If it fails, readers fall back on their
+    // timeout.
     file_call({.kind = FileCall::wake, .fd = fd()}, [&] { return ::pread(fd(), &ignored, 1, 0); });
 }
 

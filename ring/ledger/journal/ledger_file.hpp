@@ -1,4 +1,4 @@
-// `.anel/ledger`: what never changes in the life of a ledger, and the number of its newest segment.
+// `.anel/ledger` stores the ledger's immutable identity and the number of its newest segment.
 #pragma once
 
 #include <algorithm>
@@ -11,61 +11,62 @@
 
 namespace anel {
 
-/// A ledger that `anel repair --adopt` has continued.
+/// An earlier ledger that `anel repair --adopt` replaced.
 struct Ancestor {
-    LedgerId id;    ///< 0: there is none
-    Sequence left;  ///< its last message that the next ledger took over
+    LedgerId id;    ///< 0 marks an unused entry
+    Sequence left;  ///< the last message that its successor inherited
 };
 
-/// It has the same layout in the file as in memory.
+/// The on-disk layout matches this struct.
 struct LedgerIdentity {
     LedgerId id;
     OutputFormat format = OutputFormat::classic;
     std::uint32_t unused = 0;
-    FileIdentity output;                   ///< output.txt, when the ledger was made
-    FileIdentity file;                     ///< `.anel/ledger` itself: a copy is another file
-    std::uint64_t adopted_bytes = 0;       ///< text that was in output.txt before the ledger was made
-    std::uint64_t base_offset = 0;         ///< where the first round begins: after that text and a line feed
-    std::uint64_t unnumbered_bytes = 0;    ///< the part of the adopted text that no round wrote, so it has no sequences
-    std::array<Ancestor, 16> ancestors{};  ///< the parent first. Older ones are forgotten
+    FileIdentity output;                   ///< identifies output.txt at the time the ledger was created
+    FileIdentity file;                     ///< identifies `.anel/ledger` itself, so that a copy can be detected
+    std::uint64_t adopted_bytes = 0;       ///< the size of output.txt when the ledger was created
+    std::uint64_t base_offset = 0;         ///< where the first round starts, after any adopted text and its line feed
+    std::uint64_t unnumbered_bytes = 0;    ///< adopted bytes that no round wrote, and that therefore have no sequences
+    std::array<Ancestor, 16> ancestors{};  ///< the most recent ancestors, starting with the parent
 
-    /// The last message that this ledger has of that one; none: it is no ancestor that is remembered.
+    /// Returns the last message inherited from `ancestor`, or nullopt if it is not a known ancestor.
     [[nodiscard]] std::optional<Sequence> left(LedgerId ancestor) const {
         const auto found = std::ranges::find(ancestors, ancestor, &Ancestor::id);
         return found == ancestors.end() ? std::nullopt : std::optional{found->left};
     }
 };
 
-/// The file, open and mapped. The first word of its first page is the number of the newest segment.
+/// The open ledger file. Its first page is memory-mapped and holds the number of the newest segment.
 class LedgerFile {
 public:
-    static constexpr std::size_t named_segment_word = 0;
+    static constexpr std::size_t named_segment_counter = 0;
 
-    /// None: there is no such file. `unsupported` if another version of this program made it, `ledger_damaged`.
+    /// Returns nullopt if the file does not exist. Fails with `ledger_damaged`, or `unsupported` for an unknown
+    /// version.
     [[nodiscard]] static Result<std::optional<LedgerFile>> open(FileSystem& files, const Folders& folders,
                                                                 bool writable);
 
-    /// Makes the file, durably. False: another node made one first, and that one will do.
+    /// Creates and syncs the file. Returns false if another node created it first.
     [[nodiscard]] static Result<bool> create(FileSystem& files, const Folders& folders, const LedgerIdentity& identity);
 
     [[nodiscard]] const LedgerIdentity& identity() const { return identity_; }
     [[nodiscard]] int fd() const { return fd_.get(); }
-    /// Which file this is. identity().file says which one it was when it was made, so the two differ in a copy.
+    /// Returns the file's current identity. This differs from identity().file if the file is a copy.
     [[nodiscard]] const FileIdentity& present() const { return present_; }
-    /// `modified_externally` if the file was removed or replaced.
+    /// Fails with `modified_externally` if the file was deleted or replaced.
     [[nodiscard]] Result<void> check_name(const Folders& folders) const;
 
-    /// A segment with this number exists, or did: if neither it nor a higher one is there, somebody removed it. After a
-    /// power cut the word may be too low, never too high.
+    /// Returns the highest segment number known to have been linked. If neither that segment nor a later one exists, it
+    /// was deleted externally. After a power cut, the value may be too low but never too high.
     [[nodiscard]] SegmentNumber named_segment() const;
     void raise_named_segment(SegmentNumber number);
 
-    /// Wakes those who wait for more rounds (ring/services/reading/round_watch.hpp). It never waits, and any thread may call it.
+    /// Wakes readers that are waiting for new rounds (see RoundWatch). Thread-safe and non-blocking.
     void wake_readers() const;
 
 private:
     Descriptor fd_;
-    MappedPage words_;
+    MappedPage counters_;
     LedgerIdentity identity_;
     FileIdentity present_;
 };

@@ -18,7 +18,7 @@ namespace {
 constexpr std::uint32_t record_magic = 0x524c4e41;  // "ANLR"
 constexpr std::size_t crc_begins = offsetof(RecordHeader, length);
 
-// A session has the same layout on disk as in memory. If its fields are reordered, this does not compile.
+// Sessions are stored on disk in their in-memory layout. This fails to compile if the fields are reordered.
 constexpr SessionEntry in_order{.instance = {},
                                 .session_epoch = {},
                                 .last = {},
@@ -28,7 +28,7 @@ constexpr SessionEntry in_order{.instance = {},
                                 .inherited = {},
                                 .hash = 0};
 static_assert(sizeof in_order == 8 * sizeof(std::uint64_t));
-/// What a record has of a session: all but the hash, which is that of the record itself.
+/// A session as stored in a record. The hash is omitted, because it equals the record's own hash.
 using RecordedSession = std::array<std::byte, offsetof(SessionEntry, hash)>;
 
 RecordedSession recorded_part(const SessionEntry& session) {
@@ -146,14 +146,14 @@ std::optional<std::string> fault_of(const RecordHeader& header, const Position& 
     if (header.magic != record_magic) return "there is no record";
     if (header.header_crc != crc_of(header)) return "the checksum of its header is wrong";
     if (header.round != before.round.value + 1) {
-        return fmt::format("it says round {}, expected {}", header.round, before.round.value + 1);
+        return fmt::format("it has round number {}, expected {}", header.round, before.round.value + 1);
     }
     if (header.previous_hash != before.hash) return "it does not continue the record before it (hash)";
     if (header.first != before.sequence.value + 1) {
         return fmt::format("it begins with sequence {}, expected {}", header.first, before.sequence.value + 1);
     }
     if (header.output_offset != before.output_end) {
-        return fmt::format("it says output offset {}, expected {}", header.output_offset, before.output_end);
+        return fmt::format("it has output offset {}, expected {}", header.output_offset, before.output_end);
     }
     if (header.length > record_bytes_max || header.text_bytes > header.length || header.length % 8 != 0 ||
         record_header_bytes + header.changes_bytes + header.text_bytes > header.length ||
@@ -165,7 +165,7 @@ std::optional<std::string> fault_of(const RecordHeader& header, const Position& 
 
 tl::expected<Record, std::string> decode_record(const RecordHeader& header, BytesView bytes) {
     if (bytes.size() < record_header_bytes + header.changes_bytes + header.text_bytes) {
-        return tl::unexpected<std::string>{"the file ends before it does"};
+        return tl::unexpected<std::string>{"the record is truncated"};
     }
     const auto changes = bytes.subspan(record_header_bytes, header.changes_bytes);
     const auto text = bytes.subspan(record_header_bytes + header.changes_bytes, header.text_bytes);

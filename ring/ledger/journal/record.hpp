@@ -1,6 +1,6 @@
-// The bytes of one slot of a segment: a fixed header, the session changes, the text, and how each is checked.
+// Encodes and validates journal records. A record consists of a fixed header, the session changes and the text.
 //
-// The header holds the checksum and the hash of what follows it, so the chain of hashes can be walked by headers alone.
+// The header contains the checksum and hash of the body, so the hash chain can be verified from the headers alone.
 #pragma once
 
 #include <optional>
@@ -10,64 +10,65 @@
 
 namespace anel {
 
-/// The position after a round, in one segment. The next record begins at `file_offset` and continues these values.
+/// The position in a segment after a round. The next record starts at `file_offset` and must be consistent with these
+/// values.
 struct Position {
-    std::uint64_t slots = 0;        ///< records of this segment before here
-    std::uint64_t file_offset = 0;  ///< bytes, in the segment file
+    std::uint64_t slots = 0;        ///< the number of preceding records in this segment
+    std::uint64_t file_offset = 0;  ///< a byte offset in the segment file
     Round round;
     Sequence sequence;
     WallTime wall_us = 0;
-    std::uint64_t output_end = 0;  ///< bytes, in output.txt
-    std::uint64_t hash = 0;        ///< of the record before
+    std::uint64_t output_end = 0;  ///< a byte offset in the output
+    std::uint64_t hash = 0;        ///< the hash of the preceding record
     friend bool operator==(const Position&, const Position&) = default;
 };
 
 struct RecordHeader {
     std::uint32_t magic = 0;
     std::uint32_t header_crc = 0;  ///< CRC32C of the fields that follow
-    std::uint64_t length = 0;      ///< bytes of the whole record, a multiple of 8
+    std::uint64_t length = 0;      ///< the size of the whole record in bytes, a multiple of 8
     std::uint64_t round = 0;
     std::uint64_t first = 0;
     std::uint64_t count = 0;
     std::int64_t wall_us = 0;
-    std::uint64_t output_offset = 0;  ///< bytes, in output.txt
+    std::uint64_t output_offset = 0;  ///< a byte offset in the output
     std::uint64_t text_bytes = 0;
     std::uint64_t body_hash = 0;      ///< XXH3 of the text, seeded with XXH3 of the changes
-    std::uint64_t previous_hash = 0;  ///< hash of the record before, or what the segment's header says
+    std::uint64_t previous_hash = 0;  ///< the hash of the preceding record, or SegmentHeader::base_hash
     std::uint32_t changes_bytes = 0;
     std::uint32_t changes_crc = 0;
     std::uint32_t text_crc = 0;
-    std::uint32_t tag = 0;  ///< 0, except on the disk: see toggle_tag()
+    std::uint32_t tag = 0;  ///< always 0 in memory; see toggle_tag()
 };
 
 inline constexpr std::size_t record_header_bytes = sizeof(RecordHeader);
 inline constexpr std::uint64_t record_bytes_max = std::uint64_t{1} << 31U;
 
-/// A record read back; `text` points into the buffer it was decoded from.
+/// A decoded record. `text` points into the source buffer.
 struct Record {
     RecordHeader header;
     std::vector<SessionChange> changes;
     std::string_view text;
 };
 
-/// Appends the header and the changes of the record that follows `before` to `into`. The text and padding() zero bytes
-/// come next.
+/// Appends the record's header and session changes to `into`. The caller must follow them with the text and padding()
+/// zero bytes.
 RecordHeader encode_record(const RoundRecord& record, const Position& before, Bytes& into);
 [[nodiscard]] std::size_t padding(const RecordHeader& header);
 
-/// The position after a record that continues `before`.
+/// Returns the position after a record that starts at `before`.
 [[nodiscard]] Position position_after(const RecordHeader& header, const Position& before);
 
-/// What is wrong with a header that should continue `before`; none: nothing.
+/// Validates the header of a record that starts at `before`. Returns a description of the problem, if any.
 [[nodiscard]] std::optional<std::string> fault_of(const RecordHeader& header, const Position& before);
 
 [[nodiscard]] RecordHeader decode_header(BytesView bytes);
 
-/// Turns a header into its form in a segment with this `life` (SegmentHeader), and back. Bytes from another life of the
-/// file come back with a tag that is not 0, and so with a wrong checksum. A life of 0 changes nothing.
+/// Adds or removes the on-disk tag derived from SegmentHeader::life. A header left over from an earlier use of the file
+/// ends up with a nonzero tag, and so fails its checksum. Does nothing if `life` is 0.
 [[nodiscard]] RecordHeader toggle_tag(RecordHeader header, std::uint64_t life);
 
-/// Checks the text and the changes of a record whose header is valid. An error is a sentence about what is wrong.
+/// Verifies and decodes the body of a record whose header is valid. On failure, returns a description of the problem.
 [[nodiscard]] tl::expected<Record, std::string> decode_record(const RecordHeader& header, BytesView bytes);
 
 }  // namespace anel

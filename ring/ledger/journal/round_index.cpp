@@ -29,7 +29,7 @@ Result<Descriptor> open_index(FileSystem& files, const Folders& folders, const s
     return open_existing(files, folders.anel.get(), fmt::format("{}/{}", index_folder, name), flags);
 }
 
-/// Invalid: there is none yet.
+/// Returns an invalid descriptor if the folder does not exist yet.
 Result<Descriptor> open_index_folder(FileSystem& files, const Folders& folders) {
     return open_existing(files, folders.anel.get(), index_folder, O_RDONLY | O_DIRECTORY);
 }
@@ -64,13 +64,14 @@ Result<void> IndexWriter::write(FileSystem& files, const Folders& folders) const
     for (const auto& run : runs_) {
         const auto name = index_name(run.file);
         auto fd = ANEL_TRY(open_index(files, folders, std::to_string(run.file), O_RDWR));
-        // Its name is made durable before its first byte is written. If it is empty, its maker may have died before.
+        // The directory entry must be durable before the first write. If the file is empty, its creator may have died
+        // before syncing the folder.
         if (!fd.valid() || ANEL_TRY(status_of(fd.get(), name)).bytes == 0) {
             const auto folder = ANEL_TRY(make_folder(files, folders, folders.anel.get(), index_folder));
             fd = ANEL_TRY(open_or_make(files, folder.get(), std::to_string(run.file)));
             ANEL_TRY(fsync_folder(files, folder.get(), ".anel/index"));
         }
-        if (!fd.valid()) continue;  // this node was paused, and retention has removed the file meanwhile
+        if (!fd.valid()) continue;  // retention deleted the file while this node was paused
         ANEL_TRY(write_durably(files, fd.get(), run.bytes, run.offset, "index.write", name));
     }
     return {};
@@ -84,7 +85,7 @@ Result<IndexReader> IndexReader::open(FileSystem& files, const Folders& folders,
     if (reader.fd_.valid()) return reader;
     reader.fd_ = ANEL_TRY(open_index(files, folders, last_name(file.number)));
     if (!reader.fd_.valid()) return reader;
-    Round round;  // the crc of the entry covers it
+    Round round;  // protected by the entry's checksum
     ANEL_TRY(read_at(reader.fd_.get(), std::as_writable_bytes(std::span{&round, 1}), index_entry_bytes, "an index"));
     reader.base_round_ = round.value - 1;
     return reader;
@@ -150,12 +151,12 @@ Result<Descriptor> hold_index(FileSystem& files, const Folders& folders, const O
 
 Result<void> copy_index(FileSystem& files, const Folders& from, const Folders& to, const Manifest& manifest,
                         const Descriptor& newest) {
-    const RightsFor writing{to.path};
+    const PermissionsFor writing{to.path};
     const auto folder = ANEL_TRY(make_folder(files, to, to.anel.get(), index_folder));
     if (newest.valid()) ANEL_TRY(copy_whole(files, newest.get(), folder.get(), std::to_string(manifest.back().number)));
     for (const auto& file : std::span{manifest.begin(), manifest.end() - 1}) {
         for (const auto& name : {std::to_string(file.number), last_name(file.number)}) {
-            const auto fd = ANEL_TRY(with_rights_for(from.path, [&] { return open_index(files, from, name); }));
+            const auto fd = ANEL_TRY(with_permissions_for(from.path, [&] { return open_index(files, from, name); }));
             if (fd.valid()) ANEL_TRY(copy_whole(files, fd.get(), folder.get(), name));
         }
     }

@@ -1,12 +1,12 @@
-// `.anel/index/<file>`: an entry for each round of one file of the output. It stores what a reader needs of the round's
-// record after the journal was trimmed: a line of the format `classic` has neither a sequence nor a time.
+// `.anel/index/<file>` has one entry for each round in an output file. It preserves the metadata that readers need
+// after the journal is trimmed, since lines in the `classic` format carry neither a sequence nor a time.
 //
-// A checkpoint writes the entries up to its round, before it gets its name. They are given bytes at given offsets, so a
-// late writer does no harm. Entries after the newest checkpoint do not count.
+// The entries up to a checkpoint's round are written before the checkpoint is published. Their contents and offsets are
+// fixed, so a late writer is harmless. Entries after the newest checkpoint are ignored.
 //
-// Retention removes an index with its file. Only the entry of the last removed message stays, in `<file>.last`, so that
-// the cursor of a reader that goes on with the oldest message can still be checked. That name also records that
-// retention has removed the file, so a file without messages, such as one of adopted text, gets an empty one.
+// Retention deletes an index along with its output file. It keeps the entry for the last deleted message in
+// `<file>.last`, so that a cursor just before the oldest remaining message can still be validated. The `.last` file
+// also records that retention deleted the output file. If that file had no messages, the `.last` file is empty.
 #pragma once
 
 #include "ring/ledger/journal/record.hpp"
@@ -15,18 +15,18 @@
 
 namespace anel {
 
-/// It has the same layout in the file as in memory, without `round`, which follows from its offset.
+/// The on-disk layout matches this struct, except that `round` is implied by the entry's offset.
 struct IndexEntry {
-    Sequence first;  ///< of its first message. If there is none, of the next one to come
+    Sequence first;  ///< the round's first sequence, or the next sequence if the round is empty
     WallTime wall_us = 0;
     std::uint64_t output_offset = 0;
-    std::uint64_t hash = 0;  ///< of its record, and by that of all records before it
-    /// From this round to the entry's own, the time never went back. So a search by time may bisect these rounds.
+    std::uint64_t hash = 0;  ///< the record's hash, which also covers all earlier records
+    /// Timestamps never decrease between `rising_from` and `round`, so that range can be binary-searched by time.
     Round rising_from;
-    std::uint32_t count = 0;  ///< of messages
+    std::uint32_t count = 0;  ///< the number of messages
     std::uint32_t text_bytes = 0;
     std::uint32_t text_crc = 0;
-    std::uint32_t crc = 0;  ///< only in the file: of the fields before it, and of the round
+    std::uint32_t crc = 0;  ///< checksum of all other fields, computed when the entry is written
     Round round;
 
     /// The last message up to and including this round.
@@ -34,20 +34,20 @@ struct IndexEntry {
     [[nodiscard]] std::uint64_t output_end() const { return output_offset + text_bytes; }
 };
 
-/// The entry of a record.
-/// @param before  the entry of the round before; only its `wall_us` and `rising_from` matter
+/// Builds the index entry for a record.
+/// @param before  the previous round's entry; only `wall_us` and `rising_from` are used
 [[nodiscard]] IndexEntry index_entry(const RecordHeader& header, const IndexEntry& before);
 
-/// Gathers entries, and writes them together.
+/// Collects entries and writes them in one batch.
 class IndexWriter {
 public:
-    /// @param file  of the output, which has the entry's round
+    /// @param file  the output file that contains the entry's round
     void add(const OutputFile& file, const IndexEntry& entry);
-    /// Writes all entries and makes them durable. Makes the folder and the files that are missing.
+    /// Writes and syncs all entries, creating the folder and files if necessary.
     [[nodiscard]] Result<void> write(FileSystem& files, const Folders& folders) const;
 
 private:
-    /// Entries that follow each other in one file.
+    /// Consecutive entries in one file.
     struct Run {
         std::uint64_t file = 0;
         std::uint64_t offset = 0;
@@ -56,16 +56,16 @@ private:
     std::vector<Run> runs_;
 };
 
-/// Reads the index of one file of the output, several entries at a time.
+/// A buffered reader for the index of one output file.
 class IndexReader {
 public:
     [[nodiscard]] static Result<IndexReader> open(FileSystem& files, const Folders& folders, const OutputFile& file);
-    /// The first intact entry of the rounds from `from` to `to`, which belong to this file; none: all of them are
-    /// damaged or missing.
+    /// Returns the first intact entry in [from, to], or nullopt if all are damaged or missing. The rounds must belong
+    /// to this file.
     [[nodiscard]] Result<std::optional<IndexEntry>> first_intact(Round from, Round to);
 
 private:
-    Descriptor fd_;  ///< invalid: the file is missing
+    Descriptor fd_;  ///< invalid if the index is missing
     std::uint64_t file_ = 0;
     std::uint64_t base_round_ = 0;  ///< the round before the first entry
     Bytes buffer_;
@@ -75,21 +75,23 @@ private:
 /// The numbers of the files that have an index.
 [[nodiscard]] Result<std::vector<std::uint64_t>> list_indexed(FileSystem& files, const Folders& folders);
 
-/// The entry of the last round of a rotated file that has messages; none: there is none, or the index does not tell.
-/// @param next  the file after it
+/// Returns the entry for the last non-empty round in a rotated file, or nullopt if there is none or the index is
+/// unusable.
+/// @param next  the output file that follows `file`
 [[nodiscard]] Result<std::optional<IndexEntry>> last_with_messages(FileSystem& files, const Folders& folders,
                                                                    const OutputFile& file, const OutputFile& next);
 
-/// Removes the index of a file whose text is permanently gone, durably, and the `.last` files that its own replaces.
-/// @param next  the file after it   @return `disk_full`: the index stays
+/// Durably deletes the index of an expired file, and any superseded `.last` files. On `disk_full`, the index is kept.
+/// @param next  the output file that follows `file`
 [[nodiscard]] Result<void> drop_index(FileSystem& files, const Folders& folders, const OutputFile& file,
                                       const OutputFile& next);
 
-/// Keeps the index of a file readable, even if retention removes it. Invalid: there is none.
+/// Opens a file's index so that it stays readable if retention deletes it. Returns an invalid descriptor if it is
+/// missing.
 [[nodiscard]] Result<Descriptor> hold_index(FileSystem& files, const Folders& folders, const OutputFile& file);
 
-/// Copies the index of these files to another ledger, durably, as far as it is there.
-/// @param newest  from hold_index(), for the last of them
+/// Durably copies all existing indexes of the manifest's files to another ledger.
+/// @param newest  the result of hold_index() for the manifest's last file
 [[nodiscard]] Result<void> copy_index(FileSystem& files, const Folders& from, const Folders& to,
                                       const Manifest& manifest, const Descriptor& newest);
 

@@ -20,13 +20,13 @@ namespace {
 
 constexpr std::array<char, 8> segment_magic{'A', 'N', 'E', 'L', 'S', 'E', 'G', '\n'};
 
-/// Always 0. It is stored to only to make its page dirty.
-constexpr std::size_t unused_word = 2;
+/// This counter is always 0. It is written only to dirty its page.
+constexpr std::size_t unused_counter = 2;
 
-/// A pin is a lock on the byte with its slot's number. The last bytes of a file are locked for other reasons.
+/// Pinning slot N locks byte N of the file. Higher offsets are reserved for other locks.
 constexpr LockRange all_slots{1, off_t{1} << 40U};
 
-/// A read error must not be taken for the end of the records.
+/// A read error must not be mistaken for the end of the records.
 Result<std::size_t> read_record(int fd, std::span<std::byte> into, std::uint64_t offset) {
     if (const auto effect = fail_points::pass("record.read"); effect.error != 0) {
         return io_failure("read a record of the journal", effect.error);
@@ -34,12 +34,12 @@ Result<std::size_t> read_record(int fd, std::span<std::byte> into, std::uint64_t
     return read_at(fd, into, offset, "a record of the journal");
 }
 
-/// How many bytes to read for a record whose header says that it has `length`. A header may claim 2 GiB in a file that
-/// ends right after it. A short length is trusted, which saves a system call per record.
+/// Caps a record's claimed `length` at the end of the file, since a header could claim 2 GiB in a tiny file. Small
+/// lengths are trusted, which saves a system call per record.
 Result<std::uint64_t> bytes_to_read(int fd, std::uint64_t offset, std::uint64_t length) {
-    constexpr std::uint64_t believed_bytes_max = 8 * 1024 * 1024;
-    if (length <= believed_bytes_max) return length;
-    const std::uint64_t end = ANEL_TRY(status_of(fd, "a segment of the journal")).bytes;
+    constexpr std::uint64_t trusted_bytes_max = 8 * 1024 * 1024;
+    if (length <= trusted_bytes_max) return length;
+    const std::uint64_t end = ANEL_TRY(status_of(fd, "a journal segment")).bytes;
     return std::min(length, std::max(end, offset + record_header_bytes) - offset);
 }
 
@@ -74,14 +74,14 @@ Result<std::unique_ptr<Segment>> Segment::open(FileSystem& files, int journal, S
     segment->fd_ = std::move(fd);
     auto& header = segment->header_ = ANEL_TRY(read_header<SegmentHeader>(segment->fd(), MappedPage::bytes, what));
     if (header.magic != segment_magic) {
-        return ledger_damaged(fmt::format("{} is not a segment of a journal", what), hints::good_copy);
+        return ledger_damaged(fmt::format("{} is not a journal segment", what), hints::good_copy);
     }
     ANEL_TRY(check_version(header.version, what));
     if (header.crc != crc_of_header(header) || header.number != number.value || header.ledger != ledger.value) {
         return ledger_damaged(fmt::format("the header of {} is damaged or belongs to another ledger", what),
                               hints::good_copy);
     }
-    segment->words_ = ANEL_TRY(MappedPage::map(segment->fd(), write, what));
+    segment->counters_ = ANEL_TRY(MappedPage::map(segment->fd(), write, what));
     segment->from_earlier_boot_ = header.boot != boot;
     segment->end_ = segment->base();
     return segment;
@@ -101,51 +101,52 @@ Position Segment::base() const {
             .hash = header_.base_hash};
 }
 
-Result<bool> Segment::try_decide(std::uint64_t slots) { return words_.exchange(0, slots, slots + 1); }
-Result<bool> Segment::try_seal(std::uint64_t slots) { return words_.exchange(0, slots, slots | sealed_bit); }
+Result<bool> Segment::try_decide(std::uint64_t slots) { return counters_.exchange(0, slots, slots + 1); }
+Result<bool> Segment::try_seal(std::uint64_t slots) { return counters_.exchange(0, slots, slots | sealed_bit); }
 
-Result<void> Segment::touch_words() {
+Result<void> Segment::touch_counters() {
     std::uint64_t seen = 0;
-    return words_.exchange(unused_word, seen, 0).map([](bool) {});
+    return counters_.exchange(unused_counter, seen, 0).map([](bool) {});
 }
 
 Result<void> Segment::seal() {
-    // Readers go by a sealed word until there is a next segment, so it has to cover all records.
+    // Readers rely on the sealed counter until the next segment exists, so it must cover all records.
     const std::uint64_t records = ANEL_TRY(count_records());
-    for (std::uint64_t seen = word(); (seen & sealed_bit) == 0;) {
-        if (ANEL_TRY(words_.exchange(0, seen, std::max(seen, records) | sealed_bit))) break;
+    for (std::uint64_t seen = state(); (seen & sealed_bit) == 0;) {
+        if (ANEL_TRY(counters_.exchange(0, seen, std::max(seen, records) | sealed_bit))) break;
     }
     return {};
 }
 
 Result<std::uint64_t> Segment::complete(FileSystem& files) {
     const auto name = fmt::format(".anel/journal/{}", header_.number);
-    // From here on the page cannot go back without an error of the sync below. But it may have lost the seal before.
-    ANEL_TRY(touch_words());
-    if (!sealed()) return fenced("{} has lost its seal", name);
-    // A holder that pins its slot after this line finds the seal, and writes no text.
+    // Once the page is dirty, losing it makes the sync below fail. The seal may already have been lost, though.
+    ANEL_TRY(touch_counters());
+    if (!sealed()) return epoch_must_end("{} has lost its seal", name);
+    // A holder that pins its slot after this point will see the seal and will not write its text.
     const auto pinned_slot = static_cast<std::uint64_t>(find_write_lock(fd(), all_slots).value_or(0));
     std::uint64_t slots = ANEL_TRY(count_records());
     if (slots < pinned_slot) {
-        return failure(ErrorCode::fenced,
+        return failure(ErrorCode::epoch_must_end,
                        fmt::format("the disk has lost round {}, whose text a paused node may still write",
                                    header_.base_round + pinned_slot),
                        "resume or kill that node");
     }
-    // Readers and candidates go by the sealed word, so it must not stay ahead: one of them may write a lost record again.
+    // Readers and candidates rely on the sealed counter, so it must not exceed the record count. Recount after lowering
+    // it, because another candidate may have rewritten a lost record.
     while (slots < decided()) {
-        ANEL_TRY(words_.store(0, slots | sealed_bit));
+        ANEL_TRY(counters_.store(0, slots | sealed_bit));
         slots = ANEL_TRY(count_records());
     }
     const std::uint64_t synced = durable();
     const auto records = ANEL_TRY(write_again(files, synced + 1, slots));
-    // If this process dies after it has dropped the cache, records are lost that were never acked, as by an eviction.
+    // If this process dies after dropping the cached pages, only unacked records are lost, just as in an eviction.
     const auto end = ANEL_TRY(position_at(slots)).file_offset;
     ANEL_TRY(ensure_stored(files, fd(), records, end - records.size(), name));
     const auto effect = fail_points::pass(synced < slots ? "segment.sync" : "seal.sync");
     errno = effect.error;
     if (effect.error != 0 || files.fdatasync(fd()) != 0) return sync_failure(name, errno);
-    static_cast<void>(words_.raise(stored_bytes_word, end));  // a lower value only costs time
+    static_cast<void>(counters_.raise(stored_bytes_counter, end));  // a failure only costs time later
     return slots;
 }
 
@@ -168,8 +169,8 @@ Result<Bytes> Segment::write_again(FileSystem& files, std::uint64_t first, std::
 }
 
 void Segment::raise_durable(std::uint64_t slots) {
-    // On a full disk the word stays too low. At worst, another node then does a sync that it could have skipped.
-    static_cast<void>(words_.raise(1, slots));
+    // On a full disk the counter stays too low. At worst, another node performs an unnecessary sync.
+    static_cast<void>(counters_.raise(1, slots));
 }
 
 Result<std::uint64_t> Segment::count_records(std::uint64_t known) {
@@ -205,7 +206,7 @@ Result<std::uint64_t> Segment::count_from(Position at, std::uint64_t last, const
 }
 
 Result<Position> Segment::position_at(std::uint64_t slots) {
-    std::array<std::byte, 16 * 1024> buffer;  // one read brings the headers of many small records
+    std::array<std::byte, 16 * 1024> buffer;  // large enough to fetch many small records in one read
     BytesView ahead;
     while (end_.slots < slots) {
         if (ahead.size() < record_header_bytes) {

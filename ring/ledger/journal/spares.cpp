@@ -22,7 +22,7 @@ Descriptor open_spare_folder(FileSystem& files, const Folders& folders) {
     return Descriptor{files.open(folders.anel.get(), spare_folder, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC, 0)};
 }
 
-/// The oldest first.
+/// Lists the spares, oldest first.
 std::vector<std::uint64_t> spares_in(const Descriptor& folder) {
     if (!folder.valid()) return {};
     return list_numbers(folder.get(), ".anel/spare").value_or(std::vector<std::uint64_t>{});
@@ -33,28 +33,28 @@ Descriptor open_without_waiting(FileSystem& files, int folder, const std::string
     return Descriptor{files.open(folder, name.c_str(), O_RDWR | O_NONBLOCK | O_NOFOLLOW | O_CLOEXEC, 0)};
 }
 
-/// A second name belongs to a backup that was made with hard links, or to a segment. The names are counted first: if
-/// ours went away before that, the one name would be somebody else's.
+/// A second link would belong to a segment or a hard-linked backup. Read the link count before checking our name: in
+/// the opposite order, our link could disappear in between, and the one remaining link would be someone else's.
 bool has_only_this_name(int fd, int folder, const std::string& name) {
     const auto status = status_at(fd, "");
     return status && status->names == 1 && status_if_same(folder, name.c_str(), status->inode);
 }
 
-/// A file gets the header of a new segment before it gets that segment's name. So as long as it has the header of the
-/// trimmed one, it is no other segment.
+/// A reused file gets its new header before it is linked into the journal. If it still has the old header, it has not
+/// become another segment.
 bool is_still_segment(int fd, std::uint64_t number) {
     const auto header = read_header<SegmentHeader>(fd, MappedPage::bytes, "a spare");
     return header && header->number == number;
 }
 
-/// A write may have failed after the last record that counted, and new records must not go into such a page.
+/// A write after the last valid record may have failed, and new records must not be written into such a page.
 void drop_unchecked_pages(int fd) {
     std::uint64_t stored = 0;
     const auto into = std::as_writable_bytes(std::span{&stored, 1});
-    drop_cache(fd, read_at(fd, into, Segment::stored_bytes_word * sizeof stored, "a spare") ? stored : 0);
+    drop_cache(fd, read_at(fd, into, Segment::stored_bytes_counter * sizeof stored, "a spare") ? stored : 0);
 }
 
-/// When the file was made, in seconds since 1970. None: it is gone, or its file system does not tell.
+/// Returns the file's creation time in Unix seconds, or nullopt if the file is gone or the time is unavailable.
 std::optional<std::int64_t> creation_time_of(int folder, std::uint64_t number) {
     struct statx status{};
     const int failed = env().status(folder, std::to_string(number).c_str(), AT_SYMLINK_NOFOLLOW, STATX_BTIME, status);
@@ -83,7 +83,7 @@ std::optional<Spare> take_spare(FileSystem& files, const Folders& folders) {
         auto fd = open_without_waiting(files, folder.get(), name);
         if (!fd.valid() || !has_only_this_name(fd.get(), folder.get(), name)) continue;
         if (!files.has_alone(fd.get())) continue;
-        // From here on our descriptor keeps every other node from taking it. One may have taken it and ended before.
+        // Our descriptor now prevents other nodes from taking the spare, but one may already have taken it and exited.
         if (!is_still_segment(fd.get(), *number)) continue;
         drop_unchecked_pages(fd.get());
         fail_points::pass("spare.taken");

@@ -1,8 +1,7 @@
-// `.anel/spare/<number>`: the files of trimmed segments, to be reused as new segments. Freeing a large file makes every
-// sync on its file system wait, and a file that is used again needs no new blocks. docs/decisions/0040 has the argument
-// why this is safe.
+// `.anel/spare/<number>` holds trimmed segment files for reuse. Freeing a large file stalls every sync on the file
+// system, and a reused file needs no new blocks. See docs/decisions/0040 for why reuse is safe.
 //
-// Nothing depends on a spare, so nothing here is synced and no error is reported: without one, a new file is made.
+// Spares are only an optimization, so these functions neither sync nor report errors.
 #pragma once
 
 #include <chrono>
@@ -14,34 +13,33 @@
 
 namespace anel {
 
-/// A busy ring needs two, because its writers keep the last trimmed segment open. The others cover a checkpoint that is
-/// late, and nodes that write rarely: each of them keeps open the segment that it has seen last.
+/// A busy ring needs two spares, because its writers keep the last trimmed segment open. The rest allow for late
+/// checkpoints and for mostly idle nodes, each of which keeps its last known segment open.
 inline constexpr std::size_t spares_max = 6;
-/// A file never shrinks, and a short segment writes only over its start. Without an age limit, a file that was once
-/// large would keep its size and its old messages for ever.
+/// Reused files never shrink, and a short segment overwrites only the start of its file. Without an age limit, a large
+/// file would keep its size and its old messages forever.
 inline constexpr std::chrono::seconds spare_age_max = std::chrono::hours{24};
 
-/// A spare that belongs to the caller for as long as it stays open: no other process can take it, and none knows it as
-/// a segment.
+/// A spare that the caller owns for as long as `fd` is open. No other process can take it or use it as a segment.
 struct Spare {
     Descriptor fd;
     SegmentNumber name;
 };
 
-/// Gives a segment a second name as a spare. Only after a checkpoint that covers it is durable.
+/// Hard-links a segment into the spare folder. Call this only after a durable checkpoint covers the segment.
 void keep_as_spare(FileSystem& files, const Folders& folders, SegmentNumber trimmed);
 
-/// The newest spare that nobody else has open, mapped or linked. It keeps its name until remove_spare(). Never waits.
+/// Returns the newest spare that is not open, mapped or linked elsewhere. It stays in the spare folder until
+/// remove_spare() is called. Never blocks.
 [[nodiscard]] std::optional<Spare> take_spare(FileSystem& files, const Folders& folders);
 
-/// Takes the name away. True: it is gone, whoever removed it.
+/// Unlinks a spare. Returns true on success, or if it was already gone.
 bool remove_spare(FileSystem& files, const Folders& folders, SegmentNumber name);
 
-/// Removes the oldest spare, if there are more than `keep`. That may take a tenth of a second. False: none was removed.
+/// Deletes the oldest spare if there are more than `keep`, which can take 100 ms. Returns whether one was deleted.
 bool remove_oldest_spare(FileSystem& files, const Folders& folders, std::size_t keep = 0);
 
-/// Returns the Result of `attempt`. That is `disk_full` only when no spare is left: until then, the oldest one is
-/// removed, and `attempt` is called again.
+/// Calls `attempt` and returns its result. On `disk_full`, deletes the oldest spare and retries until no spares remain.
 template <typename Attempt>
 [[nodiscard]] auto with_space_of_spares(FileSystem& files, const Folders& folders, Attempt attempt) {
     while (true) {
@@ -51,11 +49,11 @@ template <typename Attempt>
     }
 }
 
-/// Removes all but the newest `keep`.
+/// Deletes all but the newest `keep` spares.
 void limit_spares(FileSystem& files, const Folders& folders, std::size_t keep);
 
-/// Removes those whose files are older than spare_age_max.
-/// @param checkpoint  was just made, so its creation time serves as the current time
+/// Deletes spares that are older than spare_age_max.
+/// @param checkpoint  a newly written checkpoint, whose creation time serves as the current time
 void remove_aged_spares(FileSystem& files, const Folders& folders, Round checkpoint);
 
 }  // namespace anel

@@ -6,17 +6,17 @@
 #include <cerrno>
 
 #include "common/assert.hpp"
+#include "common/slow_sync.hpp"
 #include "ring/os/errors.hpp"
 #include "ring/os/fail_points.hpp"
 
 namespace anel {
 namespace {
 
-/// If the last sync took longer, the next one does not hold up the node's main loop.
+/// If a sync takes longer than this, the next one runs on the sync thread rather than in the main loop.
 constexpr std::chrono::milliseconds quick{1};
-/// Some disks are quick until they stall, such as one that has used up its quota. If the loop waits that long, the
-/// other nodes think that it is frozen. So after a stall the loop leaves all syncs to the thread for a while.
-constexpr std::chrono::milliseconds stall{100};
+/// Some disks are fast but stall occasionally, for example when an I/O quota runs out. A stalled main loop looks frozen
+/// to the other nodes, so after a slow sync, all syncs run on the sync thread for this long.
 constexpr std::chrono::minutes stall_counts_for{10};
 
 }  // namespace
@@ -52,8 +52,8 @@ std::vector<std::shared_ptr<void>> SyncThread::forget_before(const Segment& next
     return forgotten;
 }
 
-/// Only if the latest sync of this segment was quick, and was made by this node. Otherwise a disk that has turned slow
-/// would stall the main loop of one holder after the other.
+/// Returns true only if this node performed the segment's latest sync, and that sync was fast. Otherwise, a disk that
+/// has slowed down would stall the main loop of each holder in turn.
 bool SyncThread::expects_quick_sync(SegmentNumber segment) const {
     const auto found = watched_.find(segment);
     return found != watched_.end() && found->second->quick_slots == found->second->segment->durable() &&
@@ -83,7 +83,7 @@ Result<void> SyncThread::wait_durable(SegmentNumber segment, Round round) {
     changed_.wait(lock, [&] { return error_ || stop_ || durable->has_value(); });
     if (error_) return tl::unexpected<Error>{*error_};
     if (!*durable) return failure(ErrorCode::sync_failed, "the ledger was closed before the round was durable");
-    if (**durable < round) return fenced("round {} is not known to be durable", round.value);
+    if (**durable < round) return epoch_must_end("round {} is not known to be durable", round.value);
     return {};
 }
 
@@ -127,8 +127,8 @@ void SyncThread::answer(std::unique_lock<Mutex>& lock) {
     });
     const auto found = watched_.find(number);
     const auto watched = found == watched_.end() ? nullptr : found->second;
-    // Of a segment that was forgotten, only the header of the next one says which rounds have survived.
-    // A checkpoint compares its round with the journal, so any later header will do for it. An ack cannot.
+    // For a segment that is no longer watched, only its successor's header shows which rounds survived. Any later
+    // header is enough for a checkpoint, which verifies its round against the journal, but not for an ack.
     const Round survived = number <= previous_.first ? previous_.second : Round{};
     if (!watched && number != previous_.first) to_report.reset();
     lock.unlock();
@@ -137,7 +137,7 @@ void SyncThread::answer(std::unique_lock<Mutex>& lock) {
         fail(durable.error());
     } else {
         if (to_report && *durable >= *to_report) callback_(*durable);
-        ledger_.wake_readers();  // also if another node did the sync: it may have died before it woke them
+        ledger_.wake_readers();  // even if another node synced, since it may have died before waking them
     }
     lock.lock();
     for (const auto& request : waiting) *request.outcome = durable.value_or(Round{});
@@ -148,17 +148,17 @@ void SyncThread::answer(std::unique_lock<Mutex>& lock) {
 
 Result<Round> SyncThread::sync(Watched& watched, Round decided) {
     Segment& segment = *watched.segment;
-    const std::uint64_t slots = segment.decided();  // read before the sync, so it covers them
+    const std::uint64_t slots = segment.decided();  // read first, so that the sync covers all these slots
     const std::uint64_t durable = segment.durable();
     const Round last{segment.base_round().value + slots};
     if (slots <= durable && last >= decided) {
-        return last;  // another node has synced it, or we have
+        return last;  // already durable
     }
     const auto older = std::min(slots, watched.slots_to_write_again);
     if (durable < older) {
         ANEL_TRY(segment.write_again(files_, durable + 1, older));
-        // The page cache may have lost a record between our read and our write, and a candidate may have counted
-        // without it. One that seals the segment after this check finds it.
+        // The page cache may have lost a record between our read and our write, so a candidate may have missed it. A
+        // candidate that seals the segment after this check will see the record.
         if (segment.sealed()) return Round{segment.base_round().value + durable};
     }
     if (slots >= watched.slots_to_write_again) watched.slots_to_write_again = 0;
@@ -175,7 +175,7 @@ Result<Round> SyncThread::sync(Watched& watched, Round decided) {
     if (effect.error != 0 || files_.sync_tail(segment.fd(), *watched.records) != 0) {
         return sync_failure(name, errno);
     }
-    // After the sync, which names the cause if that was the disk.
+    // Check this after the sync, so that a disk failure is reported as such.
     if (last < decided) {
         return modified_externally(
             fmt::format("{} was put back to an earlier state while this node ran, and has lost round {}", name,
@@ -183,10 +183,10 @@ Result<Round> SyncThread::sync(Watched& watched, Round decided) {
             "run anel verify, and start this node again");
     }
     const auto took = env().now() - begun;
-    // Only a grant may drop the cached pages, because the holder may be adding a record to the last one.
+    // Only a grant may drop the cached pages, because the holder may be appending a record to the last page.
     if (!has_reached_disk) return not_stored(name);
     watched.quick_slots = took <= quick ? std::optional{slots} : std::nullopt;
-    if (took >= stall) may_stall_until_ = begun + took + stall_counts_for;
+    if (took >= slow_sync_threshold) may_stall_until_ = begun + took + stall_counts_for;
     if (took_) took_(std::chrono::duration_cast<std::chrono::microseconds>(took));
     fail_points::pass("segment.synced");
     segment.raise_durable(slots);

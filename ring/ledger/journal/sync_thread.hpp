@@ -1,14 +1,13 @@
-// Makes decided rounds durable, mostly on a thread of its own. While one sync runs, further requests wait, and then
-// the next one answers them all.
+// Makes decided rounds durable, usually on a background thread. Requests that arrive during a sync are all served by
+// the next one.
 //
-// Linux reports a failed write-back only to descriptors that were open at that time, and only once to each. So this
-// class has a descriptor of its own for each segment. Records that may have been written before that descriptor was
-// opened are written again through it, with the same bytes, and read back from the disk before its first sync counts.
+// Linux reports a failed write-back only to descriptors that were open at the time, and only once to each. This class
+// therefore keeps its own descriptor for each segment. Any record that may predate that descriptor is rewritten through
+// it and read back from disk before the first sync is trusted.
 //
-// A sync leaves the segment's first page alone. Its two words change with each round, so an fdatasync would write them
-// each time, which made a sync of one small round a third longer. Nothing needs them on the disk, because the records
-// count. (Where the pages of memory are larger than 8 KiB, the words share one with the first records, and are written
-// with each sync.)
+// Syncs skip the segment's first page. Its counters change with every round, and writing them made the sync of a small
+// round take a third longer. They need not be durable, because recovery relies on the records. (With memory pages
+// larger than 8 KiB, the counters share a page with the first records and are written anyway.)
 #pragma once
 
 #include <chrono>
@@ -24,10 +23,10 @@
 
 namespace anel {
 
-/// Reports the last durable round, or an error after which nothing is durable. It is called by the thread that synced:
-/// the sync thread, the checkpoint thread, or the caller of SyncThread::request().
+/// Receives the last durable round, or an error after which no more rounds become durable. It may run on the sync
+/// thread, on the checkpoint thread, or inside SyncThread::request().
 using DurableCallback = std::function<void(tl::expected<Round, Error>)>;
-/// How long one sync of a segment took. Called in the same way, never by two threads at once.
+/// Receives the duration of each segment sync. It runs on the syncing thread, and is never called concurrently.
 using SyncTookCallback = std::function<void(std::chrono::microseconds)>;
 
 class SyncThread {
@@ -35,45 +34,48 @@ public:
     SyncThread(FileSystem& files, const LedgerFile& ledger, DurableCallback callback, SyncTookCallback took);
     SyncThread(const SyncThread&) = delete;
     SyncThread& operator=(const SyncThread&) = delete;
-    ~SyncThread();  ///< waits for the sync that runs; further requests are dropped
+    ~SyncThread();  ///< waits for the current sync and drops pending requests
 
-    /// Takes over a descriptor of the segment that nothing else uses.
-    /// @param slots_to_write_again  slots whose records may have been written before it was opened
+    /// Takes ownership of a segment that was opened exclusively for this thread.
+    /// @param slots_to_write_again  the number of records that may have been written before it was opened
     void watch(std::unique_ptr<Segment> segment, std::uint64_t slots_to_write_again);
-    /// Forgets the segments before `next`. The rounds that it continues are durable, and any others are lost.
-    /// @return what keeps them open. The last close of a removed file may take long, so the caller chooses the thread.
+    /// Stops watching the segments before `next`. Their rounds up to its base round are durable, and any later ones are
+    /// lost.
+    /// @return the owners of their descriptors. Closing a deleted file can be slow, so the caller chooses the thread.
     [[nodiscard]] std::vector<std::shared_ptr<void>> forget_before(const Segment& next);
 
-    /// Reports through the callback when `round` is durable.
-    /// @param may_wait  this call may do the sync itself, if expects_quick_sync(). For a small round
-    ///                  that takes half as long as waking this thread and being woken by it.
+    /// Invokes the callback once `round` is durable.
+    /// @param may_wait  allows syncing on the calling thread if expects_quick_sync() is true. For a small round, this
+    /// takes half as long as a round trip through the sync thread.
     void request(SegmentNumber segment, Round round, bool may_wait);
-    /// Waits until `round` is durable. `sync_failed`, `ledger_damaged`, `io_failed`. `fenced`: this node cannot vouch
-    /// for it, and the next grant will say whether it counts.
+    /// Blocks until `round` is durable. Fails with `sync_failed`, `ledger_damaged` or `io_failed`. Fails with
+    /// `epoch_must_end` if this node cannot confirm durability, in which case the next grant determines whether the
+    /// round survives.
     [[nodiscard]] Result<void> wait_durable(SegmentNumber segment, Round round);
-    /// The error that happened here or was passed to fail(). After one, this node decides nothing more.
+    /// Returns the first error that occurred here or was passed to fail(). After an error, the node decides no more
+    /// rounds.
     [[nodiscard]] Result<void> check();
-    /// Takes an error, also one of the checkpoint thread. The callback gets it once; nothing is reported durable after
-    /// that.
+    /// Records a fatal error and passes it to the callback once. No round is reported as durable afterwards.
     void fail(const Error& error);
 
 private:
     struct Watched {
         std::unique_ptr<Segment> segment;
         std::uint64_t slots_to_write_again = 0;
-        std::optional<MappedTail> records;           ///< the segment's records, and as many bytes again to grow into
-        std::optional<std::uint64_t> quick_slots{};  ///< that the last sync here covered, if it was quick
+        std::optional<MappedTail> records;           ///< maps the segment's records, with as much room again for growth
+        std::optional<std::uint64_t> quick_slots{};  ///< the slot count covered by our last sync, if it was fast
     };
     struct Request {
         SegmentNumber segment;
         Round round;
-        std::shared_ptr<std::optional<Round>> outcome;  ///< for wait_durable(); null: the callback gets it
+        std::shared_ptr<std::optional<Round>> outcome;  ///< set by wait_durable(); if null, the callback is used
     };
     [[nodiscard]] bool expects_quick_sync(SegmentNumber segment) const;
     void run();
-    /// Answers all requests of one segment by one sync, on the thread that calls.
+    /// Serves all pending requests for one segment with a single sync, on the calling thread.
     void answer(std::unique_lock<Mutex>& lock);
-    /// @param decided  a round that this node has seen decided   @return the last round that is known to be durable
+    /// Returns the last round known to be durable.
+    /// @param decided  a round that this node knows was decided
     [[nodiscard]] Result<Round> sync(Watched& watched, Round decided);
 
     FileSystem& files_;
@@ -82,8 +84,8 @@ private:
     SyncTookCallback took_;
     std::atomic<bool> failed_{false};
     Mutex mutex_;
-    Condition asked_;    ///< for the thread: there are requests and nobody answers them
-    Condition changed_;  ///< for callers of wait_durable()
+    Condition asked_;    ///< wakes the thread when requests are pending
+    Condition changed_;  ///< wakes callers of wait_durable()
     bool stop_ = false;
     bool busy_ = false;  ///< a thread is in answer()
     std::chrono::steady_clock::time_point may_stall_until_{};

@@ -38,7 +38,7 @@ Result<void> walk_index(IndexReader& index, const OutputFile& file, const TextEn
     while (at.round < end.round) {
         at.round = at.round.next();
         const auto entry = ANEL_TRY(index.first_intact(at.round, at.round));
-        // If two entries had the same sequence, a reader's text for it would depend on where that reader began.
+        // If two entries claimed the same sequence, the text that a reader gets would depend on where it started.
         const bool is_in_order = entry && entry->output_offset >= at.offset && entry->output_end() <= end.offset &&
                                  (entry->count == 0 || (entry->first > at.sequence && entry->last() <= end.sequence));
         if (!is_in_order) {

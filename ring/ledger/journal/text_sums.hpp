@@ -1,5 +1,6 @@
-// The checksums of text whose journal is gone. The index has one for each round, and the newest checkpoint has one for
-// each gap: text that belongs to no round, such as filler or what `anel repair --adopt` has accepted.
+// Checksums for text whose journal records have been trimmed. The index has one for each round, and the newest
+// checkpoint has one for each gap. A gap is text outside any round, such as filler or text accepted by `anel repair
+// --adopt`.
 #pragma once
 
 #include "ring/ledger/journal/round_index.hpp"
@@ -7,7 +8,7 @@
 
 namespace anel {
 
-/// It has the same layout in a checkpoint as in memory.
+/// Checkpoints store this struct in its in-memory layout.
 struct TextSum {
     ByteRange bytes;
     std::uint32_t crc = 0;
@@ -15,37 +16,37 @@ struct TextSum {
     friend bool operator==(const TextSum&, const TextSum&) = default;
 };
 
-/// CRC32C of these bytes; none: some of them cannot be read.
+/// Returns the CRC32C of the range, or nullopt if part of it cannot be read.
 [[nodiscard]] Result<std::optional<std::uint32_t>> crc_of_text(ReadAhead& ahead, const ReadAt& read, ByteRange bytes);
 
 /// The text of one round, or a gap.
 struct TextPart {
     ByteRange bytes;
-    std::optional<std::uint32_t> crc;   ///< none: the ledger has no checksum of it
-    std::optional<IndexEntry> entry{};  ///< none: it is a gap
+    std::optional<std::uint32_t> crc;   ///< unset if the ledger has no checksum for this part
+    std::optional<IndexEntry> entry{};  ///< unset for a gap
 };
 
-/// Where a walk through a file of the output ends.
+/// The position at which a scan of an output file ends.
 struct TextEnd {
     Round round;
     Sequence sequence;
     std::uint64_t offset = 0;
 };
 
-/// Where the file before this one ends.
+/// Returns the end of the file that precedes `next`.
 [[nodiscard]] inline TextEnd end_before(const OutputFile& next) {
     return {{next.base_round}, next.base_sequence, next.base};
 }
 
 struct IndexVisitor {
-    /// Gets each byte of the file once, in order.
+    /// Called for each part in order. Together, the parts cover the file exactly once.
     std::function<Result<void>(const TextPart&)> part;
-    /// Gets each round whose entry is missing, damaged or out of order. Its text comes later, as a gap.
+    /// Called for each round whose entry is missing, damaged or out of order. Its text is later reported as a gap.
     std::function<Result<void>(Round)> bad_entry;
 };
 
-/// Goes through a file of the output by its index. It reads no text.
-/// @param gaps  of a checkpoint, in ascending order
+/// Iterates over an output file using its index, without reading any text.
+/// @param gaps  a checkpoint's gaps, in ascending order
 [[nodiscard]] Result<void> walk_index(IndexReader& index, const OutputFile& file, const TextEnd& end,
                                       std::span<const TextSum> gaps, const IndexVisitor& visitor);
 

@@ -18,11 +18,19 @@ Result<bool> LedgerView::is_trimmed(SegmentNumber number) const {
 Result<std::unique_ptr<Segment>> LedgerView::open_segment(SegmentNumber number, Access access) const {
     auto segment = Segment::open(files, folders.journal.get(), number, id(), boot, access);
     if (segment && !*segment) return nullptr;
-    // Open the file first and check the checkpoint second. A checkpoint is made before a segment is removed, and so
-    // before its number or its file can be used again. So whatever is wrong with a trimmed one is no error: we may have
-    // read the header of its next life. And if it is not trimmed yet, our descriptor keeps it from getting one.
+    // Open the file first, then read the checkpoint. A segment's number or file can be reused only after a checkpoint
+    // covers it. Errors from a trimmed segment are therefore ignored, since we may have read the header of a reused
+    // file. If the segment is not trimmed yet, our descriptor prevents its reuse.
     if (ANEL_TRY(is_trimmed(number))) return nullptr;
     return segment;
+}
+
+Result<void> LedgerView::unless_superseded(const Segment& segment, Result<void> check) const {
+    if (check || check.error().code != ErrorCode::modified_externally) return check;
+    // Check the file first and then the checkpoint, as open_segment() does.
+    const bool next = ANEL_TRY(is_named(folders.journal.get(), std::to_string(segment.number().next().value)));
+    if (next || ANEL_TRY(is_trimmed(segment.number()))) return epoch_must_end("the ring has moved past this segment");
+    return check;
 }
 
 tl::unexpected<Error> missing_segment(const Folders& folders, SegmentNumber number) {
@@ -34,7 +42,7 @@ tl::unexpected<Error> missing_segment(const Folders& folders, SegmentNumber numb
 Result<UntrimmedJournal> find_untrimmed_journal(const LedgerView& view) {
     const Folders& folders = view.folders;
     for (int attempt = 0; attempt < attempts_max; ++attempt) {
-        const auto named = view.file.named_segment();  // read before the folder is listed, so the list must have it
+        const auto named = view.file.named_segment();  // read first, so the listing must reach at least this number
         const auto mark = ANEL_TRY(view.newest_mark());
         const auto numbers = ANEL_TRY(list_numbers(folders.journal.get(), ".anel/journal"));
         UntrimmedJournal untrimmed{.mark = mark, .lowest = {}, .newest = {}};
@@ -44,8 +52,8 @@ Result<UntrimmedJournal> find_untrimmed_journal(const LedgerView& view) {
             return missing_segment(folders, {std::max(named.value, needed)});
         }
         if (newest == 0) return untrimmed;
-        // There may be older segments than the checkpoint needs: they are being removed, or a node that was paused for
-        // a long time has just made one that does not count.
+        // Older segments may still exist, either because they are being deleted or because a long-paused node has just
+        // created an obsolete one.
         std::uint64_t lowest = newest;
         while (lowest > needed && std::binary_search(numbers.begin(), numbers.end(), lowest - 1)) {
             --lowest;
@@ -74,9 +82,9 @@ Result<Segment*> JournalWalk::next() {
         segment_->set_final_slots(successor_->header().previous_slots);
         return segment_.get();
     }
-    // Nothing follows it: either it is the newest, or a checkpoint has trimmed it and more since the walk began.
+    // There is no successor. Either this is the newest segment, or both have been trimmed since the scan began.
     if (!segment_ || ANEL_TRY(view_.is_trimmed(segment_->number()))) {
-        return try_again(fmt::format("segment {} was trimmed meanwhile", next_.value - 1));
+        return try_again(fmt::format("segment {} was trimmed during the read", next_.value - 1));
     }
     at_newest_ = true;
     return segment_.get();

@@ -1,4 +1,4 @@
-// The part of the journal that is still there: from the segment that the newest checkpoint needs up to the newest one.
+// The live part of the journal, from the oldest segment that the latest checkpoint needs to the newest segment.
 #pragma once
 
 #include "ring/ledger/journal/checkpoint_file.hpp"
@@ -15,39 +15,43 @@ struct LedgerView {
     BootId boot;
     [[nodiscard]] LedgerId id() const { return file.identity().id; }
     [[nodiscard]] Result<std::optional<CheckpointMark>> newest_mark() const;
-    /// Whether the newest checkpoint no longer needs this segment. Its name is then gone, or soon will be.
+    /// Whether the newest checkpoint has made this segment obsolete. If so, the file has been or will soon be unlinked.
     [[nodiscard]] Result<bool> is_trimmed(SegmentNumber number) const;
 
-    /// Opens a segment by its number. None: there is no such file, or it does not count any more.
+    /// Opens a segment by number. Returns null if the file does not exist or is obsolete.
     ///
-    /// For example, node 1 wants to make segment 9 and is paused. Node 2 makes segment 9, the ring continues, and a
-    /// checkpoint that needs only segment 12 onwards removes 9. Now node 1 resumes and makes a segment 9, because the
-    /// number is free again. The checkpoint tells every node, node 1 included, that this file does not count.
+    /// For example, node 1 is paused just before it creates segment 9. Node 2 creates segment 9 instead, and a later
+    /// checkpoint deletes everything before segment 12. Node 1 then resumes and creates another segment 9, because the
+    /// name is free again. The checkpoint tells every node, including node 1, to ignore that file.
     [[nodiscard]] Result<std::unique_ptr<Segment>> open_segment(SegmentNumber number, Access access) const;
+
+    /// Returns `check`, the result of checking output.txt, unless it is `modified_externally` and the ring has moved past
+    /// `segment`. In that case this node was paused and the file is merely newer, so the error is `epoch_must_end`.
+    [[nodiscard]] Result<void> unless_superseded(const Segment& segment, Result<void> check) const;
 };
 
 struct UntrimmedJournal {
     std::optional<CheckpointMark> mark;
-    SegmentNumber lowest;  ///< the first one that the checkpoint needs; 1 without a checkpoint
-    SegmentNumber newest;  ///< 0: no segment was ever made
+    SegmentNumber lowest;  ///< the oldest segment that the checkpoint needs, or 1 without a checkpoint
+    SegmentNumber newest;  ///< 0 if no segment has been created yet
 };
 
-/// `ledger_damaged` if a segment is missing; the text says which, and what to do.
+/// Fails with `ledger_damaged` if a segment is missing.
 [[nodiscard]] Result<UntrimmedJournal> find_untrimmed_journal(const LedgerView& view);
 
 /// The error for a missing segment that no checkpoint covers.
 [[nodiscard]] tl::unexpected<Error> missing_segment(const Folders& folders, SegmentNumber number);
 
-/// Goes through the segments in order, the oldest first. A segment's successor has the final count of its rounds, so
-/// the walk opens each successor before it hands out a segment.
+/// Iterates over the segments, oldest first. A segment's final round count is stored in its successor, so the successor
+/// is opened before the segment is returned.
 class JournalWalk {
 public:
     JournalWalk(const LedgerView& view, SegmentNumber first) : view_{view}, next_{first} {}
-    /// The next segment, for reading; nullptr after the newest. `try_again`: the journal was trimmed here meanwhile.
+    /// Returns the next segment, read-only, or null after the newest. Fails with `try_again` if it was just trimmed.
     [[nodiscard]] Result<Segment*> next();
-    /// The segment that next() returned last had no successor.
+    /// Whether the segment last returned by next() had no successor.
     [[nodiscard]] bool at_newest() const { return at_newest_; }
-    /// Hands over the segment that next() returned last, so that it stays open when the walk moves on.
+    /// Transfers ownership of the segment last returned by next(), so that it stays open.
     [[nodiscard]] std::unique_ptr<Segment> take() { return std::move(segment_); }
 
 private:

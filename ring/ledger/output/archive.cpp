@@ -17,7 +17,7 @@ constexpr std::uint32_t seek_frame_magic = 0x184D2A5E;
 constexpr std::uint32_t seek_footer_magic = 0x8F92EAB1;
 constexpr std::uint64_t seek_header_bytes = 8;
 constexpr std::uint64_t seek_footer_bytes = 9;
-constexpr std::uint8_t seek_has_checksums = 0x80;  ///< then an entry has a third number; other programs write that
+constexpr std::uint8_t seek_has_checksums = 0x80;  ///< set by other tools that add a checksum to each entry
 
 std::span<std::byte> writable_bytes_of(std::string& text) { return std::as_writable_bytes(std::span{text}); }
 
@@ -74,7 +74,7 @@ Result<void> ArchiveReader::read_table(int fd) {
     const bool has_checksums = (footer.number<std::uint8_t>() & seek_has_checksums) != 0;
     const std::uint64_t table_bytes = seek_header_bytes + frames * (has_checksums ? 12 : 8) + seek_footer_bytes;
     if (footer.number<std::uint32_t>() != seek_footer_magic || table_bytes > file_bytes_) return {};
-    if (frames > text_bytes_ / 1024 + 1) return {};  // a damaged count must not take all memory
+    if (frames > text_bytes_ / 1024 + 1) return {};  // a corrupt count must not exhaust memory
 
     std::string bytes(table_bytes, '\0');
     ANEL_TRY(read_at(fd, writable_bytes_of(bytes), file_bytes_ - table_bytes, name_));
@@ -84,7 +84,8 @@ Result<void> ArchiveReader::read_table(int fd) {
     std::vector<Start> starts{Start{}};
     Start next;
     for (std::uint64_t frame = 0; frame < frames; ++frame) {
-        // A frame that is said to be empty is never jumped over, so `anel verify` sees all that `zstdcat` prints.
+        // Never skip a frame that the table lists as empty, so that `anel verify` sees everything that `zstdcat`
+        // prints.
         if (next.in_text > starts.back().in_text && next.in_text < text_bytes_) starts.push_back(next);
         const auto frame_bytes = table.number<std::uint32_t>();
         if (frame_bytes == 0) return {};
@@ -107,11 +108,11 @@ void ArchiveReader::restart(const Start& start) {
 
 Result<void> ArchiveReader::unpack_piece(int fd) {
     const std::size_t before = text_.size();
-    text_.resize(before + archive_frame_bytes + 1);  // with a spare byte, zstd goes on to the frame's checksum
+    text_.resize(before + archive_frame_bytes + 1);  // the extra byte makes zstd read the frame's checksum
     ZSTD_outBuffer out{text_.data(), text_.size(), before};
     input_.resize(64 * 1024);
     const auto next = std::ranges::upper_bound(starts_, in_file_, {}, &Start::in_file);
-    // The frames have to meet the table at each start. Otherwise a reader that jumps would get other text than zstdcat.
+    // Frame boundaries must match the seek table. Otherwise, a reader that seeks would see different text from zstdcat.
     const auto misses_next = [&](bool ends_frame) {
         if (next == starts_.end()) return false;
         const std::uint64_t in_text = text_begin_ + out.pos;

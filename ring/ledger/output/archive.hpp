@@ -1,8 +1,8 @@
-// The bytes of an archive: a rotated file of the output, compressed with Zstandard.
+// Reads and writes archives, which are rotated output files compressed with Zstandard.
 //
-// The ring writes zstd's seekable format (contrib/seekable_format in its sources): frames that do not depend on each
-// other, and after them a table of their sizes, which `zstdcat` skips. docs/reference/DISK.md has the layout. Any other file of
-// Zstandard can be read too, but only from its beginning.
+// Archives use zstd's seekable format (contrib/seekable_format in the zstd sources): independent frames followed by a
+// table of their sizes, which `zstdcat` skips. See docs/reference/DISK.md for the layout. Other Zstandard files can
+// also be read, but only sequentially.
 #pragma once
 
 #include <memory>
@@ -17,7 +17,8 @@ struct ZSTD_DCtx_s;
 
 namespace anel {
 
-/// How much text a frame has. A reader unpacks this much to get one message; smaller frames compress worse.
+/// The uncompressed size of a frame. Reading one message decompresses a whole frame, but smaller frames compress less
+/// well.
 inline constexpr std::size_t archive_frame_bytes = 256 * 1024;
 
 struct FreeZstd {
@@ -25,11 +26,12 @@ struct FreeZstd {
     void operator()(ZSTD_DCtx_s* context) const;
 };
 
-/// Makes the bytes of an archive. The caller writes them, in the order in which it gets them.
+/// Encodes an archive. The caller writes the returned bytes in order.
 class ArchiveEncoder {
 public:
     ArchiveEncoder();
-    /// The frame for at most `archive_frame_bytes` of text. Valid until the next call. `io_failed`: no memory.
+    /// Compresses up to `archive_frame_bytes` of text into one frame. The result is valid until the next call. Fails
+    /// with `io_failed` if memory runs out.
     [[nodiscard]] Result<BytesView> frame(BytesView text);
     /// The seek table, which ends the archive.
     [[nodiscard]] Bytes table() const;
@@ -37,30 +39,30 @@ public:
 private:
     std::unique_ptr<ZSTD_CCtx_s, FreeZstd> context_;
     std::string frame_;
-    std::vector<std::uint32_t> sizes_;  ///< of each frame, and of its text
+    std::vector<std::uint32_t> sizes_;  ///< the compressed and uncompressed size of each frame
 };
 
-/// What is found at the end of an archive.
+/// Describes how an archive ends.
 struct ArchiveEnd {
-    std::uint64_t text_bytes = 0;  ///< where its text ends. If there is more than the ring wrote, not all is counted
+    std::uint64_t text_bytes = 0;  ///< the uncompressed size; only a lower bound if it exceeds the expected size
     bool is_clean = false;         ///< the file ends with a whole frame
     bool has_table = false;
 };
 
-/// Reads the text of one archive at any offset. It keeps no descriptor: each call gets one of the same file.
+/// Provides random access to an archive's text. The caller passes a descriptor for the same file to each call.
 ///
-/// As long as no read begins before the one before it, each frame is unpacked only once.
+/// Each frame is decompressed only once, provided that read offsets never decrease.
 class ArchiveReader {
 public:
-    /// Reads the seek table. One that does not fit the file is ignored. `io_failed`.
-    /// @param text_bytes  how many the ring wrote to this file of the output
+    /// Reads the seek table, ignoring it if it does not match the file. May fail with `io_failed`.
+    /// @param text_bytes  the expected uncompressed size
     [[nodiscard]] static Result<ArchiveReader> open(int fd, std::string name, std::uint64_t text_bytes);
 
-    /// As read_at(). It also reads fewer bytes where a frame is damaged; with a seek table, later frames can be read.
+    /// Like read_at(), but also stops at a damaged frame. Later frames remain readable if there is a seek table.
     [[nodiscard]] Result<std::size_t> read(int fd, std::span<std::byte> into, std::uint64_t offset);
-    /// Unpacks the last frame, or everything if there is no seek table.
+    /// Decompresses the last frame, or the whole archive if there is no seek table.
     [[nodiscard]] Result<ArchiveEnd> end(int fd);
-    /// Whether it ends cleanly, and where the ring's text does.
+    /// Whether the archive ends cleanly and has the expected uncompressed size.
     [[nodiscard]] Result<bool> is_complete(int fd);
     [[nodiscard]] bool has_met_damage() const { return has_met_damage_; }
 
@@ -72,28 +74,29 @@ private:
     };
     enum class Stream {
         open,     ///< more text may follow
-        ended,    ///< the file has ended with a frame
-        damaged,  ///< what follows is cut, or is not Zstandard
+        ended,    ///< the file ended at a frame boundary
+        damaged,  ///< the remaining data is truncated or invalid
     };
     [[nodiscard]] Result<void> read_table(int fd);
     [[nodiscard]] std::uint64_t position() const { return text_begin_ + text_.size(); }
     void restart(const Start& start);
-    /// Unpacks until `text_` has the byte `offset`, and drops the text before `keep`. False: it cannot be reached.
+    /// Decompresses until `text_` includes `offset`, discarding text before `keep`. Returns false if `offset` is
+    /// unreachable.
     [[nodiscard]] Result<bool> reach(int fd, std::uint64_t offset, std::uint64_t keep);
-    /// Adds the rest of a frame to `text_`, or a piece of a large one.
+    /// Appends the rest of the current frame to `text_`, or just one chunk if the frame is large.
     [[nodiscard]] Result<void> unpack_piece(int fd);
 
     std::string name_;
     std::uint64_t file_bytes_ = 0;
     std::uint64_t text_bytes_ = 0;
-    std::vector<Start> starts_{Start{}};  ///< without a seek table, only the first is known
+    std::vector<Start> starts_{Start{}};  ///< without a seek table, only the first frame is known
     bool has_table_ = false;
     bool has_met_damage_ = false;
     std::optional<ArchiveEnd> end_;
 
     std::unique_ptr<ZSTD_DCtx_s, FreeZstd> context_;
     Stream stream_ = Stream::open;
-    std::uint64_t in_file_ = 0;  ///< the next byte to unpack
+    std::uint64_t in_file_ = 0;  ///< the next byte to decompress
     std::string input_;
     std::string text_;
     std::uint64_t text_begin_ = 0;

@@ -34,7 +34,7 @@ std::uint64_t chunk_of(std::uint64_t file) {
 std::string chunk_name(std::uint64_t chunk) { return fmt::format("{}{}", manifest_prefix, chunk); }
 std::string marker_name(std::uint64_t chunk) { return chunk_name(chunk) + ".first"; }
 
-/// None: it is the name of neither a chunk nor a marker.
+/// Parses the name of a chunk or marker. Returns nullopt for any other name.
 std::optional<std::uint64_t> chunk_in(std::string_view name) {
     if (!name.starts_with(manifest_prefix)) return std::nullopt;
     auto rest = name.substr(manifest_prefix.size());
@@ -43,10 +43,10 @@ std::optional<std::uint64_t> chunk_in(std::string_view name) {
     return is_ours && chunk == chunk_of(chunk) ? std::optional{chunk} : std::nullopt;
 }
 
-/// The chunks that count.
+/// The range of live chunks.
 struct Chunks {
     std::uint64_t first = first_chunk;
-    std::uint64_t last = 0;  ///< 0: there is none
+    std::uint64_t last = 0;  ///< 0 if there are no chunks
     friend bool operator==(const Chunks&, const Chunks&) = default;
 };
 
@@ -77,20 +77,20 @@ Result<Manifest> read_chunks(FileSystem& files, int anel, const Chunks& chunks) 
         for (std::uint64_t at = 0; at + sizeof(Entry) <= got; at += entry_bytes) {
             Entry entry;
             std::memcpy(&entry, bytes.data() + at, sizeof entry);
-            // A power cut may leave the last entry torn, and nothing relied on it yet. A bad entry before a good one is
-            // damage.
+            // A power cut may tear the last entry, but nothing depends on that entry yet. A bad entry followed by a
+            // good one indicates corruption.
             if (entry.crc != entry_of(entry.file).crc || entry.file.number != chunk + at / entry_bytes) continue;
             if (entry.file.number != next) return damaged();
             manifest.push_back(entry.file);
             ++next;
         }
     }
-    // A marker is made for a file that was removed, so the file after that one has an entry.
+    // A marker is created only for a deleted file, so that file's successor must have an entry.
     if (chunks.first > first_chunk && next < chunks.first + 2) return damaged();
     return manifest;
 }
 
-/// Writes entries of one chunk that follow each other.
+/// Writes consecutive entries within one chunk.
 Result<void> put_entries(FileSystem& files, int anel, std::span<const OutputFile> entries) {
     Bytes bytes((entries.size() - 1) * entry_bytes + sizeof(Entry));
     for (std::size_t at = 0; const auto& file : entries) {
@@ -116,7 +116,7 @@ Result<Manifest> read_manifest(FileSystem& files, int anel) {
     auto chunks = ANEL_TRY(list_chunks(anel));
     for (int attempt = 0; attempt < attempts_max; ++attempt) {
         auto manifest = read_chunks(files, anel, chunks);
-        // Retention may have removed a chunk meanwhile, and a late node may have made a part of it again.
+        // Retry if the chunks changed. Retention may have deleted one, and a paused node may have partly recreated it.
         if (const auto before = std::exchange(chunks, ANEL_TRY(list_chunks(anel))); before == chunks) return manifest;
     }
     return failure(ErrorCode::io_failed, ".anel/manifest changes faster than it can be read");

@@ -1,11 +1,9 @@
-// `.anel/manifest.*`: where each file of the output begins. Headers of segments say the same, but segments are trimmed.
-// `anel` is the folder's descriptor, invalid if there is no such folder.
+// `.anel/manifest.*` records where each output file starts. Segment headers hold the same data, but segments get
+// trimmed. In the functions below, `anel` is the descriptor of `.anel`, and is invalid if that folder is missing.
 //
-// The entries are stored in chunks of 32, and each chunk is named after its first file: `manifest.2`, `manifest.34` and
-// so on.
-// Retention removes the chunks of files that are gone. Before that it makes an empty marker, such as
-// `manifest.34.first`.
-// Chunks below the highest marker do not count, so it does no harm if a late node or a power cut brings one back.
+// Entries are stored in chunks of 32, each named after its first file: `manifest.2`, `manifest.34` and so on. Before
+// retention deletes old chunks, it creates an empty marker such as `manifest.34.first`. Chunks below the highest marker
+// are ignored, so it is harmless if a paused node or a power cut brings one back.
 #pragma once
 
 #include <algorithm>
@@ -17,8 +15,8 @@
 
 namespace anel {
 
-/// The files of the output, the oldest first, whether they still exist or not. It always begins with file 1. If entries
-/// were trimmed, file 1 stands for all those files together, and counts as removed.
+/// Lists the output files, oldest first, including deleted ones. The list always starts with file 1. If entries have
+/// been trimmed, file 1 represents all the trimmed files and is treated as deleted.
 class Manifest {
 public:
     [[nodiscard]] auto begin() const { return files_.begin(); }
@@ -30,9 +28,9 @@ public:
     /// The lowest number that has an entry; 2 if nothing was trimmed.
     [[nodiscard]] std::uint64_t first_entry() const { return files_.size() > 1 ? files_[1].number : 2; }
     [[nodiscard]] bool is_trimmed(std::uint64_t number) const { return first_entry() > 2 && number < first_entry(); }
-    /// @param number  at most that of the newest file
+    /// @param number  must not exceed the number of the newest file
     [[nodiscard]] const OutputFile& file(std::uint64_t number) const { return files_[index_of(number)]; }
-    /// @param number  of a rotated file
+    /// Returns the successor of the rotated file `number`.
     [[nodiscard]] const OutputFile& after(std::uint64_t number) const { return files_[index_of(number) + 1]; }
 
     [[nodiscard]] const OutputFile& with_offset(std::uint64_t offset) const {
@@ -57,21 +55,20 @@ private:
     std::vector<OutputFile> files_{OutputFile{}};
 };
 
-/// `ledger_damaged` if an entry is damaged or missing before others.
+/// Fails with `ledger_damaged` if a damaged or missing entry is followed by valid ones.
 [[nodiscard]] Result<Manifest> read_manifest(FileSystem& files, int anel);
 
 /// The error for missing entries.
 [[nodiscard]] tl::unexpected<Error> manifest_is_cut(const std::filesystem::path& folder);
 
-/// Adds the entry of a file, durably. All nodes take it from the header of the same segment, so they write the same
-/// bytes.
+/// Writes and syncs a file's entry. All nodes derive it from the same segment header, so they write identical bytes.
 [[nodiscard]] Result<void> write_manifest_entry(FileSystem& files, int anel, const OutputFile& file);
 
-/// Writes all entries into a new ledger, durably.
+/// Writes and syncs the whole manifest for a new ledger.
 [[nodiscard]] Result<void> write_manifest(FileSystem& files, int anel, const Manifest& manifest);
 
-/// Removes the chunks before that of this file. `disk_full`: they stay.
-/// @param removed  retention has durably removed this file, and all before it
+/// Deletes the chunks before the one that lists `removed`. On `disk_full`, they are kept.
+/// @param removed  a file that retention has durably deleted, along with all earlier files
 [[nodiscard]] Result<void> trim_manifest(FileSystem& files, int anel, std::uint64_t removed);
 
 }  // namespace anel

@@ -1,9 +1,8 @@
-// The files that the output consists of, and their names.
+// The output files and their names.
 //
-// Offsets count through all files, as if they were one. The newest file is output.txt, rotated ones are
-// output.000001.txt and so on. A new file first has a hidden name with a random number, and then gets output.txt's name
-// by a rename. That rename can succeed only once, so a node that was paused for a while cannot give that name to an
-// older file.
+// Offsets run continuously across all files. The newest file is output.txt, and rotated files are output.000001.txt and
+// so on. A new file is created under a random hidden name and then renamed to output.txt. That rename can succeed only
+// once, so a node that resumes after a pause cannot replace output.txt with an older file.
 #pragma once
 
 #include <fmt/format.h>
@@ -14,17 +13,16 @@
 
 namespace anel {
 
-/// One file of the output, as the headers of its segments describe it. File 1 is the output.txt that the ledger began
-/// with.
+/// Describes an output file, as stored in segment headers. File 1 is the ledger's original output.txt.
 struct OutputFile {
     std::uint64_t number = 1;
     std::uint64_t segment = 0;  ///< the first segment whose rounds go to this file
-    std::uint64_t base = 0;     ///< bytes of output in the files before
+    std::uint64_t base = 0;     ///< the total size of all earlier files
     std::uint64_t base_round = 0;
-    std::int64_t begun_us = 0;  ///< time of the round that it was begun for; 0 for file 1, where it is not known
-    FileIdentity identity{};    ///< not for file 1: .anel/ledger has that one's
+    std::int64_t begun_us = 0;  ///< the time of the round that started this file, or 0 for file 1
+    FileIdentity identity{};    ///< unset for file 1, whose identity is in .anel/ledger
     std::uint64_t tag = 0;      ///< the random number in its hidden name
-    Sequence base_sequence{};   ///< the last message in the files before
+    Sequence base_sequence{};   ///< the last message before this file
     friend bool operator==(const OutputFile&, const OutputFile&) = default;
 };
 
@@ -32,28 +30,29 @@ struct OutputFile {
 inline constexpr const char* output_name = "output.txt";
 /// The name of a rotated file, in the data folder.
 [[nodiscard]] inline std::string rotated_name(std::uint64_t file) { return fmt::format("output.{:06d}.txt", file); }
-/// The name that it has when it is compressed.
+/// The name of a rotated file after compression.
 [[nodiscard]] inline std::string archive_name(std::uint64_t file) { return rotated_name(file) + ".zst"; }
-/// The number in either of these names, with or without leading zeros; none: it is another kind of name.
+/// Parses the number in a rotated file's or archive's name, with optional leading zeros. Returns nullopt for other
+/// names.
 [[nodiscard]] std::optional<std::uint64_t> rotated_number(std::string_view name);
-/// The hidden name of a file that is not output.txt yet, in the data folder. It is used only once.
+/// The unique hidden name of a new file before it becomes output.txt.
 [[nodiscard]] inline std::string waiting_name(const OutputFile& file) {
     return fmt::format(".output.{:06d}.{:016x}", file.number, file.tag);
 }
-/// The hidden name that an archive has for a moment. It may be removed at any time: then the plain file stays.
+/// The temporary name of a new archive. Deleting that file is always safe, because the uncompressed file is then kept.
 [[nodiscard]] inline std::string temporary_archive_name(std::uint64_t file) { return waiting_name({.number = file}); }
-/// The folder in `.anel` with the index of each file. Of a file that retention has removed, only the last entry is left,
-/// under its number and this ending (journal/round_index.hpp).
+/// The folder in `.anel` that holds the indexes. After retention deletes a file, only its last entry remains, in
+/// `<number>.last` (see journal/round_index.hpp).
 inline constexpr const char* index_folder = "index";
 inline constexpr std::string_view last_ending = ".last";
-/// The path of a file's index, from the data folder.
+/// The path of a file's index, relative to the data folder.
 [[nodiscard]] inline std::string index_name(std::uint64_t file) {
     return fmt::format("{}/{}/{}", ledger_folder, index_folder, file);
 }
-/// The number and the tag in a hidden name; none: it is another kind of name.
+/// Parses the number and tag in a hidden name. Returns nullopt for other names.
 [[nodiscard]] std::optional<OutputFile> waiting_file(const std::string& name);
 
-/// Removes hidden files up to this number that no segment names: other nodes made them, and were not first, or died.
+/// Deletes unused hidden files numbered up to `file`. These are left behind by nodes that died or lost a race.
 [[nodiscard]] Result<void> trim_waiting_outputs(FileSystem& files, const Folders& folders, const OutputFile& file);
 
 }  // namespace anel

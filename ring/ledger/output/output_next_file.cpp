@@ -1,8 +1,8 @@
-// How the output continues in a new file, and how other nodes learn of it.
+// Rotates the output to a new file.
 //
-// For example, node 1 makes a file with the hidden name .output.000002.<random>, and then segment 9, whose header names
-// that file. From then on any node may rename it to output.txt. The first one succeeds; for the others nothing is left
-// to rename.
+// For example, node 1 creates the hidden file .output.000002.<random>, and then segment 9, whose header refers to that
+// file. From then on, any node may rename the file to output.txt. The first rename succeeds, and later attempts find
+// nothing to rename.
 #include <fcntl.h>
 #include <fmt/format.h>
 
@@ -29,7 +29,7 @@ Result<void> OutputWriter::check_next() const {
     }
     if (const auto archive = archive_name(newest().number); status_at(data_, archive.c_str())) {
         return modified_externally(
-            fmt::format("{} is in the way: output.txt will be the file with that number", (path_ / archive).string()),
+            fmt::format("{} is in the way: the next rotation needs that file number", (path_ / archive).string()),
             "move it away");
     }
     return {};
@@ -51,7 +51,7 @@ Result<void> OutputWriter::name_rotated(const OutputFile& next) {
     const int fd = open_.rbegin()->second.fd.get();
     auto linked = check_next().and_then([&] { return link_file(*files_, fd, data_, rotated_name(newest().number)); });
     if (!linked) {
-        // If this node was paused here, another one may have done this step, and the old file may be removed by now.
+        // If this node was paused, another node may have finished the rotation, and the old file may be gone.
         return ANEL_TRY(waits(next)) ? forward_error(linked) : Result<void>{};
     }
     auto bytes = size();
@@ -64,48 +64,47 @@ Result<void> OutputWriter::name_rotated(const OutputFile& next) {
 
 Result<void> OutputWriter::rename_next(const OutputFile& next) {
     if (next.number <= newest().number) return {};
-    // The segment is durable before the file has its name: a power cut must not leave a file that no segment names.
+    // Make the segment durable before the rename, so that a power cut cannot leave an output.txt that no segment refers
+    // to.
     ANEL_TRY(fsync_folder(*files_, journal_, ".anel/journal"));
-    // It is entered in the manifest before it has the name, so that every node that opens output.txt knows which file
-    // it is.
+    // Update the manifest before the rename, so that any node that opens output.txt can identify the file.
     ANEL_TRY(write_manifest_entry(*files_, anel_, next));
     ANEL_TRY(open_up_to(next));
     if (newest().number + 1 == next.number) {
         ANEL_TRY(name_rotated(next));
         fail_points::pass("output.before_rename");
         if (files_->rename(data_, waiting_name(next).c_str(), output_name) != 0 && errno != ENOENT) {
-            return io_failure("give output.txt's name to a new file", errno);
+            return io_failure("rename a new file to output.txt", errno);
         }
         fail_points::pass("output.renamed");
     }
-    // The sync comes last because it takes a while: programs that tail the output get to the new file before it has
-    // its first byte. It is needed also if another node renamed the file, because that one may not have synced yet.
+    // Sync last, because the delay gives programs that tail the output time to open the new file while it is still
+    // empty. Sync even if another node did the rename, since that node may not have synced yet.
     ANEL_TRY(open_up_to(next));
     static_cast<void>(show_move());  // the next write tries again and reports the error
     ANEL_TRY(fsync_folder(*files_, data_, "the data folder"));
     if (newest().number < next.number) {
-        return modified_externally("the new output.txt was removed before it had its name", hints::adopt(path_));
+        return modified_externally("the new output.txt was removed before it could be renamed", hints::adopt(path_));
     }
     return {};
 }
 
-// Some programs tail a file by inotify on the file itself. They are notified when it is moved or removed, and then
-// open whatever has its name now. But output.txt only loses its name to a newer file, which inotify reports as neither.
-// So the old file gets one more name, which is moved and then removed. Each node does this before it writes the first
-// byte of the new file, also if the node that renamed the file died. So such programs find the new file empty, and miss
-// nothing.
+// Some programs tail a file by watching its inode with inotify, and reopen the path when the file is moved or deleted.
+// Renaming a new file over output.txt triggers neither event. To trigger them, we add a temporary link to the old file,
+// rename the link and delete it. Every node does this before writing the first byte of the new file, in case the node
+// that rotated the file has died. Those programs therefore open the new file while it is empty, and miss nothing.
 Result<void> OutputWriter::show_move() {
     if (shown_ == newest().number) return {};
     const bool is_empty = ANEL_TRY(size()) == newest().base;
     const auto rotated = is_empty ? ANEL_TRY(open_rotated(rotated_name(newest().number - 1), O_RDWR)) : Descriptor{};
     if (rotated.valid()) {
-        // The name has the number of the next file. If a crash leaves it behind, only a checkpoint in that file removes
-        // it, not an earlier one.
+        // Use the next file's number. If a crash leaves the link behind, a checkpoint in that file will delete it, but
+        // no earlier checkpoint will.
         const auto hidden = [&] { return waiting_name({.number = newest().number + 1, .tag = env().random()}); };
         const auto first = hidden();
         const auto second = hidden();
-        // If somebody removes the file at this moment, it cannot get another name: such programs see the removal
-        // instead. Nor can a file that another user has put back, and nobody has tailed that one.
+        // The link fails if the file was just deleted, but then watchers see the deletion instead. It also fails for a
+        // file that another user restored, which nobody has been tailing.
         if ((files_->link(rotated.get(), data_, first.c_str()) != 0 ||
              files_->rename(data_, first.c_str(), second.c_str()) != 0) &&
             errno != ENOENT && errno != EPERM) {

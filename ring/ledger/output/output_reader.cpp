@@ -6,6 +6,7 @@
 #include <array>
 
 #include "ring/core/xxh3.hpp"
+#include "ring/ledger/output/text_state.hpp"
 #include "ring/os/errors.hpp"
 
 namespace anel {
@@ -26,7 +27,7 @@ std::uint64_t OutputReader::end_of(std::uint64_t file) const {
 Result<OutputReader::OpenFile*> OutputReader::opened(std::uint64_t number) const {
     const auto known = open_.find(number);
     if (known != open_.end()) return &known->second;
-    // An output may have more files than a process can have open.
+    // Close other files first, because the output may have more files than the descriptor limit allows.
     std::erase_if(open_, [&](const auto& one) { return one.first != newest().number && !one.second.vouches; });
     auto file = ANEL_TRY(open_text(number));
     if (!file.fd.valid()) return nullptr;
@@ -41,14 +42,14 @@ Result<std::uint64_t> OutputReader::size() const {
 
 Result<OutputFile> OutputReader::oldest() const {
     if (!ANEL_TRY(is_removed(manifest_.file(1)))) return manifest_.file(1);
-    // Files that were removed by hand keep their entries, so the listing may be far shorter than the manifest.
+    // Manually deleted files stay in the manifest, so the folder listing may be much shorter to search.
     std::uint64_t lowest = newest().number;
     const auto names = ANEL_TRY(list_names(data_, "the data folder"));
     for (const auto& one : names) {
         const auto number = rotated_number(one).value_or(0);
         if (number > 0 && number < lowest && !ANEL_TRY(is_removed(manifest_.file(number)))) lowest = number;
     }
-    // A listing may miss both names of a file that becomes an archive meanwhile.
+    // A listing may miss both names of a file that is being compressed.
     while (lowest > 1 && !ANEL_TRY(is_removed(manifest_.file(lowest - 1)))) --lowest;
     return manifest_.file(lowest);
 }
@@ -75,24 +76,17 @@ Result<std::size_t> OutputReader::read(std::span<std::byte> into, std::uint64_t 
 
 Result<bool> OutputReader::ends_with_line_feed() const {
     const auto bytes = ANEL_TRY(size());
-    if (bytes == newest().base) return true;  // each file begins a line, and the one before may be gone
+    if (bytes == newest().base) return true;  // every file starts on a new line
     std::array<std::byte, 1> last{};
     ANEL_TRY(read(last, bytes - 1));
     return last[0] == std::byte{'\n'};
-}
-
-bool is_torn_copy(BytesView found, std::string_view text) {
-    const auto fits = [](std::byte there, char wanted) {
-        return there == static_cast<std::byte>(wanted) || there == std::byte{0};
-    };
-    return found.size() <= text.size() && std::equal(found.begin(), found.end(), text.begin(), fits);
 }
 
 Result<bool> OutputReader::has_torn_round_at(std::uint64_t offset, OutputFormat format) const {
     const std::string_view start = format == OutputFormat::jsonl ? R"({"sequence":)" : "Container ";
     Bytes found(start.size());
     found.resize(ANEL_TRY(read(found, offset)));
-    return !found.empty() && is_torn_copy(found, start);
+    return !found.empty() && classify_text(found, start) != TextState::foreign;
 }
 
 Result<std::uint64_t> OutputReader::tail_hash(std::uint64_t end) const {
@@ -100,7 +94,8 @@ Result<std::uint64_t> OutputReader::tail_hash(std::uint64_t end) const {
     Bytes tail(std::min(end - std::min(end, newest().base), tail_bytes));
     auto got = ANEL_TRY(read(tail, end - tail.size()));
     if (got < tail.size()) {
-        return modified_externally(fmt::format("output.txt is shorter than the {} bytes that are certain", end));
+        return modified_externally(
+            fmt::format("output.txt is shorter than the {} bytes known to have been written", end));
     }
     return XXH3_64bits(tail.data(), tail.size());
 }
@@ -125,14 +120,14 @@ Result<bool> OutputReader::open_newest() {
         if (!ANEL_TRY(status_of(fd.get(), output_name)).is_regular) {
             return unusable(fmt::format("{} is not a regular file", (path_ / output_name).string()), "move it away");
         }
-        // A newer file is entered in the manifest before it gets the name. So if the manifest is the same before and
-        // after the open, this is the file that the manifest ends with.
+        // A new file is added to the manifest before it is renamed. If the manifest did not change during the open, we
+        // know which file we opened.
         const auto manifest_now = ANEL_TRY(read_manifest(*files_, anel_));
         const bool waiting_now = ANEL_TRY(waits(manifest.back()));
         if (waiting != waiting_now || manifest.back() != manifest_now.back()) continue;
-        if (waiting) manifest.pop_back();  // nothing is decided for it yet
+        if (waiting) manifest.pop_back();  // the file has no rounds yet
         set_manifest(std::move(manifest));
-        // A descriptor that is already open stays, because it reports failed writes that a new one would miss.
+        // Keep an existing descriptor, because it reports write errors that a new one would miss.
         open_.try_emplace(newest().number,
                           OpenFile{.fd = std::move(fd), .identity = identity, .reservation = {}, .vouches = writable_});
         return true;
@@ -151,13 +146,13 @@ Result<void> OutputReader::open_up_to(const OutputFile& file) {
     if (file.number > newest().number && !ANEL_TRY(open_newest())) {
         return modified_externally("output.txt was removed while the ring ran");
     }
-    // Each file is entered in the manifest before the next one can be begun.
+    // Each file is added to the manifest before the next one can be started.
     return file.number > newest().number + 1 ? manifest_is_cut(path_) : Result<void>{};
 }
 
 void OutputReader::forget_below(std::uint64_t offset) {
     std::erase_if(open_, [&](const auto& one) { return end_of(one.first) <= offset; });
-    if (unpacker_ && unpacker_->has_met_damage()) unpacker_.reset();  // a good copy may be written over it
+    if (unpacker_ && unpacker_->has_met_damage()) unpacker_.reset();  // the archive may be repaired in place
 }
 
 }  // namespace anel

@@ -13,68 +13,69 @@
 
 namespace anel {
 
-/// output.txt and, once they are needed, the rotated files before it. All offsets count through all files.
+/// Reads output.txt, and opens rotated files on demand. Offsets run continuously across all files.
 ///
-/// A rotated file may be removed or put back at any moment, also between two calls. So no caller may ask first whether
-/// a file is there, and then rely on it. It reads first, and asks is_removed() if text is missing.
-/// It may also become an archive at any moment. Then it is read as before, and is never written again.
+/// A rotated file may be deleted or restored at any time, even between two calls, so never rely on an earlier existence
+/// check. Read first, and call is_removed() if text is missing. A rotated file may also be compressed at any time. It
+/// then remains readable, but is never written again.
 class OutputReader {
 public:
     static constexpr std::uint64_t tail_bytes = 64 * 1024;
 
-    /// None: output.txt is missing.
+    /// Returns nullopt if output.txt is missing.
     [[nodiscard]] static Result<std::optional<OutputReader>> open(FileSystem& files, const Folders& folders);
-    /// For reading what is left if output.txt is missing. That file counts as empty.
+    /// Opens an output whose output.txt is missing, and treats that file as empty.
     [[nodiscard]] static Result<OutputReader> open_without_newest(FileSystem& files, const Folders& folders);
 
     [[nodiscard]] bool has_newest() const { return open_.rbegin()->second.fd.valid(); }
-    /// Which file output.txt is.
+    /// Returns the file identity of output.txt.
     [[nodiscard]] const FileIdentity& identity() const { return open_.rbegin()->second.identity; }
     [[nodiscard]] const OutputFile& newest() const { return manifest_.back(); }
     [[nodiscard]] const Manifest& manifest() const { return manifest_; }
     [[nodiscard]] Result<std::uint64_t> size() const;
-    /// The oldest file that is there now, and its first byte.
+    /// oldest() returns the oldest existing file, and begin() returns its starting offset.
     [[nodiscard]] Result<OutputFile> oldest() const;
     [[nodiscard]] Result<std::uint64_t> begin() const { return ANEL_TRY(oldest()).base; }
     /// Whether this byte belongs to a file before output.txt.
     [[nodiscard]] bool is_rotated(std::uint64_t offset) const { return offset < newest().base; }
-    /// Whether retention has removed this file with its index. Then it counts as removed even if somebody puts it back,
-    /// because nothing says any more where its messages are.
+    /// Whether retention has deleted this file and its index. Such a file is ignored even if it is restored, because
+    /// its messages can no longer be located.
     [[nodiscard]] Result<bool> is_expired(std::uint64_t file) const;
     [[nodiscard]] Result<bool> is_removed(const OutputFile& file) const;
-    /// Whether any of these bytes belong to a file that is not there now.
+    /// Whether any part of the range lies in a deleted file.
     [[nodiscard]] Result<bool> is_removed(const ByteRange& range) const;
-    /// Size of a rotated file's text in bytes; none: it was removed.
+    /// Returns the uncompressed size of a rotated file, or nullopt if it was deleted.
     [[nodiscard]] Result<std::optional<std::uint64_t>> size_of(const OutputFile& file) const;
-    /// The descriptor of the archive that this file is read from, valid until the next call; none: it has no archive.
+    /// Returns the descriptor of the file's archive, if it is read from one. The descriptor is valid until the next
+    /// call.
     [[nodiscard]] std::optional<int> archive_of(const OutputFile& file) const;
-    /// How that archive ends.
+    /// Describes the end of the file's archive, if it has one.
     [[nodiscard]] Result<std::optional<ArchiveEnd>> archive_end(const OutputFile& file) const;
-    /// The name of the file that its text is read from.
+    /// Returns the name of the plain file or archive that holds the text.
     [[nodiscard]] std::string name_of(const OutputFile& file) const;
-    /// Where a file ends; the newest one is endless.
+    /// Returns the offset at which a file ends, or UINT64_MAX for the newest file.
     [[nodiscard]] std::uint64_t end_of(std::uint64_t file) const;
 
-    /// Reads fewer bytes than were asked for if the output ends there, or a file is missing, cut or a damaged archive.
+    /// Returns a short count at the end of the output, at a missing or truncated file, or at a damaged archive.
     [[nodiscard]] Result<std::size_t> read(std::span<std::byte> into, std::uint64_t offset) const;
     /// Whether the last line is complete. True for an empty output.
     [[nodiscard]] Result<bool> ends_with_line_feed() const;
-    /// Whether the bytes from `offset` on may be what is left of a lost round: they begin as the text of a round does,
-    /// with zeros where a page is missing. False: somebody else has written them.
+    /// Whether the bytes at `offset` could be the remains of a lost round. They must start like a round's text, except
+    /// that lost pages read as zeros. Anything else was written by another program.
     [[nodiscard]] Result<bool> has_torn_round_at(std::uint64_t offset, OutputFormat format) const;
-    /// XXH3 of the last 64 KiB before `end`, as far as they are in one file; 0: that file is rotated.
-    /// `modified_externally` if output.txt lacks them.
+    /// Returns the XXH3 of up to 64 KiB before `end` in output.txt, or 0 if `end` is in a rotated file. Fails with
+    /// `modified_externally` if output.txt is too short.
     [[nodiscard]] Result<std::uint64_t> tail_hash(std::uint64_t end) const;
 
-    /// Moves on to newer files that have or had output.txt's name. It is for readers, and renames nothing.
+    /// Catches up with rotations that have already happened. Renames nothing, so readers may call it.
     [[nodiscard]] Result<void> open_up_to(const OutputFile& file);
-    /// Closes the files that end at this offset or before.
+    /// Closes all files that end at or before `offset`.
     void forget_below(std::uint64_t offset);
-    /// Closes all files but output.txt. They are opened again when they are needed.
+    /// Closes all files except output.txt. They are reopened on demand.
     void forget_rotated() { forget_below(newest().base); }
 
 protected:
-    /// Tells one archive from another, and from itself while it was still being copied.
+    /// Identifies an archive. The size distinguishes a complete archive from one that was still being copied.
     struct WhichArchive {
         std::uint64_t number = 0;
         FileIdentity identity;
@@ -87,45 +88,42 @@ protected:
         Reservation reservation;
         Round opened_after{std::numeric_limits<std::uint64_t>::max()};  ///< see OutputWriter::opened_after()
         std::uint64_t suspect_bytes = UINT64_MAX;                       ///< see OutputWriter::is_suspect()
-        /// It has to stay open, because its next sync reports whether some text reached the disk.
+        /// The file must stay open, because its next sync will report whether earlier writes reached the disk.
         bool vouches = false;
-        std::optional<WhichArchive> archive{};  ///< none: it is a plain file
+        std::optional<WhichArchive> archive{};  ///< unset for an uncompressed file
     };
     OutputReader(FileSystem& files, const Folders& folders, bool writable);
-    /// Reads the manifest and opens the file that is output.txt now. False: it is missing.
+    /// Reads the manifest and opens the current output.txt. Returns false if it is missing.
     [[nodiscard]] Result<bool> open_newest();
     void set_manifest(Manifest manifest);
-    /// @param access  what a writable output asks for
+    /// @param access  the open mode to try if the output is writable
     [[nodiscard]] Result<Descriptor> open_rotated(const std::string& file, int access) const;
-    /// The file with this number, opened if need be; nullptr: it was removed.
+    /// Returns the file with this number, opening it if necessary, or null if it was deleted.
     [[nodiscard]] Result<OpenFile*> opened(std::uint64_t number) const;
     [[nodiscard]] Result<bool> waits(const OutputFile& file) const;
 
     FileSystem* files_;
-    int data_;  ///< the folders; their owner keeps them open
+    int data_;  ///< this and `anel_` are borrowed folder descriptors
     int anel_;
-    std::filesystem::path path_;  ///< of the data folder, for messages
+    std::filesystem::path path_;  ///< the data folder, for error messages
     Manifest manifest_;
-    mutable std::map<std::uint64_t, OpenFile> open_;  ///< by number; the newest is always there
+    mutable std::map<std::uint64_t, OpenFile> open_;  ///< keyed by file number; always includes the newest
 
 private:
     [[nodiscard]] std::uint64_t bytes_of_file(std::uint64_t number) const {
         return end_of(number) - manifest_.file(number).base;
     }
-    /// Opens the plain file or its archive, whichever counts. The descriptor is invalid if there is neither.
+    /// Opens the plain file or its archive, preferring a complete one. The descriptor is invalid if neither exists.
     [[nodiscard]] Result<OpenFile> open_text(std::uint64_t number) const;
     [[nodiscard]] Result<ArchiveReader*> unpacker_of(const OpenFile& file) const;
     [[nodiscard]] Result<std::size_t> read_file(std::uint64_t number, std::span<std::byte> into,
                                                 std::uint64_t at) const;
 
     bool writable_;
-    /// Of the archive that was read last. It outlasts the descriptor, which readers close after each batch.
+    /// The decoder for the most recently read archive. It outlives the descriptor, which readers close after each
+    /// batch.
     mutable std::optional<ArchiveReader> unpacker_;
     mutable WhichArchive unpacked_;
 };
-
-/// Whether `found` is what an unfinished or lost write leaves of `text`: it may end early and have zeros, but it has no
-/// other bytes.
-[[nodiscard]] bool is_torn_copy(BytesView found, std::string_view text);
 
 }  // namespace anel

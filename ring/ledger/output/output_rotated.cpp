@@ -1,7 +1,7 @@
-// Finds the text of a rotated file, which is in a plain file or in an archive.
+// Locates the text of a rotated file, in either a plain file or an archive.
 //
-// An archive gets its name before the plain file loses its own. So a reader that checks for the plain file first and
-// for the archive second cannot miss both.
+// An archive is linked before its plain file is deleted. A reader that checks for the plain file first and the archive
+// second therefore cannot miss both.
 #include <fcntl.h>
 #include <unistd.h>
 
@@ -19,8 +19,7 @@ Result<Descriptor> OutputReader::open_rotated(const std::string& file, int acces
     if (!writable_)
         return is_special ? modified_externally(fmt::format("{} is not a plain file", file))
                           : open_existing(*files_, data_, file, O_RDONLY);
-    // A file that was put back may belong to another user. An unreadable file must not stop a node, so it counts as
-    // removed.
+    // A restored file may belong to another user. An unreadable file must not stop a node, so treat it as deleted.
     if (is_special || (::faccessat(data_, file.c_str(), R_OK, AT_EACCESS) != 0 && errno == EACCES)) return Descriptor{};
     auto found = open_existing(*files_, data_, file, access);
     return found ? std::move(found) : open_existing(*files_, data_, file, O_RDONLY);
@@ -31,7 +30,7 @@ Result<OutputReader::OpenFile> OutputReader::open_text(std::uint64_t number) con
     if (ANEL_TRY(is_expired(number))) return plain;
     plain.fd = ANEL_TRY(open_rotated(rotated_name(number), O_RDWR));
     if (plain.fd.valid()) {
-        // A short one may just be written by `unzstd`. One that has lost its name is about to be freed.
+        // A short file may still be being written by `unzstd`, and an unlinked file is about to be freed.
         const auto status = ANEL_TRY(status_of(plain.fd.get(), rotated_name(number)));
         if (status.names > 0 && status.bytes >= bytes_of_file(number)) return plain;
     }
@@ -92,7 +91,8 @@ std::string OutputReader::name_of(const OutputFile& file) const {
 Result<bool> OutputReader::is_expired(std::uint64_t file) const {
     if (manifest_.is_trimmed(file)) return true;
     if (file >= newest().number || status_at(data_, index_name(file).c_str())) return false;
-    // A file has no index before its first checkpoint either. But retention goes in order, and leaves a last entry.
+    // A file also has no index before its first checkpoint. Retention deletes files in order and leaves a `.last` file,
+    // which distinguishes the two cases.
     const auto folder = ANEL_TRY(open_existing(*files_, anel_, index_folder, O_RDONLY | O_DIRECTORY));
     if (!folder.valid()) return false;
     const auto names = ANEL_TRY(list_names(folder.get(), ".anel/index"));
@@ -106,7 +106,7 @@ Result<bool> OutputReader::is_removed(const OutputFile& file) const {
     if (manifest_.is_trimmed(file.number)) return true;
     for (const auto& one : {rotated_name(file.number), archive_name(file.number)}) {
         if (status_at(data_, one.c_str())) return is_expired(file.number);
-        if (errno != ENOENT) return io_failure("look for " + one, errno);  // ENOENT also if it is a link to nothing
+        if (errno != ENOENT) return io_failure("look for " + one, errno);  // a dangling symlink also gives ENOENT
     }
     return true;
 }

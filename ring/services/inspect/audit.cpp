@@ -8,6 +8,7 @@
 #include "ring/ledger/check_start.hpp"
 #include "ring/ledger/markers.hpp"
 #include "ring/ledger/output/output_writer.hpp"
+#include "ring/ledger/output/text_state.hpp"
 #include "ring/os/errors.hpp"
 #include "ring/services/inspect/audit_output.hpp"
 #include "ring/services/inspect/audit_sessions.hpp"
@@ -23,7 +24,7 @@ public:
     Auditor(const LedgerView& view, OutputReader& output, AuditScope scope, const TextEnd& from, AuditReport& report)
         : scope_{scope}, from_{from}, view_{view}, output_{output}, report_{report} {}
 
-    /// `try_again`: the ring has moved on meanwhile, so start again. Any other error is damage that ends the pass.
+    /// Fails with `try_again` if the ring changed the files during the pass. Any other error indicates damage.
     Result<void> run(const Progress& progress) {
         report_.adopted_bytes = at_.output_end = journal_begin_.offset = view_.file.identity().adopted_bytes;
         untrimmed_ = ANEL_TRY(find_untrimmed_journal(view_));
@@ -31,7 +32,7 @@ public:
         check_identities();
         ANEL_TRY(read_checkpoint());
         if (scope_ != AuditScope::journal) ANEL_TRY(audit_manifest(view_.folders, output_, from_, report_));
-        // The journal comes first, because a running ring trims it while the older text is read.
+        // Check the journal first, because a running ring would trim it while we read the older text.
         ANEL_TRY(check_journal());
         if (scope_ == AuditScope::journal) return {};
         if (report_.is_backup) ANEL_TRY(audit_contents(view_, output_, report_));
@@ -41,11 +42,11 @@ public:
     }
 
 private:
-    /// The output may have moved to new files since it was opened.
+    /// The output may have rotated since it was opened.
     Result<void> open_newer_files() {
         if (untrimmed_.newest.value == 0 || !output_.has_newest()) return {};
         auto segment = ANEL_TRY(view_.open_segment(untrimmed_.newest, Access::read));
-        if (!segment) return try_again("the newest segment was trimmed meanwhile");
+        if (!segment) return try_again("the newest segment was trimmed during the read");
         return output_.open_up_to(segment->header().output);
     }
 
@@ -62,7 +63,7 @@ private:
             report_.add({.kind = FindingKind::output_replaced, .is_fault = is_fault, .text = "output.txt is a copy"});
         }
         if (!report_.is_restored()) return;
-        // Use the error with which a node would refuse the folder, because it includes the hint.
+        // Reuse the node's startup error, because it includes a hint.
         if (const auto same = check_files(view_.folders, view_.file, output_); !same) {
             report_.findings.front().text = same.error().cause;
             report_.findings.front().hint = same.error().hint.text;
@@ -103,12 +104,14 @@ private:
                             at_.round.value, untrimmed_.mark->round.value, view_.folders.path.string()),
                 hints::good_copy);
         }
-        // A single round may have been edited. But if several differ and none matches, a repair must overwrite nothing.
+        // One differing round may be an edit. If several differ and none matches, this may be the wrong file, and a
+        // repair must not overwrite it.
         if (!has_own_text_ && foreign_rounds_ > 1) {
             return modified_externally(
-                fmt::format("{}/output.txt has other text where the journal's rounds belong: something was inserted or "
-                            "removed before byte {}, or the file and .anel are from different times",
-                            view_.folders.path.string(), journal_begin_.offset),
+                fmt::format(
+                    "{}/output.txt does not match the journal at the expected offsets: something was inserted or "
+                    "removed before byte {}, or the file and .anel are from different times",
+                    view_.folders.path.string(), journal_begin_.offset),
                 "put the right file back, or begin a new ledger (reference/restoring.md)");
         }
         return check_end(newest);
@@ -123,8 +126,8 @@ private:
         return {};
     }
 
-    /// A round is decided before its text is written. So if nothing more was decided after the size was read, text
-    /// after the last round is not the ring's, even if the ring is running.
+    /// A round is decided before its text is written. We read the size first, so if no new round has appeared since,
+    /// any extra text did not come from the ring, even if the ring is running.
     Result<void> check_end(Segment* newest) {
         const ByteRange after{at_.output_end, ANEL_TRY(output_.size())};
         if (after.end <= after.begin) return {};
@@ -136,7 +139,7 @@ private:
                          .bytes = after,
                          .text = text,
                          .hint = report_.is_backup ? "the backup does not cover them"
-                                                   : "a power cut or a restore has left them"});
+                                                   : "they were left by a power cut or a restore"});
             return {};
         }
         if (newest != nullptr && ANEL_TRY(newest->count_records()) > at_.slots) return {};
@@ -144,13 +147,13 @@ private:
             (newest != nullptr ? newest->number() : SegmentNumber{})) {
             return {};
         }
-        // Somebody may have forged such text, so it is a fault until a node has removed it.
+        // This text could be forged, so it remains a fault until a node has blanked it.
         if (ANEL_TRY(output_.has_torn_round_at(after.begin, view_.file.identity().format))) {
             report_.awaits_recovery = is_torn_.value_or(true);
             report_.add({.kind = FindingKind::trailing,
                          .bytes = after,
-                         .text = text + ", and no record has them",
-                         .hint = "a disk that failed leaves such text, which was never acked: start a node, which "
+                         .text = text + ", and they match no journal record",
+                         .hint = "this unacked text is typical of a disk failure: start a node, which "
                                  "turns them into blanks"});
             return {};
         }
@@ -176,7 +179,7 @@ private:
                 fmt::format(".anel/journal/{} does not continue the segment before it", header.number));
         }
         auto slots = ANEL_TRY(segment.slots());
-        // The text of these rounds may be in a new file that got its name only after the audit began.
+        // The text of these rounds may be in a file that became output.txt after the audit started.
         if (slots > 0 && output_.has_newest()) ANEL_TRY(output_.open_up_to(header.output));
         ANEL_TRY(check_filler(header, newest && slots == 0));
         at_ = ANEL_TRY(segment.position_at(0));
@@ -202,8 +205,8 @@ private:
         return {};
     }
 
-    /// Whether a record counts. There may be a last record that nobody decided. If a restored output.txt
-    /// has other text in its place, it does not count.
+    /// Whether a record is part of the ledger. An undecided last record is excluded if a restored output.txt has
+    /// different text in its place.
     Result<bool> counts(const Segment& segment, std::uint64_t slot, const Record& record) {
         const bool certain = segment.final_slots() || slot <= segment.decided();
         if (certain || !report_.is_restored() || ANEL_TRY(output_.size()) <= record.header.output_offset) return true;
@@ -214,7 +217,7 @@ private:
         const auto& header = record.header;
         if (record.text.empty() || header.output_offset < retained_from_) return {};
         auto found = ANEL_TRY(difference(record.text, header.output_offset));
-        // The last round may have been decided just now. Its text gets 200 ms to appear.
+        // The last round may have just been decided, so allow 200 ms for its text to appear.
         for (int attempt = 0; found && last && !report_.is_restored() && attempt < 20; ++attempt) {
             env().sleep(std::chrono::milliseconds{10});
             found = ANEL_TRY(difference(record.text, header.output_offset));
@@ -222,16 +225,20 @@ private:
         if (found && last && ANEL_TRY(find_untrimmed_journal(view_)).newest != segment.number()) {
             return try_again("a grant has decided meanwhile whether the last record counts");
         }
-        const bool is_foreign = found && ANEL_TRY(contradicts(record.text, header.output_offset));
+        const BytesView actual =
+            found ? ANEL_TRY(text_.get(read_, header.output_offset, record.text.size())) : as_bytes(record.text);
+        // Unlike a reader, an audit reports foreign bytes even in the last round.
+        const bool is_foreign = classify_text(actual, record.text) == TextState::foreign;
         if (!found || at_.output_end <= ANEL_TRY(output_.size())) {
             has_own_text_ = has_own_text_ || !is_foreign;
             foreign_rounds_ += is_foreign ? 1 : 0;
         }
         if (!found) return {};
-        // A holder that is paused or dead leaves a part of the text. Only a power cut may leave other bytes.
+        // A paused or dead holder leaves only incomplete text. Different bytes can result only from a power cut.
         is_torn_ = is_torn_.value_or(true) && !is_foreign && at_.round > report_.checkpoint.value_or(Round{});
-        // A backup was synced and read back, so another boot explains nothing there.
-        report_.last_round_pending = last && ((segment.from_earlier_boot() && !report_.is_backup) || !is_foreign);
+        // A backup was synced and read back, so a reboot cannot explain differences in it.
+        const PendingRewrite pending{.is_after_reboot = segment.from_earlier_boot() && !report_.is_backup};
+        report_.last_round_pending = last && classify_text(actual, record.text, pending) != TextState::foreign;
         report_.add({.kind = FindingKind::differs,
                      .is_fault = !report_.last_round_pending,
                      .file = segment.header().output.number,
@@ -286,12 +293,12 @@ private:
         if (!report_.has(FindingKind::sessions)) report_.add({.kind = FindingKind::sessions, .text = std::move(text)});
     }
 
-    /// Compares the output at `offset` with `text`: the range from the first byte that differs to the last; none: all
-    /// agree, or their file is removed.
+    /// Compares the output at `offset` with `text`. Returns the range from the first differing byte to the last, or
+    /// nullopt if they match or the file was deleted.
     Result<std::optional<ByteRange>> difference(std::string_view text, std::uint64_t offset) {
         auto actual = as_text(ANEL_TRY(text_.get(read_, offset, text.size())));
         if (actual != text) {
-            text_.forget();  // it may have been written since it was read
+            text_.forget();  // the buffered text may be stale
             actual = as_text(ANEL_TRY(text_.get(read_, offset, text.size())));
         }
         if (actual == text || ANEL_TRY(output_.is_removed(ByteRange{offset, offset + text.size()})))
@@ -305,26 +312,20 @@ private:
                          offset + static_cast<std::uint64_t>(last - text.begin())};
     }
 
-    /// Whether the output has other bytes where `text` belongs. Missing bytes and zeros do not count: a write that is
-    /// not finished, or a power cut, leaves those.
-    Result<bool> contradicts(std::string_view text, std::uint64_t offset) {
-        return !is_torn_copy(ANEL_TRY(text_.get(read_, offset, text.size())), text);
-    }
-
     AuditScope scope_;
-    TextEnd from_;  ///< older text is left out
+    TextEnd from_;  ///< text before this position is skipped
     LedgerView view_;
     OutputReader& output_;
     AuditReport& report_;
     UntrimmedJournal untrimmed_;
-    std::optional<Checkpoint> checkpoint_;  ///< the newest whose sessions can be read
+    std::optional<Checkpoint> checkpoint_;  ///< the newest checkpoint with readable sessions
     bool compared_ = false;
     TextEnd journal_begin_;
     Position at_;
     std::uint64_t retained_from_ = 0;  ///< the output before this offset was removed
-    bool has_own_text_ = false;        ///< the text of some round is where it belongs
-    unsigned foreign_rounds_ = 0;      ///< rounds in whose place the output has other text
-    std::optional<bool> is_torn_;      ///< whether all rounds that differ only lack unsynced text; none: none differs
+    bool has_own_text_ = false;        ///< at least one round's text is at its expected offset
+    unsigned foreign_rounds_ = 0;      ///< the number of rounds that were overwritten with other text
+    std::optional<bool> is_torn_;  ///< whether lost unsynced writes explain all differences; unset if there are none
     ReadAhead records_;
     ReadAhead text_;
     ReadAt read_ = [this](std::span<std::byte> into, std::uint64_t at) { return output_.read(into, at); };

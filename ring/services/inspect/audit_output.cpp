@@ -19,7 +19,7 @@ public:
     FileAudit(const OutputReader& output, const OutputFile& file, std::uint64_t size, AuditReport& report)
         : output_{output}, file_{file}, file_end_{file.base + size}, report_{report} {}
 
-    /// @param must_have_sum  false before the first checkpoint, which makes the checksum of adopted text
+    /// @param must_have_sum  false until the first checkpoint has computed the checksum of adopted text
     Result<void> check(const TextPart& part, bool must_have_sum) {
         const auto [begin, end] = part.bytes;
         const std::uint64_t there = std::clamp(file_end_, begin, end);
@@ -46,10 +46,10 @@ private:
 
     const OutputReader& output_;
     const OutputFile& file_;
-    std::uint64_t file_end_;  ///< as it is now
+    std::uint64_t file_end_;  ///< based on the file's current size
     AuditReport& report_;
     ReadAhead ahead_;
-    /// It stays within the file. Reading the next one would close this one, which may be removed by then.
+    /// Never reads past this file. Opening the next file would close this one, which may have been deleted by then.
     ReadAt read_ = [this](std::span<std::byte> into, std::uint64_t at) {
         return output_.read(into.first(std::min<std::uint64_t>(into.size(), output_.end_of(file_.number) - at)), at);
     };
@@ -76,7 +76,7 @@ void explain_finding(AuditFinding& finding, const OutputReader& output, const st
         const auto& file = output.manifest().file(finding.file);
         const auto* what = finding.kind == changed ? "was changed in"
                            : finding.kind == lost  ? "lacks"
-                                                   : "has no checksum that fits";
+                                                   : "has no usable checksum for";
         finding.text = fmt::format("{}{}{} {} its bytes {} to {}", sequences,
                                    sequences.empty() ? "" : " cannot be read: ", output.name_of(file), what,
                                    begin - file.base, end - file.base);
@@ -99,7 +99,7 @@ Result<void> audit_manifest(const Folders& folders, const OutputReader& output, 
                     .hint = "read it with zstdcat or cat, or run anel read on the backup that it came from"});
     }
     std::optional<std::uint64_t> gone;
-    // The newest first: files that are being removed from the oldest on never look like a gap that way.
+    // Go from newest to oldest, so that concurrent deletion of the oldest files never looks like a gap.
     for (auto next = manifest.end() - 1; next != manifest.begin() && next->base >= from.offset; --next) {
         const auto& file = *std::prev(next);
         const auto size = ANEL_TRY(output.size_of(file));
@@ -115,11 +115,11 @@ Result<void> audit_manifest(const Folders& folders, const OutputReader& output, 
         if (const auto missing = std::exchange(gone, std::nullopt)) {
             report.add({.kind = FindingKind::file_missing,
                         .text = (report.is_backup ? describe_rotated(manifest, *missing) : rotated_name(*missing)) +
-                                " is missing between others",
-                        .hint = "put it back, or remove those before it too"});
-            report.removed_files = report.removed_bytes = 0;  // these count only the oldest ones
+                                " is missing, although older and newer files exist",
+                        .hint = "put it back, or remove all older files too"});
+            report.removed_files = report.removed_bytes = 0;  // count only files deleted from the start
         }
-        // It may be shorter after a power cut, before the ring has started again. The check of its text finds that.
+        // A file may be too short after a power cut, until the ring restarts. The text check reports that case.
         if (const auto end = ANEL_TRY(output.archive_end(file))) {
             ++report.archives;
             report.slow_archives += end->has_table ? 0 : 1;
@@ -127,7 +127,7 @@ Result<void> audit_manifest(const Folders& folders, const OutputReader& output, 
             const auto archive = archive_name(file.number);
             report.add(
                 {.kind = FindingKind::file_extra,
-                 .text = archive + " has more than the ring wrote, or is damaged after its text",
+                 .text = archive + " contains more text than the ring wrote, or is damaged after its text",
                  .hint = fmt::format("put a good copy back, or unpack it (zstd -dc {0} | head -c {1} > {2} && rm {0})",
                                      archive, bytes, name)});
         } else if (*size > bytes) {
@@ -150,7 +150,7 @@ Result<void> audit_older_text(const LedgerView& view, const OutputReader& output
         const bool is_newest = file.number == output.newest().number;
         const bool is_older = output.end_of(file.number) <= journal_begin.offset;
         const auto end = is_older ? end_before(output.manifest().after(file.number)) : journal_begin;
-        // In this order, because retention removes the index after the text.
+        // Open the index first, because retention deletes the text before the index.
         auto index = ANEL_TRY(IndexReader::open(view.files, view.folders, file));
         const auto size =
             is_newest ? std::optional{ANEL_TRY(output.size()) - file.base} : ANEL_TRY(output.size_of(file));
@@ -177,7 +177,7 @@ Result<void> audit_older_text(const LedgerView& view, const OutputReader& output
 }
 
 void audit_word_indexes(const LedgerView& view, AuditScope scope, const Progress& progress, AuditReport& report) {
-    // Indexes that cannot be listed or read mislead no search of this user either.
+    // If this user cannot list or read an index, it cannot affect their searches either.
     const auto files = list_word_indexes(view.files, view.folders).value_or(std::vector<std::uint64_t>{});
     FolderReader reader{view.folders.path};
     for (std::size_t done = 0; const auto file : files) {
@@ -193,7 +193,7 @@ Result<void> explain_findings(const LedgerView& view, const OutputReader& output
         if (finding.file != 0) explain_finding(finding, output, view.folders.path);
     }
     if (!report.has(index_differs, index_lost)) return {};
-    // Even the file that `output` knows as output.txt may have been rotated since, and removed with its index.
+    // Reopen the output, because even our output.txt may since have been rotated and deleted along with its index.
     const auto now = ANEL_TRY(OutputReader::open(view.files, view.folders));
     std::erase_if(report.findings, [&](const AuditFinding& finding) {
         const bool needs_index =

@@ -1,4 +1,4 @@
-// The part of an audit that needs no journal: which files the output has, and whether their old text fits its
+// The audit steps that do not need the journal: checking that the output files exist and that old text matches its
 // checksums.
 #pragma once
 
@@ -6,21 +6,21 @@
 
 namespace anel {
 
-/// The oldest files may be missing, but none between others. Files that end before `from` are left out.
+/// Checks that the output files form an unbroken sequence. The oldest may be missing. Skips files that end before
+/// `from`.
 [[nodiscard]] Result<void> audit_manifest(const Folders& folders, const OutputReader& output, const TextEnd& from,
                                           AuditReport& report);
 
-/// Checks text and index from `from` up to where the journal begins, except for files that were removed.
+/// Checks the text and index between `from` and the start of the journal, skipping deleted files.
 [[nodiscard]] Result<void> audit_older_text(const LedgerView& view, const OutputReader& output,
                                             const std::optional<CheckpointMark>& mark, const TextEnd& from,
                                             const TextEnd& journal_begin, const Progress& progress,
                                             AuditReport& report);
 
-/// Compares each word index with the messages of its archive. A missing one is no finding.
+/// Compares each word index with the messages in its archive. Missing indexes are not reported.
 void audit_word_indexes(const LedgerView& view, AuditScope scope, const Progress& progress, AuditReport& report);
 
-/// Fills in the message and hint of findings about text and index, and drops those about an index that retention has
-/// removed.
+/// Adds messages and hints to the text and index findings. Drops findings about indexes that retention has deleted.
 [[nodiscard]] Result<void> explain_findings(const LedgerView& view, const OutputReader& output, AuditReport& report);
 
 }  // namespace anel

@@ -48,7 +48,7 @@ std::vector<std::string> describe(const AuditReport& report) {
     if (report.difference) {
         for (const auto& finding : report.findings) {
             if (!finding.is_fault || finding.line() == *report.difference) continue;
-            // The error that ended the pass is the last finding, and must not be cut off.
+            // Always show the error that stopped the audit, even though it comes last.
             if (lines.size() < faults_max || finding.kind == FindingKind::damaged) say(finding.line());
             else if (lines.size() == faults_max) say("... and more, which --json lists");
         }

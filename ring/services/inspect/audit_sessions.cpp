@@ -51,7 +51,7 @@ std::optional<std::string> SessionAudit::take(Round round, Sequence first, std::
                                    plural(messages_in(change.runs), "sequence"));
             }
         } else {
-            all_known = false;  // it may have written in the round that retired it
+            all_known = false;  // the client may have written messages in the round that ended its session
         }
         table_[change.client_id] = change.session;
     }

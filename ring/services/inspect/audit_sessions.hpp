@@ -1,5 +1,4 @@
-// The part of an audit that checks sessions: each client's messages appear once and in order, and their number matches
-// the rounds.
+// Audits the sessions. Each client's messages must appear once and in order, and their totals must match the rounds.
 #pragma once
 
 #include <map>
@@ -11,13 +10,13 @@ namespace anel {
 
 class SessionAudit {
 public:
-    /// @param complete  the journal begins with round 1, so a client not seen yet has no session
+    /// @param complete  true if the journal starts at round 1, so that an unseen client cannot have a session
     explicit SessionAudit(bool complete) : complete_{complete} {}
 
-    /// Takes the changes of the next round. Returns what is wrong with them; none: nothing.
+    /// Applies the next round's session changes. Returns a description of any inconsistency.
     [[nodiscard]] std::optional<std::string> take(Round round, Sequence first, std::uint64_t count,
                                                   const std::vector<SessionChange>& changes);
-    /// Compares the sessions with those of a checkpoint of the same round. From then on all sessions are known.
+    /// Compares the sessions with a checkpoint of the same round, and adds any sessions not seen so far.
     [[nodiscard]] std::optional<std::string> compare(const Snapshot& snapshot);
 
     [[nodiscard]] std::uint64_t sessions() const { return table_.size(); }

@@ -10,7 +10,8 @@
 #include "ring/os/folder_lock.hpp"
 #include "ring/os/privilege.hpp"
 #include "ring/os/remove_tree.hpp"
-#include "ring/services/inspect/backup_moment.hpp"
+#include "ring/services/inspect/ledger_files.hpp"
+#include "ring/services/reading/opened_ledger.hpp"
 
 namespace anel {
 namespace {
@@ -24,7 +25,7 @@ Result<bool> is_committed(const Folders& folders, const char* ledger) {
     return is_named(folders.data.get(), fmt::format("{}/{}", ledger, name_of(Marker::backup)));
 }
 
-/// FAT writes where a renamed file begins, and its size, only with the sync of that file.
+/// Also syncs the file itself, because FAT does not persist a renamed file's location and size until then.
 Result<void> rename_durably(FileSystem& files, const Folders& folders, const std::string& from, const std::string& to) {
     if (files.rename(folders.data.get(), from.c_str(), to.c_str()) != 0) {
         return io_failure(fmt::format("rename {} to {}", from, to), errno);
@@ -34,10 +35,12 @@ Result<void> rename_durably(FileSystem& files, const Folders& folders, const std
     return fsync_folder(files, folders.data.get(), "the backup");
 }
 
-/// Durably: after a power cut, FAT could otherwise have a name whose blocks another file has got.
+/// The deletion must be durable. Otherwise, a power cut on FAT could leave an entry that points to another file's
+/// blocks.
 Result<void> remove_ledger(FileSystem& files, const Folders& folders, const char* name) {
     if (!ANEL_TRY(is_named(folders.data.get(), name))) return {};
-    // FUSE reports a close to its server only later, and keeps a hidden name for the file until then.
+    // Retry, because FUSE reports a close to its server asynchronously, and keeps a hidden name for the file until
+    // then.
     auto removed = remove_tree(folders.path, name);
     for (int attempt = 0; !removed && attempt < 10; ++attempt) {
         env().sleep(std::chrono::milliseconds{20});
@@ -47,7 +50,7 @@ Result<void> remove_ledger(FileSystem& files, const Folders& folders, const char
     return fsync_folder(files, folders.data.get(), "the backup");
 }
 
-/// Where the old backup ends. Its durable word says that exactly; any records after it are the update's.
+/// The end of the old backup, according to its durable counter. Any later records were appended by the update.
 struct OldEnd {
     SegmentNumber segment;
     OutputFile file;
@@ -80,10 +83,10 @@ Result<void> keep_text_from(FileSystem& files, const OpenedLedger& old, std::uin
     if (end <= begin) return {};
     const auto read = [&](std::span<std::byte> into, std::uint64_t at) { return old.output.read(into, begin + at); };
     return copy_bytes(files, read, end - begin, {}, old.folders.anel.get(), "unfinished-text",
-                      rights_of(old.folders.data.get(), output_name));
+                      permissions_of(old.folders.data.get(), output_name));
 }
 
-/// Cuts off what the update has appended: the records first, because they need their text.
+/// Truncates everything that the update appended. Records go first, because they depend on their text.
 Result<void> roll_back(FileSystem& files, const std::filesystem::path& backup, CutText text) {
     const auto old = ANEL_TRY(open_to_read(files, backup));
     const auto end = ANEL_TRY(old_end(old.view(files)));
@@ -100,11 +103,12 @@ Result<void> roll_back(FileSystem& files, const std::filesystem::path& backup, C
 
 // --- after the commit ----------------------------------------------------------------------------
 
-/// Moves a staged file into the backup's folder, if it is still staged. It has one of its names at any moment.
+/// Moves a file from staging into the backup folder, unless it has already been moved. It always has at least one name.
 Result<void> move_in(FileSystem& files, const Folders& staged, const std::string& name) {
     auto file = ANEL_TRY(open_existing(files, staged.anel.get(), name, O_RDONLY));
     if (!file.valid()) return {};
-    // Only a rename replaces a file. After an interruption the two names may be of one file, and then both stay.
+    // Only a rename can replace a file. After an interruption, both names may refer to the same file, in which case the
+    // rename leaves both in place.
     const int data = staged.data.get();
     const auto hidden = ".output.update";
     files.unlink(data, hidden);
@@ -123,8 +127,8 @@ Result<void> move_in(FileSystem& files, const Folders& staged, const std::string
     return fsync_folder(files, staged.anel.get(), staging_folder);
 }
 
-/// Rotates the old backup's output.txt, as a ring does, until it is the newest file of the new one. The entries that
-/// this adds to the old manifest say that the files have no rounds. So to the old ledger, their text follows its last round.
+/// Rotates the old backup's output until it reaches the new backup's newest file. The entries added to the old manifest
+/// contain no rounds, so the old ledger sees the new files as extra text after its last round.
 Result<void> rotate_old_backup(FileSystem& files, const std::filesystem::path& backup, const Folders& staged) {
     std::optional old = ANEL_TRY(open_to_read(files, backup));
     const auto end = ANEL_TRY(old_end(old->view(files)));
@@ -147,7 +151,7 @@ Result<void> rotate_old_backup(FileSystem& files, const std::filesystem::path& b
     return move_in(files, staged, output_name);
 }
 
-/// Raises the words of the segment that was appended to. Release 1.0 goes by those, and not by the records.
+/// Updates the counters of the extended segment, because version 1.0 relies on them instead of counting records.
 Result<void> count_appended_records(FileSystem& files, const Folders& staged) {
     const auto ledger = ANEL_TRY(LedgerFile::open(files, staged, false));
     if (!ledger) return failure(ErrorCode::ledger_damaged, fmt::format("{}/ledger is missing", staging_folder));
@@ -159,16 +163,16 @@ Result<void> count_appended_records(FileSystem& files, const Folders& staged) {
         const auto file = ANEL_TRY(open_existing(files, staged.journal.get(), name, O_RDWR));
         const auto slots = ANEL_TRY(segment.slots());
         if (slots != segment.durable() || segment.sealed() != segment.final_slots().has_value())
-            ANEL_TRY(write_all(files, file.get(), {words_of_copy(segment, slots)}, 0, "backup.write", name));
+            ANEL_TRY(write_all(files, file.get(), {counter_page_for(segment, slots)}, 0, "backup.write", name));
         if (files.fdatasync(file.get()) != 0) return sync_failure(name, errno);
     }
     return {};
 }
 
 Result<void> roll_forward(FileSystem& files, const std::filesystem::path& backup) {
-    // This syncs the folders, so what an interrupted run has done is durable before anything is built on it.
+    // This syncs the folders, so that the work of an interrupted run is durable before we build on it.
     const auto staged = ANEL_TRY(open_staged_ledger(files, backup));
-    ANEL_TRY(remove_ledger(files, staged, unfinished_ledger));  // of an adoption that was given up
+    ANEL_TRY(remove_ledger(files, staged, unfinished_ledger));  // left by an abandoned adoption
     ANEL_TRY(count_appended_records(files, staged));
     return rotate_old_backup(files, backup, staged);
 }
@@ -176,14 +180,15 @@ Result<void> roll_forward(FileSystem& files, const std::filesystem::path& backup
 Result<void> settle(FileSystem& files, const std::filesystem::path& backup, CutText text) {
     const auto folders = ANEL_TRY(open_folder_to_read(backup));
     const int data = folders.data.get();
-    // A folder that was adopted has no marker. Whatever an update has left there must not touch its ledger.
+    // An adopted folder has no backup marker, and leftovers from an update must not affect its ledger.
     if (ANEL_TRY(is_committed(folders, ledger_folder)) && ANEL_TRY(is_named(data, staging_folder))) {
         const bool is_staged = ANEL_TRY(is_committed(folders, staging_folder));
         ANEL_TRY(is_staged ? roll_forward(files, backup) : roll_back(files, backup, text));
         ANEL_TRY(is_staged ? rename_durably(files, folders, staging_folder, unfinished_ledger)
                            : remove_ledger(files, folders, staging_folder));
     }
-    // Between these two renames there is no `.anel`, as during an adoption. The repair of any release completes that.
+    // As during an adoption, `.anel` does not exist between these two renames. Any version of `anel repair` can finish
+    // the swap.
     if (ANEL_TRY(is_committed(folders, unfinished_ledger))) {
         ANEL_TRY(fsync_folder(files, data, "the backup"));
         if (ANEL_TRY(is_committed(folders, ledger_folder))) {

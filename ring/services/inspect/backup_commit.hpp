@@ -1,34 +1,35 @@
-// The commit of `anel backup --update`, and what becomes of an update that was interrupted (docs/decisions/0062).
+// Commits `anel backup --update`, and recovers from an interrupted update (docs/decisions/0062).
 //
-// An update builds a whole new `.anel` in the staging folder, with the new files of the output beside it. It commits by
-// putting the marker `backup` there. Before that, it has only appended to the files of the old backup.
+// An update builds a complete new `.anel` in the staging folder, along with any new output files. Creating the `backup`
+// marker there commits the update. Until then, the old backup's files are only appended to.
 //
-// Nothing may be open while it is renamed, replaced or removed. SMB refuses that, and NFS and FUSE keep such a file under a
-// hidden name, so that its folder cannot be removed.
+// A file must not be open while it is renamed, replaced or deleted. SMB rejects the operation, and NFS and FUSE keep
+// the file under a hidden name, which prevents deleting its folder.
 //
-// Release 1.0 knows nothing of this. It can restore the backup all the same, because after each step the folder is the
-// old backup with some text after its last round, or the new one.
+// Version 1.0 is unaware of updates but can still restore the backup. After every step, the folder holds either the new
+// backup or the old one with extra text after its last round.
 #pragma once
 
 #include "ring/os/folder.hpp"
 
 namespace anel {
 
-/// In the backup's folder.
+/// Relative to the backup folder.
 inline constexpr const char* staging_folder = ".anel.update";
 
-/// Opens the staging folder as the ledger of this backup, and makes what is missing.
+/// Opens the staging folder in place of the backup's `.anel`, creating any missing folders.
 [[nodiscard]] Result<Folders> open_staged_ledger(FileSystem& files, const std::filesystem::path& backup);
 
-/// Completes an update that is committed, and undoes one that is not. It can be interrupted at any moment. A folder that
-/// is no backup, or has no such update, stays as it is. The caller holds the folder's lock.
+/// Completes a committed update, or rolls back an uncommitted one. Safe to interrupt. Does nothing if the folder is not
+/// a backup or has no pending update. The caller must hold the folder lock.
 [[nodiscard]] Result<void> settle_update(FileSystem& files, const std::filesystem::path& backup);
 
-/// The same for a backup that is about to become a data folder. It takes the lock itself, keeps the text that it cuts off in
-/// `.anel/unfinished-text`, and makes the empty folders that a store has dropped from a backup of 1.0.
+/// Like settle_update(), for a backup that is about to become a data folder. This variant takes the lock itself and
+/// saves any truncated text in `.anel/unfinished-text`. It also recreates empty folders that an object store dropped
+/// from a 1.0 backup.
 [[nodiscard]] Result<void> settle_restored_backup(FileSystem& files, const std::filesystem::path& backup);
 
-/// Whether link() has failed because the file system has no hard links, as FAT and some shares.
+/// Whether this link() error means that hard links are unsupported, as on FAT and some network shares.
 [[nodiscard]] bool has_no_links(int error);
 
 }  // namespace anel

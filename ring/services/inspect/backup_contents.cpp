@@ -17,7 +17,7 @@ namespace {
 
 constexpr std::string_view of_one_folder = "one folder\n";
 
-/// None: there is no such file.
+/// Returns nullopt if the file does not exist.
 Result<std::optional<std::string>> text_of_file(FileSystem& files, int folder, const std::string& name) {
     constexpr std::uint64_t bytes_max = 256 * 1024 * 1024;
     const auto file = ANEL_TRY(open_existing(files, folder, name, O_RDONLY));
@@ -33,7 +33,7 @@ Result<BackupContents::Files> list_side_files(FileSystem& files, const Folders& 
     for (const auto& client : clients) names.push_back(fmt::format("{}/{}.key", clients_folder, client));
     BackupContents::Files listed;
     if (ANEL_TRY(is_named(backup.anel.get(), clients_folder)))
-        listed[clients_folder] = {};  // even empty, it closes the ring
+        listed[clients_folder] = {};  // even an empty clients folder makes the ring require keys
     for (const auto& name : names) {
         if (const auto text = ANEL_TRY(text_of_file(files, backup.anel.get(), name)))
             listed[name] = {text->size(), crc32c(as_bytes(*text))};
@@ -43,20 +43,20 @@ Result<BackupContents::Files> list_side_files(FileSystem& files, const Folders& 
 
 std::string with_checksum(std::string_view text) { return fmt::format("{}crc {}\n", text, crc32c(as_bytes(text))); }
 
-/// @param text  has passed its checksum. Lines of unknown kinds are for later releases
+/// Parses a list whose checksum has been verified. Ignores unknown lines, for forward compatibility.
 void parse_list(const std::string& text, BackupContents& into) {
     std::istringstream lines{text};
     for (std::string line; std::getline(lines, line);) {
-        std::istringstream words{line};
+        std::istringstream fields{line};
         std::string kind;
-        words >> kind;
-        if (kind == "sequences") words >> into.first.value >> into.end.sequence.value;
-        if (kind == "series") words >> std::hex >> into.series;
-        if (kind == "end") words >> into.end.round.value >> into.end.offset;
+        fields >> kind;
+        if (kind == "sequences") fields >> into.first.value >> into.end.sequence.value;
+        if (kind == "series") fields >> std::hex >> into.series;
+        if (kind == "end") fields >> into.end.round.value >> into.end.offset;
         if (kind != "text" && kind != "side") continue;
         BackupContents::File file;
         std::string name;
-        std::getline(words >> file.bytes >> file.crc >> std::ws, name);
+        std::getline(fields >> file.bytes >> file.crc >> std::ws, name);
         (kind == "text" ? into.text : into.side_files)[name] = file;
     }
 }
@@ -130,7 +130,8 @@ Result<void> audit_contents(const LedgerView& view, const OutputReader& output, 
     for (const auto& [name, file] : contents.side_files) {
         const auto found = present.extract(name);
         if (found.empty()) add(fmt::format(".anel/{} is missing from the backup", name));
-        else if (found.mapped() != file) add(fmt::format(".anel/{} is damaged, or is from another time", name));
+        else if (found.mapped() != file)
+            add(fmt::format(".anel/{} is damaged, or belongs to a different version of the backup", name));
     }
     for (const auto& [name, file] : present) {
         if (name.starts_with(clients_folder)) add(fmt::format(".anel/{} is not part of this backup", name));
@@ -144,7 +145,8 @@ Result<void> check_restorable(const AuditReport& report) {
     std::vector<std::string> faults;
     for (const auto& finding : report.findings) {
         using enum FindingKind;
-        // The journal makes up for these. But a backup with a list had all its text, so there `differs` is damage.
+        // These faults can be repaired without loss. A backup with a list was written with all its text, however, so in
+        // that case `differs` indicates damage.
         const bool is_repairable = finding.kind == index_differs || finding.kind == word_index ||
                                    (finding.kind == differs && !report.has_contents);
         if (finding.is_fault && !is_repairable) faults.push_back(finding.text);

@@ -1,8 +1,8 @@
-// What a backup says that it contains. The list is the text of the marker `.anel/backup`, which is written last of all.
+// A backup's list of contents. It is stored in the `.anel/backup` marker, which is written last.
 //
-// Without it, a missing oldest file would pass for one that retention has removed, and a missing key for a revoked one. The
-// journal, the checkpoint and the index are not listed: they check each other, and have to reach the listed last round.
-// Releases 1.0 and 1.1 write the marker without a list, also when they update a backup that had one.
+// Without the list, a missing oldest file would look like normal retention, and a missing key would look revoked. The
+// journal, checkpoint and index are not listed, because they validate each other and must reach the listed last round.
+// Versions 1.0 and 1.1 write the marker without a list, even when updating a backup that had one.
 #pragma once
 
 #include <map>
@@ -19,12 +19,12 @@ struct BackupContents {
     };
     using Files = std::map<std::string, File>;
 
-    bool is_of_replica = true;  ///< or may be
-    std::uint64_t series = 0;   ///< random, and kept by updates. It tells off-site snapshots of different backups apart
-    Sequence first;             ///< 0: the backup has no list
+    bool is_of_replica = true;  ///< also true if unknown
+    std::uint64_t series = 0;   ///< a random id that survives updates and groups this backup's off-site snapshots
+    Sequence first;             ///< 0 if the backup has no list
     TextEnd end;
     Files text;        ///< the rotated files and archives
-    Files side_files;  ///< keys and settings, by their paths below `.anel`
+    Files side_files;  ///< keys and settings, keyed by path relative to `.anel`
 
     [[nodiscard]] bool is_listed() const { return first.value != 0; }
     [[nodiscard]] bool has_file(std::uint64_t number) const {
@@ -32,18 +32,19 @@ struct BackupContents {
     }
 };
 
-/// In `.anel`: all text of this backup was found sound when it was last checked. Only `anel backup --update` writes it.
-inline constexpr const char* verified_sign = "verified";
+/// This file in `.anel` records that all the backup's text passed its last check. Only `anel backup --update` creates
+/// it.
+inline constexpr const char* verified_marker = "verified";
 
-/// None: the folder is not a backup. `ledger_damaged`: its list cannot be read.
+/// Returns nullopt if the folder is not a backup. Fails with `ledger_damaged` if the list is corrupt.
 [[nodiscard]] Result<std::optional<BackupContents>> read_contents(FileSystem& files, const Folders& backup);
 
-/// Marks a ledger as a complete backup, durably.
-/// @param contents  gets its side files from `backup`, and the text in the folder `text` on top of what it has
+/// Durably marks a ledger as a complete backup. The stored list consists of `contents`, the side files in `backup`, and
+/// the rotated files in the folder `text`.
 [[nodiscard]] Result<void> write_contents(FileSystem& files, const Folders& backup, int text, BackupContents contents);
 
-/// Adds an `incomplete` finding for each listed part that the backup lacks. A file that `anel prune` has dropped is not
-/// missed. @param report  has the last round of the journal
+/// Adds an `incomplete` finding for each listed item that is missing, except files deleted by `anel prune`.
+/// @param report  must already contain the journal's last round
 [[nodiscard]] Result<void> audit_contents(const LedgerView& view, const OutputReader& output, AuditReport& report);
 
 /// For example, "output.000002.txt (sequences 51 to 100)".
@@ -51,7 +52,8 @@ inline constexpr const char* verified_sign = "verified";
 
 inline constexpr const char* accept_loss_hint =
     "replace the bad files and run this again, or restore without them with --accept-loss";
-/// `modified_externally`, with the first few faults, if a ring on this backup would lack something. Other folders pass.
+/// Fails with `modified_externally`, listing the first few faults, if restoring this backup would lose data. Always
+/// succeeds for a folder that is not a backup.
 [[nodiscard]] Result<void> check_restorable(const AuditReport& report);
 
 }  // namespace anel

@@ -1,5 +1,7 @@
 #include "ring/services/inspect/ledger_files.hpp"
 
+#include <cstring>
+
 #include <fcntl.h>
 
 #include "ring/ledger/check_start.hpp"
@@ -14,17 +16,32 @@
 namespace anel {
 namespace {
 
-/// A ring that has had regular backups keeps their age, and so its alert, just when its updates are certain to be refused.
+/// Preserves the time of the last backup, so that the stale-backup alert still fires after a restore or adoption. That
+/// is exactly when updates to the old backup start to fail.
 Result<void> copy_backup_time(const LedgerView& from, const Folders& to) {
     auto time = read_last_backup(from.files, from.folders);
     struct statx updated{};
-    if (env().status(from.folders.anel.get(), verified_sign, AT_SYMLINK_NOFOLLOW, STATX_MTIME, updated) == 0)
+    if (env().status(from.folders.anel.get(), verified_marker, AT_SYMLINK_NOFOLLOW, STATX_MTIME, updated) == 0)
         time = std::chrono::sys_seconds{std::chrono::seconds{updated.stx_mtime.tv_sec}};
-    const RightsFor writing{to.path};
+    const PermissionsFor writing{to.path};
     return time ? write_last_backup(from.files, to, *time) : Result<void>{};
 }
 
 }  // namespace
+
+mode_t permissions_of(int folder, const std::string& name) {
+    return status_at(folder, name.c_str()).value_or(FileStatus{}).permissions;
+}
+
+Bytes counter_page(std::initializer_list<std::pair<std::size_t, std::uint64_t>> counters) {
+    Bytes page(MappedPage::bytes);
+    for (const auto& [index, value] : counters) std::memcpy(page.data() + index * sizeof value, &value, sizeof value);
+    return page;
+}
+
+Bytes counter_page_for(const Segment& segment, std::uint64_t slots) {
+    return counter_page({{0, slots | (segment.final_slots() ? Segment::sealed_bit : 0)}, {1, slots}});
+}
 
 Result<bool> may_be_of_replica(FileSystem& files, const Folders& folders) {
     const auto contents = ANEL_TRY(read_contents(files, folders));
@@ -33,7 +50,7 @@ Result<bool> may_be_of_replica(FileSystem& files, const Folders& folders) {
 
 Result<void> copy_text_metadata(const LedgerView& from, const Folders& to, const Manifest& manifest,
                                 const Descriptor& newest_index) {
-    ANEL_TRY(with_rights_for(to.path, [&] { return write_manifest(from.files, to.anel.get(), manifest); }));
+    ANEL_TRY(with_permissions_for(to.path, [&] { return write_manifest(from.files, to.anel.get(), manifest); }));
     return copy_index(from.files, from.folders, to, manifest, newest_index);
 }
 
@@ -43,7 +60,7 @@ Result<void> copy_side_files(const LedgerView& from, const Folders& to, CopyPurp
     // Without the keys, the ring would serve every client, even those without a key.
     ANEL_TRY(copy_keys(from.files, from.folders, to));
     if (purpose != CopyPurpose::adoption) ANEL_TRY(copy_shared_keys(from.files, from.folders, to));
-    // The backup of a replica goes to another machine, where its named readers would never commit again.
+    // A replica's backup is restored on another machine, where its named readers would never commit again.
     if (purpose != CopyPurpose::backup || !ANEL_TRY(is_replica(from.folders))) {
         ANEL_TRY(copy_readers(from.files, from.folders, to, end));
     }

@@ -1,4 +1,4 @@
-// What a copy of a ledger takes from `.anel`. A new kind of file there needs a line in this list, and in docs/reference/DISK.md.
+// The files in `.anel` that each kind of copy includes. Add any new file to this table and to docs/reference/DISK.md.
 //
 //                                     backup                   adoption       take-over by a replica
 //     manifest.*, index/, settings    copied                   copied         copied
@@ -7,10 +7,10 @@
 //     keys                            copied                   -              copied
 //     readers/                        unless of a replica      copied         copied
 //     replica, newcomer, founder      -                        -              copied
-//     ledger, journal/, checkpoint/   as of one moment         made anew      made anew
+//     ledger, journal/, checkpoint/   from the snapshot        recreated      recreated
 //     all others                      -                        -              -
 //
-// backup_moment.cpp and new_ledger.cpp make the ledger, the journal and the checkpoint themselves.
+// backup/ledger_snapshot.cpp and new_ledger.cpp write the ledger, the journal and the checkpoint themselves.
 #pragma once
 
 #include "ring/ledger/journal/untrimmed_journal.hpp"
@@ -21,8 +21,16 @@ namespace anel {
 /// Whether this is a replica, or a backup that may have come from one.
 [[nodiscard]] Result<bool> may_be_of_replica(FileSystem& files, const Folders& folders);
 
-/// Whether this is the name of output.txt, of a rotated file or of an archive.
+/// Whether `name` is output.txt, a rotated file or an archive.
 [[nodiscard]] inline bool is_text_name(const std::string& name) { return name == output_name || rotated_number(name); }
+
+/// Returns the permission bits of a file or folder, or 0 if it does not exist.
+[[nodiscard]] mode_t permissions_of(int folder, const std::string& name);
+
+/// Builds a page of counters from pairs of index and value.
+[[nodiscard]] Bytes counter_page(std::initializer_list<std::pair<std::size_t, std::uint64_t>> counters);
+/// Builds the first page for a copy of `segment` that contains `slots` records.
+[[nodiscard]] Bytes counter_page_for(const Segment& segment, std::uint64_t slots);
 
 enum class CopyPurpose {
     backup,
@@ -30,14 +38,15 @@ enum class CopyPurpose {
     take_over,  ///< a replica continues in a copied folder, under the same id
 };
 
-/// Copies the manifest and the index. Do this before the text: retention removes an index after its text, so any text
-/// that is still there afterwards has its index in the copy.
-/// @param newest_index  from hold_index(), for the last file of the manifest
+/// Copies the manifest and the index. Call this before copying the text. Retention deletes text before its index, so
+/// any text that still exists afterwards will have an index in the copy.
+/// @param newest_index  the result of hold_index() for the manifest's last file
 [[nodiscard]] Result<void> copy_text_metadata(const LedgerView& from, const Folders& to, const Manifest& manifest,
                                               const Descriptor& newest_index);
 
-/// Copies settings, keys, named readers and markers. Do this after the text, so that no reader is in a file that the copy lacks.
-/// @param end  the last message of the copy
+/// Copies settings, keys, named readers and markers. Call this after copying the text, so that no cursor points into a
+/// file that the copy lacks.
+/// @param end  the last message in the copy
 [[nodiscard]] Result<void> copy_side_files(const LedgerView& from, const Folders& to, CopyPurpose purpose,
                                            Sequence end);
 

@@ -13,9 +13,9 @@
 namespace anel {
 namespace {
 
-/// Makes the checksums of one file agree with its text as it is now. Each round whose text is changed or lost becomes
-/// one without messages, so that readers find a gap in the sequences and get an error. A sequence never names other
-/// bytes than those that were acked.
+/// Updates one file's checksums to match its current text. Rounds with modified or lost text are recorded as empty, so
+/// readers see a gap in the sequences and report an error. A sequence never refers to anything but the bytes that were
+/// acked.
 Result<void> accept_text(FileSystem& files, const Folders& fresh, const OutputReader& output, const OutputFile& file,
                          const TextEnd& end, std::vector<TextSum>& gaps) {
     const ReadAt read = [&](std::span<std::byte> into, std::uint64_t at) { return output.read(into, at); };
@@ -52,7 +52,7 @@ Result<void> accept_text(FileSystem& files, const Folders& fresh, const OutputRe
     return changed.write(files, fresh);
 }
 
-/// Gives the new ledger its manifest and its index. @return the checksums of its gaps
+/// Writes the new ledger's manifest and index. Returns the checksums of its gaps.
 Result<std::vector<TextSum>> accept_output(const LedgerView& old, const Folders& fresh, const OutputReader& output,
                                            const LedgerEnd& end, std::uint64_t output_end) {
     auto manifest = output.manifest();
@@ -71,7 +71,7 @@ Result<std::vector<TextSum>> accept_output(const LedgerView& old, const Folders&
             ANEL_TRY(accept_text(old.files, fresh, output, file, file_end, gaps));
             continue;
         }
-        // The file may be put back.
+        // Keep the gap checksums, because the file may be restored later.
         std::ranges::copy_if(end.gaps, std::back_inserter(gaps), [&](const TextSum& gap) {
             return gap.bytes.begin >= file.base && gap.bytes.end <= file_end.offset;
         });
@@ -132,7 +132,7 @@ Result<std::string> replace_ledger(const LedgerView& old, const OutputReader& ou
     const auto size = ANEL_TRY(output.size());
     auto fresh = ANEL_TRY(open_folder_to_read(old.folders.path));
     ANEL_TRY(void_unfinished_ledger(old.files, old.folders));
-    if (!remove_tree(old.folders.path, unfinished_ledger)) {  // what an interrupted repair has left
+    if (!remove_tree(old.folders.path, unfinished_ledger)) {  // left by an interrupted repair
         const auto kept = ANEL_TRY(free_name(old.folders));
         ANEL_TRY(rename_folder(old.files, old.folders, unfinished_ledger, kept));
     }
@@ -151,7 +151,7 @@ Result<std::string> replace_ledger(const LedgerView& old, const OutputReader& ou
     identity.unnumbered_bytes += end.unnumbered_bytes;
     if (end.at.round.value > 0) ANEL_TRY(make_journal(old, fresh, identity.id, output, end, size));
     ANEL_TRY(LedgerFile::create(old.files, fresh, identity));
-    // The program that copied the folder may have synced nothing, but the new ledger says that all of it is durable.
+    // The program that copied the folder may not have synced it, but the new ledger assumes that everything is durable.
     if (old.files.sync_all(old.folders.data.get()) != 0) return sync_failure("the data folder", errno);
     ANEL_TRY(rename_folder(old.files, old.folders, ledger_folder, aside));
     ANEL_TRY(rename_folder(old.files, old.folders, unfinished_ledger, ledger_folder));

@@ -1,7 +1,7 @@
-// A new ledger replaces one that can no longer vouch for output.txt, and continues where that one ended.
+// Replaces a ledger that no longer matches output.txt with a new ledger that continues from its last round.
 //
-// It is an ordinary ledger, as if a checkpoint had just trimmed its journal: one empty segment, and a checkpoint with
-// the last round and all sessions. So nodes that start on it need to know nothing about the repair.
+// The result looks like an ordinary ledger just after trimming: one empty segment, and a checkpoint with the last round
+// and all sessions. Nodes therefore need no special handling for it.
 #pragma once
 
 #include "ring/ledger/journal/round_index.hpp"
@@ -12,25 +12,24 @@ namespace anel {
 
 /// Where the old ledger ended.
 struct LedgerEnd {
-    SegmentNumber segment;  ///< its newest; 0: none
+    SegmentNumber segment;  ///< the newest segment, or 0
     Epoch epoch;
-    Position at;                         ///< of the last round; where its text ends does not matter here
-    Snapshot sessions;                   ///< after that round
-    IndexWriter index;                   ///< of the rounds in its journal
-    IndexEntry entry;                    ///< of the last of those
-    std::vector<TextSum> gaps;           ///< of its newest checkpoint
-    std::uint64_t unnumbered_bytes = 0;  ///< text after the last round that stays
+    Position at;                         ///< the position after the last round; `output_end` is ignored
+    Snapshot sessions;                   ///< the session table after the last round
+    IndexWriter index;                   ///< index entries for the rounds in the journal
+    IndexEntry entry;                    ///< the last round's index entry
+    std::vector<TextSum> gaps;           ///< the gaps recorded in the newest checkpoint
+    std::uint64_t unnumbered_bytes = 0;  ///< the size of the text kept after the last round
 };
 
-/// Begins the new ledger after the last byte of the output, which ends with a line feed. All earlier text is accepted
-/// as it is now, and gets checksums. If the process dies in here, the old ledger is still there, or
-/// finish_replacement() completes the new one.
-/// @param id  of the new ledger
-/// @return the name of the folder that has the old ledger from now on
+/// Starts a new ledger with this `id` at the end of the output, which must end with a line feed. All existing text is
+/// accepted and checksummed as it is. After a crash, either the old ledger is still in place or finish_replacement()
+/// completes the new one.
+/// @return the name of the folder to which the old ledger was moved
 [[nodiscard]] Result<std::string> replace_ledger(const LedgerView& old, const OutputReader& output,
                                                  const LedgerEnd& end, LedgerId id);
 
-/// Completes a replacement that was interrupted after the old ledger lost its name and before the new one got it.
+/// Completes a replacement that was interrupted between moving the old ledger aside and renaming the new one.
 [[nodiscard]] Result<void> finish_replacement(FileSystem& files, const Folders& folders);
 
 }  // namespace anel

@@ -1,4 +1,4 @@
-// Progress reports of long operations.
+// Progress reporting for long operations.
 #pragma once
 
 #include <cstdint>
@@ -7,7 +7,7 @@
 
 namespace anel {
 
-/// Called often, with what is being done ("copying"), and how much of it is done.
+/// Called frequently with the name of the current step, such as "copying", and its progress.
 using Progress = std::function<void(std::string_view step, std::uint64_t done, std::uint64_t total)>;
 
 inline void no_progress(std::string_view, std::uint64_t, std::uint64_t) {}

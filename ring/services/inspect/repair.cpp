@@ -20,7 +20,7 @@
 namespace anel {
 namespace {
 
-/// Acts on the findings of an audit. No node runs meanwhile.
+/// Acts on the findings of an audit. No node may be running.
 class Repairer {
 public:
     Repairer(const LedgerView& view, OutputWriter& output, RepairReport& report)
@@ -36,7 +36,7 @@ public:
         return report_.has(FindingKind::index_differs) ? end.index.write(view_.files, view_.folders) : Result<void>{};
     }
 
-    /// @param id  of the new ledger
+    /// @param id  the id of the new ledger
     Result<void> adopt(LedgerId id) {
         using enum FindingKind;
         std::vector<ByteRange> in_doubt;
@@ -60,7 +60,7 @@ private:
         return {};
     }
 
-    /// Writes the text of the journal to the output, durably, and gathers what a new ledger needs to know.
+    /// Writes the journal's text to the output and syncs it. Returns the state needed to start a new ledger.
     Result<LedgerEnd> write_journal() {
         const auto untrimmed = ANEL_TRY(find_untrimmed_journal(view_));
         const auto checkpoint = ANEL_TRY(newest_checkpoint(view_.files, view_.folders, view_.id()));
@@ -78,7 +78,8 @@ private:
         for (JournalWalk walk{view_, untrimmed.lowest}; untrimmed.newest.value != 0 && !walk.at_newest();) {
             Segment& segment = *ANEL_TRY(walk.next());
             const auto& header = segment.header();
-            // The time may have gone back before here. Assuming so adds just one step to a search by time.
+            // The clock may have gone backward before this point. Assuming that it did adds only one step to a time
+            // search.
             if (segment.number() == untrimmed.lowest) end.entry.rising_from = segment.base_round().next();
             ANEL_TRY(for_each_filler(header.gap_begin, header.base_offset, put));
             const auto slots = std::min(ANEL_TRY(segment.slots()), report_.last_round.value - header.base_round);
@@ -103,8 +104,8 @@ private:
         return end;
     }
 
-    /// Makes output.txt end with a whole line. Text that a power cut left after the last round becomes blanks, because
-    /// it was never acked. All other text stays. @return how many bytes after the last round stay
+    /// Ensures that output.txt ends with a complete line. Text left after the last round by a power cut was never
+    /// acked, so it is blanked. Any other text is kept. Returns the number of bytes kept after the last round.
     Result<std::uint64_t> end_output() {
         const auto size = ANEL_TRY(output_.size());
         if (report_.has(FindingKind::trailing) && !report_.is_restored()) {
@@ -120,13 +121,13 @@ private:
     RepairReport& report_;
 };
 
-/// A segment may name a new file that does not have output.txt's name yet. This gives it that name.
+/// Completes an interrupted rotation by renaming the pending file to output.txt.
 Result<void> finish_rotation(const LedgerView& view, OutputWriter& output, RepairMode mode) {
     const auto untrimmed = ANEL_TRY(find_untrimmed_journal(view));
     if (untrimmed.newest.value == 0) return {};
     const auto newest = ANEL_TRY(view.open_segment(untrimmed.newest, Access::read));
     if (!newest) return missing_segment(view.folders, untrimmed.newest);
-    // After a restart of the machine the previous file may be torn. The ring writes it again and names the new one.
+    // After a reboot, the previous file may be torn. Leave it to the ring to repair that file and finish the rotation.
     if (newest->from_earlier_boot() && mode != RepairMode::adopt) return {};
     return output.rename_next(newest->header().output);
 }
@@ -160,7 +161,7 @@ Result<RepairReport> repair_ledger(const LedgerView& view, const RepairOptions& 
     return report;
 }
 
-/// Makes the first ledger of a folder whose output.txt has text already.
+/// Creates the first ledger in a folder whose output.txt already contains text.
 Result<RepairReport> adopt_without_ledger(FileSystem& files, Folders& folders, const RepairOptions& options) {
     const auto output = ANEL_TRY(OutputReader::open(files, folders));
     const auto size = output ? ANEL_TRY(output->size()) : 0;
@@ -200,8 +201,8 @@ Result<RepairReport> repair(const RepairOptions& options) {
     const bool is_bound = ANEL_TRY(is_bound_to_log(folders));
     if (is_bound && options.mode == RepairMode::adopt && !options.keep_id) {
         return unusable(
-            fmt::format("{} belongs to a ring on several machines, and would ack other messages with the same numbers: "
-                        "{}. For a ring of its own, make a copy of it with anel backup, and adopt that",
+            fmt::format("{} belongs to a ring on several machines, and would reuse sequences for different messages: "
+                        "{}. For a standalone ring, make a copy of it with anel backup, and adopt that",
                         options.folder.string(), hints::start_on_backup));
     }
     const auto file = inner ? ANEL_TRY(LedgerFile::open(files, folders, !options.dry_run)) : std::nullopt;

@@ -9,7 +9,7 @@
 namespace anel {
 namespace {
 
-/// A finding, and what the repair does about it.
+/// Describes a finding and how the repair handles it.
 std::string line_of(const AuditFinding& finding, const RepairReport& report, const RepairOptions& options) {
     const bool adopts = options.mode == RepairMode::adopt;
     const bool wrote = !options.dry_run && (adopts || report.may_rewrite());

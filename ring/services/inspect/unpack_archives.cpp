@@ -13,7 +13,7 @@ bool overlaps_any(const ByteRange& text, const std::vector<ByteRange>& ranges) {
     return std::ranges::any_of(ranges, [&](const auto& one) { return one.begin < text.end && text.begin < one.end; });
 }
 
-/// Calls `take` with each frame of text, and its offset in the file. @return whether all could be read
+/// Calls `take` with the text and file offset of each frame. Returns whether every frame was readable.
 Result<bool> for_each_frame(const OutputReader& output, const ByteRange& text, const auto& take) {
     bool is_whole = true;
     Bytes part;
@@ -47,7 +47,7 @@ Result<std::vector<std::string>> unpack_archives(FileSystem& files, const Folder
             return write_all(files, plain.fd(), {part}, at, "repair.write", name);
         };
         ANEL_TRY(for_each_frame(output, text, write_part));
-        ANEL_TRY(plain.replace(name));  // if there is a plain file, it has only a part of the text
+        ANEL_TRY(plain.replace(name));  // any existing plain file is incomplete
         put_aside.push_back(archive_name(file.number) + ".damaged");
         if (files.rename(data, archive_name(file.number).c_str(), put_aside.back().c_str()) != 0) {
             return io_failure("rename " + archive_name(file.number), errno);

@@ -9,9 +9,9 @@
 
 namespace anel {
 
-/// Unpacks each archive that has text in `to_write`, or in `in_doubt` and cannot be read to its end. What cannot be
-/// read becomes blanks. It may be interrupted and run again. `disk_full`, `io_failed`, `sync_failed`.
-/// @return the names under which those archives are kept
+/// Decompresses each archive that overlaps `to_write`, and each damaged archive that overlaps `in_doubt`. Unreadable
+/// text is replaced with blanks. Safe to interrupt and rerun. Fails with `disk_full`, `io_failed` or `sync_failed`.
+/// @return the new names of the original archives
 [[nodiscard]] Result<std::vector<std::string>> unpack_archives(FileSystem& files, const Folders& folders,
                                                                OutputReader& output,
                                                                const std::vector<ByteRange>& to_write,

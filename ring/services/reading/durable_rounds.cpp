@@ -6,6 +6,7 @@
 #include <cerrno>
 
 #include "ring/ledger/check_start.hpp"
+#include "ring/ledger/output/text_state.hpp"
 #include "ring/os/errors.hpp"
 
 namespace anel {
@@ -27,7 +28,7 @@ bool DurableRounds::is_stale() {
     if (!newest_) return false;
     if (!newest_->status_in(opened_.folders.journal.get())) return true;
     if (last_.round <= newest_->base_round() || recent_.empty()) return false;
-    // Old bytes may have been copied over the same file.
+    // An older version may have been restored over the same file.
     const auto header = newest_->header_at(last_.round.value - newest_->base_round().value);
     return !header || position_after(*header, {}).hash != last_.hash;
 }
@@ -49,7 +50,7 @@ Result<std::optional<std::uint64_t>> DurableRounds::text_end() {
     for (Bytes text; at < end; at += text.size()) {
         text.resize(std::min<std::uint64_t>(end - at, 256 * 1024));
         text.resize(ANEL_TRY(output().read(text, at)));
-        // The ring writes no zeros, so they are a page that was lost.
+        // The ring never writes zero bytes, so they indicate a lost page.
         if (as_text(text).find('\0') != std::string_view::npos) return std::nullopt;
         if (text.empty()) return at >= last_.output_offset ? std::optional{end} : std::nullopt;
     }
@@ -75,7 +76,7 @@ Result<void> DurableRounds::begin_at_checkpoint() {
     const auto untrimmed = ANEL_TRY(find_untrimmed_journal(view_));
     if (untrimmed.newest.value == 0) return {};  // nothing was ever decided
     newest_ = ANEL_TRY(view_.open_segment(untrimmed.lowest, Access::read));
-    if (!newest_) return try_again(fmt::format("segment {} was trimmed meanwhile", untrimmed.lowest.value));
+    if (!newest_) return try_again(fmt::format("segment {} was trimmed during the read", untrimmed.lowest.value));
     const auto mark = untrimmed.mark.value_or(CheckpointMark{});
     recent_.clear();
     last_ = {.first = mark.sequence.next(),
@@ -95,13 +96,13 @@ Result<void> DurableRounds::tail_journal(Evidence evidence) {
         auto next = may_be_closed ? ANEL_TRY(view_.open_segment(segment.number().next(), Access::read)) : nullptr;
         if (!next) {
             if (may_be_closed && ANEL_TRY(view_.is_trimmed(segment.number()))) {
-                return try_again(fmt::format("segment {} was trimmed meanwhile", segment.number().value));
+                return try_again(fmt::format("segment {} was trimmed during the read", segment.number().value));
             }
             const std::uint64_t slots = ANEL_TRY(readable_slots(evidence));
             ANEL_TRY(take_slots(segment, slots));
             return opened_.output.open_up_to(segment.header().output);
         }
-        if (last_.round > next->base_round()) {  // a node of release 1.0 leaves out a record that was not decided
+        if (last_.round > next->base_round()) {  // version 1.0 drops undecided records
             return modified_externally(fmt::format("the ring has continued without round {}", last_.round.value),
                                        "read again");
         }
@@ -121,12 +122,12 @@ Result<std::uint64_t> DurableRounds::readable_slots(Evidence evidence) {
     const bool takes_all = reach_ == Reach::decided || ANEL_TRY(is_replica(opened_.folders));
     if (!takes_all && !needs_records) return known;
     std::uint64_t slots = ANEL_TRY(segment.count_records(known));
-    // Checked after the count: whoever seals the segment later finds all these records. One that came after the seal is
-    // up to the grant.
+    // Check the seal after counting, so that a node that seals later will find all these records. The grant determines
+    // the fate of any record written after the seal.
     if (segment.sealed() && !segment.from_earlier_boot()) slots = std::max(known, std::min(slots, segment.decided()));
     if (takes_all || slots == known) return slots;
-    // A sync does not prove that the records were written, so they are read back. That comes first, because it also finds
-    // what the disk has only in its own cache. The first sync may report an old error.
+    // A successful sync does not prove that the records were written, so read them back. Read before syncing, because
+    // the read also sees data in the disk's volatile cache. Retry once, since the first sync may report an old error.
     auto stored = segment.count_stored(known, slots);
     if (sync(segment)) return stored;
     stored = segment.count_stored(known, slots);
@@ -194,9 +195,9 @@ Result<std::optional<std::string_view>> DurableRounds::unwritten_text(Round roun
         segment = older_.get();
     }
     const auto text = ANEL_TRY(segment->read(round.value - segment->base_round().value, record_)).text;
-    // After a power cut a file may have any bytes where it was not synced.
-    const bool is_unwritten = round == last_.round || newest_->from_earlier_boot() || is_torn_copy(found, text);
-    return is_unwritten ? std::optional{text} : std::nullopt;
+    const PendingRewrite pending{.is_last_round = round == last_.round,
+                                 .is_after_reboot = newest_->from_earlier_boot()};
+    return classify_text(found, text, pending) != TextState::foreign ? std::optional{text} : std::nullopt;
 }
 
 void DurableRounds::close_files() {

@@ -1,14 +1,14 @@
-// All durable rounds of a ledger, by their numbers: those up to a checkpoint from the index, and the later ones from
-// the journal. It only reads, and needs no node.
+// Looks up durable rounds by number, using the index up to a checkpoint and the journal after it. Works read-only,
+// without a running node.
 //
-// A word in each segment says how far it is durable at least. The page cache may have lost newer values, so records
-// that follow may be acked, too. They count once this reader has synced them and found them on the disk itself.
+// A segment's durable counter is only a lower bound. The page cache may have lost a newer value, so later records may
+// also have been acked. The reader accepts those records once it has synced them and read them back from disk.
 //
-// A ring on the other side of a shared folder has another boot id, like a ring before a restart of the machine. But its
-// words go on changing, and from then on they alone count.
+// A ring that writes through a shared folder from another kernel has a different boot id, just like a ring from before
+// a reboot. Its counters keep changing, however, and once the reader notices that, it relies on the counters alone.
 //
-// In a replica all decided rounds count, because they are durable in the replicated log. After a power cut the folder may
-// end before what its readers were given, until its node has read the log again.
+// In a replica, all decided rounds are readable, because they are durable in the replicated log. After a power cut, the
+// replica may be behind its readers until its node has caught up.
 #pragma once
 
 #include <deque>
@@ -19,66 +19,65 @@
 
 namespace anel {
 
-/// How far a reader reads. Only a reader that delivers no messages may go beyond what is durable.
+/// Limits which rounds are visible. Only a reader that delivers no messages may use `decided`.
 enum class Reach { durable, decided };
 
-/// What a refresh goes by. The words are enough to keep up with a running ring, and cost no I/O.
-enum class Evidence { words, records };
+/// Selects how a refresh finds new rounds. The counters need no I/O, and are enough to keep up with a running ring.
+enum class Evidence { counters, records };
 
 class DurableRounds {
 public:
-    /// @param files  outlives this
+    /// @param files  must outlive this object
     DurableRounds(FileSystem& files, OpenedLedger opened, Reach reach = Reach::durable)
         : opened_{std::move(opened)}, view_{opened_.view(files)}, reach_{reach} {}
     DurableRounds(const DurableRounds&) = delete;
     DurableRounds& operator=(const DurableRounds&) = delete;
     ~DurableRounds() = default;
 
-    /// Takes in the rounds that have become durable. `ledger_damaged`, `modified_externally`, `io_failed`.
+    /// Loads newly durable rounds. Fails with `ledger_damaged`, `modified_externally` or `io_failed`.
     [[nodiscard]] Result<void> refresh(Evidence evidence = Evidence::records);
-    /// Whether this object's state may be invalid, so that the folder has to be opened anew: it was restored or
-    /// adopted, or the journal was trimmed beyond the last refresh.
+    /// Whether the folder must be reopened because it was restored or adopted, or because the journal was trimmed past
+    /// the last refresh.
     [[nodiscard]] bool is_stale();
-    /// The boot of a kernel that has made more rounds durable since the last refresh, which our maps and caches do not
-    /// show.
-    /// The folder has to be opened anew then. None: there is no such kernel, or nothing new.
+    /// If another kernel has synced new rounds that our mappings and caches do not show, returns its boot id. The
+    /// caller must then reopen the folder.
     [[nodiscard]] std::optional<BootId> remote_writer() const;
 
     [[nodiscard]] const OpenedLedger& ledger() const { return opened_; }
     [[nodiscard]] const OutputReader& output() const { return opened_.output; }
     [[nodiscard]] Round last_round() const { return last_.round; }
     [[nodiscard]] Sequence last_sequence() const { return last_.last(); }
-    /// The offset of the output up to which its bytes are final. The last round's may still be on their way. None:
-    /// the page cache may have lost some of them, and no node has repaired that yet.
+    /// Returns the offset up to which the output is final, although the last round may still be being written. Returns
+    /// nullopt if text may have been lost from the page cache and no node has repaired it yet.
     [[nodiscard]] Result<std::optional<std::uint64_t>> text_end();
-    /// Whether other readers may have been given more than the last refresh has found. That holds for a replica, and
-    /// while a grant has yet to say how many records count.
+    /// Whether other readers may have seen more rounds than the last refresh found. This can happen in a replica, or
+    /// while a grant has yet to fix the record count.
     [[nodiscard]] Result<bool> may_be_behind();
-    /// Makes sure that this folder keeps all rounds so far through a power cut. Only a replica may need a sync for that.
+    /// Ensures that all rounds seen so far survive a power cut in this folder. Only a replica may need a sync for this.
     [[nodiscard]] Result<void> make_durable_here();
 
-    /// The file of the output that has this round, and its last round so far.
+    /// Returns the output file that contains this round.
     [[nodiscard]] const OutputFile& file_of(Round round) const { return output().manifest().with_round(round); }
     [[nodiscard]] Round last_round_of(const OutputFile& file) const;
-    /// The latest round that is known, without the index, to come before this message.
+    /// Returns the latest round known to precede this message, without consulting the index.
     [[nodiscard]] Round round_before(Sequence sequence) const {
         return !recent_.empty() && sequence >= recent_.front().first ? last_indexed() : Round{};
     }
-    /// The first round from `from` to `to` whose entry is intact; none: there is no such round.
+    /// Returns the first intact entry in [from, to], if any.
     [[nodiscard]] Result<std::optional<IndexEntry>> first_intact(Round from, Round to);
-    /// The round's text as the journal has it, if the ring will still write it to the output: its holder may be paused
-    /// between the two writes, and the page cache may have lost any text since the checkpoint. Valid until the next
-    /// call. None: somebody has changed or removed the text. @param found  what the output has in its place
+    /// Returns the round's text from the journal if the ring has yet to write it to the output (see classify_text). The
+    /// result is valid until the next call. Returns nullopt if the text was modified or deleted externally.
+    /// @param found  the bytes that the output currently has for this round
     [[nodiscard]] Result<std::optional<std::string_view>> unwritten_text(Round round, BytesView found);
-    /// Closes rotated files and their index: a removed file takes space for as long as somebody has it open.
+    /// Closes rotated files and their indexes, because a deleted file uses disk space for as long as it is open.
     void close_files();
 
 private:
     [[nodiscard]] Result<void> sync(const Segment& segment);
     [[nodiscard]] Result<void> begin_at_checkpoint();
-    /// `try_again`: the journal was trimmed meanwhile.
+    /// Fails with `try_again` if the journal was trimmed concurrently.
     [[nodiscard]] Result<void> tail_journal(Evidence evidence);
-    /// How many slots of the newest segment this reader may take.
+    /// Returns how many slots in the newest segment are safe to read.
     [[nodiscard]] Result<std::uint64_t> readable_slots(Evidence evidence);
     [[nodiscard]] Result<void> take_slots(Segment& segment, std::uint64_t slots);
     [[nodiscard]] Result<void> forget_indexed();
@@ -89,12 +88,12 @@ private:
     LedgerView view_;
     Reach reach_;
     std::unique_ptr<Segment> newest_;
-    std::unique_ptr<Segment> older_;      ///< the last one that unwritten_text() has needed
-    std::uint64_t checked_text_end_ = 0;  ///< text_end() has found all text before this offset
-    std::deque<IndexEntry> recent_;       ///< from the journal, up to the last durable round
-    std::size_t forget_at_ = 0;           ///< when `recent_` is this long, its older part is left to the index
+    std::unique_ptr<Segment> older_;      ///< the segment most recently opened by unwritten_text()
+    std::uint64_t checked_text_end_ = 0;  ///< text_end() has verified the output up to this offset
+    std::deque<IndexEntry> recent_;       ///< entries read from the journal, up to the last durable round
+    std::size_t forget_at_ = 0;  ///< when `recent_` reaches this size, entries covered by the index are dropped
     IndexEntry last_{.first = {1}, .rising_from = {}, .round = {}};
-    OutputFile index_file_;  ///< the file that was asked for last
+    OutputFile index_file_;  ///< the file that `index_` belongs to
     std::optional<IndexReader> index_;
     Bytes record_;
 };

@@ -1,8 +1,8 @@
-// The reader of messages. `anel read`, `watch`, `export` and the feed get all their messages from here.
+// Reads messages from a data folder for `anel read`, `watch`, `export` and the feed.
 //
-// It gives only what is durable, and checks the text of each round against the checksum of its record. Whatever is
-// missing or changed is an error that names the sequences; nothing is passed over. Without a name it only reads, so the
-// folder may be mounted read-only. The ring may be running or not.
+// The reader returns only durable messages, and verifies each round against its checksum. It never skips missing or
+// modified text, and instead returns an error that identifies the affected sequences. The ring need not be running.
+// Only named readers write to the folder, so other readers can use a read-only mount.
 #pragma once
 
 #include "common/reading/source.hpp"
@@ -10,77 +10,79 @@
 
 namespace anel {
 
-/// The error for a cursor with a hash that lies beyond the true end of the ledger.
+/// Returns the error for a cursor that points past the end of the ledger.
 [[nodiscard]] ReadError ends_before(const Cursor& cursor, Sequence end);
 
-/// The caller that uses a reader's name.
+/// Identifies the caller that is using a reader name.
 struct NameUser {
-    bool is_at_feed = false;  ///< else it has the folder itself
-    std::string key{};        ///< the name of its key; empty: it needs none, and may use any name
+    bool is_at_feed = false;  ///< false if the caller accesses the folder directly
+    std::string key{};        ///< the name of the caller's key; if empty, the caller may use any reader name
 };
 
-/// For one thread. It opens the folder at the first call, and again if the folder was restored or adopted.
+/// Opens the folder on first use, and reopens it after a restore or adoption. Not thread-safe.
 class FolderReader {
 public:
     explicit FolderReader(std::filesystem::path folder, Reach reach = Reach::durable)
         : folder_{std::move(folder)}, reach_{reach} {}
 
-    /// Takes in what has become durable. It goes by the records when it opens the folder, then once a second, and
-    /// whenever the words do not reach `needed`.
+    /// Loads newly durable rounds. It normally relies on the counters, but scans the records on opening, once a second,
+    /// and whenever the counters fall short of `needed`.
     [[nodiscard]] ReadResult<void> refresh(Sequence needed = {});
     /// Refreshes, and then searches.
     [[nodiscard]] ReadResult<Bounds> find(const Search& search);
-    /// As MessageSource::read(), but it does not wait, and gives what was durable at the last refresh. The batch ends
-    /// with a whole round, however large that is.
+    /// Like MessageSource::read(), but never waits, and returns only messages that were durable at the last refresh. A
+    /// batch always ends at a round boundary, however large the round is.
     [[nodiscard]] ReadResult<ReadBatch> read(const Cursor& cursor, std::size_t bytes);
-    /// Refreshes, and then does as MessageSource::commit_cursor(). Only this call writes to the folder.
+    /// Refreshes and then behaves like MessageSource::commit_cursor(). This is the only call that writes to the folder.
     [[nodiscard]] ReadResult<CommittedCursor> commit_cursor(const CommitCursor& request, const NameUser& user = {});
-    /// Closes all files, because removed ones take space while they are open. The next call opens the folder again.
+    /// Closes all files, so that deleted ones stop using disk space. The next call reopens the folder.
     void close() { rounds_.reset(); }
     /// Whether the ring may run under another kernel, which shares the folder with ours.
     [[nodiscard]] bool is_remote() const { return remote_boot_ || is_on_share(folder_); }
 
-    // As of the last refresh, which must have succeeded:
+    // The following functions require a successful refresh, and reflect the state at that time.
     [[nodiscard]] const LedgerIdentity& identity() const { return rounds_->ledger().file.identity(); }
     [[nodiscard]] Sequence end() const { return rounds_->last_sequence(); }
     [[nodiscard]] Round last_round() const { return rounds_->last_round(); }
-    /// As DurableRounds::text_end().
+    /// See DurableRounds::text_end().
     [[nodiscard]] Result<std::optional<std::uint64_t>> text_end() { return rounds_->text_end(); }
-    /// As in DurableRounds.
+    /// See DurableRounds::make_durable_here().
     [[nodiscard]] Result<void> make_durable_here() { return rounds_->make_durable_here(); }
     [[nodiscard]] const Manifest& manifest() const { return rounds_->output().manifest(); }
     [[nodiscard]] const Folders& folders() const { return rounds_->ledger().folders; }
-    /// The bytes of its files, unchecked.
+    /// Provides raw access to the output, without checksum verification.
     [[nodiscard]] const OutputReader& output() const { return rounds_->output(); }
-    /// The entry of the round with this durable message; none: the index does not have it.
+    /// Returns the entry for the round that contains this durable message, or nullopt if it is missing from the index.
     [[nodiscard]] Result<std::optional<IndexEntry>> round_of(Sequence sequence);
-    /// The last message of the rounds that begin with the one of `first`, and have about `bytes` of text in one file.
+    /// Returns the last sequence in a chunk of about `bytes` that starts with the round containing `first`. A chunk
+    /// consists of whole rounds from one file.
     [[nodiscard]] Result<Sequence> end_of_chunk(Sequence first, std::uint64_t bytes);
-    /// As in search.hpp.
+    /// See search.hpp.
     [[nodiscard]] Result<std::optional<Round>> first_round_out_of_order();
 
 private:
     [[nodiscard]] ReadResult<ReadBatch> read_after(const Cursor& cursor, std::size_t bytes);
-    /// Checks that the ledger contains the cursor. @return it, with its ledger and hash as far as they are known
+    /// Checks that the ledger contains the cursor. Returns the cursor with its ledger id and, if known, its hash filled
+    /// in.
     [[nodiscard]] ReadResult<Cursor> check(const Cursor& cursor);
     [[nodiscard]] const OutputFile& file_of(Sequence sequence) const { return manifest().with_sequence(sequence); }
-    /// Reads into `loaded_` the round `first` and those after it, until they have `bytes` or one of them is not intact.
+    /// Loads rounds into `loaded_`, starting at `first`, until it has read `bytes` or reaches a damaged round.
     [[nodiscard]] Result<void> load(const IndexEntry& first, std::size_t bytes);
-    /// The error for a message that cannot be read, with all those after it that cannot either.
+    /// Returns an error that describes the run of unreadable messages starting at `sequence`.
     [[nodiscard]] ReadResult<ReadBatch> explain(Sequence sequence, const std::optional<IndexEntry>& entry);
     [[nodiscard]] Result<Sequence> next_readable(Sequence after);
-    /// The first message that begins at this byte of the output, or after it.
+    /// Returns the first message that starts at or after this output offset.
     [[nodiscard]] Result<Sequence> find_by_offset(std::uint64_t offset);
 
     std::filesystem::path folder_;
     Reach reach_;
     FileSystem files_;
-    std::optional<DurableRounds> rounds_;  ///< none: the folder is not open
-    std::optional<BootId> remote_boot_;    ///< of the kernel that was seen to write the folder through a share
+    std::optional<DurableRounds> rounds_;  ///< unset while the folder is closed
+    std::optional<BootId> remote_boot_;    ///< the boot id of another kernel seen writing to the folder
     Env::Time check_records_at_;
     std::vector<IndexEntry> entries_;
     std::string text_;
-    std::vector<RoundText> loaded_;     ///< their text is in `text_`
+    std::vector<RoundText> loaded_;     ///< these point into `text_`
     std::optional<IndexEntry> latest_;  ///< the last round that was loaded; the next call usually continues there
 };
 

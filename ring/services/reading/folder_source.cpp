@@ -7,7 +7,7 @@ namespace anel {
 template <class Answer>
 ReadResult<std::optional<Answer>> FolderSource::unless_cached(ReadResult<Answer> answer,
                                                               std::chrono::milliseconds wait) {
-    // Shares cache sizes and names for about a second, for each file separately.
+    // Shared file systems cache each file's size and name separately for about a second.
     constexpr std::chrono::seconds cache_timeout{3};
     const auto since = std::exchange(failing_since_, std::nullopt);
     if (answer) return std::move(*answer);
@@ -36,7 +36,7 @@ ReadResult<ReadBatch> FolderSource::read_or_wait(const Cursor& cursor, std::size
     auto batch = ANEL_TRY(reader_.read(cursor, bytes));
     if (!batch.rounds.empty() || bytes == 0) return batch;
     if (watch_) watch_->wait(wait);
-    else watch_.emplace(folder_);  // it has missed the wake-ups since the last refresh, so there is no wait
+    else watch_.emplace(folder_);  // do not wait, because a new watch has missed any earlier notifications
     watch_->rearm();
     ANEL_TRY(reader_.refresh());
     return reader_.read(cursor, bytes);

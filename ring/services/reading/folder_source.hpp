@@ -1,4 +1,4 @@
-// A data folder as a source of messages, for a reader that waits for new ones.
+// A MessageSource that reads from a data folder and can wait for new messages.
 #pragma once
 
 #include "ring/services/reading/folder_reader.hpp"
@@ -20,15 +20,15 @@ public:
 private:
     [[nodiscard]] ReadResult<ReadBatch> read_or_wait(const Cursor& cursor, std::size_t bytes,
                                                      std::chrono::milliseconds wait);
-    /// Through a share, a new file beside an old one from the cache looks like damage. So such an error counts only if
-    /// it lasts. Until then this closes the folder, waits, and gives no answer.
+    /// On a shared folder, a mix of fresh and cached files can look like corruption, so errors are reported only if
+    /// they persist. Until then, this closes the folder, waits, and returns nullopt.
     template <class Answer>
     [[nodiscard]] ReadResult<std::optional<Answer>> unless_cached(ReadResult<Answer> answer,
                                                                   std::chrono::milliseconds wait);
 
     std::filesystem::path folder_;
     FolderReader reader_;
-    std::optional<RoundWatch> watch_;  ///< made for the first wait: a user may have only few of these
+    std::optional<RoundWatch> watch_;  ///< created on first use, because inotify instances are limited per user
     std::optional<std::chrono::steady_clock::time_point> failing_since_;
 };
 

@@ -1,4 +1,4 @@
-// A ledger that is opened for reading only, by readers, audits and backups. The ring may be running.
+// A ledger opened read-only for readers, audits and backups. The ring may be running.
 #pragma once
 
 #include "ring/ledger/journal/untrimmed_journal.hpp"
@@ -9,14 +9,15 @@ namespace anel {
 struct OpenedLedger {
     Folders folders;
     LedgerFile file;
-    std::optional<CheckpointMark> mark;  ///< of the newest checkpoint, from before the output was opened
+    std::optional<CheckpointMark> mark;  ///< the newest checkpoint, read before the output was opened
     OutputReader output;
-    BootId boot;             ///< of the kernel whose mapped words count
-    bool is_remote = false;  ///< that may be another kernel than ours, whose writes we see only after an open
+    BootId boot;             ///< the boot id of the kernel whose mapped counters are trusted
+    bool is_remote = false;  ///< another kernel may be writing, and its changes appear only after reopening
     [[nodiscard]] LedgerView view(FileSystem& files) const { return {files, folders, file, boot}; }
 };
 
-/// `folder_unusable`: there is no ledger. `ledger_damaged`, `modified_externally`: a part of it is missing.
+/// Fails with `folder_unusable` if there is no ledger, and with `ledger_damaged` or `modified_externally` if it is
+/// incomplete.
 [[nodiscard]] Result<OpenedLedger> open_to_read(FileSystem& files, const std::filesystem::path& folder);
 
 }  // namespace anel

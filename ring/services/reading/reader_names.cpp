@@ -20,24 +20,24 @@ namespace {
 
 constexpr const char* readers_folder = "readers";
 constexpr const char* readers_path = ".anel/readers";
-constexpr std::size_t sequence_word = 0;
+constexpr std::size_t sequence_counter = 0;
 constexpr std::size_t key_offset = 8;
 constexpr std::size_t key_bytes = 40;
 
 std::string reader_file(const std::string& name) { return fmt::format("{}/{}", readers_folder, name); }
 std::string reader_path(const std::string& name) { return fmt::format("{}/{}", readers_path, name); }
 
-/// Invalid: no name was ever made.
+/// Returns an invalid descriptor if no reader has ever been created.
 Result<Descriptor> open_readers(FileSystem& files, const Folders& folders) {
     return open_existing(files, folders.anel.get(), readers_folder, O_RDONLY | O_DIRECTORY);
 }
 
-/// Invalid: there is no such name. A pipe in its place must not stop the caller.
+/// Returns an invalid descriptor if the reader does not exist. O_NONBLOCK prevents a FIFO from blocking the caller.
 Result<Descriptor> open_reader(FileSystem& files, const Folders& folders, const std::string& name, int access) {
     return open_existing(files, folders.anel.get(), reader_file(name), access | O_NOFOLLOW | O_NONBLOCK);
 }
 
-/// None: the file was cut, and a map of it would end the process.
+/// Returns nullopt if the file is truncated, because accessing its mapping would crash the process.
 Result<std::optional<MappedPage>> map_reader(int fd, const std::string& name, bool writable) {
     const auto status = ANEL_TRY(status_of(fd, reader_path(name)));
     if (!status.is_regular || status.bytes < MappedPage::bytes) return std::nullopt;
@@ -49,24 +49,25 @@ Result<ReaderName> read_reader(int fd, const std::string& name) {
     if (!page) return ReaderName{name, {}, {}};
     std::array<char, key_bytes + 1> key{};
     ANEL_TRY(read_at(fd, std::as_writable_bytes(std::span{key}).first(key_bytes), key_offset, reader_path(name)));
-    return ReaderName{name, {page->load(sequence_word)}, key.data()};
+    return ReaderName{name, {page->load(sequence_counter)}, key.data()};
 }
 
-/// After a failed sync Linux marks the page as clean, and the next sync succeeds without it. So this first writes a
-/// zero that is there already, next to the cursor.
+/// After a failed sync, Linux marks the page as clean and the next sync skips it. To dirty the page again, this first
+/// rewrites a zero byte near the cursor.
 Result<void> sync_cursor(FileSystem& files, int fd, const std::string& name) {
     ANEL_TRY(write_all(files, fd, {Bytes(1)}, key_offset + key_bytes, "reader.write", reader_path(name)));
     if (files.fdatasync(fd) != 0) return io_failure(fmt::format("make {} durable", reader_path(name)), errno);
     return {};
 }
 
-/// A reader may run as another user than retention, which writes to its file. So the folder's writers may write it.
+/// Grants write access to everyone who can write to the folder. Retention writes to a reader's file, and may run as a
+/// different user.
 void share_with_writers(int fd, int folder) {
     struct stat own{};
     struct stat above{};
     if (::fstat(fd, &own) != 0 || ::fstat(folder, &above) != 0) return;
-    const mode_t rights = ::fchown(fd, own.st_uid, above.st_gid) == 0 ? S_IWGRP | S_IWOTH : S_IWOTH;
-    ::fchmod(fd, own.st_mode | (above.st_mode & rights));
+    const mode_t permissions = ::fchown(fd, own.st_uid, above.st_gid) == 0 ? S_IWGRP | S_IWOTH : S_IWOTH;
+    ::fchmod(fd, own.st_mode | (above.st_mode & permissions));
 }
 
 enum class Cursors { as_they_are, durable };
@@ -131,10 +132,10 @@ Result<std::optional<Sequence>> raise_reader(FileSystem& files, const Folders& f
     auto page = ANEL_TRY(map_reader(fd.get(), name, true));
     if (!page) {
         return failure(ErrorCode::modified_externally, fmt::format("{} is damaged", reader_path(name)),
-                       fmt::format("run anel reader remove {}, and begin anew", name));
+                       fmt::format("run anel reader remove {}, and restart the reader", name));
     }
-    ANEL_TRY(page->raise(sequence_word, committed_to.value));
-    return Sequence{page->load(sequence_word)};
+    ANEL_TRY(page->raise(sequence_counter, committed_to.value));
+    return Sequence{page->load(sequence_counter)};
 }
 
 Result<bool> remove_reader(FileSystem& files, const Folders& folders, const std::string& name) {
@@ -150,7 +151,7 @@ Result<bool> remove_reader(FileSystem& files, const Folders& folders, const std:
 
 Result<void> copy_readers(FileSystem& files, const Folders& from, const Folders& to, Sequence end) {
     auto readers = ANEL_TRY(list_readers(files, from));
-    const RightsFor writing{to.path};
+    const PermissionsFor writing{to.path};
     for (auto& reader : readers) {
         reader.committed_to = std::min(reader.committed_to, end);
         ANEL_TRY(make_reader(files, to, reader));

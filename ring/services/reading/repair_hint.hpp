@@ -1,4 +1,4 @@
-// The advice that ends a reader's error about changed text. An audit leaves it out, because there the text is evidence.
+// The hint appended to a reader's error about modified text. Signature audits omit it, because the text is evidence.
 #pragma once
 
 #include <string_view>

@@ -1,7 +1,7 @@
-// Wakes a reader when its folder may have more rounds for it (docs/decisions/0055).
+// Wakes a reader when new rounds may be available.
 //
-// A node reads one byte of `.anel/ledger` after each sync, and inotify reports that. Nothing is written, and the node
-// knows of no reader. A node may die between the two steps, so every wait needs a timeout.
+// After each sync, a node reads one byte of `.anel/ledger`, which triggers an inotify event. This needs no writes, and
+// the node does not track its readers. A node may die between the sync and the read, so every wait needs a timeout.
 #pragma once
 
 #include "common/file_watch.hpp"
@@ -10,16 +10,16 @@ namespace anel {
 
 class RoundWatch {
 public:
-    /// A reader refreshes at most this often. So a busy ring wakes it for many rounds at once, and loses little time.
+    /// The minimum time between refreshes. On a busy ring, this batches many rounds into one wake-up at little cost.
     static constexpr std::chrono::milliseconds refreshes_apart{1};
-    /// The time between two refreshes of a reader that cannot be woken, because the user's inotify limits are reached.
+    /// The polling interval to use when the user's inotify limits are exhausted.
     static constexpr std::chrono::milliseconds poll_interval{10};
 
     explicit RoundWatch(const std::filesystem::path& folder);
 
-    /// Forgets the wake-ups so far. Call it before each refresh, or a round may be missed.
+    /// Clears pending notifications. Call this before each refresh, or a round may be missed.
     void rearm();
-    /// For poll(): readable after a wake-up. -1: none will come, so the caller has to poll.
+    /// Returns a descriptor that becomes readable on a notification, or -1 if the caller must poll instead.
     [[nodiscard]] int descriptor() const { return is_armed_ ? watch_.descriptor() : -1; }
     /// Waits until a refresh is due, `most` has passed, or a signal arrives.
     void wait(std::chrono::milliseconds most) const;

@@ -21,10 +21,10 @@ Result<Sequence> sequence_before(DurableRounds& rounds, Round round) {
     return entry ? entry->last() : rounds.file_of(round).base_sequence;
 }
 
-// Times go back only if a clock was wrong by minutes (time_of_round). Each range between two such steps is searched
-// alone, the newest first. For example, rounds 1 to 6 have the hours 9, 10, 23, 11, 12, 13. Round 6 says that times
-// rise from round 4 on, and round 3 that they rise from the start. "From 10 to 12" finds rounds 4 and 5, and then round
-// 2.
+// Round times go backward only if a clock was off by minutes (see time_of_round). Each ascending run is searched
+// separately, newest first. For example, rounds 1 to 6 have the hours 9, 10, 23, 11, 12 and 13. Round 6 records that
+// its run starts at round 4, and round 3 that its run starts at the beginning. A search from 10 to 12 finds rounds 4
+// and 5, and then round 2.
 Result<std::optional<SequenceRange>> find_by_time(DurableRounds& rounds, const Search& search) {
     const auto is_not_early = [&](const IndexEntry& entry) { return !search.is_early(entry.wall_us); };
     const auto is_late = [&](const IndexEntry& entry) { return search.is_late(entry.wall_us); };
@@ -45,7 +45,7 @@ Result<std::optional<SequenceRange>> find_by_time(DurableRounds& rounds, const S
 
 Result<std::optional<Round>> first_round_out_of_order(DurableRounds& rounds) {
     std::optional<IndexEntry> before;
-    Round went_back_after;  // 0: the time never did
+    Round went_back_after;  // 0 if time never went backward
     while (const auto entry =
                ANEL_TRY(rounds.first_intact(before ? before->round.next() : Round{1}, rounds.last_round()))) {
         if (before && entry->wall_us < before->wall_us) went_back_after = before->round;

@@ -1,6 +1,6 @@
-// Finds rounds by bisection, so the time that it takes hardly depends on the size of the output.
+// Finds rounds by binary search, so lookups stay fast as the output grows.
 //
-// Where entries of the index are damaged, a search takes too many messages and never too few. The reader then gets an
+// If index entries are damaged, a search may return too many messages, but never too few. The reader then reports an
 // error when it reaches the damage.
 #pragma once
 
@@ -11,22 +11,22 @@
 
 namespace anel {
 
-/// The first round from `from` to `to` that `is_reached`, or `to` + 1. It must hold for all later rounds, too. A
-/// damaged entry counts as the next intact one does.
+/// Returns the first round in [from, to] that satisfies `is_reached`, or `to` + 1 if none does. The predicate must also
+/// hold for all later rounds. A damaged entry is treated like the next intact one.
 [[nodiscard]] Result<Round> first_round_that(DurableRounds& rounds, Round from, Round to,
                                              const std::function<bool(const IndexEntry&)>& is_reached);
 
-/// The last message before this round; a lower number if the index does not tell.
+/// Returns the last sequence before this round, or a lower bound if the index entry is unavailable.
 [[nodiscard]] Result<Sequence> sequence_before(DurableRounds& rounds, Round round);
 
 struct SequenceRange {
     Sequence first;
     Sequence last;
 };
-/// The first and the last message whose round has one of the times of the search; none: there is no such message.
+/// Returns the first and last message whose round falls within the search's time range, or nullopt if there are none.
 [[nodiscard]] Result<std::optional<SequenceRange>> find_by_time(DurableRounds& rounds, const Search& search);
 
-/// The first round whose entry breaks the order that these searches rely on; none: there is none. It reads all entries.
+/// Scans all entries, and returns the first round that violates the ordering these searches rely on, if any.
 [[nodiscard]] Result<std::optional<Round>> first_round_out_of_order(DurableRounds& rounds);
 
 }  // namespace anel

@@ -12,22 +12,22 @@
 namespace anel {
 namespace {
 
-/// @param character  well formed, and not ASCII
+/// @param character  a valid multibyte UTF-8 character
 std::wint_t code_point_of(std::string_view character) {
     std::wint_t point = static_cast<unsigned char>(character.front()) & 0x7fU >> character.size();
     for (const char byte : character.substr(1)) point = point << 6U | (static_cast<unsigned char>(byte) & 0x3fU);
     return point;
 }
 
-/// Whether the user's locale has UTF-8, and counts these bytes as a letter or a digit.
-/// @param character  well formed, and not ASCII
+/// Whether the user's locale uses UTF-8 and classifies this character as alphanumeric.
+/// @param character  a valid multibyte UTF-8 character
 bool is_foreign_letter(std::string_view character) {
     static const locale_t locale = ::newlocale(LC_CTYPE_MASK, "", nullptr);
     if (locale == nullptr || std::string_view{::nl_langinfo_l(CODESET, locale)} != "UTF-8") return false;
     return ::iswalnum_l(code_point_of(character), locale) != 0;
 }
 
-/// @param nearest  gives the `size` bytes that are next to a match, on one side of it
+/// @param nearest  returns the `size` bytes adjacent to one side of the match
 bool is_word_next(std::size_t bytes_there, const auto& nearest) {
     for (std::size_t size = 1; size <= std::min<std::size_t>(bytes_there, 4); ++size) {
         const std::string_view character = nearest(size);
@@ -36,7 +36,7 @@ bool is_word_next(std::size_t bytes_there, const auto& nearest) {
     return false;
 }
 
-/// Removes one JSON escape from the start of `text`. @return its UTF-16 code unit
+/// Consumes one JSON escape from the start of `text`, and returns its UTF-16 code unit.
 std::optional<unsigned> take_json_escape(std::string_view& text) {
     if (text.size() < 2 || text[0] != '\\') return std::nullopt;
     const char kind = text[1];
@@ -47,7 +47,7 @@ std::optional<unsigned> take_json_escape(std::string_view& text) {
     return "\"\\/\b\f\n\r\t"[index];
 }
 
-/// The same for a character, which may be a surrogate pair. It removes nothing if there is none.
+/// Consumes one escaped character, which may be a surrogate pair. Leaves `text` unchanged on failure.
 std::optional<unsigned> take_escaped_character(std::string_view& text) {
     auto rest = text;
     auto point = take_json_escape(rest);

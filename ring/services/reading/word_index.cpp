@@ -1,5 +1,5 @@
-// docs/reference/DISK.md has the layout. The audit compares an index with one that it makes anew, so nothing that shapes
-// the bytes may change: another layout needs another folder.
+// See docs/reference/DISK.md for the layout. The audit rebuilds each index and compares the bytes, so the encoding must
+// never change. A new layout requires a new folder.
 #include "ring/services/reading/word_index.hpp"
 
 #include <fcntl.h>
@@ -19,33 +19,33 @@ namespace anel {
 namespace {
 
 constexpr std::size_t word_bytes_min = 5;
-/// A block ends with the round that brings it to this much text.
+/// A block ends at the first round boundary after this much text.
 constexpr std::size_t word_block_bytes = 256 * 1024;
-/// With these, a filter wrongly claims about one key in 300.
+/// These values give a false positive rate of about 1 in 300.
 constexpr std::size_t filter_bits_per_key = 12;
 constexpr int filter_probes = 8;
 
 constexpr std::array<char, 8> words_magic{'A', 'N', 'E', 'L', 'W', 'R', 'D', '2'};
 
 struct WordsHeader {
-    std::uint32_t crc = 0;          ///< of all bytes after it
-    std::uint32_t archive_crc = 0;  ///< of the archive's last bytes: its seek table and the checksum of its last frame
+    std::uint32_t crc = 0;          ///< covers the rest of the file
+    std::uint32_t archive_crc = 0;  ///< covers the archive's tail, including its seek table and last frame checksum
     std::uint64_t archive_bytes = 0;
-    // From here on the bytes depend on the messages alone.
+    // Everything from here on depends only on the messages.
     std::array<char, 8> magic = words_magic;
     std::uint64_t ledger = 0;
     std::uint64_t base_sequence = 0;
     friend bool operator==(const WordsHeader&, const WordsHeader&) = default;
 };
 
-/// Its filter follows it.
+/// Each block header is followed by its filter.
 struct BlockHeader {
     std::uint64_t last = 0;
     std::uint64_t hash = 0;
     std::uint64_t filter_bytes = 0;
 };
 
-/// A bit for each of 64 bytes, set for word bytes.
+/// Returns a mask that shows which of the next 64 bytes are word characters.
 std::uint64_t word_mask(const char* text) {
     using Vector = std::uint8_t __attribute__((vector_size(16)));
     std::uint64_t mask = 0;
@@ -55,7 +55,7 @@ std::uint64_t word_mask(const char* text) {
         const auto is_word = (bytes - '0' < 10) | ((bytes | 0x20) - 'a' < 26) | (bytes == '_');
         std::array<std::uint64_t, 2> halves{};
         std::memcpy(halves.data(), &is_word, sizeof halves);
-        // The product gathers the lowest bits of eight bytes in its highest byte.
+        // The multiplication packs the lowest bit of each of the eight bytes into the top byte.
         const auto bits_of = [](std::uint64_t half) { return (half & 0x0101010101010101) * 0x0102040810204080 >> 56U; };
         mask |= (bits_of(halves[0]) | bits_of(halves[1]) << 8U) << at;
     }
@@ -102,7 +102,7 @@ private:
         return slots_[at];
     }
     std::vector<WordKey> keys_;
-    std::vector<WordKey> slots_;  ///< a hash table with linear probing; 0: free
+    std::vector<WordKey> slots_;  ///< a hash table with linear probing, where 0 marks a free slot
 };
 
 enum class KeyKind { word, client, address_core };
@@ -115,7 +115,7 @@ std::string_view without_last_word(std::string_view text) {
     return text;
 }
 
-/// Short words have no key, because they would double the size of the index.
+/// Short words are not indexed, because they would double the size of the index.
 void append_word_keys(std::vector<WordKey>& keys, std::string_view text) {
     std::size_t begin = 0;
     std::uint64_t carry = 0;  // whether the byte before these 64 is a word byte
@@ -136,8 +136,8 @@ void append_word_keys(std::vector<WordKey>& keys, std::string_view text) {
     }
 }
 
-/// Calls `each(address, core)` for every four numbers joined by dots. The core of `192.0.2.17` is `2.0.2.1`, which is
-/// all that a search knows without `-w`, because more digits may precede or follow its text.
+/// Calls `each(address, core)` for every dotted quad. The core of `192.0.2.17` is `2.0.2.1`. A search without `-w` can
+/// rely only on the core, because more digits may precede or follow the search text.
 void for_each_address(std::string_view text, const auto& each) {
     const auto is_digit_at = [&](std::size_t at) { return at < text.size() && text[at] >= '0' && text[at] <= '9'; };
     for (auto dot = text.find('.', 1); dot != text.npos; dot = text.find('.', dot + 1)) {
@@ -160,7 +160,7 @@ void append_text_keys(std::vector<WordKey>& keys, std::string_view text) {
     });
 }
 
-/// The whole id has a key, and so has each beginning of it that does not end with a word byte, such as `orders/`.
+/// Adds a key for the whole id, and for each prefix that ends in a non-word character, such as `orders/`.
 void append_client_keys(std::vector<WordKey>& keys, std::string_view id) {
     for (std::size_t size = 1; size < id.size(); ++size) {
         if (!is_word_byte(id[size - 1])) keys.push_back(key_of(id.substr(0, size), KeyKind::client));
@@ -185,7 +185,7 @@ ReadResult<void> add_round(FilterBuilder& filter, const RoundText& round) {
     return {};
 }
 
-/// The header that an index of this file needs now, without its `crc`; none: the file is no archive.
+/// Returns the expected header for this file's index, without its `crc`, or nullopt if the file is not an archive.
 std::optional<WordsHeader> header_for(const FolderReader& reader, std::uint64_t number) {
     const auto& manifest = reader.manifest();
     if (number == 0 || number >= manifest.back().number || manifest.is_trimmed(number)) return std::nullopt;
@@ -202,7 +202,7 @@ std::optional<WordsHeader> header_for(const FolderReader& reader, std::uint64_t 
                        .base_sequence = file.base_sequence.value};
 }
 
-/// None: there is no index, or it cannot be read. Empty: it is too large to be one.
+/// Returns nullopt if the index is missing or unreadable, and an empty buffer if it is implausibly large.
 std::optional<Bytes> read_word_index(const FolderReader& reader, std::uint64_t file) {
     const auto name = word_index_name(file);
     const Descriptor fd{open_at(reader.folders().data.get(), name.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC)};
@@ -220,7 +220,7 @@ bool is_intact(BytesView index) {
     return index.size() >= sizeof(WordsHeader) && ByteReader{index}.number<std::uint32_t>() == crc_of_index(index);
 }
 
-/// Invalid: there is none yet.
+/// Returns an invalid descriptor if the folder does not exist yet.
 Result<Descriptor> open_words_folder(FileSystem& files, const Folders& folders, const char* name = words_folder) {
     return open_existing(files, folders.anel.get(), name, O_RDONLY | O_DIRECTORY);
 }
@@ -287,7 +287,8 @@ std::optional<WordIndex> WordIndex::load(FolderReader& reader, std::uint64_t fil
     return index;
 }
 
-ReadResult<Bytes> make_word_index(FolderReader& reader, std::uint64_t file, const std::function<bool()>& go_on) {
+ReadResult<Bytes> make_word_index(FolderReader& reader, std::uint64_t file,
+                                  const std::function<bool()>& should_continue) {
     const auto header = header_for(reader, file);
     if (!header) return read_failure(ReadFault::removed, archive_name(file) + " is not there");
     const Sequence last = reader.manifest().after(file).base_sequence;
@@ -296,7 +297,7 @@ ReadResult<Bytes> make_word_index(FolderReader& reader, std::uint64_t file, cons
     FilterBuilder filter;
     std::size_t text_bytes = 0;
     for (Cursor cursor{{header->ledger}, {header->base_sequence}, 0}; cursor.sequence < last;) {
-        if (!go_on()) return read_failure(ReadFault::shutting_down, "the caller is stopping");
+        if (!should_continue()) return read_failure(ReadFault::shutting_down, "the caller is stopping");
         const auto batch = ANEL_TRY(reader.read(cursor, word_block_bytes));
         if (batch.rounds.empty()) return read_failure(ReadFault::unreadable, "the ledger ends within an archive");
         for (const auto& round : batch.rounds) {

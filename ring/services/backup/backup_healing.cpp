@@ -1,4 +1,4 @@
-// Finds the files of a backup that have been lost or damaged since it got them, and takes them from the original again.
+// Finds missing or damaged files in a backup, and copies them from the source again.
 #include <fcntl.h>
 #include <fmt/format.h>
 
@@ -6,7 +6,8 @@
 
 #include "ring/os/durable_file.hpp"
 #include "ring/os/privilege.hpp"
-#include "ring/services/inspect/backup_steps.hpp"
+#include "ring/services/backup/backup_steps.hpp"
+#include "ring/services/inspect/ledger_files.hpp"
 
 namespace anel {
 namespace {
@@ -18,14 +19,14 @@ public:
         : files_{from.files}, from_{from}, output_{output}, old_{old}, output_end_{output_end}, progress_{progress} {}
 
     Result<Healed> run(bool verifies) {
-        // A damaged list is replaced by that of this update, after a full check.
+        // If the list is damaged, run a full check. This update will then write a new list.
         const auto listed = read_contents(files_, folders_);
         if (listed && *listed) contents_ = **listed;
         healed_.series = contents_.series;
-        verifies = verifies || !listed || !ANEL_TRY(is_named(folders_.anel.get(), verified_sign));
+        verifies = verifies || !listed || !ANEL_TRY(is_named(folders_.anel.get(), verified_marker));
         const auto faults = verifies ? ANEL_TRY(audit_old_text()) : std::vector<AuditFinding>{};
-        // Until the faults are gone, each update has to find them again.
-        if (!faults.empty()) files_.unlink(folders_.anel.get(), verified_sign);
+        // Force a full check on every update until the faults are fixed.
+        if (!faults.empty()) files_.unlink(folders_.anel.get(), verified_marker);
         for (const auto& fault : faults)
             (fault.kind == FindingKind::index_lost ? bad_indexes_ : bad_text_).insert(fault.file);
         const auto oldest = ANEL_TRY(old_.output().oldest()).number;
@@ -41,7 +42,7 @@ public:
     }
 
 private:
-    /// Leaves out what the sizes show, and what the update replaces anyway.
+    /// Omits missing files, which the size check detects, and problems with files that the update replaces anyway.
     Result<std::vector<AuditFinding>> audit_old_text() {
         auto report = ANEL_TRY(audit(folders_.path, AuditScope::all_of_any_copy, progress_));
         std::erase_if(report.findings, [](const AuditFinding& finding) {
@@ -94,7 +95,7 @@ private:
         return {};
     }
 
-    /// Whether the original has this text as the backup's checksums describe it. A worse copy must not replace a bad one.
+    /// Whether the source's text matches the backup's checksums. A damaged file must not be replaced by a worse one.
     Result<bool> has_original(const OutputFile& file, const TextEnd& end) {
         ReadAhead ahead;
         const auto read = original_from(0);
@@ -113,7 +114,7 @@ private:
 
     ReadAt original_from(std::uint64_t base) {
         return [this, base](std::span<std::byte> into, std::uint64_t at) {
-            const RightsFor reading{from_.folders.path};
+            const PermissionsFor reading{from_.folders.path};
             return output_.read(into, base + at);
         };
     }
@@ -122,22 +123,22 @@ private:
     Result<std::string> copy_text(const OutputFile& file, std::uint64_t bytes) {
         const int data = folders_.data.get();
         const bool is_newest = file == manifest_.back();
-        const auto archive =
-            with_rights_for(from_.folders.path, [&] { return is_newest ? std::nullopt : output_.archive_of(file); });
+        const auto archive = with_permissions_for(from_.folders.path,
+                                                  [&] { return is_newest ? std::nullopt : output_.archive_of(file); });
         const std::string name = is_newest ? output_name
                                  : archive ? archive_name(file.number)
                                            : rotated_name(file.number);
         remove_abandoned(files_, data, "backup");
         ANEL_TRY(archive ? copy_whole(files_, *archive, data, name)
                          : copy_bytes(files_, original_from(file.base), bytes, {}, data, name,
-                                      rights_of(data, output_name)));
+                                      permissions_of(data, output_name)));
         if (!is_newest) files_.unlink(data, (archive ? rotated_name(file.number) : archive_name(file.number)).c_str());
         return name;
     }
 
     FileSystem& files_;
     LedgerView from_;
-    OutputReader& output_;  ///< of the original
+    OutputReader& output_;  ///< the source's output
     DurableRounds& old_;
     std::uint64_t output_end_;
     const Progress& progress_;
@@ -154,9 +155,9 @@ private:
 
 Result<bool> copy_entries(const LedgerView& from, const OutputFile& file, Round first, Round last, const Folders& to,
                           DurableRounds* preferred) {
-    constexpr std::uint64_t entries_max = 100'000;  // in memory at once
-    auto original =
-        ANEL_TRY(with_rights_for(from.folders.path, [&] { return IndexReader::open(from.files, from.folders, file); }));
+    constexpr std::uint64_t entries_max = 100'000;  // limits memory use
+    auto original = ANEL_TRY(
+        with_permissions_for(from.folders.path, [&] { return IndexReader::open(from.files, from.folders, file); }));
     bool has_all = true;
     IndexWriter entries;
     for (Round round = first; round <= last; round = round.next()) {

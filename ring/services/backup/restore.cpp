@@ -1,4 +1,4 @@
-#include "ring/services/inspect/restore.hpp"
+#include "ring/services/backup/restore.hpp"
 
 #include <fcntl.h>
 #include <fmt/format.h>
@@ -15,19 +15,18 @@
 #include "ring/os/remove_tree.hpp"
 #include "ring/services/inspect/backup_commit.hpp"
 #include "ring/services/inspect/backup_contents.hpp"
-#include "ring/services/inspect/backup_moment.hpp"
 #include "ring/services/inspect/ledger_files.hpp"
 
 namespace anel {
 namespace {
 
-/// Whether this name in a backup belongs to it, or to an interrupted update.
+/// Whether this directory entry is part of a backup or of an interrupted update.
 bool is_part_of_backup(const std::string& name) {
     return is_text_name(name) || waiting_file(name) || name == ledger_folder || name == unfinished_ledger ||
            name == staging_folder;
 }
 
-/// It reads the backup with the caller's rights, and writes with those of the new folder's owner.
+/// Reads the backup with the caller's permissions, and writes with those of the new folder's owner.
 class Restorer {
 public:
     explicit Restorer(const RestoreOptions& options) : options_{options} {}
@@ -65,7 +64,7 @@ private:
     Result<void> claim_folder() {
         const auto& path = options_.folder;
         if (!status_at(AT_FDCWD, path.c_str())) {
-            if (mkdir_guarded(path, (rights_of(backup_.data.get(), "") & ~mode_t{S_IWOTH}) | S_IRWXU) != 0)
+            if (mkdir_guarded(path, (permissions_of(backup_.data.get(), "") & ~mode_t{S_IWOTH}) | S_IRWXU) != 0)
                 return unusable(io_failure("create " + path.string(), errno).value().cause);
             const auto parent = ANEL_TRY(open_folder_to_read(path / ".."));
             ANEL_TRY(fsync_folder(files_, parent.data.get(), path.string()));
@@ -77,13 +76,13 @@ private:
             const auto names = ANEL_TRY(list_names(folder_.data.get(), path.string()));
             if (std::ranges::any_of(names,
                                     [](const auto& name) { return name != "lost+found" && !is_hidden_name(name); }))
-                return unusable(path.string() + " is not empty, and a restore overwrites nothing",
+                return unusable(path.string() + " is not empty, and a restore never overwrites files",
                                 "move it aside, or name a new folder");
             ANEL_TRY(put_marker(files_, folder_, Marker::unfinished, unfinished_restore));
         }
         marker_ = ANEL_TRY(open_existing(files_, folder_.data.get(), name_of(Marker::unfinished), O_RDONLY));
         if (lock_file(marker_.get(), LockKind::exclusive) != Lock::taken)
-            return unusable("another restore is filling " + path.string());
+            return unusable("another restore is writing to " + path.string());
         return clear_folder();
     }
 
@@ -115,28 +114,30 @@ private:
         struct stat status{};
         if (::fstat(from, &parent) != 0 || ::fstat(source.get(), &status) != 0)
             return io_failure("stat " + name, errno);
-        // The owner of a folder can give any file there a name of the backup, to have root copy it for them.
+        // The folder's owner could rename another user's file into the backup, to trick root into copying it.
         const bool is_foreign = parent.st_uid != 0 && status.st_uid != parent.st_uid &&
                                 (status.st_mode & S_IROTH) == 0 && ledger_owner(source.get()) != status.st_uid &&
                                 refuses_links();
         if (is_foreign)
-            return unusable(fmt::format("{} in the backup belongs to another user than its folder", name),
-                            "give all of the backup to one user");
-        const mode_t rights = status.st_mode & (S_ISDIR(status.st_mode) ? ACCESSPERMS : DEFFILEMODE) & ~mode_t{S_IWOTH};
-        if (S_ISDIR(status.st_mode)) return copy_folder(source.get(), to, name, rights);
+            return unusable(fmt::format("{} in the backup has a different owner from its folder", name),
+                            "chown the whole backup to one user");
+        const mode_t permissions =
+            status.st_mode & (S_ISDIR(status.st_mode) ? ACCESSPERMS : DEFFILEMODE) & ~mode_t{S_IWOTH};
+        if (S_ISDIR(status.st_mode)) return copy_folder(source.get(), to, name, permissions);
         const auto read = [&](std::span<std::byte> into, std::uint64_t at) {
             options_.progress("copying", copied_bytes_ += into.size(), total_bytes_);
             return as_caller([&] { return read_at(source.get(), into, at, name); });
         };
-        ANEL_TRY(copy_bytes(files_, read, static_cast<std::uint64_t>(status.st_size), {}, to, name, rights));
+        ANEL_TRY(copy_bytes(files_, read, static_cast<std::uint64_t>(status.st_size), {}, to, name, permissions));
         const std::array times{status.st_atim, status.st_mtim};
         static_cast<void>(
-            ::utimensat(to, name.c_str(), times.data(), AT_SYMLINK_NOFOLLOW));  // they tell the backup's age
+            // The timestamps record the backup's age.
+            ::utimensat(to, name.c_str(), times.data(), AT_SYMLINK_NOFOLLOW));
         return {};
     }
 
-    Result<void> copy_folder(int source, int to, const std::string& name, mode_t rights) {
-        if (files_.make_folder(to, name.c_str(), rights | S_IRWXU) != 0) return creation_failure(to, name, errno);
+    Result<void> copy_folder(int source, int to, const std::string& name, mode_t permissions) {
+        if (files_.make_folder(to, name.c_str(), permissions | S_IRWXU) != 0) return creation_failure(to, name, errno);
         const auto folder = ANEL_TRY(open_existing(files_, to, name, O_RDONLY | O_DIRECTORY));
         const auto names = ANEL_TRY(as_caller([&] { return list_names(source, name); }));
         for (const auto& inner : names) {
@@ -163,7 +164,7 @@ private:
         return report;
     }
 
-    /// The advice for a damaged ledger is about a data folder, and does not fit a backup.
+    /// Rewords errors about a damaged ledger, whose usual hints apply to a data folder rather than a backup.
     Error explained(Error error) {
         const bool is_damage = error.code == ErrorCode::ledger_damaged || error.code == ErrorCode::modified_externally;
         if (!is_damage || error.hint.text == accept_loss_hint) return error;

@@ -1,4 +1,4 @@
-#include "ring/services/inspect/migrate.hpp"
+#include "ring/services/backup/migrate.hpp"
 
 #include <fmt/format.h>
 
@@ -14,12 +14,13 @@
 namespace anel {
 namespace {
 
-/// Removes what an interrupted migration has copied here. No node has used it, so it has nothing of its own.
+/// Deletes the files left by an interrupted migration. No node has used them, so no data is lost.
 Result<void> remove_unfinished_copy(FileSystem& files, const std::filesystem::path& target) {
-    const RightsFor writing{target};
+    const PermissionsFor writing{target};
     const auto folders = open_folder_to_read(target);
     if (!folders) return {};
-    remove_abandoned(files, folders->data.get(), "marker");  // an attempt may have died before its marker had a name
+    // An earlier attempt may have died while creating its marker.
+    remove_abandoned(files, folders->data.get(), "marker");
     if (!ANEL_TRY(has_marker(*folders, Marker::unfinished))) return {};
     const auto names = ANEL_TRY(list_names(folders->data.get(), "the copy"));
     for (const auto& name : names) {
@@ -31,7 +32,7 @@ Result<void> remove_unfinished_copy(FileSystem& files, const std::filesystem::pa
     return remove_marker(files, *folders, Marker::unfinished);
 }
 
-/// Leaves each target empty, and closed to nodes.
+/// Ensures that each target is empty, and marks it as unfinished so that nodes cannot use it.
 Result<std::vector<Folders>> prepare_targets(FileSystem& files, const std::filesystem::path& folder,
                                              const std::vector<std::filesystem::path>& targets) {
     for (const auto& target : targets) {
@@ -40,11 +41,11 @@ Result<std::vector<Folders>> prepare_targets(FileSystem& files, const std::files
     }
     std::vector<Folders> prepared;
     for (const auto& target : targets) {
-        const RightsFor writing{target};
+        const PermissionsFor writing{target};
         auto folders = ANEL_TRY(open_folder_to_read(target));
         if (ANEL_TRY(has_marker(folders, Marker::unfinished))) {
             return failure(ErrorCode::bad_configuration,
-                           fmt::format("{} is named twice: each machine needs a copy of its own", target.string()));
+                           fmt::format("{} is named twice: each machine needs its own copy", target.string()));
         }
         ANEL_TRY(put_marker(files, folders, Marker::unfinished));
         prepared.push_back(std::move(folders));
@@ -62,25 +63,26 @@ Result<void> adopt_copy(const std::filesystem::path& copy, const Progress& progr
     return {};
 }
 
-/// The text of the marker `moved`: the file identity of each copy's ledger. The ledger id is not enough, because the
-/// copies of an earlier attempt have it, too.
+/// Returns the contents of the `moved` marker: the file identity of each target's ledger. The ledger id would be
+/// ambiguous, because copies from an earlier attempt share it.
 Result<std::string> names_of_copies(FileSystem& files, const std::vector<std::filesystem::path>& targets) {
     std::string names;
     for (const auto& target : targets) {
-        const RightsFor reading{target};
+        const PermissionsFor reading{target};
         const auto copy = ANEL_TRY(open_to_read(files, target));
         names += fmt::format("{} {}\n", copy.file.present().inode, copy.file.present().created_ns);
     }
     return names;
 }
 
-/// Opens the copies for which `source` was closed. @return false: these are others, or all were open
+/// Clears the `unfinished` markers of the targets that `source` was moved to. Returns false if these are different
+/// targets, or if none was unfinished.
 Result<bool> open_copies(FileSystem& files, const Folders& source, const std::vector<std::filesystem::path>& targets) {
     const auto names = names_of_copies(files, targets);
     if (!names || !ANEL_TRY(marker_says(files, source, Marker::moved, *names))) return false;
     bool was_unfinished = false;
     for (const auto& target : targets) {
-        const RightsFor writing{target};
+        const PermissionsFor writing{target};
         const auto copy = ANEL_TRY(open_folder_to_read(target));
         if (ANEL_TRY(has_marker(copy, Marker::unfinished))) was_unfinished = true;
         ANEL_TRY(remove_marker(files, copy, Marker::unfinished));
@@ -110,7 +112,7 @@ Result<MigrationReport> migrate(const std::filesystem::path& folder, const std::
         const bool is_first = &copy == &copies.front();
         report.copy = ANEL_TRY(copy_ledger(is_first ? folder : targets.front(), copy.path, progress));
         if (!report.copy.sound()) return unsound_copy_of(folder);
-        const RightsFor writing{copy.path};
+        const PermissionsFor writing{copy.path};
         if (is_first && report.is_adopted) ANEL_TRY(adopt_copy(copy.path, progress));
         ANEL_TRY(open_inner_folders(copy));
         if (is_first && was_replica) {
@@ -121,7 +123,7 @@ Result<MigrationReport> migrate(const std::filesystem::path& folder, const std::
         ANEL_TRY(put_marker(files, copy, Marker::newcomer));
         if (is_first) ANEL_TRY(put_marker(files, copy, Marker::founder));
     }
-    // In this order, there is no moment at which both the source and a copy may continue.
+    // This order ensures that the source and a target are never writable at the same time.
     const auto names = ANEL_TRY(names_of_copies(files, targets));
     ANEL_TRY(put_marker(files, source.folders, Marker::moved, names));
     const AsCaller writing;

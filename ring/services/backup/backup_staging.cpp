@@ -1,7 +1,7 @@
-// Builds the next state of a backup beside the old one (backup_commit.hpp).
+// Builds the next version of a backup alongside the old one (see backup_commit.hpp).
 //
-// What is new is appended to the backup's files, or copied. The staging folder gets hard links to the old files, but only
-// after the append: sshfs, bindfs and mergerfs cache a size for each name of a file.
+// New data is either appended to the backup's files or copied. Old files are hard-linked into the staging folder only
+// after the append, because sshfs, bindfs and mergerfs cache a separate size for each link.
 #include <fcntl.h>
 #include <fmt/format.h>
 
@@ -12,45 +12,45 @@
 #include "ring/os/durable_file.hpp"
 #include "ring/os/errors.hpp"
 #include "ring/os/privilege.hpp"
+#include "ring/services/backup/backup_steps.hpp"
 #include "ring/services/inspect/backup_commit.hpp"
-#include "ring/services/inspect/backup_steps.hpp"
 #include "ring/services/keys/key_files.hpp"
 
 namespace anel {
 namespace {
 
-/// It runs with the rights for the backup, and takes those for the original where it opens something there.
+/// Runs with the permissions for the backup, and switches to those for the source whenever it reads from there.
 class Staging {
 public:
-    Staging(const LedgerMoment& moment, const LedgerView& from, OutputReader& output, DurableRounds& old, Folders to,
-            const Progress& progress)
+    Staging(const LedgerSnapshot& snapshot, const LedgerView& from, OutputReader& output, DurableRounds& old,
+            Folders to, const Progress& progress)
         : files_{from.files},
-          moment_{moment},
+          snapshot_{snapshot},
           from_{from},
           output_{output},
           old_{old},
           backup_{old.ledger()},
           to_{std::move(to)},
           progress_{progress} {
-        for (const auto& file : manifest_of(moment, output)) {
+        for (const auto& file : manifest_of(snapshot, output)) {
             if (file.number > manifest_.back().number) manifest_.push_back(file);
         }
     }
 
-    /// The text comes before the records, which the old backup counts as soon as they are appended.
+    /// Writes the text before the records, because appended records immediately become part of the old backup.
     Result<AuditReport> run() {
-        // The staged files of the output lie beside the staged ledger, so that the audit finds them under their names.
+        // Stage new output files next to the staged ledger, so that the audit finds them under their usual names.
         if (is_rotated()) to_.data = ANEL_TRY(open_existing(files_, to_.anel.get(), ".", O_RDONLY | O_DIRECTORY));
         checked_from_ = ANEL_TRY(old_journal_begin());
         ANEL_TRY(write_manifest(files_, to_.anel.get(), manifest_));
         ANEL_TRY(stage_index());
         ANEL_TRY(stage_old_output());
-        if (const RightsFor reading{from_.folders.path}; is_rotated())
-            ANEL_TRY(copy_output(moment_, from_, output_, old_file_.number + 1, to_, progress_));
-        ANEL_TRY(complete_output(files_, moment_, to_));
+        if (const PermissionsFor reading{from_.folders.path}; is_rotated())
+            ANEL_TRY(copy_output(snapshot_, from_, output_, old_file_.number + 1, to_, progress_));
+        ANEL_TRY(complete_output(files_, snapshot_, to_));
         ANEL_TRY(stage_journal());
         ANEL_TRY(stage_checkpoint());
-        ANEL_TRY(with_rights_for(from_.folders.path, [&] { return copy_rest(moment_, from_, to_); }));
+        ANEL_TRY(with_permissions_for(from_.folders.path, [&] { return copy_rest(snapshot_, from_, to_); }));
         ANEL_TRY(check_side_files());
         ANEL_TRY(fill_empty_folders(files_, to_));
         return check();
@@ -59,7 +59,8 @@ public:
 private:
     [[nodiscard]] bool is_rotated() const { return manifest_.back().number > old_file_.number; }
 
-    /// The last run has compared the text after this with the journal, but nobody has compared it with the index yet.
+    /// Returns the start of the old backup's journal. Later text has been checked against the journal, but not yet
+    /// against the index.
     Result<TextEnd> old_journal_begin() {
         const LedgerView view = backup_.view(files_);
         const auto untrimmed = ANEL_TRY(find_untrimmed_journal(view));
@@ -68,14 +69,15 @@ private:
         return TextEnd{lowest->base_round(), {lowest->header().base_sequence}, lowest->header().gap_begin};
     }
 
-    /// Gives a file of the old backup a name in the staging folder, or else copies it. The caller syncs that folder.
+    /// Hard-links a file from the old backup into staging, or copies it if links are unsupported. The caller syncs the
+    /// folder.
     Result<void> keep(int old_folder, const std::string& old_name, int folder, const std::string& name) {
         const auto file = ANEL_TRY(open_existing(files_, old_folder, old_name, O_RDONLY));
         if (!file.valid() || files_.link(file.get(), folder, name.c_str()) == 0) return {};
         return has_no_links(errno) ? copy_whole(files_, file.get(), folder, name) : io_failure("link " + name, errno);
     }
 
-    /// Appends to a file what `read` has from the file's end up to `end`, durably.
+    /// Extends a file to `end` with data from `read`, and syncs it.
     Result<void> append(int folder, const std::string& name, const ReadAt& read, std::uint64_t end) {
         constexpr std::uint64_t part_bytes = 1024 * 1024;
         const auto file = ANEL_TRY(open_existing(files_, folder, name, O_RDWR));
@@ -84,14 +86,14 @@ private:
         for (std::uint64_t at = begin; at < end; at += part.size()) {
             progress_("copying", at - begin, end - begin);
             part.resize(std::min(part_bytes, end - at));
-            part.resize(ANEL_TRY(with_rights_for(from_.folders.path, [&] { return read(part, at); })));
-            if (part.empty()) break;  // the journal has the rest, or the audit misses it
+            part.resize(ANEL_TRY(with_permissions_for(from_.folders.path, [&] { return read(part, at); })));
+            if (part.empty()) break;  // the journal will supply the rest, or the audit will report it missing
             ANEL_TRY(write_all(files_, file.get(), {part}, at, "backup.write", name));
         }
         return files_.fdatasync(file.get()) == 0 ? Result<void>{} : sync_failure(name, errno);
     }
 
-    /// Entries after the old checkpoint do not count for the old backup, so they are written into the files it shares.
+    /// The old backup ignores entries after its checkpoint, so new entries can safely go into the shared index files.
     Result<void> stage_index() {
         const auto folder = ANEL_TRY(make_folder(files_, to_, to_.anel.get(), index_folder));
         const auto old =
@@ -101,25 +103,25 @@ private:
             if (!name.starts_with('.')) ANEL_TRY(keep(old.get(), name, folder.get(), name));
         }
         ANEL_TRY(fsync_folder(files_, folder.get(), ".anel/index"));
-        const Round indexed = moment_.untrimmed.mark.value_or(CheckpointMark{}).round;
+        const Round indexed = snapshot_.untrimmed.mark.value_or(CheckpointMark{}).round;
         for (Round first = backup_.mark.value_or(CheckpointMark{}).round.next(); first <= indexed;) {
             const auto& file = manifest_.with_round(first);
             Round last = indexed;
             if (file != manifest_.back()) last = std::min(last, Round{manifest_.after(file.number).base_round});
-            ANEL_TRY(copy_entries(from_, file, first, last, to_, &old_));  // the audit finds any that is missing
+            ANEL_TRY(copy_entries(from_, file, first, last, to_, &old_));  // the audit reports missing entries
             first = last.next();
         }
         return {};
     }
 
-    /// Completes the file that is output.txt in the old backup. If the original has made it an archive, that replaces it.
+    /// Extends the old backup's output.txt. If the source has compressed that file, stages the archive instead.
     Result<void> stage_old_output() {
         const auto read = [&](std::span<std::byte> into, std::uint64_t at) {
             return output_.read(into, old_file_.base + at);
         };
-        if (!is_rotated()) return append(to_.data.get(), output_name, read, moment_.end.output_end - old_file_.base);
-        const auto archive = with_rights_for(from_.folders.path, [&] { return output_.archive_of(old_file_); });
-        // Adopted text has no checksum, so no check could tell whether the archive has it right.
+        if (!is_rotated()) return append(to_.data.get(), output_name, read, snapshot_.end.output_end - old_file_.base);
+        const auto archive = with_permissions_for(from_.folders.path, [&] { return output_.archive_of(old_file_); });
+        // Adopted text has no checksum, so an archive that contains it could not be verified.
         if (archive && old_file_.base >= backup_.file.identity().adopted_bytes) {
             if (checked_from_.offset > old_file_.base) checked_from_ = end_before(old_file_);
             return copy_whole(files_, *archive, to_.data.get(), archive_name(old_file_.number));
@@ -130,10 +132,11 @@ private:
         return fsync_folder(files_, to_.data.get(), staging_folder);
     }
 
-    /// After a rotation no segment is shared: the old backup must keep its last round while its output is rotated.
+    /// After a rotation, segments are copied rather than shared, because the old backup's last round must not change
+    /// while its output is rotated.
     Result<void> stage_journal() {
-        for (std::size_t at = 0; const auto& segment : moment_.segments) {
-            const auto& end = moment_.ends[at++];
+        for (std::size_t at = 0; const auto& segment : snapshot_.segments) {
+            const auto& end = snapshot_.ends[at++];
             const auto old = ANEL_TRY(backup_.view(files_).open_segment(segment->number(), Access::read));
             if (is_rotated() || !old || std::memcmp(&old->header(), &segment->header(), sizeof(SegmentHeader)) != 0) {
                 ANEL_TRY(copy_segment(files_, *segment, end, to_));
@@ -146,14 +149,15 @@ private:
         return fsync_folder(files_, to_.journal.get(), ".anel/journal");
     }
 
-    /// The original forgets the checksums of gaps in files that it has removed. The backup still has those files.
+    /// The source discards gap checksums for deleted files. The backup still has those files, so preserve their
+    /// checksums.
     Result<void> stage_checkpoint() {
-        ANEL_TRY(copy_checkpoint(files_, moment_, to_));
-        if (!moment_.untrimmed.mark || !backup_.mark) return {};
-        const auto& gaps = moment_.untrimmed.mark->gaps;
+        ANEL_TRY(copy_checkpoint(files_, snapshot_, to_));
+        if (!snapshot_.untrimmed.mark || !backup_.mark) return {};
+        const auto& gaps = snapshot_.untrimmed.mark->gaps;
         auto forgotten = backup_.mark->gaps;
         std::erase_if(forgotten, [&](const TextSum& gap) {
-            return gap.bytes.end > (gaps.empty() ? moment_.untrimmed.mark->output_end : gaps.front().bytes.begin);
+            return gap.bytes.end > (gaps.empty() ? snapshot_.untrimmed.mark->output_end : gaps.front().bytes.begin);
         });
         auto checkpoint = forgotten.empty() ? std::nullopt : ANEL_TRY(newest_checkpoint(files_, to_, from_.id()));
         if (!checkpoint) return {};
@@ -163,7 +167,7 @@ private:
         return write_checkpoint(files_, to_, from_.id(), *checkpoint);
     }
 
-    /// Keys and settings are copied anew each time. One that is damaged must not replace one that works.
+    /// Every update copies the keys and settings again. A damaged file must not replace a working one.
     Result<void> check_side_files() {
         const auto damaged = [&](const std::string& name) {
             return modified_externally(
@@ -181,7 +185,7 @@ private:
             const auto old = key_in(backup_.folders, name);
             const auto fresh = key_in(to_, name);
             if (!old || (fresh && fresh->secret_key.empty() == old->secret_key.empty())) continue;
-            const RightsFor reading{from_.folders.path};
+            const PermissionsFor reading{from_.folders.path};
             if (ANEL_TRY(is_named(from_.folders.anel.get(), name))) return damaged(name);
         }
         if (read_settings(files_, backup_.folders) && !read_settings(files_, to_)) return damaged("settings");
@@ -191,14 +195,14 @@ private:
     Result<AuditReport> check() {
         const auto ledger = ANEL_TRY(LedgerFile::open(files_, to_, false));
         auto output = ANEL_TRY(OutputReader::open(files_, to_));
-        if (!ledger || !output) return modified_externally("somebody has removed the files of the update");
+        if (!ledger || !output) return modified_externally("the staged files were deleted during the update");
         return audit_copy_from({files_, to_, *ledger, from_.boot}, *output, checked_from_, progress_);
     }
 
     FileSystem& files_;
-    const LedgerMoment& moment_;
+    const LedgerSnapshot& snapshot_;
     LedgerView from_;
-    OutputReader& output_;  ///< of the original
+    OutputReader& output_;  ///< the source's output
     DurableRounds& old_;
     const OpenedLedger& backup_;
     Folders to_;
@@ -210,13 +214,13 @@ private:
 
 }  // namespace
 
-Result<BackupReport> stage_update(const LedgerMoment& moment, const LedgerView& from, OutputReader& output,
+Result<BackupReport> stage_update(const LedgerSnapshot& snapshot, const LedgerView& from, OutputReader& output,
                                   DurableRounds& old, const Progress& progress) {
     const auto& target = old.ledger().folders.path;
-    const RightsFor writing{target};
-    Staging staging{moment, from, output, old, ANEL_TRY(open_staged_ledger(from.files, target)), progress};
+    const PermissionsFor writing{target};
+    Staging staging{snapshot, from, output, old, ANEL_TRY(open_staged_ledger(from.files, target)), progress};
     auto check = ANEL_TRY(staging.run());
-    auto report = ANEL_TRY(report_on(moment, from, std::move(check)));
+    auto report = ANEL_TRY(report_on(snapshot, from, std::move(check)));
     report.updated_from = old.last_sequence();
     return report;
 }

@@ -1,4 +1,4 @@
-// `anel backup --update`: finds out what the target holds, and whether the original continues it.
+// `anel backup --update` inspects the target, checks that the source has the same history, and then updates the target.
 #include <fcntl.h>
 #include <fmt/format.h>
 
@@ -13,8 +13,8 @@
 #include "ring/os/file_lock.hpp"
 #include "ring/os/privilege.hpp"
 #include "ring/os/remove_tree.hpp"
+#include "ring/services/backup/backup_steps.hpp"
 #include "ring/services/inspect/backup_commit.hpp"
-#include "ring/services/inspect/backup_steps.hpp"
 #include "ring/services/inspect/ledger_files.hpp"
 
 namespace anel {
@@ -22,7 +22,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-/// In `.anel`, while the first run fills the target. It shows that the next run may remove what is there.
+/// This marker exists in `.anel` during the first run. It tells the next run that the partial contents may be deleted.
 constexpr const char* first_run = "first-backup";
 
 constexpr const char* new_target = "keep it, and back up into a new folder";
@@ -31,7 +31,7 @@ constexpr const char* new_target = "keep it, and back up into a new folder";
 struct Original {
     OpenedLedger opened;
     std::unique_ptr<DurableRounds> rounds;
-    LedgerMoment moment;
+    LedgerSnapshot snapshot;
 };
 
 Result<std::unique_ptr<DurableRounds>> open_rounds(FileSystem& files, const fs::path& folder) {
@@ -41,32 +41,33 @@ Result<std::unique_ptr<DurableRounds>> open_rounds(FileSystem& files, const fs::
 }
 
 Result<Original> hold_original(FileSystem& files, const fs::path& folder) {
-    const RightsFor reading{folder};
-    Original original{.opened = ANEL_TRY(open_to_read(files, folder)), .rounds = {}, .moment = {}};
+    const PermissionsFor reading{folder};
+    Original original{.opened = ANEL_TRY(open_to_read(files, folder)), .rounds = {}, .snapshot = {}};
     original.rounds = ANEL_TRY(open_rounds(files, folder));
-    original.moment = ANEL_TRY(hold_moment(original.opened.view(files), original.opened.output));
-    ANEL_TRY(keep_durable_rounds(original.moment, original.rounds->last_round()));
+    original.snapshot = ANEL_TRY(take_snapshot(original.opened.view(files), original.opened.output));
+    ANEL_TRY(keep_durable_rounds(original.snapshot, original.rounds->last_round()));
     return original;
 }
 
-/// Any fault counts: a later update will not read this text again.
+/// Rejects any fault, because later updates will not read this text again.
 Result<void> check_sound(const BackupReport& report, const fs::path& folder, const fs::path& target) {
     const auto fault = std::ranges::find_if(report.check.findings, &AuditFinding::is_fault);
     if (fault == report.check.findings.end() && report.check.last_round == report.last_round) return {};
     return modified_externally(
         fmt::format("nothing was backed up, because the copy would be damaged: {}",
                     fault != report.check.findings.end() ? fault->text : "its journal ends too early"),
-        fmt::format("anel verify {} says where; if that is clean, {} is damaged", folder.string(), target.string()));
+        fmt::format("anel verify {} shows the details; if that is clean, {} is damaged", folder.string(),
+                    target.string()));
 }
 
-Result<void> put_verified_sign(FileSystem& files, int anel) {
-    ANEL_TRY(create_file(files, anel, verified_sign, {.kind = verified_sign, .what = "the backup"}, {}));
+Result<void> put_verified_marker(FileSystem& files, int anel) {
+    ANEL_TRY(create_file(files, anel, verified_marker, {.kind = verified_marker, .what = "the backup"}, {}));
     return {};
 }
 
 // --- the first run -------------------------------------------------------------------------------
 
-/// Empties a target whose first run has not finished. The sign of that goes last.
+/// Empties a target whose first run was interrupted. The `first-backup` marker is deleted last.
 Result<void> remove_first_run(FileSystem& files, const fs::path& target) {
     auto folders = ANEL_TRY(open_folder_to_read(target));
     if (!ANEL_TRY(open_inner_folders(folders))) return {};
@@ -94,13 +95,14 @@ Result<BackupReport> fill_target(FileSystem& files, Original& original, const Fo
     const auto& source = original.opened.folders;
     const auto anel = ANEL_TRY(make_folder(files, target, target.data.get(), ledger_folder));
     ANEL_TRY(create_file(files, anel.get(), first_run, {.kind = first_run, .what = "the backup"}, {}));
-    auto report = ANEL_TRY(with_rights_for(source.path, [&] {
-        return copy_moment(original.moment, original.opened.view(files), original.opened.output, target.path, progress);
+    auto report = ANEL_TRY(with_permissions_for(source.path, [&] {
+        return copy_snapshot(original.snapshot, original.opened.view(files), original.opened.output, target.path,
+                             progress);
     }));
     ANEL_TRY(check_sound(report, source.path, target.path));
-    ANEL_TRY(put_verified_sign(files, anel.get()));
+    ANEL_TRY(put_verified_marker(files, anel.get()));
     ANEL_TRY(finish_backup(files, source, target.path, report));
-    files.unlink(anel.get(), first_run);  // it means nothing beside the marker `backup`
+    files.unlink(anel.get(), first_run);  // a leftover is harmless once the `backup` marker exists
     return report;
 }
 
@@ -113,7 +115,7 @@ Result<BackupReport> make_first(FileSystem& files, const fs::path& folder, const
     ANEL_TRY(remove_first_run(files, target.path));
     if (!make_empty_folder(files, target.path, folder)) {
         return failure(ErrorCode::bad_configuration,
-                       fmt::format("{} is neither empty nor a backup; one that was adopted is a data folder now",
+                       fmt::format("{} is neither empty nor a backup; an adopted backup counts as a data folder",
                                    target.path.string()),
                        "name a new folder");
     }
@@ -134,24 +136,26 @@ tl::unexpected<Error> other_history(const Folders& source, const DurableRounds& 
                    new_target);
 }
 
-/// Retention must not have removed anything that the backup lacks.
+/// Checks that retention has not deleted any rounds that the backup still needs.
 Result<void> check_no_gap(const Original& original, const DurableRounds& old) {
     const auto& source = original.opened;
     const auto& file = old.output().newest();
-    const auto oldest = ANEL_TRY(with_rights_for(source.folders.path, [&] { return source.output.oldest(); }));
+    const auto oldest = ANEL_TRY(with_permissions_for(source.folders.path, [&] { return source.output.oldest(); }));
     if (oldest.number <= file.number) return {};
     if (oldest.number == file.number + 1 && oldest.base_round <= old.last_round().value) return {};
-    return modified_externally(fmt::format("{} ends with sequence {}, and {} has removed what follows, up to {}",
-                                           old.ledger().folders.path.string(), old.last_sequence().value,
-                                           source.folders.path.string(), rotated_name(oldest.number - 1)),
-                               new_target);
+    return modified_externally(
+        fmt::format("{} ends with sequence {}, and {} has already deleted the following messages, up to {}",
+                    old.ledger().folders.path.string(), old.last_sequence().value, source.folders.path.string(),
+                    rotated_name(oldest.number - 1)),
+        new_target);
 }
 
-/// The entry of this round. If it ended a file that retention has removed, only that of its last message is left.
+/// Returns the source's index entry for `round`. If that round ended an expired file, returns the entry for the file's
+/// last message instead, since no other remains.
 Result<std::optional<IndexEntry>> entry_of_original(FileSystem& files, Original& original, Round round) {
-    const RightsFor reading{original.opened.folders.path};
+    const PermissionsFor reading{original.opened.folders.path};
     if (const auto entry = ANEL_TRY(original.rounds->first_intact(round, round))) return entry;
-    const auto manifest = manifest_of(original.moment, original.opened.output);
+    const auto manifest = manifest_of(original.snapshot, original.opened.output);
     const auto& file = manifest.with_round(round);
     if (file == manifest.back() || manifest.after(file.number).base_round != round.value) return std::nullopt;
     if (!ANEL_TRY(original.opened.output.is_removed(file))) return std::nullopt;
@@ -159,29 +163,30 @@ Result<std::optional<IndexEntry>> entry_of_original(FileSystem& files, Original&
     return index.first_intact({file.base_round + 1}, round);
 }
 
-/// Whether the original is a replica whose rounds the backup continues, as far as the backup still has them.
+/// Whether the source is a replica that is merely behind the backup, as far as the backup's index can confirm.
 Result<bool> is_lagging_replica(const Original& original, DurableRounds& old) {
     const auto& source = original.opened.folders;
-    const auto& end = original.moment.end;
+    const auto& end = original.snapshot.end;
     if (end.round > old.last_round() ||
-        !ANEL_TRY(with_rights_for(source.path, [&] { return is_bound_to_log(source); })))
+        !ANEL_TRY(with_permissions_for(source.path, [&] { return is_bound_to_log(source); })))
         return false;
     const auto ours = end.round.value == 0 ? std::nullopt : ANEL_TRY(old.first_intact(end.round, end.round));
     return !ours || ours->hash == end.hash;
 }
 
-/// The hash of a round covers all rounds before it, so one round tells whether the histories are the same.
+/// A round's hash covers all earlier rounds, so comparing one round compares the whole history.
 Result<void> check_same_history(FileSystem& files, Original& original, DurableRounds& old) {
     const auto& source = original.opened.folders;
-    const auto manifest = manifest_of(original.moment, original.opened.output);
+    const auto manifest = manifest_of(original.snapshot, original.opened.output);
     const auto& file = old.output().newest();
     const Round last = old.last_round();
-    if (original.moment.end.round < last || manifest.back().number < file.number) {
+    if (original.snapshot.end.round < last || manifest.back().number < file.number) {
         if (!ANEL_TRY(is_lagging_replica(original, old))) return other_history(source, old);
-        return failure(ErrorCode::try_again,
-                       fmt::format("nothing was backed up: the replica in {} is behind its backup (sequence {} of {})",
-                                   source.path.string(), original.moment.end.sequence.value, old.last_sequence().value),
-                       "start its node, and run this again when it has caught up");
+        return failure(
+            ErrorCode::try_again,
+            fmt::format("nothing was backed up: the replica in {} is behind its backup (sequence {} of {})",
+                        source.path.string(), original.snapshot.end.sequence.value, old.last_sequence().value),
+            "start its node, and run this again when it has caught up");
     }
     ANEL_TRY(check_no_gap(original, old));
     if (!manifest.is_trimmed(file.number) && manifest.file(file.number).base != file.base)
@@ -190,7 +195,7 @@ Result<void> check_same_history(FileSystem& files, Original& original, DurableRo
     const auto theirs = ANEL_TRY(entry_of_original(files, original, last));
     if (!theirs) {
         return modified_externally(
-            fmt::format("{} has no record of round {} any more, so nothing shows that {} is of the same history",
+            fmt::format("{} has no record of round {} any more, so it cannot confirm that {} has the same history",
                         source.path.string(), last.value, old.ledger().folders.path.string()),
             fmt::format("run anel verify {}; if that is clean, back up into a new folder", source.path.string()));
     }
@@ -210,7 +215,7 @@ Result<void> check_continues(FileSystem& files, Original& original, DurableRound
         return failure(ErrorCode::bad_configuration,
                        fmt::format("{} holds another ledger than {}, which {}", where, source.folders.path.string(),
                                    source.file.identity().left(id) ? "was restored or adopted since"
-                                                                   : "was reset, or is of another ring"),
+                                                                   : "was reset, or belongs to another ring"),
                        new_target);
     }
     return check_same_history(files, original, old);
@@ -225,10 +230,10 @@ Result<std::uint64_t> end_of_last_round(FileSystem& files, const OpenedLedger& b
 
 Result<void> commit(FileSystem& files, const fs::path& target, const BackupReport& report, const Healed& healed) {
     const auto staged = ANEL_TRY(open_staged_ledger(files, target));
-    if (healed.is_verified) ANEL_TRY(put_verified_sign(files, staged.anel.get()));
+    if (healed.is_verified) ANEL_TRY(put_verified_marker(files, staged.anel.get()));
     auto contents = contents_for(report);
     contents.text = healed.text;
-    // Snapshots of a damaged backup must not push out those from before the damage.
+    // A damaged backup starts a new series, so that its off-site snapshots do not displace older, intact ones.
     if (healed.damage.empty()) contents.series = healed.series;
     return write_contents(files, staged, staged.anel.get(), std::move(contents));
 }
@@ -240,9 +245,9 @@ Result<BackupReport> update(FileSystem& files, const fs::path& folder, const Fol
     auto& source = original.opened;
     auto old = ANEL_TRY(open_rounds(files, target.path));
     ANEL_TRY(check_continues(files, original, *old));
-    narrow_rights(source.folders, target);  // before new text gets there
+    narrow_permissions(source.folders, target);  // before any new text is copied
     const auto end = ANEL_TRY(end_of_last_round(files, old->ledger()));
-    // New text is appended to output.txt, and text that somebody else has put there must not be lost.
+    // The update appends to output.txt, and must not destroy text that another program added there.
     const auto wrong_end = modified_externally(
         fmt::format("{} does not end where its last round does", (target.path / output_name).string()), new_target);
     if (ANEL_TRY(old->output().size()) > end) return wrong_end;
@@ -250,11 +255,11 @@ Result<BackupReport> update(FileSystem& files, const fs::path& folder, const Fol
     if (!healed.replaced.empty()) old = ANEL_TRY(open_rounds(files, target.path));
     if (ANEL_TRY(old->output().size()) != end) return wrong_end;
 
-    auto report = stage_update(original.moment, source.view(files), source.output, *old, progress);
-    // The damage was found in the staged copy, but it has most likely come from the original.
+    auto report = stage_update(original.snapshot, source.view(files), source.output, *old, progress);
+    // The damage was found in the staged copy, but most likely came from the source.
     if (!report && report.error().code == ErrorCode::ledger_damaged)
         report.error().hint =
-            fmt::format("nothing was backed up; anel verify {} says whether the original is damaged", folder.string());
+            fmt::format("nothing was backed up; anel verify {} shows whether the original is damaged", folder.string());
     if (!report) return report;
     ANEL_TRY(check_sound(*report, folder, target.path));
     ANEL_TRY(commit(files, target.path, *report, healed));
@@ -263,8 +268,8 @@ Result<BackupReport> update(FileSystem& files, const fs::path& folder, const Fol
     return report;
 }
 
-/// Creates what a backup cannot be opened without. A store may have dropped the empty folders of a backup of 1.0, and an
-/// empty output.txt is filled like any other short file.
+/// Creates the files and folders needed to open a backup. An object store may have dropped the empty folders of a 1.0
+/// backup. A missing output.txt is created empty, and later repaired like any truncated file.
 Result<void> create_missing_names(FileSystem& files, const fs::path& target) {
     auto folders = ANEL_TRY(open_folder_to_read(target));
     ANEL_TRY(open_inner_folders(folders));
@@ -276,19 +281,19 @@ Result<void> create_missing_names(FileSystem& files, const fs::path& target) {
 
 Result<BackupReport> update_backup(const fs::path& folder, const fs::path& target, const Progress& progress,
                                    bool verifies) {
-    allow_all_descriptors();  // a moment needs one for each segment
+    allow_all_descriptors();  // a snapshot keeps every segment open
     FileSystem files;
-    const auto source = ANEL_TRY(open_to_read(files, folder)).folders;  // no target is made without a ledger
+    const auto source = ANEL_TRY(open_to_read(files, folder)).folders;  // check the source before creating the target
     ANEL_TRY(add_target_folder(target));
-    const RightsFor writing{target};
+    const PermissionsFor writing{target};
     if (!status_at(AT_FDCWD, target.c_str())) ANEL_TRY(make_empty_folder(files, target, folder));
     auto folders = ANEL_TRY(open_folder_to_read(target));
     ANEL_TRY(check_not_newer(folders));
-    const auto lock = lock_file(folders.data.get(), LockKind::exclusive);  // the lock of folder_lock.hpp
+    const auto lock = lock_file(folders.data.get(), LockKind::exclusive);  // see folder_lock.hpp
     if (lock == Lock::failed) return io_failure("lock " + target.string(), errno);
     if (lock == Lock::busy) {
         return unusable(fmt::format("{} is in use by another backup, a node or a repair", target.string()),
-                        "try again when that has finished, or name another folder");
+                        "try again when that has finished, or specify another folder");
     }
     ANEL_TRY(settle_update(files, target));
     if (!ANEL_TRY(is_backup(folders))) return make_first(files, folder, folders, progress);
@@ -297,7 +302,7 @@ Result<BackupReport> update_backup(const fs::path& folder, const fs::path& targe
     const auto settled = settle_update(files, target);
     if (!report) return report;
     ANEL_TRY(Result<void>{settled});
-    narrow_rights(source, folders);
+    narrow_permissions(source, folders);
     return report;
 }
 

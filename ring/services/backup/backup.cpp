@@ -1,4 +1,4 @@
-#include "ring/services/inspect/backup.hpp"
+#include "ring/services/backup/backup.hpp"
 
 #include <fcntl.h>
 #include <fmt/format.h>
@@ -13,13 +13,14 @@
 #include "ring/os/errors.hpp"
 #include "ring/os/file_lock.hpp"
 #include "ring/os/privilege.hpp"
-#include "ring/services/inspect/backup_steps.hpp"
+#include "ring/services/backup/backup_steps.hpp"
 #include "ring/services/inspect/ledger_files.hpp"
 
 namespace anel {
 namespace {
 
-/// Takes from others what `allowed` lacks. It reports no error, because some file systems, such as FAT, have no modes.
+/// Removes group and other permissions that are not in `allowed`. Ignores errors, because FAT and some other file
+/// systems have no modes.
 void narrow(int folder, const std::string& name, mode_t allowed) {
     const Descriptor file{open_at(folder, name.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC)};
     const mode_t kept = allowed | S_IRWXU | S_ISGID | S_ISVTX;
@@ -28,20 +29,20 @@ void narrow(int folder, const std::string& name, mode_t allowed) {
         ::fchmod(file.get(), status.st_mode & kept);
 }
 
-/// Narrows these files and folders of the copy, and all that is in them.
-/// @param usual  what a file may have that the original lacks
+/// Recursively restricts the named entries in `copy` to the permissions that they have in `original`.
+/// @param usual  the limit for files that do not exist in the original
 void narrow_all(int original, int copy, const std::vector<std::string>& names, mode_t usual) {
     std::vector<mode_t> allowed;
     allowed.reserve(names.size());
     for (const AsOwner reading; const auto& name : names) {
         auto status = status_at(original, name.c_str());
-        if (!status) status = status_at(original, (name + ".zst").c_str());  // it was compressed since
-        allowed.push_back(status ? status->rights : usual);
+        if (!status) status = status_at(original, (name + ".zst").c_str());  // it may have been compressed
+        allowed.push_back(status ? status->permissions : usual);
     }
     for (std::size_t at = 0; at < names.size(); ++at) {
         const auto* name = names[at].c_str();
         const auto status = status_at(copy, name).value_or(FileStatus{.is_regular = true});
-        if ((status.rights & ~(allowed[at] | S_IRWXU)) != 0) narrow(copy, name, allowed[at]);
+        if ((status.permissions & ~(allowed[at] | S_IRWXU)) != 0) narrow(copy, name, allowed[at]);
         if (status.is_regular) continue;
         constexpr int flags = O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC;
         const Descriptor inner{open_at(copy, name, flags)};
@@ -53,11 +54,11 @@ void narrow_all(int original, int copy, const std::vector<std::string>& names, m
 
 }  // namespace
 
-void narrow_rights(const Folders& original, const Folders& copy) {
-    mode_t usual = as_owner([&] { return rights_of(original.data.get(), output_name); });
-    usual |= (usual & (S_IRGRP | S_IROTH)) >> 2U;  // its readers may enter folders
-    const RightsFor writing{copy.path};
-    narrow(copy.data.get(), ".", rights_of(original.data.get(), ""));
+void narrow_permissions(const Folders& original, const Folders& copy) {
+    mode_t usual = as_owner([&] { return permissions_of(original.data.get(), output_name); });
+    usual |= (usual & (S_IRGRP | S_IROTH)) >> 2U;  // anyone who can read the output may also enter folders
+    const PermissionsFor writing{copy.path};
+    narrow(copy.data.get(), ".", permissions_of(original.data.get(), ""));
     auto names = list_names(copy.data.get(), "the copy").value_or(std::vector<std::string>{});
     std::erase_if(names, [](const auto& name) { return name != ledger_folder && !is_text_name(name); });
     narrow_all(original.data.get(), copy.data.get(), names, usual);
@@ -74,49 +75,49 @@ Result<void> fill_empty_folders(FileSystem& files, const Folders& copy) {
     return {};
 }
 
-Result<BackupReport> report_on(const LedgerMoment& moment, const LedgerView& from, AuditReport check) {
+Result<BackupReport> report_on(const LedgerSnapshot& snapshot, const LedgerView& from, AuditReport check) {
     if (check.failure) return tl::unexpected{*check.failure};
-    const RightsFor reading{from.folders.path};
+    const PermissionsFor reading{from.folders.path};
     const bool is_of_replica = ANEL_TRY(may_be_of_replica(from.files, from.folders));
     return BackupReport{
-        .checkpoint = moment.untrimmed.mark ? std::optional{moment.untrimmed.mark->round} : std::nullopt,
-        .segments = moment.segments.size(),
-        .last_round = moment.end.round,
-        .last_sequence = moment.end.sequence,
-        .output_bytes = moment.end.output_end,
+        .checkpoint = snapshot.untrimmed.mark ? std::optional{snapshot.untrimmed.mark->round} : std::nullopt,
+        .segments = snapshot.segments.size(),
+        .last_round = snapshot.end.round,
+        .last_sequence = snapshot.end.sequence,
+        .output_bytes = snapshot.end.output_end,
         .is_of_replica = is_of_replica,
         .check = std::move(check)};
 }
 
-Result<BackupReport> copy_moment(const LedgerMoment& moment, const LedgerView& from, OutputReader& output,
-                                 const std::filesystem::path& target, const Progress& progress) {
+Result<BackupReport> copy_snapshot(const LedgerSnapshot& snapshot, const LedgerView& from, OutputReader& output,
+                                   const std::filesystem::path& target, const Progress& progress) {
     FileSystem& files = from.files;
-    // The copy of a backup gets a list of its own, which would hide what that backup has lost.
+    // If the source is a backup, check it against its list now. The copy gets a new list, which would hide any losses.
     AuditReport source;
-    source.last_round = moment.end.round;
-    source.last_sequence = moment.end.sequence;
+    source.last_round = snapshot.end.round;
+    source.last_sequence = snapshot.end.sequence;
     ANEL_TRY(audit_contents(from, output, source));
     if (!source.findings.empty())
         return modified_externally(source.findings.front().text, "put a good copy of it back");
-    auto to = ANEL_TRY(with_rights_for(target, [&] { return open_folder_to_read(target); }));
-    ANEL_TRY(with_rights_for(target, [&] { return make_inner_folders(files, to); }));
-    ANEL_TRY(copy_checkpoint(files, moment, to));
-    for (std::size_t at = 0; at < moment.segments.size(); ++at) {
-        ANEL_TRY(copy_segment(files, *moment.segments[at], moment.ends[at], to));
+    auto to = ANEL_TRY(with_permissions_for(target, [&] { return open_folder_to_read(target); }));
+    ANEL_TRY(with_permissions_for(target, [&] { return make_inner_folders(files, to); }));
+    ANEL_TRY(copy_checkpoint(files, snapshot, to));
+    for (std::size_t at = 0; at < snapshot.segments.size(); ++at) {
+        ANEL_TRY(copy_segment(files, *snapshot.segments[at], snapshot.ends[at], to));
     }
-    progress("copying", 0, moment.end.output_end);
-    auto manifest = manifest_of(moment, output);
-    // The index that the moment holds is that of the file before, if the newest one still waits for its name.
+    progress("copying", 0, snapshot.end.output_end);
+    auto manifest = manifest_of(snapshot, output);
+    // If the newest file has not been renamed to output.txt yet, the snapshot holds the previous file's index.
     const bool waits = manifest.back().number > output.newest().number;
     if (waits) manifest.pop_back();
-    ANEL_TRY(copy_text_metadata(from, to, manifest, moment.index));
-    if (const RightsFor writing{target}; waits)
-        ANEL_TRY(write_manifest_entry(files, to.anel.get(), moment.newest_file()));
-    ANEL_TRY(copy_output(moment, from, output, 1, to, progress));
-    ANEL_TRY(complete_output(files, moment, to));
-    ANEL_TRY(copy_rest(moment, from, to));
-    const RightsFor checking{target};
-    return report_on(moment, from, ANEL_TRY(audit(target, AuditScope::all_of_any_copy, progress)));
+    ANEL_TRY(copy_text_metadata(from, to, manifest, snapshot.index));
+    if (const PermissionsFor writing{target}; waits)
+        ANEL_TRY(write_manifest_entry(files, to.anel.get(), snapshot.newest_file()));
+    ANEL_TRY(copy_output(snapshot, from, output, 1, to, progress));
+    ANEL_TRY(complete_output(files, snapshot, to));
+    ANEL_TRY(copy_rest(snapshot, from, to));
+    const PermissionsFor checking{target};
+    return report_on(snapshot, from, ANEL_TRY(audit(target, AuditScope::all_of_any_copy, progress)));
 }
 
 BackupContents contents_for(const BackupReport& report) {
@@ -128,12 +129,12 @@ BackupContents contents_for(const BackupReport& report) {
 
 Result<void> finish_backup(FileSystem& files, const Folders& original, const std::filesystem::path& target,
                            const BackupReport& report) {
-    const RightsFor writing{target};
+    const PermissionsFor writing{target};
     auto copy = ANEL_TRY(open_folder_to_read(target));
     ANEL_TRY(open_inner_folders(copy));
     ANEL_TRY(fill_empty_folders(files, copy));
     ANEL_TRY(write_contents(files, copy, copy.data.get(), contents_for(report)));
-    narrow_rights(original, copy);
+    narrow_permissions(original, copy);
     return {};
 }
 
@@ -141,9 +142,9 @@ Result<void> make_empty_folder(FileSystem& files, const std::filesystem::path& t
                                const std::filesystem::path& original) {
     const AsCaller caller;
     std::error_code problem;
-    const bool made = mkdir_guarded(target, rights_of(AT_FDCWD, original) | S_IRWXU) == 0;
+    const bool made = mkdir_guarded(target, permissions_of(AT_FDCWD, original) | S_IRWXU) == 0;
     const int error = errno;
-    // A new ext4 file system has this folder.
+    // Ignore lost+found, which exists on every new ext4 file system.
     const bool empty = std::all_of(std::filesystem::directory_iterator{reachable(target), problem}, {},
                                    [](const auto& there) { return there.path().filename() == "lost+found"; });
     if (!made && error != EEXIST) problem.assign(error, std::generic_category());
@@ -153,10 +154,11 @@ Result<void> make_empty_folder(FileSystem& files, const std::filesystem::path& t
                                    target.string(), problem ? " (" + problem.message() + ")" : ""));
     }
     if (!made) {
-        // An existing folder must not be more open than the original.
-        const mode_t allowed = rights_of(AT_FDCWD, original) | S_IRWXU;
+        // An existing folder must not have wider permissions than the original.
+        const mode_t allowed = permissions_of(AT_FDCWD, original) | S_IRWXU;
         narrow(AT_FDCWD, target, allowed);
-        if ((rights_of(AT_FDCWD, target) & ~allowed) != 0) restrict_umask_to(original);  // it is another user's
+        // Another user may own the folder, in which case chmod failed.
+        if ((permissions_of(AT_FDCWD, target) & ~allowed) != 0) restrict_umask_to(original);
     } else {
         const auto parent = ANEL_TRY(open_folder_to_read(target / ".."));
         ANEL_TRY(fsync_folder(files, parent.data.get(), "the name of the copy"));
@@ -167,11 +169,12 @@ Result<void> make_empty_folder(FileSystem& files, const std::filesystem::path& t
 Result<BackupReport> backup(const std::filesystem::path& folder, const std::filesystem::path& target,
                             const Progress& progress) {
     FileSystem files;
-    const auto original = ANEL_TRY(open_to_read(files, folder)).folders;  // no target is made without a ledger
+    const auto original = ANEL_TRY(open_to_read(files, folder)).folders;  // check the source before creating the target
     ANEL_TRY(add_target_folder(target));
     ANEL_TRY(make_empty_folder(files, target, folder));
-    // The target may be the volume of a node that is restarted again and again. That node must not start on half a copy.
-    const auto locked = ANEL_TRY(with_rights_for(target, [&] { return open_folder_to_read(target); }));
+    // The target may be the volume of a node that keeps restarting. Lock it so that the node cannot start on a partial
+    // copy.
+    const auto locked = ANEL_TRY(with_permissions_for(target, [&] { return open_folder_to_read(target); }));
     if (lock_file(locked.data.get(), LockKind::exclusive) == Lock::busy)
         return failure(ErrorCode::folder_unusable, target.string() + " is in use by a node or by another backup");
     auto report = ANEL_TRY(copy_ledger(folder, target, progress));
@@ -181,17 +184,17 @@ Result<BackupReport> backup(const std::filesystem::path& folder, const std::file
 
 Result<BackupReport> copy_ledger(const std::filesystem::path& folder, const std::filesystem::path& target,
                                  const Progress& progress) {
-    allow_all_descriptors();  // a moment needs one for each segment
+    allow_all_descriptors();  // a snapshot keeps every segment open
     FileSystem files;
-    const RightsFor reading{folder};
+    const PermissionsFor reading{folder};
     auto from = ANEL_TRY(open_to_read(files, folder));
     const LedgerView view = from.view(files);
-    return copy_moment(ANEL_TRY(hold_moment(view, from.output)), view, from.output, target, progress);
+    return copy_snapshot(ANEL_TRY(take_snapshot(view, from.output)), view, from.output, target, progress);
 }
 
 tl::unexpected<Error> unsound_copy_of(const std::filesystem::path& folder) {
     return modified_externally("the output differs from the ledger, so the copy does too",
-                               fmt::format("anel verify {} says where", folder.string()));
+                               fmt::format("anel verify {} shows the details", folder.string()));
 }
 
 }  // namespace anel

@@ -1,0 +1,53 @@
+// `anel backup` copies a consistent snapshot of a ledger, even while the ring is running.
+#pragma once
+
+#include <filesystem>
+
+#include "ring/services/inspect/repair.hpp"
+
+namespace anel {
+
+struct BackupReport {
+    std::optional<Round> checkpoint;  ///< where the backup's journal starts; unset if it starts at round 1
+    std::uint64_t segments = 0;
+    Round last_round;
+    Sequence last_sequence;
+    std::uint64_t output_bytes = 0;
+    bool is_of_replica = false;              ///< the source is a replica, or a backup of one
+    AuditReport check;                       ///< the audit of the backup; after an update, it covers only the new part
+    std::optional<Sequence> updated_from{};  ///< the last message before the update; unset for a new backup
+    std::vector<std::string> replaced{};     ///< missing or damaged files that the update copied again
+    std::vector<std::string> damage{};       ///< problems with old files that could not be repaired from the source
+
+    /// Whether the backup's text is complete and unmodified.
+    [[nodiscard]] bool sound() const { return check.has_all_text(); }
+};
+
+/// Returns the `modified_externally` error to report when a copy of `folder` fails its audit.
+[[nodiscard]] tl::unexpected<Error> unsound_copy_of(const std::filesystem::path& folder);
+
+/// Copies all decided rounds into `target`, which must be new or empty. `.anel/ledger` is copied last, so that an
+/// unfinished backup is never mistaken for a ledger. Use restore() before starting a ring from the backup.
+[[nodiscard]] Result<BackupReport> backup(const std::filesystem::path& folder, const std::filesystem::path& target,
+                                          const Progress& progress = no_progress);
+
+/// Adds all newly durable rounds to the backup in `target`, or creates a backup if `target` is new or empty. The backup
+/// stays restorable throughout, and keeps files that retention has deleted from `folder` (docs/decisions/0062). New
+/// data is always verified. Old files are checked only by size, unless `verifies` is set.
+///
+/// Fails with `bad_configuration` or `folder_unusable` if the target is in use or belongs to a different ledger or
+/// history, and with `modified_externally` if the new data is damaged or deleted. May also fail with `disk_full`,
+/// `io_failed` or `sync_failed`.
+[[nodiscard]] Result<BackupReport> update_backup(const std::filesystem::path& folder,
+                                                 const std::filesystem::path& target,
+                                                 const Progress& progress = no_progress, bool verifies = false);
+
+// The two steps of backup().
+/// Creates `target` with permissions no wider than those of `original`. Fails with `bad_configuration` if it is not
+/// empty.
+[[nodiscard]] Result<void> make_empty_folder(FileSystem& files, const std::filesystem::path& target,
+                                             const std::filesystem::path& original);
+[[nodiscard]] Result<BackupReport> copy_ledger(const std::filesystem::path& folder, const std::filesystem::path& target,
+                                               const Progress& progress);
+
+}  // namespace anel

@@ -1,0 +1,54 @@
+// Internal steps of backup() and update_backup().
+#pragma once
+
+#include "ring/services/backup/backup.hpp"
+#include "ring/services/backup/ledger_snapshot.hpp"
+#include "ring/services/inspect/backup_contents.hpp"
+#include "ring/services/reading/durable_rounds.hpp"
+
+namespace anel {
+
+/// Copies the snapshot into an empty folder, and audits the result.
+[[nodiscard]] Result<BackupReport> copy_snapshot(const LedgerSnapshot& snapshot, const LedgerView& from,
+                                                 OutputReader& output, const std::filesystem::path& target,
+                                                 const Progress& progress);
+/// Marks the result of copy_snapshot() as a complete backup.
+[[nodiscard]] Result<void> finish_backup(FileSystem& files, const Folders& original,
+                                         const std::filesystem::path& target, const BackupReport& report);
+
+/// Starts a list of contents from the report. The files are added later.
+[[nodiscard]] BackupContents contents_for(const BackupReport& report);
+
+struct Healed {
+    std::uint64_t series = 0;
+    BackupContents::Files text;         ///< the rotated files that the backup should have
+    std::vector<std::string> replaced;  ///< see BackupReport
+    std::vector<std::string> damage;
+    bool is_verified = true;  ///< false if damage remains that only a full check can detect
+};
+/// Replaces a backup's missing or wrongly sized text and index files, provided that they are intact in the source.
+/// @param output_end  the offset at which the backup's last round ends
+/// @param verifies  also read all text and replace corrupt files
+[[nodiscard]] Result<Healed> heal_backup(const LedgerView& from, OutputReader& output, DurableRounds& old,
+                                         std::uint64_t output_end, bool verifies, const Progress& progress);
+/// Copies one file's index entries for rounds `first` to `last`. Returns false if any were missing.
+/// @param preferred  if set, used instead of `from` for the rounds that it contains
+[[nodiscard]] Result<bool> copy_entries(const LedgerView& from, const OutputFile& file, Round first, Round last,
+                                        const Folders& to, DurableRounds* preferred = nullptr);
+
+/// Builds the next version of a backup in its staging folder and audits the new data, without committing.
+/// @param old  the backup's rounds, which must be a prefix of the snapshot's history
+[[nodiscard]] Result<BackupReport> stage_update(const LedgerSnapshot& snapshot, const LedgerView& from,
+                                                OutputReader& output, DurableRounds& old, const Progress& progress);
+
+/// Builds the report, or returns the error that stopped the audit.
+[[nodiscard]] Result<BackupReport> report_on(const LedgerSnapshot& snapshot, const LedgerView& from, AuditReport check);
+
+/// Adds a placeholder to each empty folder in `.anel`, because S3, git and zip drop empty folders. If an empty
+/// `clients` folder were lost, for example, the restored ring would accept any client.
+[[nodiscard]] Result<void> fill_empty_folders(FileSystem& files, const Folders& copy);
+
+/// Restricts the permissions of the copy's folder, output and ledger to those of the original.
+void narrow_permissions(const Folders& original, const Folders& copy);
+
+}  // namespace anel

@@ -1,0 +1,27 @@
+// `anel restore` creates a data folder from a backup, either completely or not at all.
+//
+// The backup is never modified. It is copied file by file, and the remaining steps work on the copy: finishing or
+// rolling back an interrupted update, verifying all text, and adopting the ledger. The `unfinished` marker keeps nodes
+// out until then. It remains after a failure, because a node would start a new log in an empty folder.
+#pragma once
+
+#include "ring/services/inspect/repair.hpp"
+
+namespace anel {
+
+struct RestoreOptions {
+    std::filesystem::path backup;
+    std::filesystem::path folder;  ///< must be new, empty, or left by an unfinished restore
+    bool accept_loss = false;
+    bool as_replica = false;  ///< skip adoption, so that the node can rejoin its replicated log
+    Progress progress = no_progress;
+    /// Called after copying, with the caller's permissions, so that it can change the owner.
+    std::function<void()> copied = [] {};
+};
+
+/// Returns the findings for the restored folder. Fails with `folder_unusable` if there is no backup, or if the folder
+/// is in use or not empty. Fails with `modified_externally` or `ledger_damaged` if the backup is incomplete. May also
+/// fail with `disk_full`, `io_failed` or `sync_failed`.
+[[nodiscard]] Result<RepairReport> restore(const RestoreOptions& options);
+
+}  // namespace anel
