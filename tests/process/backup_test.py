@@ -248,7 +248,7 @@ class Incomplete(WithRing):
                         self.assertEqual(os.listdir(self.copy), [".unfinished"])
         self.restore()
         self.assertEqual(self.messages(self.copy), self.WORDS)
-        self.assertIn("overwrites nothing", self.restore(code=2))
+        self.assertIn("never overwrites files", self.restore(code=2))
 
     def test_a_missing_oldest_file_is_named_and_lost_only_on_request(self):
         self.oldest.unlink()

@@ -178,7 +178,7 @@ class Configuration(unittest.TestCase):
     def test_a_second_node_with_the_id_of_a_living_one_is_refused(self):
         with Ring(BINARIES, nodes=3) as ring:
             ring.wait_healthy()
-            self.assert_refused(self.start_in(ring.data, ID="1"), 14, "id = 1", "use an id that no living node has")
+            self.assert_refused(self.start_in(ring.data, ID="1"), 14, "id = 1", "choose an unused id")
             ring.wait_healthy()
 
 

@@ -125,7 +125,7 @@ class Doctor(unittest.TestCase):
             size = os.path.getsize(output)
             with open(output, "ab") as file:
                 file.write(b"Container 0 \nMensagem: forged\n")
-            self.assert_finding(self.ask(ring.data)[1]["ledger"], "fail", "no record has them", "start a node")
+            self.assert_finding(self.ask(ring.data)[1]["ledger"], "fail", "match no journal record", "start a node")
             os.truncate(output, size)
             with open(output, "ab") as file:
                 file.write(b"a note\n")

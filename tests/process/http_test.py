@@ -14,7 +14,7 @@ import msgpack
 import zmq
 
 from tests.support.attackers import Attack, endless_request
-from tests.support.http_ring import HttpRing, wait_picture
+from tests.support.http_ring import PageRing, wait_picture
 from tests.support.load import read_output
 from tests.support.process import (REPOSITORY, TIMEOUT, TIMEOUT_MS, Dealer, check_timing, free_ports, is_stopped, main,
                                    push_text, wait_until)
@@ -25,7 +25,7 @@ FEED_METRICS = ("connections", "waiting", "round", "answers_total", "bytes_total
 
 class Http(unittest.TestCase):
     def test_a_node_serves_health_status_and_its_page_and_answers_404_to_an_unknown_path(self):
-        with HttpRing(1) as ring:
+        with PageRing(1) as ring:
             ring.wait_healthy()
             push_text(ring, 0, "counted")
             self.assertEqual(json.loads(ring.get("/status")[2])["sequence"], 1)
@@ -42,7 +42,7 @@ class Http(unittest.TestCase):
                 self.assertEqual(ring.get(path)[0], 200, path)
 
     def test_a_node_without_a_ring_lives_and_is_not_ready(self):
-        with HttpRing(3) as ring:
+        with PageRing(3) as ring:
             ring.wait_healthy()
             # The node is a ring of its own soon after the others have died, so somebody has to poll all the time.
             seen = set()
@@ -74,7 +74,7 @@ class Http(unittest.TestCase):
         # 127.0.0.2 is another address of this machine: who listens everywhere answers there, too.
         for bind, reached in ((None, False), ("*", True)):
             settings = {"ANEL_BIND": "*"} | ({"ANEL_HTTP_BIND": bind} if bind else {})
-            with self.subTest(bind=bind), HttpRing(1, **settings) as ring:
+            with self.subTest(bind=bind), PageRing(1, **settings) as ring:
                 ring.wait_healthy()
                 self.assertEqual(ring.get("/healthz")[0], 200)
                 with socket.create_connection(("127.0.0.2", ring.nodes[0].port), timeout=TIMEOUT):
@@ -84,7 +84,7 @@ class Http(unittest.TestCase):
                 self.assertEqual(refused == 0, reached)
 
     def test_a_viewer_on_another_machine_needs_the_token(self):
-        with HttpRing(1) as ring:
+        with PageRing(1) as ring:
             ring.wait_healthy()
             link = ring.anel("status", "--page", ring.data).stdout.strip()
             token = link.partition("?token=")[2]
@@ -117,7 +117,7 @@ class Http(unittest.TestCase):
             self.assertEqual([metrics[f"anel_http_{why}_total"] for why in ("without_token", "other_site", "malformed")], [16, 1, 1])
 
     def test_metrics_are_sound_documented_and_count(self):
-        with HttpRing(1) as ring:
+        with PageRing(1) as ring:
             ring.wait_healthy()
             with Dealer(ring, 0, "counter", 7) as client:
                 client.hello()
@@ -145,7 +145,7 @@ class Http(unittest.TestCase):
         self.assertLessEqual(documented, set(re.findall(r"^# TYPE (anel_\w+)", text, re.MULTILINE)))
 
     def test_the_lap_of_the_token_is_timed(self):
-        with HttpRing(3) as ring:
+        with PageRing(3) as ring:
             ring.wait_healthy()
             push_text(ring, 1, "a round")
             counts = [ring.metrics(node)["anel_lap_seconds_count"] for node in range(3)]
@@ -153,7 +153,7 @@ class Http(unittest.TestCase):
 
     def test_the_feed_tells_of_its_readers(self):
         feed_port, = free_ports(1)
-        with HttpRing(1, ANEL_FEED_PORT=str(feed_port)) as ring:
+        with PageRing(1, ANEL_FEED_PORT=str(feed_port)) as ring:
             ring.wait_healthy()
             push_text(ring, 0, "for a reader")
             output = read_output(ring)
@@ -184,7 +184,7 @@ class Http(unittest.TestCase):
             self.assertEqual((figure("answers_total"), figure("bytes_total")), (1, len(output)))
 
     def test_the_picture_shows_the_whole_ring_from_any_node(self):
-        with HttpRing(3) as ring:
+        with PageRing(3) as ring:
             ring.wait_healthy()
             until = functools.partial(wait_picture, ring.http[2])
             seen = until(lambda one: all(node["answers"] for node in one["nodes"]), "every node answers")
@@ -204,7 +204,7 @@ class Http(unittest.TestCase):
 
     def test_the_picture_shows_the_open_round_with_its_votes_and_bids(self):
         """With linger the message is gathered by a lap, whose last node is frozen."""
-        with HttpRing(3, ANEL_LINGER_MS="100") as ring:
+        with PageRing(3, ANEL_LINGER_MS="100") as ring:
             ring.wait_healthy()
             opener, = wait_until(lambda: [one for one in (ring.holder(),) if one is not None], "the token is parked")
             bidder, last = (opener + 1) % 3, (opener + 2) % 3
@@ -231,7 +231,7 @@ class Http(unittest.TestCase):
             until(rests, "the round is written, and the token rests with no bid")
 
     def test_many_browsers_and_a_frozen_node_cannot_keep_a_health_check_waiting(self):
-        with HttpRing(2) as ring, contextlib.ExitStack() as connections:
+        with PageRing(2) as ring, contextlib.ExitStack() as connections:
             def connect():
                 return connections.enter_context(socket.create_connection(("127.0.0.1", ring.http[0]), timeout=TIMEOUT))
             ring.wait_healthy()
@@ -247,7 +247,7 @@ class Http(unittest.TestCase):
             self.assertEqual({browser.recv(12, socket.MSG_WAITALL) for browser in browsers}, {b"HTTP/1.1 200"})
 
     def test_a_node_that_has_lost_others_shows_them_to_a_browser_that_comes_later(self):
-        with HttpRing(3) as ring:
+        with PageRing(3) as ring:
             ring.wait_healthy()
             for node in ring.nodes[:2]:
                 node.kill()
@@ -256,7 +256,7 @@ class Http(unittest.TestCase):
             self.assertEqual([(node["id"], node["answers"]) for node in seen["nodes"]], [(0, False), (1, False), (2, True)])
 
     def test_requests_that_never_end_cannot_keep_a_health_check_waiting(self):
-        with HttpRing(1) as ring:
+        with PageRing(1) as ring:
             ring.wait_healthy()
             tasks = f"/proc/{ring.nodes[0].process.pid}/task"
             threads = len(os.listdir(tasks))
@@ -267,7 +267,7 @@ class Http(unittest.TestCase):
                 self.assertLess(len(os.listdir(tasks)), threads + 4, "requests get no threads of their own")
 
     def test_a_request_has_a_limit_of_time_and_of_size_and_a_bad_one_gets_a_line(self):
-        with HttpRing(1) as ring:
+        with PageRing(1) as ring:
             def answer_to(request):
                 with socket.create_connection(("127.0.0.1", ring.http[0]), timeout=TIMEOUT) as one:
                     one.sendall(request)
@@ -284,7 +284,7 @@ class Http(unittest.TestCase):
                 wait_until(lambda: attack.cut > 0, "a request without an end is cut even if nobody else waits")
 
     def test_a_health_check_after_a_burst_of_unfinished_requests_is_answered_at_once(self):
-        with HttpRing(1) as ring, contextlib.ExitStack() as connections:
+        with PageRing(1) as ring, contextlib.ExitStack() as connections:
             def ask(request):
                 one = connections.enter_context(socket.create_connection(("127.0.0.1", ring.http[0]), timeout=TIMEOUT))
                 one.sendall(request)

@@ -133,7 +133,7 @@ class Outside(unittest.TestCase):
             self.goes_on(ring, 20)
 
     def test_text_appended_to_the_output_stops_a_node_and_repair_says_where_to_truncate(self):
-        for ring in self.hands_while_it_runs("output.txt", append, "somebody else wrote after them", "truncate -s "):
+        for ring in self.hands_while_it_runs("output.txt", append, "another program appended to the file", "truncate -s "):
             output = path_in(ring, "output.txt")
             said = self.repair(ring, code=1)
             own = int(re.search(rf"truncate -s (\d+) {output}; or keep it", said).group(1))
@@ -310,7 +310,7 @@ class Outside(unittest.TestCase):
             ("output.txt", edit_start, 12, "output.txt was changed somewhere in the", "anel repair /"),
             ("output.txt", replace, 12, "output.txt was replaced by another file", "--adopt"),
             (".anel", shutil.rmtree, 12, "there is no ledger beside it", "put that back"),
-            (".anel/ledger", os.remove, 11, ".anel/ledger is missing", "a copy of that file will do"),
+            (".anel/ledger", os.remove, 11, ".anel/ledger is missing", "also use a copy of that file"),
             (".anel/journal", shutil.rmtree, 11, ".anel/journal is missing", "put it back"),
             (newest_segment, os.remove, 11, "is missing", "put it back"),
             (".anel/checkpoint", shutil.rmtree, 11, ".anel/checkpoint is missing", "put it back"),

@@ -228,7 +228,7 @@ class Rotation(unittest.TestCase):
             os.remove(finished(ring)[2])
             differs = ring.anel("verify", ring.data)
             self.assertEqual(differs.returncode, 1)
-            self.assertIn("is missing between others", differs.stderr)
+            self.assertIn("is missing, although older and newer files exist", differs.stderr)
             self.check_read_fails(ring, "is not there")
             os.remove(unreadable := finished(ring)[1])
             os.mkdir(unreadable)

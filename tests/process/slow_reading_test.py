@@ -5,7 +5,7 @@ import os
 import pathlib
 import time
 
-from tests.support.http_ring import HttpRing
+from tests.support.http_ring import PageRing
 from tests.support.load import arm, read_output
 from tests.support.process import TIMEOUT, free_ports, is_stopped, main, wait_until
 from tests.support.reading import KnownRing, ReadingTest, held_at_open
@@ -47,7 +47,7 @@ class Slow(ReadingTest):
 
     def test_a_watch_tries_another_node_when_one_has_long_had_nothing_new(self):
         """On several machines, that one may be cut off from the others."""
-        ring = HttpRing(2)
+        ring = PageRing(2)
         ports = free_ports(2)
         for node, port in zip(ring.nodes, ports):
             node.environment["ANEL_FEED_PORT"] = str(port)

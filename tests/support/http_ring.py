@@ -5,10 +5,10 @@ import urllib.error
 import urllib.request
 
 from tests.support.process import BINARIES, TIMEOUT, wait_until
-from tests.support.ring import HttpRing as RingWithHttp
+from tests.support.ring import HttpRing
 
 
-class HttpRing(RingWithHttp):
+class PageRing(HttpRing):
     def __init__(self, nodes, **settings):
         super().__init__(BINARIES, nodes=nodes, settings=settings)
 

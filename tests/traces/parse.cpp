@@ -109,9 +109,9 @@ Connection connection_of(std::string text) {
 }  // namespace
 
 SuspectReason reason_named(std::string_view name) {
-    for (const auto reason :
-         {SuspectReason::link_dropped, SuspectReason::token_overdue, SuspectReason::join, SuspectReason::leave,
-          SuspectReason::fenced, SuspectReason::link_failed, SuspectReason::start_overdue, SuspectReason::bid_lost}) {
+    for (const auto reason : {SuspectReason::link_dropped, SuspectReason::token_overdue, SuspectReason::join,
+                              SuspectReason::leave, SuspectReason::epoch_must_end, SuspectReason::link_failed,
+                              SuspectReason::start_overdue, SuspectReason::bid_lost}) {
         if (name_of(reason) == name) return reason;
     }
     throw BadTrace{fmt::format("unknown reason: {}", name)};
@@ -232,7 +232,7 @@ Input input_of(const Term& term) {
     if (kind == "grant_refused") return GrantRefused{{term.number("newest")}, term.has("disk_full")};
     if (kind == "caught_up") return CaughtUp{history_of(term.at("history"))};
     if (kind == "refused") {
-        return RoundRefused{term.text("why") == "disk_full" ? DecideRefusal::disk_full : DecideRefusal::fenced};
+        return RoundRefused{term.text("why") == "disk_full" ? DecideRefusal::disk_full : DecideRefusal::epoch_must_end};
     }
     if (kind == "output_full") return OutputFull{record_of(term.at("record"))};
     if (kind == "written") return RoundWritten{};

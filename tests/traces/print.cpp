@@ -43,7 +43,8 @@ Term term_of(const Input& input) {
             },
             [](const CaughtUp& caught_up) { return Term{"caught_up"}("history", term_of(caught_up.history)); },
             [](const RoundRefused& refused) {
-                return Term{"refused"}("why", Term{refused.why == DecideRefusal::fenced ? "fenced" : "disk_full"});
+                return Term{"refused"}("why",
+                                       Term{refused.why == DecideRefusal::epoch_must_end ? "fenced" : "disk_full"});
             },
             [](const OutputFull& full) { return Term{"output_full"}("record", term_of(full.record)); },
             [](const RoundWritten&) { return Term{"written"}; },

@@ -117,7 +117,7 @@ std::string_view name_of(SuspectReason reason) {
         case SuspectReason::token_overdue: return "token_overdue";
         case SuspectReason::join: return "join";
         case SuspectReason::leave: return "leave";
-        case SuspectReason::fenced: return "fenced";
+        case SuspectReason::epoch_must_end: return "fenced";
         case SuspectReason::link_failed: return "link_failed";
         case SuspectReason::start_overdue: return "start_overdue";
         case SuspectReason::bid_lost: return "bid_lost";

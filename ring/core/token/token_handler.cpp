@@ -302,8 +302,6 @@ void TokenHandler::round_written(std::uint64_t hash) {
     finish_round(std::move(closed));
 }
 
-/// A checkpoint is due after enough rounds, bytes or segments. It is also due after an output rotation, because all
-/// nodes keep the old file open, and the journal keeps its rounds, until a checkpoint covers it.
 bool TokenHandler::checkpoint_if_due() {
     if (!backlog_.is_due(context_.config, file_rotated_) && !context_.has_many_segments) return false;
     checkpoint_began();

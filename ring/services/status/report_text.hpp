@@ -1,4 +1,4 @@
-// A node's report as JSON for `anel status` and the status page, and as metrics.
+// Formats a node's report as JSON, for `anel status` and the status page, and as Prometheus metrics.
 #pragma once
 
 #include <functional>
@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "ring/node/daemon.hpp"
+#include "ring/node/report.hpp"
 #include "ring/node/settings/settings.hpp"
 #include "ring/services/feed/feed_metrics.hpp"
 #include "ring/services/retention/retention_thread.hpp"
@@ -16,7 +16,7 @@
 
 namespace anel {
 
-/// The HealthMonitor sets it, and any thread reads it.
+/// Makes HealthMonitor's latest results available to other threads.
 class SharedHealth {
 public:
     void set(const ClusterHealth& health) {
@@ -33,34 +33,34 @@ private:
     ClusterHealth health_;
 };
 
-/// What stays the same from the start of a node to its end.
+/// Settings and references that remain valid for the lifetime of the node.
 struct ProcessInfo {
     Settings settings;
     Incarnation incarnation;
     Moment started;
-    const SharedHistogram& sync_us;  ///< how long syncs of the journal took
+    const SharedHistogram& sync_us;  ///< journal sync durations
     const FeedMetrics& output_feed;
-    /// What is wrong now with the servers that store the ledger, as lines for people.
+    /// Returns the current warnings about the NATS servers that store the ledger.
     std::function<std::vector<std::string>()> warnings;
-    const SharedHealth& health;  ///< empty on one folder
+    const SharedHealth& health;  ///< empty unless the ledger is replicated
     const RetentionThread& retention;
-    std::string power_cut_risk;  ///< of the data folder; empty: none is known
+    std::string power_cut_risk;  ///< why the data folder is unsafe on power loss; empty if no risk is known
 };
 
-/// The phase of the node in one word, for example "operational".
+/// Returns the name of the node's state, such as "operational".
 [[nodiscard]] std::string_view state_of(const NodeStatus& status);
-/// Why the node takes no messages; none: it takes them.
+/// Returns the reason why the node is rejecting messages, or nullopt if it accepts them.
 [[nodiscard]] std::optional<std::string_view> refuses_because(Readiness readiness);
-/// The node's warnings, each with its hint. It may take messages all the same.
+/// Returns the node's warnings. A node with warnings may still accept messages.
 [[nodiscard]] std::vector<std::string> warnings_of(const Report& report, const ProcessInfo& process);
 [[nodiscard]] nlohmann::ordered_json status_object(const Report& report, const ProcessInfo& process);
 [[nodiscard]] std::string status_json(const Report& report, const ProcessInfo& process);
-/// One line of JSON. Paths and names may contain bytes that are not UTF-8; these become the replacement character.
+/// Serializes JSON on one line, replacing invalid UTF-8 with U+FFFD.
 [[nodiscard]] std::string as_text(const nlohmann::ordered_json& json);
 
 /// The JSON document that nodes send each other for the status page: the status, the counters and the histograms.
 [[nodiscard]] std::string metrics_json(const Report& report, const ProcessInfo& process);
-/// In the text format of Prometheus. The HELP lines are the documentation of the metrics.
+/// Returns the metrics in the Prometheus text format. The metrics reference is generated from the HELP lines.
 [[nodiscard]] std::string metrics_text(const Report& report, const ProcessInfo& process);
 
 }  // namespace anel

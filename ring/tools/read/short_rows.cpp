@@ -1,7 +1,6 @@
 #include "ring/tools/read/short_rows.hpp"
 
 #include <fmt/format.h>
-#include <unistd.h>
 
 #include <ctime>
 
@@ -9,13 +8,6 @@
 
 namespace anel::command {
 namespace {
-
-bool output_has_colors() {
-    const char* no_color = std::getenv("NO_COLOR");
-    const char* terminal = std::getenv("TERM");
-    return ::isatty(STDOUT_FILENO) == 1 && (no_color == nullptr || *no_color == '\0') &&
-           (terminal == nullptr || std::string_view{terminal} != "dumb");
-}
 
 std::string local_time_text(WallTime time_us) {
     const std::time_t seconds = time_us / 1'000'000;

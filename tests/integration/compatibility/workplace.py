@@ -146,7 +146,7 @@ def interface():
     for command in anel_commands():
         text = help_of(ANEL, command)
         lines += [f"anel {command} {option}" for option in options_in(text)]
-        lines += [f"anel {command} ${variable}" for variable in re.findall(r"Env: ?(\w+)", text)]
+        lines += [f"anel {command} ${variable}" for variable in re.findall(r"[Ee]nv: ?(\w+)", text)]
     page = (REPOSITORY / "docs" / "reference" / "JSON.md").read_text(encoding="utf-8")
     for title, section in re.findall(r"(?m)^### (.*)\n((?s:.*?))(?=^##|\Z)", page):
         for names, kind in re.findall(r"(?m)^\| (`.*`) \| (.*) \| .* \|$", section):

@@ -39,14 +39,13 @@ def helps():
 def option(row):
     """One item of a list."""
     left, text = (row[:30], row[30:]) if "\n" not in row else row.split("\n")
-    left, *related = re.split(r" (Needs|Excludes): ", left.strip())
-    left, variable = re.fullmatch(r"(.*?)(?: \(Env:(\w+)\))?", left).groups()
-    left, default = re.fullmatch(r"(.*?)(?:=(\S+))?", " ".join(left.replace("REQUIRED", "").split())).groups()
-    notes = [escaped(text.strip()), "REQUIRED" in row and "Required", default and f"Default: {default}",
-             variable and f"Variable: `{variable}`"]
-    for kind, names in zip(related[::2], related[1::2]):
-        notes.append({"Needs": "Requires ", "Excludes": "Conflicts with "}[kind] + ", ".join(f"`{name}`" for name in sorted(names.split())))
-    return f"- `{left.replace('TEXT:', '')}`: {'. '.join(filter(None, notes))}.\n"
+    tag = r" \[(required|default|env|requires|conflicts with)(?:: (.*?))?\]"
+    notes = [escaped(re.sub(tag, "", text).strip())]
+    for kind, value in re.findall(tag, text):
+        names = ", ".join(f"`{name}`" for name in sorted(value.split()))
+        special = {"required": "Required", "default": f"Default: {value}", "env": f"Variable: {names}"}
+        notes.append(special.get(kind, f"{kind.capitalize()} {names}"))
+    return f"- `{left.strip()}`: {'. '.join(filter(None, notes))}.\n"
 
 
 def commands():

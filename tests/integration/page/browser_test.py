@@ -1,5 +1,7 @@
 """The status page in a real browser, on a ring of five: what it shows, by keyboard, in the dark, on a phone."""
 
+import collections
+import contextlib
 import importlib.util
 import json
 import os
@@ -8,8 +10,9 @@ import shutil
 import time
 import unittest
 
-from tests.support.http_ring import HttpRing
+from tests.support.http_ring import PageRing
 from tests.support.process import main, push_text, skip_file, wait_until
+from tests.support.ring import Dealer
 
 if not shutil.which("chromium") or not importlib.util.find_spec("websocket"):
     skip_file("chromium or python3-websocket is not installed")
@@ -24,7 +27,7 @@ VIEWS = "document.getElementById('views')?.textContent"
 class Page(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.ring = HttpRing(5)
+        cls.ring = PageRing(5)
         cls.addClassCleanup(lambda: cls.ring.__exit__(None, None, None))
         cls.ring.start()
         cls.ring.wait_healthy()
@@ -139,7 +142,7 @@ class Page(unittest.TestCase):
         self.until(f"/node 2 joined/i.test({since})", "the reason is told")
 
     def test_a_frozen_node_is_named_as_dropped(self):
-        with HttpRing(3, ANEL_SILENCE_MS="0") as ring:  # the shared ring would wait for it
+        with PageRing(3, ANEL_SILENCE_MS="0") as ring:  # the shared ring would wait for it
             ring.wait_healthy()
             self.browser.open(f"http://127.0.0.1:{ring.http[1]}/")
             ring.nodes[0].pause()
@@ -233,18 +236,75 @@ class Page(unittest.TestCase):
         self.browser.press(" ", "Space", " ")
         self.until("document.getElementById('output').innerText.includes('while it pauses')", "it goes on")
 
-    def test_the_token_moves_rests_when_parked_and_holds_still_with_reduced_motion(self):
-        place = "document.getElementById('token').getAttribute('cx')"
-        self.until("document.querySelectorAll('#members .member.holder').length === 1", "the token is parked")
-        self.until("/parked at node \\d/.test(document.getElementById('round').innerText)", "and the page says where")
-        self.browser.ask(f"window.settled = {place}; 0")
-        wait_until(lambda: self.browser.ask(f"window.before = window.settled; window.settled = {place}; "
-                                            "window.before === window.settled"), "a parked token rests", step=0.5)
+    def test_the_diagram_its_caption_and_the_table_agree_on_where_the_token_is(self):
+        self.until("shown?.ring.parked && shown.ring.alive.length === 5 && (window.rest = shown)", "the ring is idle")
+        self.browser.ask("""document.getElementById('pause').click();
+            window.drawn = (holders, parked, seen_by, hop) => {
+                const nodes = rest.picture.nodes.map((node) => ({...node, status: {...node.status, state: 'operational',
+                    epoch: 999, members: rest.ring.members, holder: holders.includes(node.id), parked}}));
+                draw({...rest.picture, nodes, token: {epoch: 999, hop, seen_by, open: null}});
+                const all = (selector) => [...document.querySelectorAll(selector)];
+                const centre = (one) => { const box = one.getBoundingClientRect(); return [box.x + box.width / 2, box.y + box.height / 2]; };
+                const [x, y] = centre(at('token'));
+                const delay = (arc) => arc.getAnimations()[0]?.effect.getTiming().delay;
+                return [all('.member .body').map(centre).findIndex(([a, b]) => Math.hypot(a - x, b - y) < 50),
+                        all('#nodes tbody tr').map((row) => row.cells[2].textContent).join(),
+                        at('round').textContent.match(/The token (.*?node \\d)/)[1],
+                        all('.arc').filter((arc) => delay(arc) != null).sort((a, b) => delay(a) - delay(b))
+                            .map((arc) => all('.arc').indexOf(arc))];
+            }; 0""")
+        # The last item lists the animated links, each by the node where it starts.
+        for arguments, expected in (("[4], true, 4, 4", [4, ",,,,parked here", "is parked at node 4", []]),
+                                    ("[4], false, 4, 4", [4, ",,,,here", "is at node 4", []]),
+                                    ("[0, 1], false, 1, 6", [1, ",here,,,", "is at node 1", [4, 0]]),
+                                    ("[], false, 2, 98", [2, ",,last seen here,,", "was last seen at node 2", [2, 3, 4, 0, 1]])):
+            self.assertEqual(self.browser.ask(f"drawn({arguments})"), expected)
         self.browser.prefer(reduced_motion="reduce")
-        self.assertEqual(self.browser.ask("tokenMotion(shown.ring, {point: {hops: 100}}).speed"), 0)
-        self.browser.prefer(reduced_motion="no-preference")
-        moving = "tokenMotion({...shown.ring, parked: false}, {point: {hops: 100}}).speed"
-        self.assertGreater(self.browser.ask(moving), 0)
+        self.assertEqual(self.browser.ask("drawn([3], false, 3, 103)"), [3, ",,,here,", "is at node 3", []])
+
+    def test_the_last_round_matches_the_ledger_and_names_its_writer(self):
+        """The linger usually puts all messages in one round, but the expectations come from whatever was written."""
+        for output_format, each in ("classic", 1), ("jsonl", 4):
+            with self.subTest(output_format), PageRing(3, ANEL_FORMAT=output_format, ANEL_LINGER_MS="300") as ring:
+                ring.wait_healthy()
+                self.browser.open(f"http://127.0.0.1:{ring.http[1]}/")
+                self.until("document.querySelectorAll('.member').length === 3 && !at('last_none').hidden", "there is no round")
+                with contextlib.ExitStack() as stack:
+                    clients = [stack.enter_context(Dealer(ring, node, f"client {node}", 1)) for node in range(3)]
+                    for client in clients:
+                        client.hello()
+                    for client, offset in zip(clients, (3, 1, 2)):
+                        client.push(1, [[2**60 + 10 * number + offset, f"<b>olá {number}{offset}".encode()] for number in range(each)])
+                    for client in clients:
+                        client.receive_ack(each)
+                self.check_last_round(ring)
+                for node in range(3):
+                    self.check_writer(ring, node)
+                self.open(1)
+
+    def check_last_round(self, ring):
+        stored = [json.loads(line) for line in ring.anel("read", ring.data, "--json").stdout.splitlines()]
+        last = [row for row in stored if row["round"] == stored[-1]["round"]]
+        self.until(f"at('last_number').textContent === 'round {last[0]['round']}'", "the round is shown")
+        self.assertEqual(self.browser.ask("[...at('last_messages').rows].map((row) => [...row.cells].map((cell) => cell.textContent))"),
+                         [[str(row["sequence"]), f"node {row['node']}", *([str(row["timestamp"])] if "timestamp" in row else []),
+                           row["message"]] for row in last[:10]])
+        bids = re.findall(r"Node (\d) added (\d+)", self.browser.ask("at('last_bids').textContent"))
+        self.assertEqual({int(node): int(count) for node, count in bids}, collections.Counter(row["node"] for row in last))
+        self.assertEqual(self.browser.ask("at('last_more').textContent"), f"and {len(last) - 10} more" if len(last) > 10 else "")
+        for name, width, phone in ("phone", 360, True), ("screen", 1200, False):
+            self.browser.screen(width, 800, phone)
+            self.assertLessEqual(self.browser.ask("document.documentElement.scrollWidth"), width)
+            self.look(f"round-{name}")
+
+    def check_writer(self, ring, via):
+        def written():
+            return [ring.metrics(node.id)["anel_messages_decided_total"] for node in ring.nodes]
+        before = written()
+        push_text(ring, via, f"via {via}")
+        writer, = (node for node, count in enumerate(written()) if count > before[node])
+        self.until(f"at('last_messages').textContent.endsWith('via {via}') && "
+                   f"at('last_writer').textContent === '2. Node {writer}, the holder, wrote it'", "the writer is named")
 
     def test_the_page_fits_and_is_readable_in_dark_and_light_on_a_screen_and_on_a_phone(self):
         grounds = set()

@@ -8,10 +8,10 @@ import sys
 FOLDER = os.path.abspath(sys.argv[1]) if len(sys.argv) > 1 else sys.exit(__doc__)
 
 from tests.integration.page.browser import Browser
-from tests.support.http_ring import HttpRing
+from tests.support.http_ring import PageRing
 from tests.support.process import BINARIES, wait_until
 
-WIDTH, HEIGHT = 1200, 1215
+WIDTH, HEIGHT = 1200, 1600
 SHOWN_AFTER_S = 55  # the charts show one minute, and are almost full by then
 
 
@@ -30,12 +30,12 @@ def take(ring):
         wait_until(lambda: browser.ask("document.querySelectorAll('#members .member').length === 5"), "the ring is drawn")
         wait_until(lambda: browser.ask(f"performance.now() > {SHOWN_AFTER_S * 1000}"), "the charts have run", step=0.5)
         for scheme in ("light", "dark"):
-            browser.prefer(color_scheme=scheme, reduced_motion="reduce")  # so that the token is drawn at its holder
+            browser.prefer(color_scheme=scheme, reduced_motion="reduce")
             browser.picture(os.path.join(FOLDER, f"page-{scheme}.png"), whole=False)
 
 
 if __name__ == "__main__":
-    with HttpRing(5, ANEL_LINGER_MS="800") as ring:
+    with PageRing(5, ANEL_LINGER_MS="800") as ring:
         ring.wait_healthy()
         people = clients(ring)
         try:

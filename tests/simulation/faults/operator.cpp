@@ -3,8 +3,8 @@
 #include <fmt/format.h>
 
 #include "ring/ledger/file_ledger.hpp"
+#include "ring/services/backup/backup.hpp"
 #include "ring/services/inspect/audit.hpp"
-#include "ring/services/inspect/backup.hpp"
 #include "ring/services/retention/compress.hpp"
 #include "ring/services/retention/prune.hpp"
 

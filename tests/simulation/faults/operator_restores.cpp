@@ -1,7 +1,7 @@
 // What the operator does to whole folders: restores, migrations, and the hints that nodes name when they end.
 #include <fmt/format.h>
 
-#include "ring/services/inspect/migrate.hpp"
+#include "ring/services/backup/migrate.hpp"
 #include "tests/simulation/faults/operator.hpp"
 
 namespace anel::simulation {

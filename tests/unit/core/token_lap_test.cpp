@@ -106,7 +106,7 @@ BOOST_AUTO_TEST_CASE(a_fenced_decide_ends_the_epoch_and_forwards_nothing) {
     stand.take(stand.open_by_self(5));
     const auto before = stand.context.tip.round;
     stand.forget();
-    stand.token_handler.round_refused(DecideRefusal::fenced);
+    stand.token_handler.round_refused(DecideRefusal::epoch_must_end);
     BOOST_TEST(stand.sent().empty());
     BOOST_TEST((stand.context.tip.round == before));
     BOOST_REQUIRE(stand.token_handler.take_suspicion().has_value());

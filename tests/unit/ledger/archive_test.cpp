@@ -7,8 +7,8 @@
 #include <fstream>
 #include <set>
 
+#include "ring/services/backup/backup.hpp"
 #include "ring/services/inspect/audit.hpp"
-#include "ring/services/inspect/backup.hpp"
 #include "ring/services/retention/compress.hpp"
 #include "ring/services/retention/prune.hpp"
 #include "tests/unit/common/seed.hpp"

@@ -5,7 +5,7 @@
 #include <boost/test/unit_test.hpp>
 #include <set>
 
-#include "ring/services/inspect/backup.hpp"
+#include "ring/services/backup/backup.hpp"
 #include "ring/services/inspect/backup_commit.hpp"
 #include "ring/services/retention/compress.hpp"
 #include "ring/services/retention/prune.hpp"
@@ -276,8 +276,8 @@ BOOST_AUTO_TEST_CASE(makes_no_first_backup_of_damaged_text) {
 }
 
 BOOST_AUTO_TEST_CASE(refuses_to_leave_a_gap) {
-    Case{"aca|aracp"}.check_refusal("has removed what follows");
-    Case{"aca|raracp"}.check_refusal("has removed what follows");
+    Case{"aca|aracp"}.check_refusal("has already deleted the following messages");
+    Case{"aca|raracp"}.check_refusal("has already deleted the following messages");
 }
 
 BOOST_AUTO_TEST_CASE(refuses_another_ledger) {

@@ -98,7 +98,7 @@ BOOST_AUTO_TEST_CASE(a_node_that_slept_through_trimming_gets_the_checkpoint) {
     BOOST_TEST(history->snapshot->round.value == 4U);
     BOOST_REQUIRE(history->rounds.size() == 1U);
     BOOST_TEST(history->tip.round.value == 5U);
-    BOOST_TEST((sleeper->write_record({1}, make_round(2)).error().code == ErrorCode::fenced));
+    BOOST_TEST((sleeper->write_record({1}, make_round(2)).error().code == ErrorCode::epoch_must_end));
     BOOST_TEST(sleeper->segment_state({1})->sealed);
 }
 
@@ -153,7 +153,7 @@ BOOST_AUTO_TEST_CASE(a_trimmed_number_that_a_sleeper_links_again_is_a_void_grant
             return 1;
         }
         auto grant = (*slow)->grant({1});
-        return !grant && grant.error().code == ErrorCode::fenced ? 0 : 2;
+        return !grant && grant.error().code == ErrorCode::epoch_must_end ? 0 : 2;
     });
     int status = 0;
     BOOST_REQUIRE(::waitpid(sleeper, &status, WUNTRACED) == sleeper);

@@ -89,7 +89,7 @@ private:
                 segment_ = *next;
                 return true;
             }
-            if (next.error().code == ErrorCode::fenced) {
+            if (next.error().code == ErrorCode::epoch_must_end) {
                 return granted();  // the view ends
             }
             if (!again(next.error())) {
@@ -106,7 +106,7 @@ private:
     bool add(const RoundRecord& round) {
         while (true) {
             auto done = add_round(*node_, segment_, round, site_);
-            if (!done && done.error().code == ErrorCode::fenced) {
+            if (!done && done.error().code == ErrorCode::epoch_must_end) {
                 return granted();  // it is decided, and its text found no space: the next grant writes that
             }
             if (done || !again(done.error())) {

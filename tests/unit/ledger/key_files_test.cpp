@@ -5,7 +5,7 @@
 #include <boost/test/unit_test.hpp>
 #include <thread>
 
-#include "ring/services/inspect/backup.hpp"
+#include "ring/services/backup/backup.hpp"
 #include "ring/services/keys/key_files.hpp"
 #include "tests/unit/common/seed.hpp"
 #include "tests/unit/ledger/world/recording_disk.hpp"

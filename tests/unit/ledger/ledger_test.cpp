@@ -93,8 +93,8 @@ BOOST_AUTO_TEST_CASE(a_sealed_segment_fences_its_holder) {
     const auto grant = must_grant(*candidate, old.epoch.value);
     BOOST_TEST(grant.epoch.value == 2U);
     BOOST_TEST(grant.segment.value == 2U);
-    BOOST_TEST((stale->decide(old.segment, {2}).error().code == ErrorCode::fenced));
-    BOOST_TEST((stale->write_record(old.segment, RoundRecord{record}).error().code == ErrorCode::fenced));
+    BOOST_TEST((stale->decide(old.segment, {2}).error().code == ErrorCode::epoch_must_end));
+    BOOST_TEST((stale->write_record(old.segment, RoundRecord{record}).error().code == ErrorCode::epoch_must_end));
     // Its record was complete, so the grant has counted it.
     must_append(*candidate, grant.segment, make_round(3, "new"));
     BOOST_TEST(folder.output() == text_of(1) + text_of(2, "stale") + text_of(3, "new"));
@@ -109,8 +109,8 @@ BOOST_AUTO_TEST_CASE(a_taken_slot_fences_the_node_that_comes_second) {
     BOOST_REQUIRE(second->read({0}).has_value());
     BOOST_REQUIRE(second->write_record(grant.segment, make_round(1)).has_value());
     must_append(*first, grant.segment, make_round(1));
-    BOOST_TEST((second->decide(grant.segment, {1}).error().code == ErrorCode::fenced));
-    BOOST_TEST((second->write_record(grant.segment, make_round(1)).error().code == ErrorCode::fenced));
+    BOOST_TEST((second->decide(grant.segment, {1}).error().code == ErrorCode::epoch_must_end));
+    BOOST_TEST((second->write_record(grant.segment, make_round(1)).error().code == ErrorCode::epoch_must_end));
 }
 
 // The trap: a candidate that slept seals a healthy epoch.
@@ -156,7 +156,7 @@ BOOST_AUTO_TEST_CASE(rotation_goes_on_in_the_same_epoch) {
     BOOST_TEST(history->rounds.size() == 2U);
     BOOST_TEST(history->tip.epoch.value == 1U);
     BOOST_TEST(history->tip.segment.value == 2U);
-    BOOST_TEST((ledger->rotate(grant.segment, {1}, std::nullopt).error().code == ErrorCode::fenced));
+    BOOST_TEST((ledger->rotate(grant.segment, {1}, std::nullopt).error().code == ErrorCode::epoch_must_end));
     const auto words = ledger->segment_state(grant.segment);
     BOOST_TEST(words->sealed);
     BOOST_TEST(words->durable.value == 1U);
@@ -170,7 +170,7 @@ BOOST_AUTO_TEST_CASE(a_rotation_after_a_round_that_is_not_the_last_is_fenced) {
     must_append(*slow, grant.segment, make_round(1));
     BOOST_REQUIRE(other->read({0}).has_value());
     must_append(*other, grant.segment, make_round(2));
-    BOOST_TEST((slow->rotate(grant.segment, {1}, std::nullopt).error().code == ErrorCode::fenced));
+    BOOST_TEST((slow->rotate(grant.segment, {1}, std::nullopt).error().code == ErrorCode::epoch_must_end));
     BOOST_TEST(!other->segment_state(grant.segment)->sealed);
     must_append(*other, grant.segment, make_round(3));
 }
@@ -182,7 +182,7 @@ BOOST_AUTO_TEST_CASE(a_decided_round_without_space_in_the_output_is_no_refusal) 
     BOOST_REQUIRE(ledger->write_record(grant.segment, make_round(1)).has_value());
     BOOST_REQUIRE(ledger->decide(grant.segment, {1}).has_value());
     const Armed armed{"output.write=error:ENOSPC"};
-    BOOST_TEST((ledger->write_output({1}).error().code == ErrorCode::fenced));
+    BOOST_TEST((ledger->write_output({1}).error().code == ErrorCode::epoch_must_end));
 }
 
 BOOST_AUTO_TEST_CASE(a_sync_tells_that_rounds_are_durable) {

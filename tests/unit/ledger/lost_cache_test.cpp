@@ -4,8 +4,8 @@
 #include <boost/test/data/test_case.hpp>
 #include <boost/test/unit_test.hpp>
 
+#include "ring/services/backup/backup.hpp"
 #include "ring/services/inspect/audit.hpp"
-#include "ring/services/inspect/backup.hpp"
 #include "tests/unit/ledger/world/messages.hpp"
 #include "tests/unit/ledger/world/world.hpp"
 
@@ -64,7 +64,7 @@ BOOST_DATA_TEST_CASE_F(ThreeRounds, everybody_finds_all_records_whatever_the_wor
 
 BOOST_FIXTURE_TEST_CASE(a_holder_whose_word_went_back_is_fenced_and_loses_no_round, ThreeRounds) {
     set_words(1, 1);
-    BOOST_TEST((append(*holder, {1}, make_round(4)).error().code == ErrorCode::fenced));
+    BOOST_TEST((append(*holder, {1}, make_round(4)).error().code == ErrorCode::epoch_must_end));
     BOOST_TEST(holder->segment_state({1})->decided.value == 3U);
     BOOST_TEST(holder->read({3})->tip.round.value == 3U);
     must_append(*holder, must_grant(*holder, 1).segment, make_round(4));
@@ -74,7 +74,7 @@ BOOST_FIXTURE_TEST_CASE(a_holder_whose_word_went_back_is_fenced_and_loses_no_rou
 BOOST_FIXTURE_TEST_CASE(a_paused_holder_is_fenced_even_if_the_seal_is_lost, ThreeRounds) {
     static_cast<void>(must_grant(*must_open(options_for(folder)), 1));
     set_words(3, 3);
-    BOOST_TEST((append(*holder, {1}, make_round(4)).error().code == ErrorCode::fenced));
+    BOOST_TEST((append(*holder, {1}, make_round(4)).error().code == ErrorCode::epoch_must_end));
 }
 
 // The trap: the holder wakes up, and writes its text over that of a newer round.

@@ -82,7 +82,7 @@ private:
         const auto old_segment = segment_;
         segment_ = must_grant(*node_, 1).segment;
         say("one", 100);
-        BOOST_REQUIRE((old->write_record(old_segment, RoundRecord{round}).error().code == ErrorCode::fenced));
+        BOOST_REQUIRE((old->write_record(old_segment, RoundRecord{round}).error().code == ErrorCode::epoch_must_end));
         add(site_.book.hello("two"));
         say("two");
         sync();
@@ -97,7 +97,7 @@ private:
         auto old = std::exchange(node_, must_open(options_of(site_)));
         const auto old_segment = segment_;
         segment_ = must_grant(*node_, 2).segment;
-        BOOST_REQUIRE((old->decide(old_segment, stale.round).error().code == ErrorCode::fenced));
+        BOOST_REQUIRE((old->decide(old_segment, stale.round).error().code == ErrorCode::epoch_must_end));
         say("two");
         sync();
         say("one");
@@ -176,6 +176,7 @@ private:
         Site site{disk_, site_.book, 'B'};
         if (dice_.once_in(12)) disk_.record();
         recover(site, vouched, moment);
+        BOOST_REQUIRE_EQUAL(disk_.vouched(), site.book.rounds());
         const auto recovery = disk_.take_moments();
         const Book book_then = site.book;
         reboot_and_audit(site);

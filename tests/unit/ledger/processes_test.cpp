@@ -73,7 +73,7 @@ int struggle(const Folder& folder, std::uint64_t self, const Shared& shared) {
         applied = history->tip.round;
         auto grant = (*ledger)->grant(history->tip.epoch);
         if (!grant) {
-            if (grant.error().code != ErrorCode::fenced && grant.error().code != ErrorCode::newer_epoch) {
+            if (grant.error().code != ErrorCode::epoch_must_end && grant.error().code != ErrorCode::newer_epoch) {
                 return give_up(3, grant.error());
             }
             continue;
@@ -87,7 +87,7 @@ int struggle(const Folder& folder, std::uint64_t self, const Shared& shared) {
         for (int turn = 0; turn < 200 && shared[0] == 0; ++turn) {
             if (auto done = append(**ledger, segment, make_round(applied.value + 1, who, applied.value % 5000));
                 !done) {
-                if (done.error().code != ErrorCode::fenced) {
+                if (done.error().code != ErrorCode::epoch_must_end) {
                     return give_up(5, done.error());
                 }
                 break;
@@ -100,7 +100,7 @@ int struggle(const Folder& folder, std::uint64_t self, const Shared& shared) {
                 auto next =
                     (*ledger)->rotate(segment, applied, turn % 100 == 40 ? std::optional<WallTime>{1} : std::nullopt);
                 if (!next) {
-                    if (next.error().code != ErrorCode::fenced) {
+                    if (next.error().code != ErrorCode::epoch_must_end) {
                         return give_up(6, next.error());
                     }
                     break;
@@ -131,7 +131,9 @@ BOOST_AUTO_TEST_CASE(exactly_one_of_several_simultaneous_candidates_wins) {
                 if (grant) {
                     return append(**ledger, grant->segment, make_round(1)) ? 0 : 8;
                 }
-                return grant.error().code == ErrorCode::fenced || grant.error().code == ErrorCode::newer_epoch ? 1 : 7;
+                return grant.error().code == ErrorCode::epoch_must_end || grant.error().code == ErrorCode::newer_epoch
+                           ? 1
+                           : 7;
             }));
         }
         int winners = 0;
@@ -166,7 +168,7 @@ BOOST_AUTO_TEST_CASE(every_slot_of_a_shared_segment_is_decided_once) {
                     ++shared[1];
                 }
             }
-            return (*segment)->word() == slots ? 0 : 1;
+            return (*segment)->state() == slots ? 0 : 1;
         }));
     }
     for (const int decider : deciders) {

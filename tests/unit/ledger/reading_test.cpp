@@ -7,8 +7,8 @@
 #include <numeric>
 
 #include "ring/core/output_format.hpp"
+#include "ring/services/backup/backup.hpp"
 #include "ring/services/inspect/audit.hpp"
-#include "ring/services/inspect/backup.hpp"
 #include "ring/services/inspect/repair.hpp"
 #include "ring/services/reading/round_watch.hpp"
 #include "tests/unit/common/seed.hpp"
@@ -138,9 +138,9 @@ BOOST_AUTO_TEST_CASE(in_a_replica_a_message_is_given_once_it_is_decided) {
     writer.add(2);
     FileSystem files;
     DurableRounds rounds{files, open_to_read(files, folder.path()).value()};
-    BOOST_TEST((rounds.refresh(Evidence::words) && rounds.last_sequence().value == 0U));
+    BOOST_TEST((rounds.refresh(Evidence::counters) && rounds.last_sequence().value == 0U));
     std::ofstream{folder.path() / ".anel/replica"}.close();
-    BOOST_TEST((rounds.refresh(Evidence::words) && rounds.last_sequence().value == 2U));
+    BOOST_TEST((rounds.refresh(Evidence::counters) && rounds.last_sequence().value == 2U));
 }
 
 // The trap: a reader sees text that a power cut would take back.
@@ -156,10 +156,10 @@ BOOST_AUTO_TEST_CASE(a_message_is_given_once_it_is_durable) {
     const auto grant = must_grant(*ledger, 0);
     must_append(*ledger, grant.segment, make_round(1));
     must_append(*ledger, grant.segment, make_round(2));
-    BOOST_TEST(last_by(Evidence::words) == 0U);
+    BOOST_TEST(last_by(Evidence::counters) == 0U);
     must_sync(*ledger, grant.segment, 2);
     must_append(*ledger, grant.segment, make_round(3));
-    BOOST_TEST(last_by(Evidence::words) == 2U);
+    BOOST_TEST(last_by(Evidence::counters) == 2U);
     BOOST_TEST(files.syncs == 0);
     BOOST_TEST(last_by(Evidence::records) == 3U);
     BOOST_TEST(files.syncs == 1);

@@ -89,8 +89,8 @@ BOOST_AUTO_TEST_CASE(nothing_is_decided_in_a_segment_of_another_boot) {
         must_append(*ledger, grant.segment, make_round(1));
     }
     auto ledger = must_open(on(folder, 'B'));
-    BOOST_TEST((ledger->write_record({1}, make_round(2)).error().code == ErrorCode::fenced));
-    BOOST_TEST((ledger->rotate({1}, {1}, std::nullopt).error().code == ErrorCode::fenced));
+    BOOST_TEST((ledger->write_record({1}, make_round(2)).error().code == ErrorCode::epoch_must_end));
+    BOOST_TEST((ledger->rotate({1}, {1}, std::nullopt).error().code == ErrorCode::epoch_must_end));
 }
 
 BOOST_AUTO_TEST_CASE(rounds_below_the_durable_word_must_be_there) {

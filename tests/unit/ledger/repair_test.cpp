@@ -8,8 +8,8 @@
 
 #include "ring/core/sessions.hpp"
 #include "ring/os/folder_lock.hpp"
+#include "ring/services/backup/backup.hpp"
 #include "ring/services/inspect/audit.hpp"
-#include "ring/services/inspect/backup.hpp"
 #include "ring/services/inspect/repair.hpp"
 #include "tests/unit/ledger/world/mortal.hpp"
 #include "tests/unit/ledger/world/world.hpp"
@@ -384,7 +384,7 @@ BOOST_AUTO_TEST_CASE(a_repair_writes_nothing_into_an_output_that_is_shifted_or_o
         std::ofstream{folder.path() / "output.txt", std::ios::binary} << text;
         const auto report = repair(options_of(folder, mode));
         BOOST_REQUIRE(!report);
-        BOOST_TEST(report.error().message().find("has other text where the journal's rounds belong") !=
+        BOOST_TEST(report.error().message().find("does not match the journal at the expected offsets") !=
                    std::string::npos);
         BOOST_TEST((folder.output() == text));
     }

@@ -6,8 +6,8 @@
 #include <set>
 #include <thread>
 
+#include "ring/services/backup/backup.hpp"
 #include "ring/services/inspect/audit.hpp"
-#include "ring/services/inspect/backup.hpp"
 #include "ring/services/inspect/repair.hpp"
 #include "ring/services/retention/disk_space.hpp"
 #include "ring/services/retention/prune.hpp"

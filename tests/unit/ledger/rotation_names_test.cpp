@@ -200,7 +200,7 @@ bool sleeps(int calls, const std::function<Result<void>(FileLedger&, SegmentNumb
         return false;
     }
     if (!done) {
-        BOOST_TEST((done.error().code == ErrorCode::fenced), done.error().message());
+        BOOST_TEST((done.error().code == ErrorCode::epoch_must_end), done.error().message());
     }
     // Whoever comes next finds all, and the name of the newest.
     slow.reset();

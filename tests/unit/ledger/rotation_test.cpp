@@ -4,8 +4,8 @@
 #include <functional>
 
 #include "ring/ledger/output/output_reader.hpp"
+#include "ring/services/backup/backup.hpp"
 #include "ring/services/inspect/audit.hpp"
-#include "ring/services/inspect/backup.hpp"
 #include "tests/unit/ledger/world/world.hpp"
 #include "tests/unit/why.hpp"
 
@@ -268,7 +268,9 @@ BOOST_AUTO_TEST_CASE(a_rotated_file_that_was_edited_or_is_missing_between_others
     fs::rename(folder.path() / "kept", folder.path() / "output.000002.txt");
     clean_audit(folder);
     fs::rename(folder.path() / "output.000003.txt", folder.path() / "kept");
-    finds("output.000003.txt is missing between others: put it back, or remove those before it too");
+    finds(
+        "output.000003.txt is missing, although older and newer files exist: put it back, or remove all older files "
+        "too");
     fs::rename(folder.path() / "kept", folder.path() / "output.000003.txt");
     std::ofstream{folder.path() / "output.000003.txt", std::ios::app} << "more";
     finds("output.000003.txt has 700086 bytes, the ring wrote 700082");

@@ -314,7 +314,7 @@ BOOST_AUTO_TEST_CASE(a_node_that_is_paused_at_any_call_of_a_round_or_a_rotation_
             BOOST_TEST(calls > 8);
             return;
         }
-        BOOST_TEST((done || done.error().code == ErrorCode::fenced), why(done));
+        BOOST_TEST((done || done.error().code == ErrorCode::epoch_must_end), why(done));
         BOOST_TEST(yard.rounds_after_a_power_cut() == yard.round);
         yard.check();
     }

@@ -1,7 +1,7 @@
 // What clients are refused for their keys, and how the refusal reaches the right request.
 #include <boost/test/unit_test.hpp>
 
-#include "ring/services/keys/client_keys.hpp"
+#include "ring/transport/client_keys.hpp"
 
 using namespace anel;
 

@@ -6,9 +6,9 @@
 #include <boost/test/unit_test.hpp>
 #include <thread>
 
-#include "ring/services/keys/key_pair.hpp"
 #include "ring/transport/client_port.hpp"
 #include "ring/transport/frames.hpp"
+#include "ring/transport/key_pair.hpp"
 #include "tests/unit/transport/connects.hpp"
 #include "tests/unit/wait_until.hpp"
 

@@ -5,7 +5,7 @@
 #include "ring/core/token/round_builder.hpp"
 #include "ring/os/bytes.hpp"
 #include "ring/services/feed/waiting_readers.hpp"
-#include "ring/services/keys/client_keys.hpp"
+#include "ring/transport/client_keys.hpp"
 #include "ring/transport/frames.hpp"
 #include "tests/verification/fuzz/target.hpp"
 

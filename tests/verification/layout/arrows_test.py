@@ -13,6 +13,10 @@ from tests.support.harness import BINARIES, REPOSITORY
 RING = ["ring/core", "ring/os", "ring/ledger"]
 HTTP, KEYS, READING, INSPECT, RETENTION = (f"ring/services/{name}"
                                            for name in ("http", "keys", "reading", "inspect", "retention"))
+# The transport defines the key types, and KEYS reads them from files.
+KEY_TYPES = ["ring/transport/key_pair.hpp", "ring/transport/client_keys.hpp"]
+# The status service sees a node's report and settings, but not its main loop or backend.
+REPORT = ["ring/node/settings", *(f"ring/node/{name}.hpp" for name in ("report", "observer", "ack_timer", "histogram"))]
 # What each module may include beside itself and `common`. A file is in the module with the longest path that it begins
 # with.
 ARROWS = {
@@ -23,18 +27,19 @@ ARROWS = {
     "ring/ledger/output": ["ring/core", "ring/os"],
     "ring/ledger/journal": ["ring/core", "ring/os", "ring/ledger/output"],
     "ring/ledger": ["ring/core", "ring/os"],
-    "ring/transport": ["ring/core", KEYS],
-    HTTP: ["ring/core", "ring/os", KEYS, "ring/transport"],
-    KEYS: ["ring/core", "ring/os"],
+    "ring/transport": ["ring/core"],
+    HTTP: ["ring/core", "ring/os", "ring/transport"],
+    KEYS: ["ring/core", "ring/os", *KEY_TYPES],
     READING: [*RING, KEYS],
     RETENTION: [*RING, KEYS, READING],
-    INSPECT: [*RING, KEYS, READING],
+    INSPECT: [*RING, KEYS, *KEY_TYPES, READING],
+    "ring/services/backup": [*RING, KEYS, READING, INSPECT],
     "ring/services/signing": [*RING, READING, INSPECT],
     "ring/services/feed": [*RING, KEYS, READING, "ring/transport"],
     "ring/services/replicated": [*RING, HTTP, KEYS, READING, INSPECT, "ring/transport"],
-    "ring/node/settings": [*RING, KEYS, READING, RETENTION, "ring/transport", "ring/services/replicated"],
-    "ring/node": [*RING, KEYS, READING, RETENTION, "ring/transport"],
-    "ring/services/status": [*RING, HTTP, KEYS, READING, RETENTION, "ring/transport", "ring/node", "ring/services/feed",
+    "ring/node/settings": [*RING, "ring/transport", "ring/services/replicated"],
+    "ring/node": [*RING, READING, "ring/transport"],
+    "ring/services/status": [*RING, HTTP, KEYS, READING, RETENTION, "ring/transport", *REPORT, "ring/services/feed",
                              "ring/services/replicated"],
     "ring/node/backend": [*RING, "ring/transport", "ring/node", "ring/services"],
     "ring/node/main.cpp": [*RING, "ring/transport", "ring/node", "ring/services"],

@@ -30,7 +30,7 @@ bool waiting[TAGS];     /* a file waits under this name */
 byte tags = 0;
 byte boot = 0;
 
-/* As FileLedger::rotate_output and OutputWriter::rename_next do. Each line of its own can be the last one for a long time. */
+/* As OutputRecovery::recover_previous_file and OutputWriter::rename_next do. Each line of its own can be the last one for a long time. */
 inline enter(s) {
     if
     :: s > 1 && boot_of[s] != boot ->

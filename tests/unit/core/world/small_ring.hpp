@@ -271,7 +271,7 @@ struct SmallRing {
         const auto& record = ask.record;
         ++asked_to_decide;
         if (!ledger.writable(ask.segment) || record.round != ledger.tip().round.next())
-            return RoundRefused{DecideRefusal::fenced};
+            return RoundRefused{DecideRefusal::epoch_must_end};
         if (ledger.disk_full) return RoundRefused{DecideRefusal::disk_full};
         if (ledger.rounds_in_file != 0 && ledger.rounds.size() - ledger.files.back() >= ledger.rounds_in_file) {
             return OutputFull{record};
@@ -293,7 +293,7 @@ struct SmallRing {
         return {};
     }
     std::optional<Input> act(NodeId, Host&, const RotateSegment& rotate) {
-        if (!ledger.writable(rotate.current)) return RoundRefused{DecideRefusal::fenced};
+        if (!ledger.writable(rotate.current)) return RoundRefused{DecideRefusal::epoch_must_end};
         if (ledger.disk_full && !ledger.space_for_segments) return RoundRefused{DecideRefusal::disk_full};
         if (rotate.new_output) ledger.files.push_back(ledger.rounds.size());
         ledger.add_segment(ledger.segments.back().epoch);
