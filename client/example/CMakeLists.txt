@@ -1,4 +1,4 @@
-# A project of its own, outside of the tree: it finds an installed Anel. With pkg-config instead:
+# A standalone project that builds against an installed Anel. To use pkg-config instead:
 #   g++ -std=c++20 push.cpp -o push $(pkg-config --cflags --libs anel)
 cmake_minimum_required(VERSION 3.25)
 project(anel_example LANGUAGES CXX)

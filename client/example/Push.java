@@ -1,4 +1,4 @@
-// Pushes each line of standard input to a ring, once and in order. Exit code 0: all of them are durable.
+// Pushes each line of standard input to a ring, exactly once and in order. Exits with status 0 if all are durable.
 // Usage: java -cp '/usr/share/java/*:.' Push 127.0.0.1:5001,127.0.0.1:5002 CLIENT_ID <lines
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -10,7 +10,7 @@ import org.msgpack.jackson.dataformat.MessagePackFactory;
 import org.zeromq.ZMQ;
 
 public class Push {
-    static final Set<String> FINAL = Set.of("too_large", "malformed", "conflict", "session_retired"); // at any node
+    static final Set<String> FINAL = Set.of("too_large", "malformed", "conflict", "session_retired"); // do not retry
     static final ObjectMapper MSGPACK = new ObjectMapper(new MessagePackFactory());
     static final BufferedReader LINES = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
 
@@ -21,7 +21,7 @@ public class Push {
         List<Object> batch = new ArrayList<>();
         for (String line; batch.size() < 100 && (line = LINES.readLine()) != null; ) {
             batch.add(List.of(System.currentTimeMillis() * 1000, line));
-            if (!LINES.ready()) break; // no line waits for the next
+            if (!LINES.ready()) break; // do not wait for more input
         }
         return batch;
     }
@@ -52,8 +52,8 @@ public class Push {
         String id = arguments[1];
         long instance = new SecureRandom().nextLong();
         long sessionEpoch = 0; // from the first node's welcome
-        long sent = 0;  // the last client sequence that any node was sent
-        long acked = 0; // the last one that is durable
+        long sent = 0;  // the highest client sequence sent to any node
+        long acked = 0; // the highest durable client sequence
         List<Object> batch = nextBatch();
         ZMQ.Context context = ZMQ.context(1);
 
@@ -77,10 +77,10 @@ public class Push {
                     batch = nextBatch();
                 }
                 ask(socket, "bye", id, instance);
-                try { answer(socket, "bye"); } catch (Unavailable late) {} // all is durable already
+                try { answer(socket, "bye"); } catch (Unavailable late) {} // all messages are already durable
                 System.exit(0);
             } catch (Unavailable unavailable) {
-                socket.close(); // the next node gets the same batch again; the ring writes it once
+                socket.close(); // resend the batch to the next node; the ring deduplicates it
                 Thread.sleep(100);
             }
         }

@@ -1,4 +1,4 @@
-// Pushes each line of standard input to a ring, once and in order. Exit code 0: all of them are durable.
+// Pushes each line of standard input to a ring, exactly once and in order. Exits with status 0 if all are durable.
 // Usage: node push.js 127.0.0.1:5001,127.0.0.1:5002 CLIENT_ID <lines
 import { randomBytes } from "node:crypto";
 import { createInterface } from "node:readline";
@@ -6,16 +6,16 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { Packr } from "msgpackr";
 import { Dealer } from "zeromq";
 
-const FINAL = ["too_large", "malformed", "conflict", "session_retired"]; // any other node would say the same
+const FINAL = ["too_large", "malformed", "conflict", "session_retired"]; // retrying will not help
 const msgpack = new Packr({ useRecords: false, int64AsType: "number" });
 const [nodes, id] = [process.argv[2].split(","), process.argv[3]];
 const instance = randomBytes(8).readBigUInt64BE();
 let sessionEpoch = 0; // from the first node's welcome
-let sent = 0; // the last client sequence that any node was sent
-let acked = 0; // the last one that is durable
+let sent = 0; // the highest client sequence sent to any node
+let acked = 0; // the highest durable client sequence
 
 const input = createInterface({ input: process.stdin });
-const lines = []; // read, and in no batch yet
+const lines = []; // lines that are not in a batch yet
 let [hasEnded, wake] = [false, () => {}];
 input.on("line", (line) => {
   if (lines.push([Date.now() * 1000, line]) > 1000 && !hasEnded) input.pause();
@@ -23,7 +23,7 @@ input.on("line", (line) => {
 });
 input.on("close", () => ((hasEnded = true), wake()));
 
-// The lines that have come, up to 100. It waits only for the first.
+// Returns up to 100 lines, waiting only for the first one.
 async function nextBatch() {
   if (lines.length === 0 && !hasEnded) await new Promise((resolve) => ((wake = resolve), input.resume()));
   return lines.splice(0, 100);
@@ -31,7 +31,7 @@ async function nextBatch() {
 
 const ask = (socket, ...request) => socket.send(msgpack.pack([1, ...request]));
 
-// The fields of the next answer of this kind. Throws when the node is silent, or cannot serve us now.
+// Returns the fields of the next matching reply. Throws on a timeout or a temporary error.
 async function answer(socket, wanted) {
   for (;;) {
     const [frame] = await socket.receive();
@@ -61,10 +61,10 @@ for (let turn = 0; ; turn++) {
       batch = await nextBatch();
     }
     await ask(socket, "bye", id, instance);
-    await answer(socket, "bye").catch(() => {}); // all is durable already
+    await answer(socket, "bye").catch(() => {}); // all messages are already durable
     process.exit(0);
   } catch {
-    socket.close(); // the next node gets the same batch again; the ring writes it once
+    socket.close(); // resend the batch to the next node; the ring deduplicates it
     await sleep(100);
   }
 }

@@ -1,8 +1,8 @@
 <?php
-// Pushes each line of standard input to a ring, once and in order. Exit code 0: all of them are durable.
+// Pushes each line of standard input to a ring, exactly once and in order. Exits with status 0 if all are durable.
 // Usage: php push.php 127.0.0.1:5001,127.0.0.1:5002 CLIENT_ID <lines
 
-const FINAL_CODES = ['too_large', 'malformed', 'conflict', 'session_retired']; // any other node would say the same
+const FINAL_CODES = ['too_large', 'malformed', 'conflict', 'session_retired']; // retrying will not help
 
 function next_batch(): array
 {
@@ -10,7 +10,7 @@ function next_batch(): array
     while (count($batch) < 100 && ($line = fgets(STDIN)) !== false) {
         $batch[] = [microtime(true) * 1e6, rtrim($line, "\n")];
         [$input, $none] = [[STDIN], null];
-        if (stream_select($input, $none, $none, 0) === 0) break; // no line waits for the next
+        if (stream_select($input, $none, $none, 0) === 0) break; // do not wait for more input
     }
     return $batch;
 }
@@ -20,7 +20,7 @@ function ask(ZMQSocket $socket, mixed ...$request): void
     $socket->send(msgpack_pack([1, ...$request]));
 }
 
-/** The fields of the next answer of this kind. Throws when the node is silent, or cannot serve us now. */
+/** Returns the fields of the next matching reply. Throws on a timeout or a temporary error. */
 function answer(ZMQSocket $socket, string $wanted): array
 {
     while (($frame = $socket->recv()) !== false) {
@@ -40,8 +40,8 @@ function answer(ZMQSocket $socket, string $wanted): array
 $nodes = explode(',', $nodes);
 $instance = random_int(PHP_INT_MIN, PHP_INT_MAX);
 $session_epoch = 0; // from the first node's welcome
-$sent = 0;  // the last client sequence that any node was sent
-$acked = 0; // the last one that is durable
+$sent = 0;  // the highest client sequence sent to any node
+$acked = 0; // the highest durable client sequence
 $batch = next_batch();
 
 for ($turn = 0; ; $turn++) {
@@ -61,9 +61,9 @@ for ($turn = 0; ; $turn++) {
             $batch = next_batch();
         }
         ask($socket, 'bye', $id, $instance);
-        try { answer($socket, 'bye'); } catch (RuntimeException) {} // all is durable already
+        try { answer($socket, 'bye'); } catch (RuntimeException) {} // all messages are already durable
         exit(0);
     } catch (RuntimeException) {
-        usleep(100_000); // the next node gets the same batch again; the ring writes it once
+        usleep(100_000); // resend the batch to the next node; the ring deduplicates it
     }
 }

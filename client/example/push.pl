@@ -1,5 +1,5 @@
 #!/usr/bin/perl
-# Pushes each line of standard input to a ring, once and in order. Exit code 0: all of them are durable.
+# Pushes each line of standard input to a ring, exactly once and in order. Exits with status 0 if all are durable.
 # Usage: perl push.pl 127.0.0.1:5001,127.0.0.1:5002 CLIENT_ID <lines
 use strict;
 use warnings;
@@ -14,8 +14,8 @@ open my $random, '<:raw', '/dev/urandom' or die "/dev/urandom: $!";
 read $random, my $bytes, 8;
 my $instance = unpack 'Q', $bytes;
 my $session_epoch = 0;    # from the first node's welcome
-my $sent     = 0;    # the last client sequence that any node was sent
-my $acked    = 0;    # the last one that is durable
+my $sent     = 0;    # the highest client sequence sent to any node
+my $acked    = 0;    # the highest durable client sequence
 my $context  = ZMQ::FFI->new;
 my $socket;
 
@@ -24,21 +24,21 @@ sub next_batch {
     while (@batch < 100 && defined(my $line = <STDIN>)) {
         chomp $line;
         push @batch, [time * 1e6, $line];
-        last unless IO::Select->new(\*STDIN)->can_read(0);    # no line waits for the next
+        last unless IO::Select->new(\*STDIN)->can_read(0);    # do not wait for more input
     }
     return @batch;
 }
 
 sub ask { $socket->send(Data::MessagePack->pack([1, @_])) }
 
-# The fields of the next answer of this kind. Dies when the node is silent, or cannot serve us now.
+# Returns the fields of the next matching reply. Dies on a timeout or a temporary error.
 sub answer {
     my ($wanted) = @_;
     while (1) {
         my (undef, $kind, undef, @fields) = @{ Data::MessagePack->unpack($socket->recv) };
         return @fields if $kind eq $wanted;
         if ($kind eq 'reject' && $fields[1] =~ /^(too_large|malformed|conflict|session_retired)$/) {
-            print STDERR "refused: @fields\n";    # any other node would say the same
+            print STDERR "refused: @fields\n";    # retrying will not help
             exit 1;
         }
         die $kind if $kind eq 'reject' || $kind eq 'busy';
@@ -63,9 +63,9 @@ while (1) {
             @batch = next_batch();
         }
         ask('bye', $id, $instance);
-        eval { answer('bye') };    # all is durable already
+        eval { answer('bye') };    # all messages are already durable
         exit 0;
     };
-    push @nodes, shift @nodes;    # the next node gets the same batch again; the ring writes it once
+    push @nodes, shift @nodes;    # resend the batch to the next node; the ring deduplicates it
     sleep 0.1;
 }

@@ -1,4 +1,4 @@
-"""Pushes each line of standard input to a ring, once and in order. Exit code 0: all of them are durable.
+"""Pushes each line of standard input to a ring, exactly once and in order. Exits with status 0 if all are durable.
 
 Usage: PYTHONPATH=../python python3 push.py 127.0.0.1:5001,127.0.0.1:5002 CLIENT_ID <lines
 """

@@ -1,17 +1,17 @@
-# Pushes each line of standard input to a ring, once and in order. Exit code 0: all of them are durable.
+# Pushes each line of standard input to a ring, exactly once and in order. Exits with status 0 if all are durable.
 # Usage: ruby push.rb 127.0.0.1:5001,127.0.0.1:5002 CLIENT_ID <lines
 require 'ffi-rzmq'
 require 'msgpack'
 require 'securerandom'
 
-FINAL = %w[too_large malformed conflict session_retired].freeze # any other node would say the same
+FINAL = %w[too_large malformed conflict session_retired].freeze # retrying will not help
 Unavailable = Class.new(StandardError)
 
 def next_batch
   batch = []
   while batch.size < 100 && (line = $stdin.gets)
     batch << [Process.clock_gettime(Process::CLOCK_REALTIME, :microsecond), line.chomp]
-    break unless IO.select([$stdin], nil, nil, 0) # no line waits for the next
+    break unless IO.select([$stdin], nil, nil, 0) # do not wait for more input
   end
   batch
 end
@@ -20,7 +20,7 @@ def ask(socket, *request)
   socket.send_string([1, *request].to_msgpack)
 end
 
-# The fields of the next answer of this kind. Raises Unavailable when the node is silent, or cannot serve us now.
+# Returns the fields of the next matching reply. Raises Unavailable on a timeout or a temporary error.
 def answer(socket, wanted)
   loop do
     raise Unavailable if socket.recv_string(frame = +'') < 0
@@ -34,8 +34,8 @@ end
 nodes, id = ARGV[0].split(','), ARGV[1]
 instance = SecureRandom.random_number(1...2**64)
 session_epoch = 0 # from the first node's welcome
-sent = 0  # the last client sequence that any node was sent
-acked = 0 # the last one that is durable
+sent = 0  # the highest client sequence sent to any node
+acked = 0 # the highest durable client sequence
 context = ZMQ::Context.new
 batch = next_batch
 
@@ -55,9 +55,9 @@ nodes.cycle do |node|
     batch = next_batch
   end
   ask(socket, 'bye', id, instance)
-  answer(socket, 'bye') rescue Unavailable # all is durable already
+  answer(socket, 'bye') rescue Unavailable # all messages are already durable
   exit
 rescue Unavailable
-  socket.close # the next node gets the same batch again; the ring writes it once
+  socket.close # resend the batch to the next node; the ring deduplicates it
   sleep 0.1
 end

@@ -1,13 +1,13 @@
-//! Pushes each line of standard input to a ring, once and in order. Exit code 0: all of them are durable.
+//! Pushes each line of standard input to a ring, exactly once and in order. Exits with status 0 if all are durable.
 //! Usage: cargo run -- 127.0.0.1:5001,127.0.0.1:5002 CLIENT_ID <lines
 use serde::{de::IgnoredAny, Deserialize, Serialize};
 use std::io::{stdin, BufRead, Read};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use std::{env, error::Error, fs::File, process::exit, thread::sleep};
 
-const FINAL: [&str; 4] = ["too_large", "malformed", "conflict", "session_retired"]; // any other node would say the same
+const FINAL: [&str; 4] = ["too_large", "malformed", "conflict", "session_retired"]; // retrying will not help
 
-/// A field of an answer. Of the facts in a `welcome` this program needs only the session epoch.
+/// A reply field. This program only needs the session epoch from the map in a `welcome`.
 #[derive(Debug, Deserialize)]
 #[serde(untagged)]
 enum Field {
@@ -20,7 +20,7 @@ use Field::*;
 
 fn next_batch() -> Vec<(u64, String)> {
     let now = SystemTime::now().duration_since(UNIX_EPOCH).expect("a time after 1970");
-    // Only the lines that have come: none waits for the next.
+    // Take only the buffered lines, without waiting for more input.
     let here = stdin().lock().fill_buf().expect("input").iter().filter(|byte| **byte == b'\n').count();
     let lines = stdin().lines().take(here.clamp(1, 100));
     lines.map(|line| (now.as_micros() as u64, line.expect("a line of UTF-8"))).collect()
@@ -30,7 +30,7 @@ fn ask(socket: &zmq::Socket, request: impl Serialize) -> Result<(), Box<dyn Erro
     Ok(socket.send(rmp_serde::to_vec(&request)?, 0)?)
 }
 
-/// The fields of the next answer of this kind. An error: the node is silent, or cannot serve us now.
+/// Returns the fields of the next matching reply. Fails on a timeout or a temporary error.
 fn answer(socket: &zmq::Socket, wanted: &str) -> Result<Vec<Field>, Box<dyn Error>> {
     loop {
         let answer: Vec<Field> = rmp_serde::from_slice(&socket.recv_bytes(0)?)?;
@@ -53,8 +53,8 @@ fn main() -> Result<(), Box<dyn Error>> {
     File::open("/dev/urandom")?.read_exact(&mut random)?;
     let instance = u64::from_ne_bytes(random);
     let mut session_epoch = 0; // from the first node's welcome
-    let mut sent = 0; // the last client sequence that any node was sent
-    let mut acked = 0; // the last one that is durable
+    let mut sent = 0; // the highest client sequence sent to any node
+    let mut acked = 0; // the highest durable client sequence
     let mut batch = next_batch();
     let context = zmq::Context::new();
 
@@ -77,10 +77,10 @@ fn main() -> Result<(), Box<dyn Error>> {
                 batch = next_batch();
             }
             ask(&socket, (1, "bye", id, instance))?;
-            let _ = answer(&socket, "bye"); // all is durable already
+            let _ = answer(&socket, "bye"); // all messages are already durable
             exit(0)
         };
-        let _ = serve(); // the next node gets the same batch again; the ring writes it once
+        let _ = serve(); // resend the batch to the next node; the ring deduplicates it
         sleep(Duration::from_millis(100));
     }
     Ok(())

@@ -1,4 +1,4 @@
-"""Pushes messages to a ring of Anel nodes, exactly once, and reads them back. `anel.aio` does the same for asyncio."""
+"""Send messages to an Anel ring exactly once, and read them back. For asyncio, see `anel.aio`."""
 
 from .client import Client
 from .messages import Message

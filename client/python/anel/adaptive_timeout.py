@@ -1,6 +1,6 @@
-"""A timeout that doubles when it has proved too short, and shrinks back while answers are quick.
+"""A timeout that doubles when it turns out to be too short, and shrinks again while responses are fast.
 
-A measured time never makes it grow, so the length of an outage has no effect on it.
+It never grows based on measured latency, so a long outage does not inflate it.
 """
 
 

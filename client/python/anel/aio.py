@@ -1,4 +1,4 @@
-"""The client and the reader for asyncio. Their event loop must be able to watch descriptors, as asyncio's own is."""
+"""The asyncio client and reader. The event loop must support `add_reader`, as the default one does."""
 
 from __future__ import annotations
 
@@ -19,16 +19,16 @@ from .shell import CLOSE_TIMEOUT, INTERRUPTED_CLOSE_TIMEOUT, Shell, Text, packed
 
 
 class Client(Shell):
-    """Pushes messages to a ring and reports the outcome of each. It belongs to the event loop in which it is created.
+    """Sends messages to a ring. The client is bound to the event loop in which it is created.
 
         async with Client("127.0.0.1:5000..5004") as client:
             await client.send("hello")             # returns when the message is durable
             future = await client.push("hello")    # waits only while the window is full
-            await future                           # a Durable, or raises Refused, Closed or Unknown
+            await future                           # returns a Durable, or raises Refused, Closed or Unknown
 
-    The ledger has the messages in the order of their pushes. The client tries all nodes in turn, for ever; to give up,
-    use `asyncio.timeout` or the timeout of `close`. A message that was accepted goes out even if its future is
-    cancelled.
+    Messages are stored in the order in which they were pushed. The client retries forever, failing over between nodes.
+    To give up, use `asyncio.timeout` or the timeout of `close`. Cancelling a future does not stop its message from
+    being sent.
     """
 
     def __init__(
@@ -39,25 +39,25 @@ class Client(Shell):
         key: KeyFile | None = None,
         options: Options = Options(),
     ) -> None:
-        """Starts at once. The arguments are those of `anel.Client`."""
+        """Starts connecting immediately. Takes the same arguments as `anel.Client`."""
         nodes, key = nodes_and_key(nodes, key)
         super().__init__(nodes, client_id, key, options)
         self._loop = asyncio.get_running_loop()
-        self._waiters: dict[asyncio.Future[None], None] = {}  # in the order in which they came
+        self._waiters: dict[asyncio.Future[None], None] = {}  # in arrival order
         self._line: OrderedDict[asyncio.Event, None] = OrderedDict()  # calls that must not overtake each other
-        self._pushed = 0  # the token of a message is this count and its future, if it has one
+        self._pushed = 0  # a message's token consists of this counter and an optional future
         self._closing = False
-        self._has_timed_out = False  # in `close`
+        self._has_timed_out = False  # set when `close` times out
         self._cycle_is_due = False
         self._timer: asyncio.TimerHandle | None = None
         self._cycle_soon()
 
     async def push(self, text: Text, time: int | None = None) -> asyncio.Future[Durable]:
-        """Adds a message. Waits while the window is full; if that wait is cancelled, the message was not added.
+        """Queues a message, waiting while the window is full. If the wait is cancelled, the message is not queued.
 
-        time: orders the messages of a round; microseconds since 1970, unless you mean something else; None: now.
-        @return a future that is done when the message is durable, or when it is known that it is not.
-        @raise Refused: `too_large`, or why the session ended.
+        time: the sort key within a round. Defaults to the current time in microseconds since 1970.
+        @return a future that resolves to a Durable, or raises Refused, Closed or Unknown.
+        @raise Refused: the message is `too_large`, or the session has ended.
         """
         future: asyncio.Future[Durable] = self._loop.create_future()
         await self._accept(packed(text, time), future)
@@ -83,18 +83,19 @@ class Client(Shell):
             self._cycle_soon()
 
     async def send(self, text: Text, time: int | None = None) -> Durable:
-        """Pushes and waits until the message is durable.
+        """Pushes a message and waits until it is durable.
 
-        If it is cancelled while it waits for the ack, the message goes out all the same: do not send it again. Then
-        `flush` waits for the ack, and raises if the message is not durable.
-        @raise Refused, Closed, Unknown: what became of it instead.
+        If this call is cancelled while waiting for the ack, the client keeps sending the message, so do not resend it.
+        Call `flush` to find out whether it was stored.
+        @raise Refused, Closed: the message was not stored.
+        @raise Unknown: the message may or may not have been stored.
         """
         return await (await self.push(text, time))
 
     async def flush(self) -> None:
-        """Waits until the outcome of all earlier pushes is known. Other tasks may keep pushing.
+        """Waits until the outcome of every earlier push is known. Other tasks may keep pushing.
 
-        @raise Error: the first outcome since the last flush that was not Durable, or Lost.
+        @raise Error: the first failure since the last flush, or Lost if acked messages were lost.
         """
         check_process(self._process)
         errors = self._errors
@@ -102,11 +103,11 @@ class Client(Shell):
         self._raise_first_error(errors)
 
     async def close(self, timeout: float | None = CLOSE_TIMEOUT, *, bye: bool = True) -> None:
-        """Flushes, and says `bye`, so that the ring forgets the session. A second call does nothing.
+        """Flushes and closes the client. Unless `bye` is false, also ends the session. Calling it again has no effect.
 
-        Messages without an outcome after `timeout` seconds are given up. Those that were sent are Unknown, the others
-        are Closed. A push that is called after this call raises Closed.
-        @raise Error: the first outcome since the last flush that was not Durable, or Lost.
+        After `timeout` seconds, pending messages fail with Unknown if they were sent, and with Closed otherwise. Later
+        pushes raise Closed.
+        @raise Error: the first failure since the last flush, or Lost if acked messages were lost.
         """
         check_process(self._process)
         errors, timeout = self._errors, checked_timeout(timeout)
@@ -119,7 +120,7 @@ class Client(Shell):
                     self._cycle_soon()
                     await self._wait_for(lambda: self._ended)
         except TimeoutError:
-            self._has_timed_out = True  # the outcomes report it below
+            self._has_timed_out = True  # reported below, through the failed messages
         finally:
             self._abandon()
             self._set_timer()
@@ -132,7 +133,7 @@ class Client(Shell):
         self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None
     ) -> None:
         if self._is_inherited():
-            return  # the process was forked in the block; the client belongs to the other one
+            return  # we are in a forked child, and the client belongs to the parent
         try:
             await self.close(
                 INTERRUPTED_CLOSE_TIMEOUT if isinstance(error, asyncio.CancelledError) else CLOSE_TIMEOUT
@@ -153,7 +154,7 @@ class Client(Shell):
         news = asyncio.Event()
         self._line[news] = None
         try:
-            await asyncio.sleep(0)  # so that a loop of pushes lets messages go out, and other tasks run
+            await asyncio.sleep(0)  # yield, so that a tight push loop does not starve I/O and other tasks
             while next(iter(self._line)) is not news or not condition():
                 news.clear()
                 await news.wait()
@@ -201,7 +202,7 @@ class Client(Shell):
         try:
             self._loop.call_soon_threadsafe(self._cycle_soon)
         except RuntimeError:
-            return  # a look-up ended after the loop was closed
+            return  # a DNS lookup finished after the loop was closed
 
     def _settle(self, tokens: list[tuple[int, asyncio.Future[Durable] | None]], outcomes: list[Outcome]) -> None:
         for (_, future), outcome in zip(tokens, outcomes):
@@ -234,7 +235,7 @@ class Client(Shell):
 
 
 class Reader(ReaderShell):
-    """`anel.Reader` for asyncio, with the same arguments. For one task at a time.
+    """The asyncio version of `anel.Reader`, with the same arguments. Use it from one task at a time.
 
         async with Reader("127.0.0.1:7000..7004") as reader:
             async for message in reader:
@@ -242,9 +243,9 @@ class Reader(ReaderShell):
     """
 
     async def read(self, timeout: float | None = None) -> Message | None:
-        """The next message; None: none came within `timeout` seconds. If it is cancelled, no message is lost.
+        """Returns the next message, or None after `timeout` seconds. Cancelling this call does not lose a message.
 
-        @raise Unreadable: no node can give the next message.
+        @raise Unreadable: no node can provide the next message.
         """
         for step in self._steps(timeout):
             if isinstance(step, Message):
@@ -253,7 +254,7 @@ class Reader(ReaderShell):
         return None
 
     async def done(self, timeout: float | None = None) -> bool:
-        """As `anel.Reader.done`."""
+        """See `anel.Reader.done`."""
         for step in self._steps_of_done(timeout):
             if step is None:
                 return True

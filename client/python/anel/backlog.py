@@ -1,4 +1,4 @@
-"""The messages without an outcome, and their client sequences. Pure: no socket, clock, thread or randomness."""
+"""Tracks pending messages and assigns their client sequences. This module performs no I/O."""
 
 from __future__ import annotations
 
@@ -11,15 +11,15 @@ from .outcome import Durable, Outcome
 
 
 class Batch:
-    """Messages that go out in one push. `first` is the client sequence of the first one; 0: they have none yet."""
+    """The messages of one push. `first` is the first message's client sequence, or 0 until the batch is numbered."""
 
     __slots__ = ("first", "messages", "tokens", "size", "sent_before")
 
     def __init__(self) -> None:
         self.first = 0
-        self.messages: list[bytes] = []  # packed
+        self.messages: list[bytes] = []  # already encoded
         self.tokens: list[Any] = []  # the caller's handle for each message
-        self.size = 0  # size of all messages, packed
+        self.size = 0  # total size of the encoded messages
         self.sent_before = False  # it was sent over an earlier link, so another node may have it
 
     @property
@@ -43,7 +43,7 @@ class Batch:
 
 
 class Settled:
-    """The outcome of each message with one of these tokens, reported once. All are Durable, or all the same error."""
+    """Reports the outcome for each token. The outcomes are either all Durable or all the same error."""
 
     __slots__ = ("tokens", "outcomes")
 
@@ -53,32 +53,31 @@ class Settled:
 
 
 class Backlog:
-    """The messages of one client id and instance. Its invariants:
+    """The pending messages of one client instance. Invariants:
 
-    1. `batches` are in the order of their pushes. Those with client sequences come first, and their sequences have no
-       gaps.
-    2. Once a client sequence was sent, it names the same message for ever, unless the only node that saw it refused it
-       for good.
+    1. `batches` is in push order. Numbered batches come first, and their client sequences have no gaps.
+    2. Once sent, a client sequence always refers to the same message, unless the only node that received it rejected it
+       permanently.
     3. The outcome of each message is reported exactly once.
     """
 
     def __init__(self) -> None:
         self.batches: list[Batch] = []
-        self.open = Batch()  # the batch that new messages go to. It comes after all of `batches`
+        self.open = Batch()  # the batch that is being filled, which follows everything in `batches`
         self.numbered = 0  # how many of `batches` have client sequences
         self.next = 0  # index of the next batch to send over this link
         self.skipped = 0  # the batches before this index are written, and only wait for an ack
         self.sent = 0  # the highest client sequence that was ever sent
         self.acked = 0
-        self.assigned = 0  # the last client sequence that was given to a message
+        self.assigned = 0  # the last client sequence assigned to a message
         self.in_flight_bytes = 0  # size of the frames of the batches from `skipped` to `next`
-        self.messages = 0  # how many have no outcome
+        self.messages = 0  # the number of pending messages
         self.bytes = 0
 
     # --- new messages ---------------------------------------------------------------------------------
     def extend(self, messages: Sequence[bytes], tokens: Sequence[Any], batch_messages: int, batch_bytes: int) -> None:
-        """Adds packed messages, and seals each batch that is full. A message that no batch can hold gets its own."""
-        sizes = list(accumulate(map(len, messages), initial=0))  # of the messages before each index
+        """Adds encoded messages, sealing each batch as it fills up. An oversized message gets its own batch."""
+        sizes = list(accumulate(map(len, messages), initial=0))  # prefix sums of the message sizes
         at = 0
         while at < len(messages):
             batch = self.open
@@ -99,7 +98,7 @@ class Backlog:
         self.open = Batch()
 
     def number_next(self) -> Batch:
-        """The next batch to send. It gets client sequences if it has none."""
+        """Returns the next batch to send, assigning its client sequences if necessary."""
         batch = self.batches[self.next]
         if not batch.first:
             batch.first = self.assigned + 1
@@ -113,35 +112,35 @@ class Backlog:
         self.next += 1
 
     def skip_numbers(self, last: int) -> None:
-        """The client sequences up to `last` were used for messages that are not here. The backlog must be empty."""
+        """Skips the client sequences up to `last`, which were sent without the backlog. The backlog must be empty."""
         self.assigned = last
         self.sent = max(self.sent, last)
 
     def add_sent(self, message: bytes, token: Any) -> None:
-        """Adds a message that is in flight already, under the next client sequence. The backlog must be empty."""
+        """Adds a message that was already sent with the next client sequence. The backlog must be empty."""
         self.extend([message], [token], batch_messages=1, batch_bytes=0)
         self.number_next()
         self.sent_next()
 
     # --- indexes --------------------------------------------------------------------------------------
     def oldest_token(self) -> Any:
-        """The token of the first message without an outcome. There must be one."""
+        """Returns the token of the oldest pending message. The backlog must not be empty."""
         return (self.batches[0] if self.batches else self.open).tokens[0]
 
     def find(self, sequence: int) -> int | None:
-        """The index of the batch that has this client sequence; None: no batch has it."""
+        """Returns the index of the batch that contains this client sequence, or None."""
         if sequence == 0 or not self.acked < sequence <= self.assigned:
             return None
         return bisect_right(self.batches, sequence, 0, self.numbered, key=lambda batch: batch.first) - 1
 
     def cut_before(self, sequence: int) -> None:
-        """Cuts a batch, so that this client sequence is the first of one. Does nothing if it is not here."""
+        """Splits a batch if necessary, so that `sequence` starts a batch. Unknown sequences are ignored."""
         index = self.find(sequence)
         if index is not None and self.batches[index].first != sequence:
             self.cut(index, sequence - self.batches[index].first)
 
     def cut(self, index: int, count: int) -> None:
-        """Makes two batches of one. The first keeps `count` messages."""
+        """Splits the batch at `index` after `count` messages."""
         batch = self.batches[index]
         self.batches.insert(index + 1, batch.split_after(count))
         self.numbered += 1 if batch.first else 0
@@ -150,9 +149,9 @@ class Backlog:
         self._recount_in_flight()
 
     def resend_from(self, sequence: int) -> None:
-        """Makes the batch that begins with this client sequence the next to send.
+        """Resumes sending at this client sequence.
 
-        If there is none, because the sequence is above all that was sent, what was never sent goes next.
+        If the sequence has not been assigned yet, sending resumes at the first unsent batch.
         """
         self.cut_before(sequence)
         index = self.find(sequence)
@@ -161,7 +160,7 @@ class Backlog:
         self._recount_in_flight()
 
     def skip_to_next(self) -> None:
-        """All batches before the next one are written, and only wait for an ack."""
+        """Marks all batches before `next` as written and waiting only for an ack."""
         self.skipped = self.next
         self.in_flight_bytes = 0
 
@@ -175,12 +174,12 @@ class Backlog:
             self.numbered = self.next
 
     def renew(self) -> None:
-        """Restarts the count for another instance. No message here may have a client sequence."""
+        """Resets the numbering for a new instance. All pending messages must be unnumbered."""
         assert self.numbered == 0
         self.sent = self.acked = self.assigned = 0
 
     def leave_link(self) -> None:
-        """Prepares to send everything again to the next node. The old node may still have what was sent."""
+        """Prepares to resend everything to another node. The old node may still write the messages that it received."""
         for batch in self.batches[: self.numbered]:
             batch.sent_before = True
         self.next = self.skipped = self.in_flight_bytes = 0
@@ -190,7 +189,7 @@ class Backlog:
 
     # --- outcomes -------------------------------------------------------------------------------------
     def settle_acked(self, last: int, outcomes: Iterator[Durable]) -> list[Settled]:
-        """outcomes: one for each message after `acked`, up to `last`."""
+        """Removes the messages up to `last`. `outcomes` must yield one Durable for each of them."""
         self.cut_before(last + 1)
         count = bisect_left(self.batches, last + 1, 0, self.numbered, key=lambda batch: batch.first)
         done = self._remove(0, count, outcomes)
@@ -198,9 +197,9 @@ class Backlog:
         return done
 
     def refuse(self, index: int, outcome: Outcome) -> list[Settled]:
-        """Removes one message that was refused for good, and gives its client sequence to the next one.
+        """Removes a permanently rejected message, and reuses its client sequence for the next message.
 
-        No other node has seen this sequence or a higher one (`sent_before` is false), so nobody can mix the two up.
+        This is safe because no other node has seen this sequence or any later one (`sent_before` is false).
         """
         assert not self.batches[index].sent_before and len(self.batches[index].messages) == 1
         if index < self.numbered:
@@ -208,7 +207,7 @@ class Backlog:
         return self._remove(index, 1, repeat(outcome))
 
     def refuse_one(self, sequence: int, outcome: Outcome) -> list[Settled]:
-        """Like refuse(), for the message with this client sequence, which must be here."""
+        """Like refuse(), but takes the client sequence of a pending message."""
         self.cut_before(sequence)
         self.cut_before(sequence + 1)
         index = self.find(sequence)

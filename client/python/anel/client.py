@@ -1,4 +1,4 @@
-"""The client for programs with threads. It has a thread of its own, which speaks to the ring."""
+"""The thread-safe client, which talks to the ring from a background thread."""
 
 from __future__ import annotations
 
@@ -17,13 +17,14 @@ from .plural import plural
 from .shell import CLOSE_TIMEOUT, INTERRUPTED_CLOSE_TIMEOUT, Text, packed
 from .threaded import Threaded
 
-# A call to getpid would be a fifth of the cost of a `post`. `flush` detects a fork that bypasses Python's hooks.
+# Cached, because getpid() would account for a fifth of the cost of `post`. `flush` still detects forks that bypass
+# Python's hooks.
 _this_process: set[int] = set()
 os.register_at_fork(after_in_child=_this_process.clear)
 
 
 class _Condition(threading.Condition):
-    """A condition that enters and leaves its lock without running Python code."""
+    """A condition variable that acquires and releases its lock without running Python code."""
 
     def __init__(self) -> None:
         self.lock = threading.RLock()
@@ -36,9 +37,9 @@ class _Condition(threading.Condition):
 class _Future(Future[Durable]):
     """A running future that Ctrl-C cannot leave locked.
 
-    A signal handler can raise an exception in any Python code, and so between the steps of `Condition.__enter__`. The
-    client's thread would then wait for that lock for ever. `Future` has no public way to choose its condition. If a
-    later Python renames the attribute, this is an ordinary future.
+    A signal handler can raise an exception in any Python code, including in the middle of `Condition.__enter__`. The
+    client's thread would then block on that lock forever. `Future` has no public way to replace its condition, so we
+    set a private attribute. If a later Python version renames it, this class behaves like an ordinary future.
     """
 
     def __init__(self) -> None:
@@ -48,17 +49,17 @@ class _Future(Future[Durable]):
 
 
 class Client(Threaded):
-    """Pushes messages to a ring and reports the outcome of each. All functions may be called on any thread.
+    """Sends messages to a ring and reports the outcome of each. All methods are thread-safe.
 
         with Client("127.0.0.1:5000..5004") as client:
-            future = client.push("hello")       # goes out at once; under load, in a batch with others
-            future.result()                     # a Durable, or raises Refused, Closed or Unknown
-            client.post("hello")                # much cheaper; if it fails, `flush` or the end of the block raises
+            future = client.push("hello")    # sent immediately, or batched under load
+            future.result()                  # returns a Durable, or raises Refused, Closed or Unknown
+            client.post("hello")             # much faster; errors are raised by `flush` or on leaving the block
 
-    The ledger has the messages in the order of their pushes. The client tries all nodes in turn, for ever; to give up,
-    use the timeouts of `flush` or `close`. After a fork, the new process needs a client of its own.
+    Messages are stored in the order in which they were pushed. The client retries forever, failing over between nodes.
+    To give up, use the timeout of `flush` or `close`. After a fork, the child must create its own client.
 
-    It stores nothing. A program whose messages must be written exactly once across its own restarts uses a Producer.
+    A Client does not persist anything. For exactly-once delivery across restarts of your program, use a Producer.
     """
 
     def __init__(
@@ -69,25 +70,25 @@ class Client(Threaded):
         key: KeyFile | None = None,
         options: Options = Options(),
     ) -> None:
-        """Starts at once.
+        """Starts connecting in the background.
 
-        nodes: a list of "host:port", or a comma-separated string; "host:5000..5004" stands for five ports of one host.
-            None: the environment variable ANEL_NODES; `key` then defaults to ANEL_KEY.
-        client_id: 1 to 64 bytes, which no other client uses at the same time; None: a random one.
-        key: the file that `anel key new` made for this client, if any.
-        @raise ValueError: an argument cannot be used.
+        nodes: "host:port" addresses, as a list or a comma-separated string. "host:5000..5004" is a port range.
+            Defaults to the environment variable ANEL_NODES, in which case `key` defaults to ANEL_KEY.
+        client_id: 1 to 64 bytes, unique among running clients. Defaults to a random id.
+        key: the path of the client's key file, created by `anel key new`.
+        @raise ValueError: an argument is invalid.
         """
         nodes, key = nodes_and_key(nodes, key)
         super().__init__(nodes, client_id, key, options)
         _this_process.add(self._process)
 
     def push(self, text: Text, time: int | None = None, *, timeout: float | None = None) -> Future[Durable]:
-        """Adds a message. Waits while the window is full, for `timeout` seconds at most.
+        """Queues a message. If the window is full, waits up to `timeout` seconds for room.
 
-        time: orders the messages of a round; microseconds since 1970, unless you mean something else; None: now.
-        @return a future that is done when the outcome is known. Its callbacks run on the client's own thread, where a
-            push never waits. An accepted message cannot be cancelled.
-        @raise Refused: `too_large`, `would_block` (the window is still full), or why the session ended.
+        time: the sort key within a round. Defaults to the current time in microseconds since 1970.
+        @return a future for the outcome, which cannot be cancelled.
+            Its callbacks run on the client's thread, where `push` never blocks.
+        @raise Refused: the message is `too_large`, the window is still full (`would_block`), or the session has ended.
         """
         check_process(self._process)
         future = _Future()
@@ -95,20 +96,22 @@ class Client(Threaded):
         return future
 
     def post(self, text: Text, time: int | None = None, *, timeout: float | None = None) -> None:
-        """Like `push`, but without a future, which is most of the cost of a push.
+        """Like `push`, but much faster because it does not create a future.
 
-        If the message fails, the next `flush` or `close` raises, `failed` counts it, and the logger `anel` warns.
-        @raise Refused: `too_large`, `would_block` (the window is still full), or why the session ended.
+        If the message fails, the `anel` logger emits a warning, `failed` is incremented, and the next `flush` or
+        `close` raises the error.
+        @raise Refused: the message is `too_large`, the window is still full (`would_block`), or the session has ended.
         """
         if self._process not in _this_process:
             check_process(self._process)
         self._accept(packed(text, time), None, timeout)
 
     def send(self, text: Text, time: int | None = None, *, timeout: float | None = None) -> Durable:
-        """Pushes and waits until the message is durable.
+        """Pushes a message and waits until it is durable.
 
-        @raise Refused, Closed, Unknown: what became of it instead; `would_block`: it was not accepted in time.
-        @raise TimeoutError: the outcome is not known after `timeout` seconds. The client keeps trying.
+        @raise Refused, Closed: the message was not stored. The code is `would_block` if the window stayed full.
+        @raise Unknown: the message may or may not have been stored.
+        @raise TimeoutError: there is no outcome after `timeout` seconds. The client keeps retrying, so do not resend.
         """
         self._refuse_own_thread()
         outcome = self._outcome_of(packed(text, time), timeout)
@@ -117,10 +120,10 @@ class Client(Threaded):
         return outcome
 
     def flush(self, timeout: float | None = None) -> None:
-        """Waits until the outcome of all messages is known.
+        """Waits until the outcome of every message is known.
 
-        @raise Error: the first outcome since the last flush that was not Durable, or Lost.
-        @raise TimeoutError: some messages have no outcome after `timeout` seconds. The client keeps trying.
+        @raise Error: the first failure since the last flush, or Lost if acked messages were lost.
+        @raise TimeoutError: messages are still pending after `timeout` seconds. The client keeps retrying.
         """
         check_process(self._process)
         self._refuse_own_thread()
@@ -130,11 +133,10 @@ class Client(Threaded):
         self._raise_first_error(errors)
 
     def close(self, timeout: float | None = CLOSE_TIMEOUT, *, bye: bool = True) -> None:
-        """Flushes, says `bye`, so that the ring forgets the session, and ends the thread. A second call does nothing.
+        """Flushes and closes the client. Unless `bye` is false, also ends the session. Calling it again has no effect.
 
-        Messages without an outcome after `timeout` seconds are given up. Those that were sent are Unknown, the others
-        are Closed.
-        @raise Error: the first outcome since the last flush that was not Durable, or Lost.
+        After `timeout` seconds, pending messages fail with Unknown if they were sent, and with Closed otherwise.
+        @raise Error: the first failure since the last flush, or Lost if acked messages were lost.
         """
         check_process(self._process)
         self._refuse_own_thread()
@@ -154,7 +156,7 @@ class Client(Threaded):
         self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None
     ) -> None:
         if self._is_inherited():
-            return  # the process was forked in the block; the client belongs to the other one
+            return  # we are in a forked child, and the client belongs to the parent
         try:
             self.close(INTERRUPTED_CLOSE_TIMEOUT if isinstance(error, KeyboardInterrupt) else CLOSE_TIMEOUT)
         except Error as lost:

@@ -1,7 +1,7 @@
-"""Decides which connections a client or a reader opens, and when. Pure: no socket, clock or thread.
+"""Decides which connections a client or reader opens, and when. This module performs no I/O.
 
-The model is Happy Eyeballs (RFC 8305), as in the C++ library. The nodes take turns. An attempt that is slow loses its
-turn but stays open, and the caller chooses the first link that answers. Times are seconds.
+As in the C++ library, the algorithm is modeled on Happy Eyeballs (RFC 8305). Nodes are tried in turn. A slow attempt
+stays open while the next one starts, and the caller chooses the first link that responds. Times are in seconds.
 """
 
 from __future__ import annotations
@@ -14,7 +14,7 @@ from .options import Address, Timing
 
 LINKS_MAX = 8
 PAUSE_DOUBLINGS_MAX = 2
-HANDSHAKE_MAX = 30.0  # nodes allow no more
+HANDSHAKE_MAX = 30.0  # the longest handshake that nodes allow
 _MULTIPLIER, _MODULUS = 48271, 2**31 - 1  # std::minstd_rand, so that both libraries can run the same traces
 
 
@@ -23,22 +23,22 @@ class Attempt:
     node: Address
     opened_at: float
     turn: int  # the index that the node had in `nodes`
-    failed_turns: int  # before this one
-    timeout_text: str = "no connection in time"  # the error to report if it gets no further
+    failed_turns: int  # the dialer's count when this attempt started
+    timeout_text: str = "no connection in time"  # the error to report if the attempt times out
 
 
 class Dialer:
     def __init__(self, nodes: Sequence[Address], first: int, timing: Timing, seed: int,
                  act: Callable[[OpenLink | CloseLink], None]) -> None:
-        """first: index of the node to try first.   seed: for the jitter.   act: receives the actions, in order."""
-        self.nodes = list(nodes)  # in the order of their turns; a node may appear more than once
+        """Starts with the node at index `first`. `seed` controls the jitter, and `act` is called for each action."""
+        self.nodes = list(nodes)  # in the order in which they are tried; may contain duplicates
         self.attempts: dict[int, Attempt] = {}  # all open links by number, oldest first
-        self.link = 0  # the chosen one; 0 if there is none
-        self.failed_turns = 0  # how many turns in a row have ended without progress
+        self.link = 0  # the chosen link, or 0
+        self.failed_turns = 0  # consecutive attempts that made no progress
         self.due = 0.0  # when `dial` will open the next link
-        self.try_next: Address | None = None  # gets the next turn, out of order
+        self.try_next: Address | None = None  # if set, this node is tried next regardless of the order
         self._turn = first % len(nodes)
-        self._current = 0  # the link whose turn it is; 0 between two turns
+        self._current = 0  # the current attempt, or 0 between attempts
         self._last_opened = 0
         self._timing = timing
         self._random = seed % _MODULUS or 1
@@ -46,7 +46,7 @@ class Dialer:
 
     @property
     def node(self) -> Address:
-        """The node whose turn it is. After `choose`, that is the node of the chosen link."""
+        """The node that is being tried or has been chosen."""
         return self.nodes[self._turn]
 
     def overdue(self, now: float) -> Attempt | None:
@@ -54,13 +54,13 @@ class Dialer:
         return self.attempts.get(self._current) if now >= self.due else None
 
     def dial(self, now: float) -> None:
-        """Opens a link to the next node if that is due. Call it while no link is chosen, or that one is silent."""
+        """Opens a link to the next node when it is due. Keep calling this until there is a responsive link."""
         if now < self.due:
             return
         if self._current:
             self._end_turn()
         if len(self.attempts) == LINKS_MAX:
-            # The oldest attempt is spared, so that one has the time that the slowest network needs.
+            # Keep the oldest attempt, so that it has time to complete on even the slowest network.
             oldest, second, *_ = (link for link in self.attempts if link != self.link)
             self._close([second if now < self.attempts[oldest].opened_at + HANDSHAKE_MAX else oldest])
         self._current = self._last_opened = self._last_opened + 1
@@ -69,9 +69,9 @@ class Dialer:
         self._act(OpenLink(self._current, self.node))
 
     def choose(self, link: int) -> None:
-        """Makes this the link to use, and closes the previous one and all newer attempts.
+        """Selects this link, and closes the previously chosen link and all newer attempts.
 
-        Older attempts continue, because this node may yet refuse the client, and then a distant one must get its chance.
+        Older attempts stay open, so that a distant node still has a chance if this one rejects the client.
         """
         self._close(one for one in self.attempts if one > link or one == self.link != link)
         attempt = self.attempts[link]
@@ -80,16 +80,16 @@ class Dialer:
         self.turn_to(attempt.node)
 
     def close_others(self) -> None:
-        """The chosen node has accepted the client, so the other attempts are not needed."""
+        """Closes the remaining attempts once the chosen node has accepted the client."""
         self._close(one for one in self.attempts if one != self.link)
 
     def close_all(self) -> None:
-        """The next `dial` opens a link to `node` at once."""
+        """Closes all links. The next `dial` connects to `node` immediately."""
         self._close(self.attempts)
         self._current, self.due = 0, 0.0
 
     def failed(self, link: int, now: float) -> None:
-        """Closes a link. The next node is tried at once in the first lap, and after a pause from then on."""
+        """Closes a failed link. The next node is tried immediately on the first pass, and with backoff after that."""
         self._close([link])
         if link == self._current:
             self._end_turn()
@@ -97,18 +97,18 @@ class Dialer:
             self.due = now + (self._timing.retry_pause * 2 ** min(laps - 1, PAUSE_DOUBLINGS_MAX) if laps else 0)
 
     def reset_backoff(self) -> None:
-        """The client has made progress, so the next failure begins a first lap."""
+        """Resets the backoff after the client has made progress."""
         self.failed_turns = 0
         for attempt in self.attempts.values():
             attempt.failed_turns = 0
 
     def set_nodes(self, nodes: Sequence[Address]) -> None:
-        """Replaces the list of nodes. The node whose turn it is stays in it."""
+        """Replaces the list of nodes, but always keeps the current node."""
         present, self.nodes = self.node, list(nodes)
         self.turn_to(present)
 
     def turn_to(self, node: Address) -> None:
-        """Makes it this node's turn, and adds it to the list if need be."""
+        """Makes `node` the current node, adding it to the list if necessary."""
         if node not in self.nodes:
             self.nodes.append(node)
         if self._turn >= len(self.nodes) or self.node != node:  # otherwise keep the position in the list
@@ -123,7 +123,7 @@ class Dialer:
             self.try_next = None
 
     def _length_of_turn(self) -> float:
-        """Fresh connections keep coming, because TCP's own retransmissions soon get minutes apart."""
+        """Returns the delay before the next attempt. We cannot rely on TCP's retries, which back off to minutes."""
         if self.failed_turns < len(self.nodes):
             return self._timing.connect_timeout
         self._random = self._random * _MULTIPLIER % _MODULUS

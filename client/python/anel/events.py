@@ -13,23 +13,22 @@ from .redirect import HolderRedirect
 
 
 class Claim(NamedTuple):
-    """What a Producer asks of a session (docs/decisions/0051).
+    """Pins a Producer's session to one instance and one session epoch (docs/decisions/0051).
 
-    Such a session has one instance and one session epoch for all its life. Where another one would skip a message, or
-    would continue as a new instance, it ends.
+    Such a session fails rather than skip a message or switch to a new instance.
     """
 
-    is_probe: bool  # it only finds out whether the session has this instance, and ends. Otherwise it takes it over
+    is_probe: bool  # only check whether this instance owns the session, instead of taking it over
     instance: int
-    session_epoch: int = 0  # of the session that is probed; 0: any
+    session_epoch: int = 0  # the session to probe, or 0 for any
     cursor: wire.ClientCursor = wire.ClientCursor()
     former_ledgers: frozenset[int] = frozenset()
 
 
 class SessionState(NamedTuple):
-    """What a Producer learns from its session."""
+    """A snapshot of the session, for its Producer."""
 
-    welcomed: bool  # until then, `session_epoch` and `durable` are not those of the ledger
+    welcomed: bool  # `session_epoch` and `durable` are only valid once this is true
     session_epoch: int
     durable: int  # the `last` of the first welcome, or of the last ack
     cursor: wire.ClientCursor
@@ -39,13 +38,13 @@ class SessionState(NamedTuple):
 
 # --- events ---------------------------------------------------------------------------------------
 class LookingUp(NamedTuple):
-    """The name of the link's node is being looked up."""
+    """The node's host name is being resolved."""
 
     name: str
 
 
 class LookedUp(NamedTuple):
-    """The node's address is known, and the link is being made."""
+    """The address is resolved, and the link is connecting."""
 
 
 class Connected(NamedTuple):
@@ -56,7 +55,7 @@ class Disconnected(NamedTuple):
     """The link dropped, was refused, or could not be made."""
 
     why: str
-    wrong_way: bool = False  # the ring needs a key and this client has none, or the other way round
+    wrong_way: bool = False  # the ring requires a key and this client has none, or vice versa
 
 
 class Tick(NamedTuple):
@@ -64,36 +63,36 @@ class Tick(NamedTuple):
 
 
 class Leave(NamedTuple):
-    """Say `bye` when the outcome of all messages is known."""
+    """Send `bye` once the outcome of every message is known."""
 
 
 class Abandon(NamedTuple):
-    """Give up all messages that are left: those that were sent are unknown, others were never sent. Nothing follows."""
+    """End the session now. Pending messages fail with Unknown if they were sent, and with Closed otherwise."""
 
     code: str
     why: str
 
 
 class Terms(NamedTuple):
-    """What it takes to send the next messages of an idle session, one at a time, without the session (loan.py)."""
+    """The state that a caller needs to send messages directly while the session is idle (loan.py)."""
 
     client_id: str
     instance: int
     acked: int
     packed_bytes_max: int
     node: Address
-    redirect: HolderRedirect  # it is lent, too
+    redirect: HolderRedirect  # the caller also borrows this object
 
 
 class Returned(NamedTuple):
-    """What was done under the last Terms. No other event may come between them and this one."""
+    """Reports what callers sent while they borrowed the link. It must be the first event after the loan."""
 
-    ack: wire.Ack | None  # the last one that was read; each message up to it has its outcome
-    sent: tuple[bytes, Any] | None  # the packed message after these, which may have been sent, and its token
+    ack: wire.Ack | None  # the last ack received; the outcomes that it covers have been delivered
+    sent: tuple[bytes, Any] | None  # the encoded message that may still be in flight, and its token
 
 
 class Relink(NamedTuple):
-    """The link cannot be used any more, but its node has not failed."""
+    """The link must be replaced, although its node has not failed."""
 
 
 Event = Union[LookingUp, LookedUp, Connected, Disconnected, Tick, Leave, Abandon, Returned, Relink, wire.Reply]
@@ -101,7 +100,7 @@ Event = Union[LookingUp, LookedUp, Connected, Disconnected, Tick, Leave, Abandon
 
 # --- actions, to be performed in order ------------------------------------------------------------
 class OpenLink(NamedTuple):
-    """A new socket to this node. Links are numbered from 1, and no number is reused."""
+    """Opens a new socket to the node. Link numbers start at 1 and are never reused."""
 
     link: int
     node: Address
@@ -117,11 +116,11 @@ class Send(NamedTuple):
 
 
 class Welcomed(NamedTuple):
-    """The first welcome of a session with a claim has come."""
+    """Reports the first welcome of a session that has a Claim."""
 
 
 class Ended(NamedTuple):
-    """The `bye` is durable, or the session cannot continue. Nothing follows."""
+    """The session's final action. Either the `bye` is durable, or the session has failed."""
 
 
 Action = Union[OpenLink, CloseLink, Send, Welcomed, Settled, Lost, Ended]

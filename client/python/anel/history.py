@@ -1,6 +1,6 @@
-"""Which ledger a client belongs to, and how far it knows that one (docs/DESIGN.md, S7).
+"""Tracks a client's ledger and cursor, to detect other rings and lost messages (docs/DESIGN.md, S7).
 
-Pure: no socket, clock, thread or randomness.
+This module performs no I/O.
 """
 
 from __future__ import annotations
@@ -15,30 +15,30 @@ from .options import Address
 class History:
     def __init__(self, dialer: Dialer, learn_nodes: Callable[[Sequence[str]], None], known: wire.ClientCursor,
                  former_ledgers: frozenset[int]) -> None:
-        """learn_nodes: receives the living nodes of this client's ring, and of no other."""
-        self.known = known  # after the last message that was acked
+        """`learn_nodes` is called with the live nodes, but only if they belong to this client's ring."""
+        self.known = known  # the position after the last acked message
         self._dialer = dialer
         self._named = list(dialer.nodes)
         self._learn_nodes = learn_nodes
-        self._ledger = known.ledger  # the ledger of the last node of this ring; 0 until a node has reported it
-        self._living: Sequence[str] = ()  # the nodes that the last node of this ring has reported
-        self.former_ledgers = former_ledgers  # it has left these for another one, and never goes back
-        # The time and `failed_turns` when a node first lacked `known`.
+        self._ledger = known.ledger  # the ledger id last reported by a node of our ring, or 0
+        self._living: Sequence[str] = ()  # the live nodes last reported by a node of our ring
+        self.former_ledgers = former_ledgers  # superseded ledgers, which the client must never use again
+        # The time and the dialer's `failed_turns` when a node first reported that `known` is missing.
         self._suspected_loss: tuple[float, int] | None = None
-        self._lacking: set[Address] = set()  # the nodes that have said that they lack it, or are of another ring
+        self._lacking: set[Address] = set()  # nodes that do not have `known` or that belong to another ring
 
     def why_foreign(self, ring: wire.Nodes) -> str:
-        """Takes what the present node says of its ring. @return why the client's messages must not go there, if so.
+        """Checks that the current node belongs to our ring. Returns an error message, or an empty string if it does.
 
-        For example, a node of ours has stopped, and a stranger has taken its port. Or the client reaches its node
-        through a tunnel, and that node calls itself 127.0.0.1:5000, which on the client's machine is a ring of its own.
+        Another ring may have taken over the port of a stopped node. Or a node behind a tunnel may advertise
+        127.0.0.1:5000, where the client's machine runs a different ring.
         """
         if not self.known.ledger:
             self.known = wire.ClientCursor(ring.ledger)
         is_former = ring.ledger in self.former_ledgers
         if self.known.is_related(ring.ledger) and not is_former:
             self._ledger, self._living = ring.ledger, ring.nodes
-            # An adopted copy beside the true ring must not make the client forget the nodes of that ring.
+            # An adopted backup that runs alongside the original ring must not replace our list of that ring's nodes.
             if self._ledger == self.known.ledger:
                 self._learn_nodes(self._living)
             return ""
@@ -49,26 +49,27 @@ class History:
         self.known = wire.ClientCursor(self._ledger, ack.sequence, ack.hash)
 
     def switch_ledger(self) -> None:
-        """Makes the ledger of the present node the client's own, if `anel repair --adopt` has begun it."""
+        """Switches to the current node's ledger if `anel repair --adopt` has given it a new id."""
         if self._ledger != self.known.ledger:
             self.former_ledgers |= {self.known.ledger}
             self.known = self.known._replace(ledger=self._ledger)
             self._learn_nodes(self._living)
 
     def record_lacking(self) -> None:
-        """The client cannot continue at the present node, however long it waits."""
+        """Records that the current node will never be able to serve this client."""
         self._lacking.add(self._dialer.node)
 
     def forget_suspected_loss(self) -> None:
-        """A node has the cursor, or may have it. So the earlier answers of other nodes no longer count."""
+        """Discards earlier reports of data loss, because a node may have our cursor after all."""
         self._suspected_loss = None
         self._lacking.clear()
 
     def is_lost(self, now: float, loss_timeout: float) -> bool:
-        """The present node lacks acked messages. It may be an old copy beside the true ring, so all are asked first.
+        """Records that the current node is missing acked messages, and returns whether the loss is confirmed.
 
-        Silence is no answer: the true ring may be restarting. But a machine may also be dead for good, so the client
-        waits for a named node only up to the loss timeout.
+        The node may be running on an old backup while the real ring still exists, so we try every other node first. An
+        unreachable node may be either restarting or permanently gone, so we wait for configured nodes until the loss
+        timeout.
         """
         dialer = self._dialer
         since, at = self._suspected_loss = self._suspected_loss or (now, dialer.failed_turns)
@@ -77,7 +78,7 @@ class History:
         return all_tried and (self._lacking.issuperset(self._named) or now >= since + loss_timeout)
 
     def accept_loss(self, first: int | None) -> None:
-        """first: the ledger sequence from which on all is gone, if the node knows it."""
+        """Moves the cursor back to before `first`, the first lost sequence, or to the start if that is unknown."""
         self.switch_ledger()
         # Later hellos still carry a cursor, without a hash, because an even older backup may be restored next.
         self.known = wire.ClientCursor(self._ledger, first - 1 if first else 0)

@@ -1,4 +1,4 @@
-"""The key of a client, with which it encrypts its connections (docs/PROTOCOL.md, section 1.3)."""
+"""The key that a client uses to encrypt its connections (docs/PROTOCOL.md, section 1.3)."""
 
 from __future__ import annotations
 
@@ -22,8 +22,8 @@ _METADATA = re.compile(r"""^\s+(\w+)\s*=\s*["']?(.*?)["']?\s*$""", re.MULTILINE)
 class Key(NamedTuple):
     public: bytes
     secret: bytes
-    server: bytes  # the public key of all nodes of the ring
-    id_template: str  # a client id that the key may use; "alice/*": any that begins with "alice/"
+    server: bytes  # the public key shared by all nodes in the ring
+    id_template: str  # an allowed client id, or a prefix pattern such as "alice/*"
 
     def encrypt(self, socket: zmq.Socket[Any]) -> None:
         """Sets the keys of a socket. Call this before it connects."""
@@ -39,7 +39,7 @@ class Key(NamedTuple):
 
 
 def read_key(file: KeyFile) -> Key:
-    """Reads the file that `anel key new` makes.   @raise ValueError: it cannot be used, and why."""
+    """Reads a key file created by `anel key new`. Raises ValueError if it is unreadable or invalid."""
     path = Path(file)
     if not zmq.has("curve"):
         raise ValueError("keys need a libzmq with CURVE, that is, one built with libsodium")

@@ -1,4 +1,4 @@
-"""The open connections of a client or a reader. They do what a Dialer says, and decide nothing."""
+"""The sockets of a client or reader. This module only executes actions; the Dialer makes the decisions."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from .key import Key
 from .options import Address
 from .resolver import Resolver
 
-Arrival = Union[bytes, LookingUp, LookedUp, Connected, Disconnected]  # a frame, or an event of a connection
+Arrival = Union[bytes, LookingUp, LookedUp, Connected, Disconnected]  # a frame or a connection event
 
 GONE = (
     zmq.EVENT_DISCONNECTED
@@ -29,13 +29,13 @@ GONE = (
 )
 _READABLE = int(zmq.POLLIN)
 _EVENT_HEAD = struct.Struct("=Hi")
-_MECHANISM_MISMATCH = 0x11000002  # the value of an event, in zmq.h
+_MECHANISM_MISMATCH = 0x11000002  # ZMQ_PROTOCOL_ERROR_ZMTP_MECHANISM_MISMATCH in zmq.h
 _GREETING_HEAD = bytes.fromhex("ff00000000000000017f03")  # signature and major version
-_GREETING_TIMEOUT_MIN, _GREETING_TIMEOUT_MAX = 0.3, 10.0  # s
+_GREETING_TIMEOUT_MIN, _GREETING_TIMEOUT_MAX = 0.3, 10.0  # seconds
 
 
 class Link:
-    """Each link has a new socket, so nothing that an earlier node has sent can be read from it."""
+    """A connection to one node. Each link uses a new socket, so it cannot receive replies from an earlier node."""
 
     def __init__(self, node: Address, key: Key | None) -> None:
         self.node = node
@@ -50,7 +50,7 @@ class Link:
         return self._socket is not None
 
     def open(self, context: zmq.Context[Any], endpoint: str, options: Mapping[int, int]) -> None:
-        """@raise zmq.ZMQError: the endpoint cannot be used."""
+        """Starts connecting. Raises zmq.ZMQError if the endpoint is unusable."""
         socket = self._socket = context.socket(zmq.DEALER)
         for option, value in (zmq.LINGER, 0), (zmq.IPV6, int("[" in endpoint)), *options.items():
             socket.setsockopt(option, value)
@@ -79,14 +79,14 @@ class Link:
     def send(self, frame: bytes) -> None:
         if self._socket is not None:
             try:
-                # If it cannot be queued, the connection is about to close. An event or a timeout tells the session.
+                # This only fails if the connection is closing, which the session learns from an event or a timeout.
                 self._socket.send(frame, zmq.NOBLOCK)
             except zmq.ZMQError:
                 return
 
     def next_frame(self, seconds: float) -> bytes | None:
-        """None: the link is closed, or no answer came within so many seconds."""
-        # A socket's own timeout would begin again after each signal.
+        """Returns the next frame, or None if the link is closed or the wait times out."""
+        # Poll instead of using a socket timeout, which would restart after every signal.
         if self._socket is None or not zmq_poll([(self._socket, _READABLE)], round(seconds * 1000)):
             return None
         try:
@@ -112,11 +112,11 @@ class Link:
 
 
 class Links(dict[int, Link]):
-    """The links by their numbers."""
+    """The open links, keyed by link number."""
 
     def __init__(self, context: Callable[[], zmq.Context[Any]], key: Key | None, options: Mapping[int, int],
                  resolver: Resolver) -> None:
-        """options: for each new socket."""
+        """`options` is applied to each new socket."""
         super().__init__()
         self._context, self._key, self._options, self._resolver = context, key, options, resolver
 
@@ -125,20 +125,20 @@ class Links(dict[int, Link]):
         if isinstance(action, OpenLink):
             self[action.link] = Link(action.node, self._key)
         elif action.link not in self:
-            return  # it was lent, and has not come back
+            return  # a caller borrowed the link and never returned it
         elif isinstance(action, Send):
             self[action.link].send(action.frame)
         else:
             self.pop(action.link).close()
 
     def receive(self) -> Iterator[tuple[int, Arrival]]:
-        """Everything that has arrived, with the number of its link. The caller may open and close links meanwhile."""
+        """Yields each pending frame or event with its link number. Links may be opened or closed during iteration."""
         for number, link in list(self.items()):
             while number in self and (arrival := link.next_arrival() if link.is_open else self._connect(link)) is not None:
                 yield number, arrival
 
     def is_ready(self) -> bool:
-        """Whether there may be more to receive. The descriptors show a change only once, and sending may hide it."""
+        """Returns whether input may be pending. The descriptors are edge-triggered, and a send can consume the edge."""
         return any(link.is_ready() for link in self.values())
 
     def descriptors(self) -> list[int]:
@@ -146,7 +146,8 @@ class Links(dict[int, Link]):
         return [descriptor for link in self.values() for descriptor in link.descriptors()]
 
     def _connect(self, link: Link) -> Arrival | None:
-        """None: the name is still being looked up. libzmq would do that on its own thread, again and again."""
+        """Returns None while the DNS lookup is running. We resolve names ourselves to avoid blocking libzmq's
+        thread."""
         try:
             endpoint = self._resolver.endpoint(link.node)
             was_looking_up, link.is_looking_up = link.is_looking_up, endpoint is None
@@ -159,7 +160,7 @@ class Links(dict[int, Link]):
 
 
 def decoded(frame: bytes) -> wire.Reply | Disconnected:
-    """The event for a frame from a client port."""
+    """Decodes a frame from a node's client port into a session event."""
     try:
         return wire.decode(frame)
     except wire.Unreadable as error:
@@ -167,7 +168,7 @@ def decoded(frame: bytes) -> wire.Reply | Disconnected:
 
 
 def _why_gone(event: list[bytes], key: Key | None, opened_at: float) -> Disconnected:
-    """Why a connection is gone, according to the frames of an event of its monitor."""
+    """Translates a socket monitor event into the reason for a disconnect."""
     number, value = _EVENT_HEAD.unpack(event[0])
     if number == zmq.EVENT_DISCONNECTED:
         return Disconnected("the connection dropped")
@@ -189,10 +190,11 @@ def _why_gone(event: list[bytes], key: Key | None, opened_at: float) -> Disconne
 
 
 def _greets_with_curve(endpoint: str, timeout: float) -> bool | None:
-    """Connects once more, and reads ZeroMQ's greeting (RFC 23). None: there is none.
+    """Reads the ZeroMQ greeting (RFC 23) on a new connection. Returns whether it offers CURVE, or None on failure.
 
-    libzmq does not report a node's mechanism. The side that first sees the other's closes at once. Usually that is
-    the node, before it has sent its own. But a node does send its mechanism to a peer that waits for it.
+    libzmq does not report a node's security mechanism. Whichever side first sees a mismatch closes the connection. That
+    is usually the node, before it has sent its own mechanism. However, the node does send its mechanism if the peer
+    waits for it.
     """
     host, _, port = endpoint.removeprefix("tcp://").rpartition(":")
     until = monotonic() + timeout

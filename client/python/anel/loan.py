@@ -1,7 +1,7 @@
-"""The link of an idle client, lent to the callers of `send`. That saves each message two changes of thread.
+"""Lends an idle client's link to callers of `send`, which saves two thread switches per message.
 
-A caller never touches the session, because the exception of a signal handler could leave it half changed. It only sends
-the next message and reads its ack. All else goes back to the client's thread: another answer, none, or an exception.
+Callers never touch the session, because an exception from a signal handler could leave it inconsistent. They only send
+one message and read its ack. Any other reply, a timeout or an exception is handed back to the client's thread.
 """
 
 from __future__ import annotations
@@ -17,37 +17,38 @@ from .events import Disconnected, Relink, Returned, Terms, Tick
 from .link import Link, decoded
 from .outcome import Durable, Outcome
 
-TIMEOUT = 0.01  # s that a caller waits for its ack, before the client's thread does it
-Sent = tuple[bytes, "queue.SimpleQueue[Outcome]"]  # a packed message, and where its caller waits for the outcome
-# Tick: no answer has come yet. Relink: nobody knows what was sent and read.
+TIMEOUT = 0.01  # seconds that a caller waits for its ack before the client's thread takes over
+Sent = tuple[bytes, "queue.SimpleQueue[Outcome]"]  # an encoded message, and the queue for its outcome
+# Tick means that no reply has arrived yet. Relink means that the caller was interrupted, so the link's state is
+# unknown.
 Answer = wire.Reply | Disconnected | Tick | Relink
 _INTERRUPTED = Relink()
 
 
 class Loan:
-    """Its invariants:
+    """A link that callers may use directly. Invariants:
 
-    1. While there is a `sent`, the link belongs to that caller, until it hands the link back.
-    2. `sent` has the client sequence after `_ack`. Neither changes after the recall.
-    3. No function is called under the lock, so no signal handler runs there.
+    1. While `sent` is set, its caller owns the link until handing it back.
+    2. `sent` uses the client sequence that follows `_ack`. Neither changes after `recall`.
+    3. No function is called while the lock is held, so no signal handler can run there.
     """
 
     def __init__(self, link: Link, terms: Terms, wake: Callable[[], None]) -> None:
-        """wake: makes the client's thread recall the loan."""
+        """`wake` prompts the client's thread to recall the loan."""
         self._link = link
         self._terms = terms
         self._wake = wake
-        self._lock = threading.RLock()  # because only its owner can release this kind
+        self._lock = threading.RLock()  # unlike a Lock, an RLock can only be released by its owner
         self.sent: Sent | None = None
-        self._caller = 0  # the thread of the last `sent`
-        self._ack: wire.Ack | None = None  # the last one that a caller has read
-        self._answer: Answer | None = None  # None: the link was not handed back
+        self._caller = 0  # the id of the thread that last set `sent`
+        self._ack: wire.Ack | None = None  # the last ack that a caller has read
+        self._answer: Answer | None = None  # set when the link is handed back
         self._handed_back: queue.SimpleQueue[None] = queue.SimpleQueue()
         self._is_recalled = False
-        self.is_written_off = False  # the link was not back in time, so its caller closes it
+        self.is_written_off = False  # the link was not returned in time, so its caller must close it
 
     def send(self, sent: Sent) -> bool:
-        """For callers. @return whether the message was accepted; then its outcome is in its queue, or will come."""
+        """Sends from the calling thread. Returns True if the message was accepted; its queue then gets the outcome."""
         if len(sent[0]) > self._terms.packed_bytes_max:
             return False
         caller = threading.get_ident()
@@ -68,17 +69,18 @@ class Loan:
             raise
 
     def record_call(self) -> None:
-        """Records that a call needs the client's thread. If a signal handler has interrupted the caller to make it,
-        the link cannot come back until the handler returns, so a recall must not wait.
+        """Records that a call needs the client's thread.
+
+        If the call comes from a signal handler that interrupted the borrower, the link cannot be returned until the
+        handler finishes, so `recall` must not wait for it.
         """
         if self.sent is not None and self._caller == threading.get_ident():
             self._handed_back.put(None)
 
     def recall(self, timeout: float) -> tuple[Returned, Answer]:
-        """For the client's thread. @return what the session must be told, in this order.
+        """Takes the link back for the client's thread, and returns two events to pass to the session in order.
 
-        A caller gets `timeout` seconds to hand the link back. It may be unable to: a signal handler that has
-        interrupted it may run for long.
+        Waits up to `timeout` seconds for the borrower, which may be stuck in a long-running signal handler.
         """
         with self._lock:
             self._is_recalled = True
@@ -100,7 +102,7 @@ class Loan:
         if isinstance(answer, wire.Ack) and answer.last == acked + 1 and answer.client_id == terms.client_id:
             terms.redirect.acked(answer.holder, terms.node, monotonic())
             with self._lock:
-                is_done = not self._is_recalled and terms.redirect.target is None  # a move is the session's work
+                is_done = not self._is_recalled and terms.redirect.target is None  # only the session can redirect
                 if is_done:
                     self._ack, self.sent = answer, None
             if is_done:
@@ -116,5 +118,5 @@ class Loan:
         if self.is_written_off:
             self._link.close()
         self._handed_back.put(None)
-        if not is_awaited:  # a needless wake would recall the next loan, whose caller would wake again
+        if not is_awaited:  # an unnecessary wakeup would recall the next loan too, and so on indefinitely
             self._wake()

@@ -1,4 +1,4 @@
-"""A handler for Python's `logging` that makes each record one message of a ring."""
+"""A `logging` handler that sends each record to a ring as one message."""
 
 from __future__ import annotations
 
@@ -23,48 +23,48 @@ from .shell import packed
 from .threaded import Token
 
 WhenAway = Literal["drop", "block", "raise"]
-_LAST = -1000  # the priority of our hook at exit, so that the other hooks of multiprocessing can still log
-_at_exit: Any = multiprocessing.util  # Finalize also runs in a child that ends by os._exit, where atexit does not
+_LAST = -1000  # run our exit hook last, so that other multiprocessing hooks can still log
+_at_exit: Any = multiprocessing.util  # unlike atexit, Finalize also runs in children that call os._exit
 
 
 def _say(text: str) -> None:
-    """Writes to standard error. Not through `logging` or `sys.stderr`: either may lead back to the handler."""
+    """Writes directly to standard error, because `logging` and `sys.stderr` may both be routed to this handler."""
     with suppress(OSError):
         os.write(2, f"anel.logging, process {os.getpid()}: {text}\n".encode(errors="backslashreplace"))
 
 
 def _is_exiting() -> bool:
-    """Whether this is a hook of `atexit`, which the main thread runs after its end, or one of multiprocessing."""
+    """Returns whether we are running in an `atexit` hook or a multiprocessing exit hook."""
     main = threading.main_thread()
     return _at_exit.is_exiting() or threading.current_thread() is main and not main.is_alive()
 
 
 def _id_of_process(client_id: str) -> str:
-    """Two processes must not have one id: the second would take the session from the first."""
+    """Makes the id unique, so that processes do not take over each other's sessions."""
     return f"{client_id}/{secrets.token_hex(6)}"
 
 
 class _Forwarder(Client):
-    """The client of a handler in one process. It counts the records that it could not deliver, and says so."""
+    """A handler's per-process client. It counts and reports the records that it could not deliver."""
 
     def __init__(self, nodes: list[str], client_id: str | None, key: Any, options: Options, away_after: float) -> None:
-        self.is_away = False  # a record has waited for `away_after` seconds, and no ack has come since
+        self.is_away = False  # set once a record has waited `away_after` seconds, until the next ack
         self._away_after = away_after
-        self._waits_since = inf  # records have been without any ack since then
+        self._waits_since = inf  # when we started waiting for the next ack
         self.is_dismissed = False
         self._dropped = 0  # records that were not accepted
-        self._why = ""  # why the last lost record was lost
+        self._why = ""  # the reason for the most recent loss
         self._codes_said: set[str] = set()
         super().__init__(nodes, client_id=client_id and _id_of_process(client_id), key=key, options=options)
         self._end_warning.detach()  # it would warn before `dismiss` has run
 
     @property
     def can_serve(self) -> bool:
-        # On its own thread, where a destructor may log, nobody can wait for the lock that a new client needs.
+        # A destructor may log on the client's own thread, which must not block on the lock for creating a new client.
         return not self._is_inherited() and (not (self.is_dismissed or self._ended) or self._is_own_thread())
 
     def deliver(self, message: bytes, timeout: float | None, *, wait: bool) -> Exception | None:
-        """@return why the record was not accepted or, with `wait`, is not known to be durable."""
+        """Returns an exception if the record was not accepted or, with `wait`, was not confirmed as durable."""
         try:
             if wait and not self._is_own_thread():
                 outcome = self._outcome_of(message, timeout)
@@ -89,14 +89,14 @@ class _Forwarder(Client):
         if self._is_inherited() or self._is_own_thread():
             return
         self.is_dismissed = True
-        with suppress(Error):  # the count below includes it
+        with suppress(Error):  # failures are reported below
             self.close(timeout)
         lost, self._dropped, self._failed = self._dropped + self._failed, 0, 0
         if lost:
             _say(f"could not deliver {plural(lost, 'record')}; the last reason was {self._why}")
 
     def _pump(self) -> None:
-        """Notices that the ring is away also if no call has a timeout: nobody waits, or all wait without a limit."""
+        """Also detects an outage when no caller would time out, because none is waiting or none has a timeout."""
         super()._pump()
         now = monotonic()
         self._waits_since = min(self._waits_since, now) if self.unsettled else inf
@@ -125,22 +125,22 @@ class _Forwarder(Client):
         super()._settle(tokens, outcomes)
 
     def _post_failed(self, error: Error) -> None:
-        """`_report_loss` has already reported it."""
+        """Does nothing, because `_report_loss` has already reported the error."""
 
     def _warn_of_outage(self, text: str) -> None:
-        """`_report_away` does that, if records wait."""
+        """Does nothing, because `_report_away` reports outages that delay records."""
 
     def _warn(self, text: str) -> None:
         _say(text)
 
 
 class Handler(logging.Handler):
-    """Sends each formatted record as one message. Each process gets its own client, at its first record.
+    """Sends each formatted record as one message. Each process creates its own client when it first logs.
 
         logging.getLogger().addHandler(anel.logging.Handler("127.0.0.1:5000..5004"))
 
-    A record is written at most once, and those of a thread are in order. The handler writes its own warnings to
-    standard error. At exit it delivers what is left, or reports there how many records it could not.
+    Each record is written at most once, and each thread's records stay in order. The handler prints its own warnings to
+    standard error. At exit, it delivers the remaining records and reports how many could not be delivered.
     """
 
     def __init__(
@@ -155,16 +155,17 @@ class Handler(logging.Handler):
         key: KeyFile | None = None,
         options: Options | Mapping[str, Any] = Options(),
     ) -> None:
-        """`nodes`, `key` and `options` are those of `anel.Client`; the options may be a dictionary.
+        """See `anel.Client` for `nodes`, `key` and `options`. Here, `options` may also be a dictionary.
 
-        client_id: names the program in the format `jsonl`. Each process adds to it: "orders" becomes orders/5f0c19ab77e2.
-        wait: whether `emit` waits for the ack. Without it, `emit` waits only while the window is full.
-        when_away: what `emit` does if that takes longer than `timeout` seconds. "block": it goes on waiting, except in a
-            hook at exit. "drop": it returns, and until the next ack it does not wait again; records stay in the window,
-            and those that do not fit are dropped. "raise": it raises TimeoutError or `anel.Error`, as it does for any
-            record that fails.
-        timeout: also how long `flush` waits, and `close`.
-        @raise ValueError: an argument cannot be used.
+        client_id: identifies the program in `jsonl` output. Each process adds a suffix, as in orders/5f0c19ab77e2.
+        wait: whether `emit` waits for the ack. If false, `emit` only blocks while the window is full.
+        when_away: what `emit` does after waiting for `timeout` seconds.
+            - "block": keep waiting, except in an exit hook.
+            - "drop": return, and do not wait again until an ack arrives. Records are buffered until the window is full,
+              and dropped after that.
+            - "raise": raise TimeoutError or `anel.Error`. In this mode, other delivery errors are raised too.
+        timeout: in seconds. It also applies to `flush` and `close`.
+        @raise ValueError: an argument is invalid.
         """
         if when_away not in get_args(WhenAway):
             raise ValueError(f"when_away is {when_away!r}; it must be 'drop', 'block' or 'raise'")
@@ -178,14 +179,14 @@ class Handler(logging.Handler):
         self._client_id = client_id
         nodes, key = nodes_and_key(nodes, key)
         self._nodes = [str(node) for node in parse_nodes(nodes)]
-        self._key = None if key is None else read_key(key)  # now, because a worker may run as another user
+        self._key = None if key is None else read_key(key)  # read it now: workers may run as another user
         self._options = options if isinstance(options, Options) else Options(**options)
         self._wait, self._when_away, self._timeout = wait, when_away, timeout
         self._forwarder: _Forwarder | None = None
         super().__init__(level)
 
     def handle(self, record: logging.LogRecord) -> Any:
-        """Takes no lock, unlike other handlers, so that threads which wait for their acks share a batch."""
+        """Skips the usual handler lock, so that records from concurrent threads can share a batch."""
         passed: Any = self.filter(record)
         if passed:
             self.emit(passed if isinstance(passed, logging.LogRecord) else record)  # since 3.12 a filter may replace it
@@ -205,7 +206,8 @@ class Handler(logging.Handler):
             self.handleError(record)
             return
         timeout = {"block": None, "raise": self._timeout, "drop": 0 if forwarder.is_away else self._timeout}
-        # In these two cases no hook at exit will come: it has run, or the process will be terminated, as a Pool does.
+        # Always wait if our exit hook has already run, or if the process may be terminated without it, as Pool workers
+        # are.
         wait = self._wait or _at_exit.is_exiting() or multiprocessing.current_process().daemon
         when_away = "drop" if self._when_away == "block" and _is_exiting() else self._when_away
         error = forwarder.deliver(message, timeout[when_away], wait=wait)
@@ -213,14 +215,14 @@ class Handler(logging.Handler):
             raise error
 
     def flush(self) -> None:
-        """Waits until all records have their outcome, for `timeout` seconds at most, and not if the ring is away."""
+        """Waits up to `timeout` seconds for pending records. Returns immediately during a known outage."""
         if self._forwarder is not None:
             self._forwarder.wait_for_acks(self._timeout)
 
     def close(self) -> None:
-        """Delivers what is left, or says how much it could not.
+        """Delivers the remaining records, and reports how many could not be delivered.
 
-        A later record starts a new client, because `dictConfig` closes all handlers, even those that stay in use.
+        Logging again afterwards starts a new client, because `dictConfig` closes even the handlers that stay in use.
         """
         if self._forwarder is not None:
             self._forwarder.dismiss(self._timeout)
@@ -235,7 +237,7 @@ class Handler(logging.Handler):
             if self._forwarder is None or not self._forwarder.can_serve:
                 self._forwarder = _Forwarder(self._nodes, self._client_id, self._key, self._options, self._timeout)
                 self._dismiss_at_exit(self._forwarder)
-                # A child of a fork server forgets its hooks after it has imported the program, which may have logged.
+                # A forkserver child clears its exit hooks after importing the program, which may already have logged.
                 _at_exit.register_after_fork(self._forwarder, self._dismiss_at_exit)
             return self._forwarder
         finally:

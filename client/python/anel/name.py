@@ -1,4 +1,4 @@
-"""Decides how a named reader fetches and commits its cursor (docs/guides/RETENTION.md). No socket, no clock."""
+"""Fetches and commits a named reader's cursor (docs/guides/RETENTION.md). This module performs no I/O."""
 
 from __future__ import annotations
 
@@ -16,21 +16,21 @@ class Name(Asker):
     """First fetches the committed cursor of the name. After that, each request commits `done`."""
 
     def __init__(self, feeds: list[Address], name: str) -> None:
-        """@raise ValueError: this is no name."""
+        """Raises ValueError if the name is invalid."""
         if not _NAME.fullmatch(name):
-            raise ValueError(f"'{name}' is not a valid reader name; allowed: 1 to 40 letters, digits, '.', '_' and '-', "
-                             "beginning with a letter or a digit")
+            raise ValueError(f"'{name}' is not a valid reader name; allowed: 1 to 40 letters, digits, '.', "
+                             "'_' and '-', beginning with a letter or a digit")
         super().__init__(feeds, self)
         self.has_fetched = False
-        self.committed: Cursor | None = None  # as the folder last reported it; None: it has no such name
-        self.done: Cursor | None = None  # all up to here is handled
-        self.told: Cursor | None = None  # the last `done` that was answered
+        self.committed: Cursor | None = None  # the last known committed cursor; None if the name does not exist
+        self.done: Cursor | None = None  # the position after the last processed message
+        self.told: Cursor | None = None  # the last value of `done` that a node confirmed
         self._name = name
         self._committing: Cursor | None = None
 
     @property
     def has_news(self) -> bool:
-        """Whether an answer is owed, or the committed cursor is before `done`."""
+        """Whether a request is outstanding, or `done` is ahead of the committed cursor."""
         is_behind = bool(self.done and self.committed and self.committed.sequence < self.done.sequence)
         return self._asked_at is not None or is_behind
 
@@ -43,8 +43,8 @@ class Name(Asker):
             case [1, "committed", str(committed), int(is_replica), *_]:
                 found = Cursor.parse(committed) if committed else None
                 if is_replica and len(self._dialer.nodes) > 1:
-                    # On several machines the first feed stores the name. On every machine that the reader visits it
-                    # would block retention for good.
+                    # With a replicated ledger, register the name with the first feed only. Otherwise, it would block
+                    # retention forever on every machine that the reader had used.
                     self.disconnect()
                     self._dialer.turn_to(self._dialer.nodes[0])
                     self._dialer.set_nodes([self.address])

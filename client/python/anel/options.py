@@ -1,4 +1,4 @@
-"""The options of a client, and the checks that need no node."""
+"""Client options and argument validation."""
 
 from __future__ import annotations
 
@@ -18,33 +18,33 @@ TIMEOUT_MAX = 10 * 365 * 86_400
 
 @dataclass(frozen=True)
 class Timing:
-    """All times, in seconds. docs/reference/limits.md explains them in one table."""
+    """The client's timeouts, in seconds. See docs/reference/limits.md."""
 
     answer_timeout: float = 2.0
 
     @property
     def connect_timeout(self) -> float:
-        """If a new connection has brought no answer within this time, the client tries the next node as well."""
+        """If a new connection gets no reply within this time, the client also tries the next node."""
         return self.answer_timeout / 4
 
     @property
     def retry_pause(self) -> float:
-        """The pause before each attempt, once every node has failed. It grows to four times this."""
+        """The initial delay between attempts once every node has failed. Backoff increases it up to fourfold."""
         return self.answer_timeout / 20
 
     @property
     def progress_timeout(self) -> float:
-        """The client leaves a node that answers probes, or says `busy`, but acks nothing for this long."""
+        """The client fails over if a node acks nothing for this long, even if it answers probes or replies `busy`."""
         return self.answer_timeout * 4
 
     @property
     def loss_timeout(self) -> float:
-        """If one node lacks messages that were acked, a named one that is silent gets this long to say otherwise."""
+        """How long to wait for unreachable configured nodes before reporting that acked messages are lost."""
         return self.answer_timeout * 5
 
     @property
     def probe_after(self) -> float:
-        """A node that owes an answer and is silent for this long gets a probe. That detects a frozen node."""
+        """How long to wait for a reply before sending a probe, which detects a frozen node."""
         return self.answer_timeout / PROBES_PER_ANSWER_TIMEOUT
 
     @property
@@ -54,16 +54,16 @@ class Timing:
 
 @dataclass(frozen=True)
 class Options:
-    """Sizes and times. The defaults are right for most programs."""
+    """Size limits in bytes or messages, and the timeout in seconds. Raises ValueError for invalid values."""
 
     first_node: int = 0  # the index of the node to try first
     batch_messages: int = 4096  # a call into ZeroMQ costs as much as packing hundreds of messages
     batch_bytes: int = 256 * 1024  # a larger message goes in a batch of its own
     message_bytes: int = Limits().max_message_bytes
-    window_messages: int = 64 * 1024  # messages without an outcome, sent or not
+    window_messages: int = 64 * 1024  # maximum number of messages that are queued or in flight
     window_bytes: int = Limits().window_bytes
     answer_timeout: float = 2.0
-    stay: bool = False  # it does not go to the node that holds the token under lasting load
+    stay: bool = False  # if true, never redirect to the token holder
 
     def __post_init__(self) -> None:
         for field in fields(self):
@@ -86,7 +86,7 @@ class Options:
 
 
 class Address(NamedTuple):
-    """A host and a port. A v6 host has no brackets here."""
+    """A host and a port. IPv6 addresses are stored without brackets."""
 
     host: str
     port: int
@@ -112,7 +112,7 @@ def parse_address(text: str) -> Address:
 
 
 def parse_nodes(nodes: str | Iterable[str]) -> list[Address]:
-    """Reads a list, or a comma-separated string. "host:5000..5004" stands for five ports of one host."""
+    """Parses a list or a comma-separated string of addresses, expanding port ranges such as "host:5000..5004"."""
     addresses: list[Address] = []
     for one in nodes.split(",") if isinstance(nodes, str) else nodes:
         if not one:
@@ -129,7 +129,7 @@ def parse_nodes(nodes: str | Iterable[str]) -> list[Address]:
 
 
 def nodes_and_key(nodes: str | Iterable[str] | None, key: KeyFile | None) -> tuple[str | Iterable[str], KeyFile | None]:
-    """Without nodes, those of ANEL_NODES, and ANEL_KEY as the default key. Named nodes may be of another ring."""
+    """Defaults to ANEL_NODES and ANEL_KEY. Explicit nodes do not use ANEL_KEY, since they may be in another ring."""
     if nodes is not None:
         return nodes, key
     if not os.environ.get("ANEL_NODES"):
@@ -138,9 +138,9 @@ def nodes_and_key(nodes: str | Iterable[str] | None, key: KeyFile | None) -> tup
 
 
 def checked_timeout(timeout: float | None) -> float | None:
-    """A caller's timeout as seconds that every wait accepts; None: no limit, which is also what `math.inf` means.
+    """Normalizes a timeout to a non-negative number of seconds, or to None for no limit (including `math.inf`).
 
-    Call it before anything is changed.   @raise ValueError: it is NaN.   @raise TypeError: it is no number.
+    Call this before changing any state. It raises ValueError for NaN, and TypeError for a non-numeric value.
     """
     if timeout != timeout:
         raise ValueError("timeout is NaN; it must be a number of seconds, or None")
@@ -148,7 +148,7 @@ def checked_timeout(timeout: float | None) -> float | None:
 
 
 def check_process(process: int) -> None:
-    """@raise RuntimeError: this process was forked from the one that made the object, and has none of its threads."""
+    """Raises RuntimeError in a forked child, which does not inherit the object's threads."""
     if os.getpid() != process:
         raise RuntimeError(f"this object was made in process {process}, before a fork; make a new one in this process")
 

@@ -1,6 +1,6 @@
-"""Says once, after a while, that a client or a reader reaches nobody.
+"""Warns once per outage when a client or reader cannot reach any node.
 
-They never give up, so a wrong address would otherwise look like a ring that is slow, or has no messages.
+Both retry forever, so a wrong address would otherwise look like a slow or idle ring.
 """
 
 from __future__ import annotations
@@ -9,7 +9,7 @@ from math import inf
 from time import monotonic
 from typing import Callable
 
-WARN_AFTER = 5.0  # s
+WARN_AFTER = 5.0  # seconds
 
 
 class OutageWarning:
@@ -18,7 +18,7 @@ class OutageWarning:
         self._has_warned = False
 
     def update(self, why: str, warn: Callable[[str], None]) -> None:
-        """why: there is no progress now; empty: all is well."""
+        """`why` is the current error, or an empty string if there is none."""
         if not why:
             self._since, self._has_warned = inf, False
             return

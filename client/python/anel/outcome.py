@@ -1,4 +1,4 @@
-"""What became of a message: a Durable, or one of the errors. A reader has one error, Unreadable."""
+"""The outcomes of sending a message, and the exceptions that clients and readers raise."""
 
 from __future__ import annotations
 
@@ -7,23 +7,23 @@ from typing import Iterable, Iterator, NamedTuple, Union
 
 
 class Durable(NamedTuple):
-    """The message is in the ledger and survives a power cut.
+    """The message is stored in the ledger and will survive power loss.
 
-    `sequence` may be None if the message had to be sent again, or if an ack was lost: the ring remembers only the
-    sequence of a client's last message. It is never a wrong number.
+    `sequence` may be None if the message was resent or an ack was lost, because the ring only remembers the sequence of
+    each client's last message. If present, it is always correct.
     """
 
     sequence: int | None  # the ledger sequence of this message
-    acked_round: int  # the round that the ack named; this message's own round may be an earlier one
+    acked_round: int  # the round in the ack; the message itself may be in an earlier round
 
 
 def durables(sequences: Iterable[int | None], acked_round: int) -> Iterator[Durable]:
-    """A Durable for each sequence. It avoids their constructor, which is written in Python and much slower."""
+    """Yields a Durable for each sequence, bypassing the slow NamedTuple constructor."""
     return map(tuple.__new__, repeat(Durable), zip(sequences, repeat(acked_round)))
 
 
 class CodedError(Exception):
-    """Every exception of this package has a `code` for programs and a `text` for people."""
+    """The base class of this package's exceptions. `code` is machine-readable, and `text` is human-readable."""
 
     def __init__(self, code: str, text: str) -> None:
         super().__init__(code, text)
@@ -35,10 +35,10 @@ class CodedError(Exception):
 
 
 class Unreadable(CodedError):
-    """No node can give the next message. The reader stays where it is, and may be asked again.
+    """No node can provide the next message. The reader does not advance, so the read can be retried.
 
-    `code` is `removed`, `damaged`, `other_ledger` or `other_history`, and `text` names the sequences. To go on without
-    the lost messages, start a new reader at the sequence `resume`; it is None if the cursor is of no use here.
+    `code` is `removed`, `damaged`, `other_ledger`, `other_history` or `name_refused`, and `text` describes the problem.
+    To skip lost messages, start a new reader at the sequence `resume`. If skipping would not help, `resume` is None.
     """
 
     def __init__(self, code: str, text: str, resume: int | None = None) -> None:
@@ -47,18 +47,18 @@ class Unreadable(CodedError):
 
 
 class Error(CodedError):
-    """A message that is not known to be durable."""
+    """The base class for errors that occur while sending messages."""
 
     def again(self) -> Error:
-        """A copy of this exception. One that is raised in several places would gather all their tracebacks."""
+        """Returns a fresh exception, because raising the same object repeatedly would accumulate tracebacks."""
         return type(self)(self.code, self.text)
 
 
 class Refused(Error):
-    """The message is not in the ledger and will not be unless it is pushed again.
+    """The message was not stored, and will not be unless you push it again.
 
-    `code` is a reject code of docs/PROTOCOL.md, `would_block` (the window is full) or `closed`. If the client gave up,
-    it is the last code that a node sent.
+    `code` is a reject code from docs/PROTOCOL.md, `would_block` (the window is full) or `closed`. If the client gave
+    up, it is the last code received from a node.
     """
 
 
@@ -67,18 +67,18 @@ class Closed(Refused):
 
 
 class Unknown(Error):
-    """The message was sent, and nobody can say whether it is in the ledger or will be."""
+    """The message was sent, but the client cannot determine whether it has been or will be stored."""
 
 
 class ResumeError(Error):
-    """A Producer cannot tell how many of its messages the ring has. `Producer.resume` lists the codes."""
+    """A Producer cannot determine where to resume. See `Producer.resume` for the codes."""
 
 
 class Lost(Error):
-    """Messages that were acked to this client are no longer in the ledger: a backup or a snapshot was restored.
+    """Messages that were acked to this client are no longer in the ledger, because a backup or snapshot was restored.
 
-    `last` is the sequence of the last message that was acked; after an earlier loss, at most this. At least those from
-    `first` on are gone; it is None if the ring cannot tell. The lost sequences will be given to other messages.
+    `first` is the first sequence known to be lost, or None if the ring cannot determine it. `last` is the sequence of
+    the last acked message, or an upper bound if there was an earlier loss. The lost sequence numbers will be reused.
     """
 
     def __init__(self, code: str, text: str, first: int | None = None, last: int = 0) -> None:

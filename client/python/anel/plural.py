@@ -1,4 +1,4 @@
-"""A count with its noun, for messages to people."""
+"""Pluralization for user-facing messages."""
 
 
 def plural(count: int, noun: str) -> str:

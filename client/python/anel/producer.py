@@ -1,4 +1,4 @@
-"""A sender whose messages are written exactly once, also across its own restarts. Decision 0051 has the argument."""
+"""A sender that delivers each message exactly once, even if the program restarts. See docs/decisions/0051."""
 
 from __future__ import annotations
 
@@ -16,34 +16,36 @@ from .producer_state import ProducerState, parse_state
 from .shell import Text, new_instance
 from .threaded import Threaded
 
-# The state remembers this many runs that were killed around their hello, which may still wait in a frozen node.
+# The maximum number of interrupted takeovers that the state records. Their hellos may still be pending on a frozen
+# node.
 TRIED_MAX = 8
 
 
 class Progress(NamedTuple):
-    """How far a Producer has come. The three fields belong to the same moment.
+    """A consistent snapshot of a Producer's progress.
 
-    Store `state` now and then, so that the next run notices a restore that has lost these messages. A program that
-    deletes its own copy of a message must store a state that counts it, first or in the same transaction.
+    Save `state` periodically, so that the next run can detect whether a restore has lost these messages. If your
+    program deletes messages after sending them, it must save a state that covers them, either first or in the same
+    transaction.
     """
 
     count: int  # type: ignore[assignment]  # the messages from 1 to this one are durable
-    last_sequence: int  # the ledger sequence of the last message that was acked; 0: none is known
+    last_sequence: int  # the ledger sequence of the last acked message, or 0 if unknown
     state: str
 
 
 class Producer:
-    """Sends messages that a program numbers 1, 2, 3, ... and can read again after a restart, such as rows of a table.
+    """Sends messages that your program numbers 1, 2, 3, ... and can reread after a restart, such as rows of a table.
 
         with Producer(nodes, "orders", state=load(), save_state=save) as producer:
-            count = producer.resume()                 # how many of them the ring has
+            count = producer.resume()    # the number of messages already stored
             for number in range(count + 1, rows() + 1):
                 producer.post(number, row(number))
             producer.flush()
             save(producer.progress().state)
 
-    A number must stand for the same message in every run. It never skips a message, and never begins a new session by
-    itself. It ends where a Client would do either. For one thread at a time.
+    A number must refer to the same message in every run. Unlike a Client, a Producer never skips a message or starts a
+    new session on its own; it stops with an error instead. This class is not thread-safe.
     """
 
     def __init__(
@@ -57,45 +59,49 @@ class Producer:
         key: KeyFile | None = None,
         options: Options = Options(),
     ) -> None:
-        """Does nothing until `resume`. `nodes`, `key` and `options` are those of a Client.
+        """Does not connect until `resume` is called. See Client for `nodes`, `key` and `options`.
 
-        client_id: the producer's name, the same in every run.
-        state: the last one that the program has stored, a short line of ASCII; None or empty at its first run.
-        save_state: must store a state in place of the last one, and return only when it would survive a power cut.
+        client_id: identifies the producer, and must be the same in every run.
+        state: the last saved state, which is a short line of ASCII. Pass None or "" on the first run.
+        save_state: must replace the saved state, and must not return until the new one is durable.
             `resume` calls it up to twice, on the caller's thread.
-        max_count: the highest number that earlier runs can have posted, if the program knows it.
-        @raise ValueError: an argument cannot be used.
+        max_count: the highest message number that earlier runs could have posted, if known.
+        @raise ValueError: an argument is invalid.
         """
         check_client_id(client_id)
         named, secret = list(map(str, parse_nodes(nodes))), None if key is None else read_key(key)
         self._connect: Callable[[Claim], _Claimant] = lambda claim: _Claimant(named, client_id, secret, options, claim)
         self._text, self._save_state, self._max_count = state or "", save_state, max_count
-        self._state = ProducerState()  # it does not change once `resume` has succeeded
-        self._probes: list[int] | None = None  # the instances that may have the session, and were not probed yet
+        self._state = ProducerState()  # constant once `resume` has succeeded
+        self._probes: list[int] | None = None  # instances that may own the session and have not been probed yet
         self._client: _Claimant | None = None
         self._is_resumed = False
-        self._failure: Error | None = None  # of `resume`
-        self._next: int | None = None  # the number that is due
+        self._failure: Error | None = None  # the permanent error from `resume`
+        self._next: int | None = None  # the next expected message number
 
     @staticmethod
     def state_at(count: int) -> str:
-        """A state with which `resume` asks nothing, takes the name over in the first ring that answers, and returns
-        `count`. Store it once, when a person has decided how to go on after a ResumeError.
+        """Returns a state for recovering manually from a ResumeError. Save it once, after deciding where to continue.
+
+        With this state, `resume` skips its checks, takes over the client id in the first ring that responds, and
+        returns `count`.
         """
         return str(ProducerState(count, is_reset=True))
 
     def resume(self, timeout: float | None = None) -> int:
-        """Takes the session over from the last run, which can write nothing from then on.
+        """Takes over the session from the previous run, which can no longer write afterwards.
 
-        @return how many of the program's messages the ring has.
-        @raise TimeoutError: no answer after `timeout` seconds; `last_error` says why. Call it again to wait longer.
-        @raise ResumeError: this is final, and so is an exception of `save_state`. Its `code` is
-            `session_retired`: the ring has forgotten the session, so it cannot tell;
-            `other_history`: a backup or a snapshot was restored, and messages that the state counts are gone;
-            `conflict`: another process has used the name, or the state is missing or an old copy, or the ledger is;
-            `state_stale`: the ring has more than `max_count` messages, so the program's data is an old copy.
-                It saves a state with which every later run fails too, until a person stores `state_at`;
-            `state_damaged`, `state_newer`, or `wrong_name`: the key does not allow this name.
+        @return the number of the program's messages that the ring has stored.
+        @raise TimeoutError: there was no reply within `timeout` seconds; see `last_error`. Call again to keep waiting.
+        @raise ResumeError: a permanent failure, as is any exception from `save_state`. The codes are:
+            - `session_retired`: the session has expired, so the count is unknown.
+            - `other_history`: a backup or snapshot was restored, and messages covered by the saved state are gone.
+            - `conflict`: another process has used the client id, the state is missing, or the state or ledger is
+              outdated.
+            - `state_stale`: the ring has more than `max_count` messages, so the program's data is out of date. Later
+              runs also fail until you save a state from `state_at`.
+            - `state_damaged`, `state_newer`: the state is corrupt, or was saved by a newer library.
+            - `wrong_name`: the key does not allow this client id.
         """
         timeout = checked_timeout(timeout)
         until = None if timeout is None else monotonic() + timeout
@@ -115,18 +121,19 @@ class Producer:
         return self._state.durable
 
     def post(self, number: int, text: Text, time: int | None = None, *, timeout: float | None = None) -> None:
-        """Adds a message, and does not wait for its ack. Waits while the window is full, for `timeout` seconds at most.
+        """Queues a message without waiting for its ack. If the window is full, waits up to `timeout` seconds for room.
 
-        number: one more than that of the last message, or than the count of `resume`.
-        time: orders the messages of a round; microseconds since 1970, unless you mean something else; None: now.
-        @raise Refused: `out_of_order`, `too_large`, `would_block`, or why the producer has ended. `number` stays due.
+        number: the previous message's number plus one; initially, the result of `resume` plus one.
+        time: the sort key within a round. Defaults to the current time in microseconds since 1970.
+        @raise Refused: `out_of_order`, `too_large`, `would_block`, or the error that stopped the producer.
+            A refused message does not consume its number.
         """
         client = self._resumed_client()
         if number != self._next:
             interrupted = "a post was interrupted: make a new producer"
             due = interrupted if self._next is None else f"message {self._next} is due"
             raise Refused("out_of_order", f"{due}, not {number}")
-        self._next = None  # after the exception of a signal handler nobody knows whether the message was added
+        self._next = None  # if a signal handler raises, we cannot tell whether the message was queued
         try:
             client.post(text, time, timeout=timeout)
         except (Refused, TypeError, ValueError):
@@ -137,8 +144,8 @@ class Producer:
     def flush(self, timeout: float | None = None) -> None:
         """Waits until all messages are durable.
 
-        @raise TimeoutError: some have no ack after `timeout` seconds. The producer keeps trying.
-        @raise Error: why the producer has ended. A new one may try with the last state.
+        @raise TimeoutError: messages are still unacked after `timeout` seconds. The producer keeps retrying.
+        @raise Error: the producer has stopped. To retry, create a new Producer from the latest state.
         """
         client = self._resumed_client()
         client.flush(timeout)
@@ -146,7 +153,7 @@ class Producer:
             raise ended.again()
 
     def progress(self) -> Progress:
-        """Until `resume` has succeeded, this has only the last state."""
+        """Returns the current progress. Until `resume` succeeds, only `state` is set."""
         if self._client is None or not self._is_resumed:
             return Progress(0, 0, self._text)
         state = _advanced(self._state, self._client.snapshot)
@@ -154,11 +161,11 @@ class Producer:
 
     @property
     def last_error(self) -> Error | None:
-        """Why it makes no progress, for example `other_ledger` if the nodes are of another ring; else None."""
+        """The error that is blocking progress, such as `other_ledger` for nodes of a different ring, or None."""
         return self._failure or (self._client.last_error if self._client else None)
 
     def close(self) -> None:
-        """Closes without waiting, as the end of a `with` block does. The next run learns what became of the rest."""
+        """Closes the producer without flushing. The next run finds out whether the unacked messages were stored."""
         if self._client is not None:
             self._client.stop()
 
@@ -174,14 +181,14 @@ class Producer:
         return self._client
 
     def _step(self) -> None:
-        """It says hello as one instance after the other: the probes first, and then the takeover."""
+        """Advances `resume`, which probes each instance that may own the session and then takes the session over."""
         if self._probes is None:
             state = self._state = parse_state(self._text)
             if state.is_stale:
                 raise _stale_error(state)
-            self._check_max_count()  # the stored count may already tell, even if no node answers
-            # In the order of their hellos, because the session may pass to a later one meanwhile. A first run probes an
-            # instance that nobody has, only to learn whether there is a session.
+            self._check_max_count()  # the saved count may reveal stale data without contacting a node
+            # Probe in the order of the hellos, because the session may pass to a later instance in the meantime. The
+            # first run probes with a random instance, just to find out whether a session exists.
             self._probes = [] if state.is_reset else [state.instance or new_instance(), *state.tried]
         elif self._client is None:
             self._client = self._connect(self._next_claim(self._probes))
@@ -197,7 +204,7 @@ class Producer:
                 self._advance_to(session._replace(ended=None) if is_new else session)
         else:
             session = self._client.snapshot
-            self._advance_to(session)  # what the last run has pushed may have been written since the probe
+            self._advance_to(session)  # more of the previous run's messages may have been written since the probe
             *tried, instance = self._state.tried
             self._save(self._state._replace(instance=instance, session_epoch=session.session_epoch, is_reset=False,
                                             tried=tuple(tried)))
@@ -225,8 +232,10 @@ class Producer:
         self._check_max_count()
 
     def _check_max_count(self) -> None:
-        """The error is stored, because it would vanish once the program has added enough new messages to its old data.
-        Those would then count as sent.
+        """Raises `state_stale` if the ring has more than `max_count` messages, and persists that error.
+
+        Otherwise, the error would disappear once the program had added enough new messages to its outdated data, and
+        those messages would be treated as already sent.
         """
         if self._state.is_reset or self._max_count is None or self._state.durable <= self._max_count:
             return
@@ -264,7 +273,7 @@ class _Claimant(Client):
         return self._session.snapshot
 
     def wait_for_welcome(self, timeout: float | None) -> None:
-        """Returns also if the session has ended."""
+        """Waits until the session is welcomed or ends."""
         def has_answer() -> bool:
             state = self._session.snapshot
             return state is not None and (state.welcomed or state.ended is not None)

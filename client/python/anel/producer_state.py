@@ -1,4 +1,4 @@
-"""What is inside the state that a program stores for its Producer. The C++ library writes the same text."""
+"""The contents of a Producer's saved state. The C++ library uses the same format."""
 
 from __future__ import annotations
 
@@ -16,23 +16,23 @@ def _with_crc(text: str) -> str:
 
 
 class ProducerState(NamedTuple):
-    """Its text is decimal numbers with blanks between them: the version, the fields in their order (`tried` after its
-    length), and the CRC-32 of all text before it. Every later version must begin and end in the same way.
+    """Serialized as space-separated decimal numbers: the version, the fields in order (`tried` has a length prefix),
+    and a CRC-32 of the preceding text. Future formats must also start with the version and end with the CRC.
     """
 
     durable: int = 0  # at least this many of the program's messages are durable
-    last: int = 0  # the client sequence of the last of them
-    instance: int = 0  # the last one that was welcomed; 0: none, so nothing was pushed
+    last: int = 0  # the client sequence of message number `durable`
+    instance: int = 0  # the last instance that was welcomed, or 0 if nothing has been pushed
     session_epoch: int = 0
-    is_reset: bool = False  # `durable` is what a person has decided, whatever the ring has
+    is_reset: bool = False  # `durable` was set manually with `state_at`, and overrides the ring's count
     cursor: ClientCursor = ClientCursor()
     tried: tuple[int, ...] = ()  # instances that may have taken the session over, and have pushed nothing
     former_ledgers: frozenset[int] = frozenset()
 
     @property
     def is_stale(self) -> bool:
-        """`resume` has failed with `state_stale`, and has left only the ring's count. No other state has a count without
-        an instance or a reset. To release 1.0 it is the state of a first run, which fails with `conflict`.
+        """Whether this state records a `state_stale` failure. No other state has a count without an instance or a
+        reset. Release 1.0 treats such a state as a first run, which fails with `conflict`.
         """
         return self.durable > 0 and not self.instance and not self.is_reset
 
@@ -44,7 +44,7 @@ class ProducerState(NamedTuple):
 
 
 def parse_state(text: str) -> ProducerState:
-    """@raise ResumeError: `state_damaged` or `state_newer`. The empty text is the state of a first run."""
+    """Raises ResumeError with `state_damaged` or `state_newer`. An empty string is the initial state."""
     if not text:
         return ProducerState()
     body = text.rpartition(" ")[0]

@@ -11,7 +11,7 @@ from typing import Sequence
 from .options import Address
 
 SAME_HOLDER_ACKS_MIN = 8  # a client redirects after this many acks have named the same holder
-BACKOFF_MIN, BACKOFF_MAX = 0.2, 60.0  # s; the time between two moves doubles, from the first of these to the second
+BACKOFF_MIN, BACKOFF_MAX = 0.2, 60.0  # seconds between redirects; the delay doubles within this range
 
 
 class HolderRedirect:
@@ -20,19 +20,19 @@ class HolderRedirect:
     """
 
     def __init__(self, named: Sequence[Address]) -> None:
-        """named: the addresses that the user gave."""
-        self.target: Address | None = None  # where to go once nothing is in flight: a named or a living node
+        """`named` contains the addresses that the user configured."""
+        self.target: Address | None = None  # the node to redirect to once nothing is in flight
         self._named = named
         self._living: dict[str, Address] = {}
-        self._unreachable: set[Address] = set()  # moves there have failed since `_living` last changed
-        self._holder = ""  # the last one that was named
-        self._hints = 0  # how many acks have named it
+        self._unreachable: set[Address] = set()  # failed redirect targets since `_living` last changed
+        self._holder = ""  # the holder in the most recent hint
+        self._hints = 0  # the number of acks that have recommended this holder
         self._came_from: Address | None = None
-        self._backoff = 0.0  # after the last move
+        self._backoff = 0.0  # the delay that followed the last redirect
         self._backs_off_until = -inf
 
     def set_living_nodes(self, living: dict[str, Address]) -> None:
-        """living: the nodes that acks may name, keyed by the text that an ack uses."""
+        """Sets the possible redirect targets, keyed by the address strings that appear in acks."""
         if living != self._living:
             self._living, self._unreachable, self.target = living, set(), None
 
@@ -41,7 +41,7 @@ class HolderRedirect:
         self._hints, self.target = 0, None
 
     def acked(self, holder: str, present: Address, now: float) -> None:
-        """An ack has come from the node at `present`. holder: as in the ack; empty: it names none."""
+        """Records the holder hint, which may be empty, in an ack from the node at `present`."""
         if not holder:
             return
         if holder != self._holder:
@@ -52,7 +52,7 @@ class HolderRedirect:
             self.target = None if address == present or address in self._unreachable else address
 
     def begin_move(self, present: Address, now: float) -> None:
-        """The client goes to the target now."""
+        """Records the start of a redirect to the target."""
         self._came_from = present
         self._backoff = BACKOFF_MIN if now > self._backs_off_until + BACKOFF_MAX else min(2 * self._backoff, BACKOFF_MAX)
         self._backs_off_until = now + self._backoff
@@ -61,16 +61,16 @@ class HolderRedirect:
         self._came_from = None
 
     def abort_move(self, failed: Address) -> Address | None:
-        """The link to `failed` is given up. @return the node that the client has left for it; None: it was no move."""
+        """Records a failed connection. If it was a redirect, returns the node to go back to."""
         back, self._came_from = self._came_from, None
         if back is not None:
             self._unreachable.add(failed)
         return back
 
     def _address_of(self, holder: str) -> Address | None:
-        """The user may know a node by a name, or by a port that is published on another host.
+        """Maps the holder's advertised address to a configured one, which may use a host name or a published port.
 
-        If no other node has the holder's port, we match by port. For example, 172.18.0.5:5002 is host:5002.
+        We match by port if it is unique. For example, 172.18.0.5:5002 maps to host:5002.
         """
         address = self._living.get(holder)
         if address is None:

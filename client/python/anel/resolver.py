@@ -1,4 +1,4 @@
-"""Looks up host names on threads of their own, because an answer may take seconds."""
+"""Resolves each host name on a separate thread, because a lookup can take seconds."""
 
 from __future__ import annotations
 
@@ -10,17 +10,17 @@ from typing import Callable
 
 from .options import Address
 
-ANSWER_LASTS = 10.0  # s; if an answer comes too late for its connection, the next one may still use it for this long
+ANSWER_LASTS = 10.0  # seconds for which a late result remains usable by the next connection attempt
 
 
 def look_up(host: str) -> str:
-    """The numeric address of a host. May take seconds.   @raise LookupError: names the host, says why it has none."""
+    """Resolves a host name to a numeric address, or raises LookupError. May block for several seconds."""
     try:
         found = socket.getaddrinfo(host, None, type=socket.SOCK_STREAM)
     except (OSError, UnicodeError) as error:
         why = getattr(error, "strerror", None) or error
         raise LookupError(f"the name '{host}' cannot be resolved: {why}") from None
-    # Prefer IPv4: containers and the name of this machine have it, and IPv6 often works only in part.
+    # Prefer IPv4, because IPv6 is often only partly configured, especially in containers.
     return str(min(found, key=lambda one: one[0] != socket.AF_INET)[4][0])
 
 
@@ -29,7 +29,7 @@ class _Lookup(threading.Thread):
         super().__init__(name="anel-resolver", daemon=True)
         self.host = host
         self.answered = answered
-        self.answer: str | LookupError | None = None  # None: the look-up has not ended
+        self.answer: str | LookupError | None = None  # None while the lookup is running
         self.answered_at = 0.0
 
     def run(self) -> None:
@@ -44,9 +44,9 @@ class _Lookup(threading.Thread):
 
 
 class Resolver:
-    """Looks the name up for each connection, because a recreated container keeps its name but gets a new address.
+    """Resolves the name for each connection, because a recreated container keeps its name but gets a new address.
 
-    It belongs to one thread. `answered` is called on another thread when an answer has arrived.
+    This class is not thread-safe. `answered` is called on another thread when a lookup completes.
     """
 
     def __init__(self, answered: Callable[[], None], answer_lasts: float = ANSWER_LASTS) -> None:
@@ -55,11 +55,11 @@ class Resolver:
         self._lookups: dict[str, _Lookup] = {}
 
     def endpoint(self, address: Address) -> str | None:
-        """The endpoint of an address; None: ask again after `answered`.   @raise LookupError: as look_up does."""
+        """Returns the endpoint, or None if the caller should retry after `answered`. Raises LookupError on failure."""
         try:
             return f"tcp://{Address(str(ipaddress.ip_address(address.host)), address.port)}"
         except ValueError:
-            pass  # a name
+            pass  # not a numeric address
         lookup = self._lookups.pop(address.host, None)
         if lookup is None or lookup.answer is not None and monotonic() - lookup.answered_at > self._answer_lasts:
             lookup = _Lookup(address.host, self._answered)

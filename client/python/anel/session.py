@@ -1,6 +1,6 @@
-"""What a client does with its user's messages and with each answer of a node. The sending is in session_link.py.
+"""Handles new messages and replies from nodes. See session_link.py for the sending side.
 
-Pure: no socket, clock, thread or randomness. A shell (shell.py) gives it events, and does what the actions say.
+The session is a pure state machine. The shell (shell.py) feeds it events and performs its actions.
 """
 
 from __future__ import annotations
@@ -16,7 +16,7 @@ from .session_link import SessionLink
 
 HELLOS_IN_ROW_MAX = 3
 BUSY = "the node is temporarily not accepting messages"
-HINTS = {  # what people can do about refusals that are not final
+HINTS = {  # advice to append to temporary rejections
     "disk_full": "free some space on the disk of the data folder",
     "ledger_away": "check the servers that ANEL_LEDGER names on the nodes",
     "no_ring": "anel status and anel doctor say why the node cannot reach the others",
@@ -26,27 +26,28 @@ HINTS = {  # what people can do about refusals that are not final
 
 
 class Session(SessionLink):
-    """One client id and instance, which speaks to one node at a time. Times are seconds of a monotonic clock."""
+    """The protocol state of one client instance. Times are in seconds on a monotonic clock."""
 
-    snapshot: SessionState | None = None  # only with a claim. Each step replaces it, so other threads may read it
+    snapshot: SessionState | None = None  # only set with a Claim; immutable, so other threads may read it
 
     # --- for the shell ----------------------------------------------------------------------------------
     def push(self, messages: Sequence[bytes], tokens: Sequence[Any]) -> None:
-        """Adds messages that have passed `check`, packed by `wire.message`. The window must have capacity.
+        """Adds messages that were validated by `check` and encoded by `wire.message`. The window must have room.
 
-        The outcome of each comes in a Settled with its token. If `wants_step()` is true after it, step with Tick.
-        @raise Refused: why the session ended.
+        Each outcome is reported with its token in a Settled action. If `wants_step()` is true afterwards, call `step`
+        with Tick.
+        @raise Refused: the session has ended.
         """
         self.check(0)
         self.backlog.extend(messages, tokens, self.options.batch_messages, self._batch_bytes)
 
     @property
     def error_text(self) -> str:
-        """Why there is no progress; empty if all is well."""
+        """The error that is blocking progress, or an empty string."""
         return self.reason if self.reason_code == "closed" else f"{self.reason_code}: {self.reason}"
 
     def check(self, size: int) -> None:
-        """Called on any thread. @raise Refused: a message of `size` bytes is `too_large`, or why the session ended."""
+        """Raises Refused if a message of `size` bytes is too large or the session has ended. Thread-safe."""
         # The size is checked before the message gets a number, so a message that is refused leaves no gap.
         if size > self._message_bytes:
             raise Refused("too_large", f"the message has {size} bytes; the limit is {self._message_bytes}")
@@ -57,17 +58,17 @@ class Session(SessionLink):
         return self.backlog.messages < self.options.window_messages and self.backlog.bytes < self.options.window_bytes
 
     def wants_step(self) -> bool:
-        """Whether something can go out now, so that a step is due."""
+        """Returns whether `step` has something to send now."""
         if self.backlog.next < len(self.backlog.batches):
             return self.state is State.PUSHING and self._window_open()
         return self.is_idle() and bool(self.backlog.open.messages)
 
     def is_idle(self) -> bool:
-        """Whether no message is in flight, so that a new one would go out at once."""
+        """Returns whether the session is ready with nothing in flight, so a new message would be sent immediately."""
         return self.state is State.PUSHING and self.backlog.next == 0
 
     def terms(self) -> Terms | None:
-        """None: the session has work, or must see the next ack itself."""
+        """Returns the state needed to lend out the link, or None if the session still needs the link."""
         if not self.is_idle() or self.backlog.messages or self._leave_requested:
             return None
         if self._redirect.target is not None:
@@ -76,7 +77,7 @@ class Session(SessionLink):
         return Terms(self.client_id, self.instance, self.backlog.acked, packed_bytes_max, self.node, self._redirect)
 
     def step(self, event: Event, now: float, link: int = 0) -> list[Action]:
-        """Handles one event, which has come from `link` if it is about one. @return what the shell must do, in this order."""
+        """Handles one event, and returns the actions to perform in order. `link` is the event's source, if any."""
         if self.state is State.ENDED:
             return []
         match event:
@@ -135,7 +136,7 @@ class Session(SessionLink):
                 self._greet(now)
 
     def _on_reply(self, reply: wire.Reply, now: float) -> None:
-        # The client id is empty if the node could not read it. Another id is that of an earlier client at this address.
+        # The id is empty if the node could not decode it. Ignore replies meant for an earlier client at this address.
         if not isinstance(reply, (wire.Nodes, wire.Other)) and reply.client_id not in ("", self.client_id):
             return
         match reply:
@@ -166,36 +167,36 @@ class Session(SessionLink):
             return
         self._session_epoch = welcome.session_epoch
         if backlog.sent == 0 or self._claim and not self._was_welcomed:
-            # The session is new, or an earlier instance has written to it. Our numbers follow those that it has.
+            # The session is new or was used by an earlier instance. Continue numbering after its last message.
             backlog.acked = backlog.assigned = welcome.last
         elif welcome.last > backlog.assigned:
             text = f"the session has messages up to {welcome.last}, this client sent no more than {backlog.assigned}"
             self._end(Unknown("conflict", text), Refused("conflict", text))
             return
-        elif welcome.last < backlog.acked:  # the node could not check the cursor, because its index is damaged there
+        elif welcome.last < backlog.acked:  # the node missed this loss, because its index is damaged at our cursor
             gone = backlog.acked - welcome.last
             self._lose_history(f"the ledger no longer has the last {plural(gone, 'acked message')}", None, now)
             return
         self._history.switch_ledger()
         self._history.forget_suspected_loss()
         if self._claim and not self._was_welcomed:
-            # Every later hello names the session epoch, even if nothing was pushed. Otherwise the client could take the
-            # session back from a stranger, and its numbers would begin elsewhere.
+            # Include the session epoch in all later hellos, even if nothing has been pushed. Otherwise, we could take
+            # the session back from another process, and our numbering would shift.
             self._was_welcomed, backlog.sent = True, max(welcome.last, 1)
             self._actions.append(Welcomed())
         if self._claim and self._claim.is_probe:
             self._end(self.refusal, self.refusal)
             return
-        # A welcome is not an ack. The last message that is written is sent again, in a batch of its own, and its ack
-        # covers all before it. For example, 1 to 9 were sent, and the welcome says 6: 6 goes out again, alone, and 7 to
-        # 9 follow.
+        # A welcome is not an ack, so resend the last written message on its own to get an ack for all earlier ones. For
+        # example, if we sent 1 to 9 and the welcome reports 6, we resend 6 alone, followed by 7 to 9.
         if welcome.last > backlog.acked:
             backlog.cut_before(welcome.last + 1)
             backlog.resend_from(welcome.last)
         else:
             backlog.resend_from(welcome.last + 1)
         backlog.skip_to_next()
-        # A refusal stays while messages wait: a node with a full disk, for example, welcomes and then refuses again.
+        # Keep the last rejection while messages are pending. A node with a full disk, for example, accepts the hello
+        # but rejects the next push.
         if backlog.messages == 0 or self.reason_code == "closed":
             self._clear_error()
         if backlog.messages == 0:
@@ -225,7 +226,7 @@ class Session(SessionLink):
 
     def _on_returned(self, returned: Returned, now: float) -> None:
         if returned.ack is not None:
-            for timeout in self._probe_timeout, self._progress_timeout:  # a caller reads only acks that come at once
+            for timeout in self._probe_timeout, self._progress_timeout:  # acks read during a loan were all fast
                 timeout.answered_in(0, answers=returned.ack.last - self.backlog.acked)
             self.backlog.skip_numbers(returned.ack.last)
         if returned.sent is not None:
@@ -233,7 +234,7 @@ class Session(SessionLink):
             self._expect_answer(now)
             self._expect_progress(now)
         if returned.ack is not None:
-            self._on_ack(returned.ack._replace(holder=""), now)  # its caller has counted the hint
+            self._on_ack(returned.ack._replace(holder=""), now)  # the loan has already counted this hint
 
     def _on_busy(self, busy: wire.Busy, now: float) -> None:
         if self.state in (State.GREETING, State.LEAVING):
@@ -251,7 +252,7 @@ class Session(SessionLink):
         if code in ("too_large", "malformed"):
             self._on_refused_batch(reject, now)
         elif code == "session_retired" and self._leave_requested and self.backlog.messages == 0:
-            self._end(self.refusal, self.refusal)  # the ring has decided the bye, or needs none
+            self._end(self.refusal, self.refusal)  # the session is already gone, so no bye is needed
         elif code in ("conflict", "session_retired"):
             self._lose_session(reject, now)
         elif code == "other_history":
@@ -261,28 +262,28 @@ class Session(SessionLink):
         elif code == "wrong_name":
             self._end(Unknown(code, text), Refused(code, text))
         elif code in ("gap", "hello_first"):
-            # With a sequence it answers a batch from before the hello, whose own answer is still to come. Without one,
-            # it answers the hello.
+            # With a sequence, this rejects a batch from before our hello, so keep waiting for the welcome. Without one,
+            # it rejects the hello itself.
             if self.state is State.GREETING and reject.sequence != 0:
                 return
             if self._hellos_in_row >= HELLOS_IN_ROW_MAX:
                 self._fail_over(text, now, code)
             else:
                 self._greet(now)
-        else:  # a code that is not known here is not final, either
+        else:  # unknown codes are also treated as temporary
             self._history.forget_suspected_loss()
             self._fail_over("; ".join(filter(None, [text, HINTS.get(code)])), now, code)
 
     def _pass_over(self, text: str, now: float) -> None:
-        """Leaves a node at which the client cannot continue, however long it waits."""
+        """Fails over from a node that will never be able to serve this client."""
         self._history.record_lacking()
         self._fail_over(f"{text}; {HINTS['other_ledger']}", now, "other_ledger")
 
     def _lose_session(self, reject: wire.Reject, now: float) -> None:
-        """After a retired session a new one begins, unless a message of the old one may have been written."""
-        self.backlog.take_back(reject.sequence)  # from there on nothing was written, and never will be
+        """Handles a lost session. An expired one is replaced, unless one of its unacked messages may be written."""
+        self.backlog.take_back(reject.sequence)  # messages from this sequence onward will never be written
         if reject.code == "conflict" and self.backlog.sent == 0:
-            # Another instance said its first hello in the same round, and won. Its process may be dead.
+            # Another instance sent its first hello in the same round and won. Retry, since it may have exited.
             self._fail_over(reject.text, now, reject.code)
         elif reject.code == "session_retired" and self.backlog.numbered == 0 and not self._claim:
             self._renew_instance(now)
@@ -290,9 +291,10 @@ class Session(SessionLink):
             self._end(Unknown(reject.code, reject.text), Refused(reject.code, reject.text))
 
     def _lose_history(self, text: str, first: int | None, now: float) -> None:
-        """This node lacks messages that were acked. If all nodes do, the user is told.
+        """Handles a node that is missing acked messages, and reports the loss once it is confirmed.
 
-        Then a new instance begins, so that no new message is taken for a repeat of a lost one.
+        The client then continues as a new instance, so that new messages cannot be mistaken for duplicates of lost
+        ones.
         """
         code = "other_history"
         if not self._history.is_lost(now, self.timing.loss_timeout):
@@ -308,10 +310,11 @@ class Session(SessionLink):
         self._renew_instance(now)
 
     def _on_refused_batch(self, reject: wire.Reject, now: float) -> None:
-        """The refusal is final for one message. Halves its batch until it is found, so that the others survive."""
+        """Bisects a permanently rejected batch to isolate the bad message, so that the others are still delivered."""
         error = Refused(reject.code, reject.text)
         if self.state is State.GREETING and reject.sequence == 0 or self._claim:
-            # The hello itself is refused, as any node would do. Or this client must skip no message.
+            # Either the hello is invalid, so every node would reject it, or this is a Producer, which must not skip
+            # messages.
             self._end(Unknown(reject.code, reject.text), error)
             return
         backlog = self.backlog

@@ -1,6 +1,6 @@
-"""The sending half of a session: its link, timeouts and fail-over, the hello, and the window of pushes.
+"""The sending side of a session: connections, hellos, flow control, timeouts and failover.
 
-Pure: no socket, clock, thread or randomness. The other half, in session.py, handles the answers.
+This module performs no I/O. See session.py for the handling of replies.
 """
 
 from __future__ import annotations
@@ -18,11 +18,11 @@ from .options import Address, Options, parse_address
 from .outcome import Closed, Error, Refused, Unknown
 from .redirect import HolderRedirect
 
-SECONDS_PER_KIB_MAX = 1 / 16  # the slowest network that a probe makes allowance for
+SECONDS_PER_KIB_MAX = 1 / 16  # probe timeouts allow for networks as slow as 16 KiB/s
 
 
 class SessionLink:
-    """Holds the state of a session, and collects its actions. Times are seconds of a monotonic clock."""
+    """Holds a session's state and collects its actions. Times are in seconds on a monotonic clock."""
 
     def __init__(
         self,
@@ -32,21 +32,21 @@ class SessionLink:
         options: Options = Options(),
         claim: Claim | None = None,
     ) -> None:
-        """new_instance: makes a random one, for this session and for each one that replaces a retired one."""
+        """`new_instance` generates a random instance whenever a new session starts."""
         self.client_id = client_id
         self.instance = claim.instance if claim else new_instance()
         self._claim = claim
-        self._was_welcomed = False  # only with a claim
+        self._was_welcomed = False  # only tracked if there is a claim
         self._new_instance = new_instance
         self.options = options
         self.timing = options.timing
         self._probe_timeout = AdaptiveTimeout(self.timing.probe_timeout, 256 * self.timing.probe_timeout)
         self._progress_timeout = AdaptiveTimeout(self.timing.progress_timeout, 32 * self.timing.progress_timeout)
-        self._waiting_since = 0.0  # for the next welcome, ack or bye
-        self._probe_deadline = 0.0  # for sending a probe, or for the answer to it
-        self._probed_at: float | None = None  # None: the node has spoken since the last probe
-        self._slowest_probe = 0.0  # since the last ack
-        self._is_silent = False  # a probe has timed out. The link stays open, and others race against it
+        self._waiting_since = 0.0  # when we started waiting for the next welcome, ack or bye
+        self._probe_deadline = 0.0  # when to send a probe, or when the outstanding probe times out
+        self._probed_at: float | None = None  # when the outstanding probe was sent, if there is one
+        self._slowest_probe = 0.0  # the longest probe round trip since the last ack
+        self._is_silent = False  # a probe timed out, so we are trying other nodes while this link stays open
         self._actions: list[Action] = []
         self._named = list(nodes)
         self._dialer = Dialer(nodes, options.first_node, self.timing, self.instance, self._actions.append)
@@ -56,22 +56,22 @@ class SessionLink:
         self.state = State.CONNECTING
         self.backlog = Backlog()
         if claim and claim.is_probe:
-            self.backlog.sent = 1  # no node creates a session, or takes one over, for a hello that has pushed something
-        self.limits = wire.Limits()  # those of the present node
+            self.backlog.sent = 1  # pretend to have pushed, so that the hello cannot create or take over a session
+        self.limits = wire.Limits()  # the current node's limits
         self._session_epoch = claim.session_epoch if claim else 0  # as the welcome reported it; 0 if unknown
-        self.reason = ""  # why there is no progress, for people
-        self.reason_code = "closed"  # the code that a node gave with it
-        self._reason_at = 0  # what `failed_turns` was then
+        self.reason = ""  # a description of the error that is blocking progress
+        self.reason_code = "closed"  # the error code for `reason`
+        self._reason_at = 0  # the dialer's `failed_turns` when `reason` was set
         self._message_bytes = options.message_bytes
         self._batch_bytes = options.batch_bytes
         self._said_hello = False
         self._leave_requested = False
-        self.has_ended = False  # the state is ENDED; each push checks this, and an enum lookup is slow
+        self.has_ended = False  # caches `state is State.ENDED`, which is too slow to check on every push
         self._hellos_in_row = 0  # hellos on this link since the last ack
-        self._final_refusals = 0  # of messages that another node may have, since the last ack
+        self._final_refusals = 0  # permanent rejections of resent messages since the last ack
         self._pause_until = 0.0
         self._progress_deadline = 0.0
-        self.refusal: Error = Closed("closed", "the client was closed")  # for pushes after the end
+        self.refusal: Error = Closed("closed", "the client was closed")  # raised by pushes once the session has ended
 
     @property
     def node(self) -> Address:
@@ -80,11 +80,11 @@ class SessionLink:
 
     @property
     def link(self) -> int:
-        """The link that carries its requests; 0 while it is connecting."""
+        """The active link, or 0 while connecting."""
         return self._dialer.link
 
     def next_wakeup(self) -> float | None:
-        """When a Tick is due at the latest; None: only another event can change anything."""
+        """Returns when the next Tick is due, or None if no timer is running."""
         if self.has_ended:
             return None
         if self._is_dialing():
@@ -125,7 +125,7 @@ class SessionLink:
             self._dialer.dial(now)
 
     def _probe(self, now: float) -> None:
-        """The probe is `nodes`, which a node answers without the ring."""
+        """Sends a `nodes` request as a probe, because a node can answer it without involving the ring."""
         longest = self.timing.answer_timeout + SECONDS_PER_KIB_MAX * (self.backlog.in_flight_bytes // 1024)
         self._probed_at, self._probe_deadline = now, now + min(self._probe_timeout.seconds, longest)
         self._send(wire.ask_nodes())
@@ -142,11 +142,11 @@ class SessionLink:
             self._dialer.choose(self.link)
             if self.reason_code == "closed":
                 self._clear_error()
-        # Probes get rarer as the wait goes on, so that a slow ring does not drown in them.
+        # Probe less often the longer we wait, to avoid overloading a slow ring.
         self._probe_deadline = now + min(max(now - self._waiting_since, timing.probe_after), timing.answer_timeout / 2)
 
     def _leave_link(self) -> None:
-        """Forgets what belonged to the chosen link. Everything without an ack will be sent again."""
+        """Resets the per-link state. All unacked messages will be resent."""
         self.state = State.CONNECTING
         self._is_silent = False
         self._hellos_in_row = 0
@@ -154,7 +154,7 @@ class SessionLink:
         self.backlog.leave_link()
 
     def _reconnect(self, node: Address, now: float) -> None:
-        """Replaces a link that has not failed."""
+        """Closes a healthy link and connects to `node`."""
         self._dialer.close_all()
         self._dialer.turn_to(node)
         self._leave_link()
@@ -167,10 +167,10 @@ class SessionLink:
         self._reconnect(self.node, now)  # so that a late answer to the old session cannot reach the new one
 
     def _learn_nodes(self, living: Sequence[str]) -> None:
-        """Adds the nodes that a node reports, so that a client with one address survives the loss of that node.
+        """Adds discovered nodes to the list, so that a client configured with a single address can still fail over.
 
-        Learned nodes may be unreachable, so a named node gets another turn between any two of them. With node a named,
-        and b, c and d learned, the order is a, b, a, c, a, d.
+        Discovered nodes may be unreachable, so they are interleaved with the configured ones. For example, if a is
+        configured and b, c and d are discovered, the order is a, b, a, c, a, d.
         """
         named, nodes, addresses = self._named, list(self._named), {}
         for text in living:
@@ -182,7 +182,7 @@ class SessionLink:
         self._dialer.set_nodes(nodes)
 
     def _record_error(self, reason: str, code: str, node: Address) -> None:
-        """A node's refusal says more than a failure to reach the others, so it is kept until that node's next turn."""
+        """Keeps a rejection until all other nodes have been tried, as it is more useful than a connection error."""
         outdated = self._dialer.failed_turns >= self._reason_at + len(self._dialer.nodes)
         if code != "closed" or self.reason_code == "closed" or outdated:
             self.reason, self.reason_code, self._reason_at = f"{reason} (at {node})", code, self._dialer.failed_turns
@@ -191,7 +191,7 @@ class SessionLink:
         self.reason, self.reason_code = "", "closed"
 
     def _record_failure(self, attempt: Attempt, why: str, code: str) -> None:
-        """A client that cannot reach the holder returns to the node that it came from."""
+        """Records a failed attempt. If it was a redirect to the holder, the client returns to its previous node."""
         self._record_error(why, code, attempt.node)
         self._dialer.try_next = self._redirect.abort_move(attempt.node)
 
@@ -206,7 +206,7 @@ class SessionLink:
         self._link_failed(self.link, why, now, code)
 
     def _retry_elsewhere(self, error: Error, now: float) -> None:
-        """Another node may have taken the message, so its number cannot be given to another message."""
+        """Retries a rejected message on other nodes. One may have accepted it, so its number cannot be reused."""
         self._final_refusals += 1
         if self._final_refusals > 2 * len(self._dialer.nodes):
             self._end(Unknown(error.code, error.text), error)
@@ -214,7 +214,8 @@ class SessionLink:
             self._fail_over(error.text, now, error.code)
 
     def _redirect_to_holder(self, now: float) -> bool:
-        """Goes to the holder if that is due, a message waits, and none is in flight. @return whether it did."""
+        """Reconnects to the holder and returns True if a redirect is due, a message is waiting, and none is in
+        flight."""
         if self.backlog.messages == 0 or self.backlog.numbered > 0 or self._redirect.target is None:
             return False
         self._redirect.begin_move(self.node, now)
@@ -251,7 +252,7 @@ class SessionLink:
         self._send(hello)
 
     def _session_epoch_to_name(self) -> int:
-        """What was pushed may be written in that session. In another one it would be written a second time."""
+        """After a push, hellos must request the same session, because a different one could not detect duplicates."""
         return self._session_epoch if self.backlog.sent > 0 else 0
 
     def _set_limits(self, limits: wire.Limits) -> None:
@@ -261,17 +262,17 @@ class SessionLink:
 
     def _window_open(self) -> bool:
         backlog = self.backlog
-        # New messages wait for a move to the holder, because one that is sent again may not learn its ledger sequence.
+        # Hold back new messages during a redirect, because the ack for a resent message may lack its ledger sequence.
         if self._redirect.target is not None and 0 < backlog.numbered <= backlog.next:
             return False
         size = backlog.in_flight_bytes + backlog.batches[backlog.next].frame_bytes
         return backlog.in_flight_bytes == 0 or size <= self.limits.window_bytes
 
     def _why_too_large(self, batch: Batch) -> str:
-        """Why the batch is too large for this node; empty if it fits.
+        """Returns an error message if the batch exceeds the node's limits, or an empty string otherwise.
 
-        The node must not be left to find that out. For example, it refuses 1 and 2. After the first reject the later
-        messages get new numbers, and the second reject would be applied to the message that has number 2 by then.
+        We cannot leave this check to the node. Each rejection renumbers the later messages, so a second rejection could
+        be attributed to the wrong message.
         """
         if batch.frame_bytes > self.limits.max_batch_bytes:
             return f"the node accepts frames of at most {self.limits.max_batch_bytes} bytes"
@@ -288,7 +289,8 @@ class SessionLink:
         if backlog.next == 0:
             self._expect_answer(now)
         while True:
-            # If nothing is in flight, the open batch goes at once. Otherwise it waits until it is full, or for an ack.
+            # Send the open batch immediately if nothing is in flight. Otherwise, wait until it is full or an ack
+            # arrives.
             if backlog.next == 0 and not backlog.batches and backlog.open.messages:
                 backlog.seal()
             if backlog.next == len(backlog.batches) or not self._window_open():

@@ -1,4 +1,4 @@
-"""The socket and the clock around a session. The client with a thread and the one for asyncio share this."""
+"""Connects a session to real sockets and a clock. Shared by the threaded and asyncio clients."""
 
 from __future__ import annotations
 
@@ -25,17 +25,17 @@ from .resolver import Resolver
 from .session import Session
 
 Text = Union[str, bytes, bytearray, memoryview]
-Fresh = deque[tuple[bytes, Any]]  # each packed message that the session does not have yet, and its token
+Fresh = deque[tuple[bytes, Any]]  # encoded messages and their tokens, not yet passed to the session
 
 NO_ACK = "no ack arrived in time"
-CLOSE_TIMEOUT = 10.0  # s
-INTERRUPTED_CLOSE_TIMEOUT = 1.0  # s, if a block ends by Ctrl-C or is cancelled
+CLOSE_TIMEOUT = 10.0  # seconds
+INTERRUPTED_CLOSE_TIMEOUT = 1.0  # seconds; used when a `with` block exits on Ctrl-C or cancellation
 # The session's window limits the queues, and the dialer decides when to give up on a handshake.
 SOCKET_OPTIONS: dict[int, int] = {zmq.SNDHWM: 0, zmq.RCVHWM: 0, zmq.IMMEDIATE: 1, zmq.HANDSHAKE_IVL: 0}
 
 
 def packed(text: Text, time: int | None) -> bytes:
-    """A message as it appears in a push. Without a time it gets the present one, in microseconds since 1970."""
+    """Encodes a message for a push. `time` defaults to the current time in microseconds since 1970."""
     if isinstance(text, str):
         text = text.encode()
     elif not isinstance(text, bytes):
@@ -52,7 +52,7 @@ def packed(text: Text, time: int | None) -> bytes:
 
 
 def new_instance() -> int:
-    """A random instance. An old one must not be reused: messages that were sent under it may still be written."""
+    """Returns a random instance. Instances must not be reused, because their old messages may still be written."""
     return 1 + secrets.randbelow(wire.INTEGER_MAX)
 
 
@@ -61,13 +61,13 @@ def _warn_at_end(process: int, fresh: Fresh, session: Session) -> None:
     count = len(fresh) + session.backlog.messages
     if count and os.getpid() == process:
         text = f"client '{session.client_id}' was not closed: {count} of its messages had no ack and may be lost"
-        warnings.warn(text, RuntimeWarning, stacklevel=99)  # the warning names no line, because no line causes it
+        warnings.warn(text, RuntimeWarning, stacklevel=99)  # no particular source line is responsible
 
 
 class Shell:
-    """Does what the session says, and decides nothing. A derived class calls `_pump`, and sets the results of futures.
+    """Performs the session's actions. Subclasses call `_pump` and resolve the futures.
 
-    The session belongs to the thread that calls `_pump`. Other threads only read it, and put messages into `_fresh`.
+    Only the thread that calls `_pump` may modify the session. Other threads may read it, and append to `_fresh`.
     """
 
     def __init__(
@@ -81,11 +81,11 @@ class Shell:
         check_client_id(client_id)
         self._session = Session(client_id, new_instance, named, options, claim)
         self._fresh: Fresh = deque()
-        self._pending = 0  # messages that the session has and whose futures are not done
+        self._pending = 0  # messages in the session whose outcomes have not been delivered
         self._errors: list[Error] = []  # the first error since the last flush; at most one
         self._losses: list[Lost] = []
         self._failed = 0
-        self._warned = ""  # why a posted message has failed, as last logged since the last flush
+        self._warned = ""  # the most recent `post` failure logged since the last flush
         self._outage = OutageWarning()
         self._links = Links(zmq.Context.instance, self._key, SOCKET_OPTIONS, Resolver(self._wake))
         self._watched: list[int] = []  # descriptors of the links
@@ -98,31 +98,31 @@ class Shell:
 
     @property
     def instance(self) -> int:
-        """The current instance. It changes when the session was retired, or messages were lost."""
+        """The current instance. It changes after the session expires or messages are lost."""
         return self._session.instance
 
     @property
     def losses(self) -> list[Lost]:
-        """One entry for each time that the ring has lost messages which it had acked to this client."""
+        """One Lost entry for each time that the ring has lost messages acked to this client."""
         return list(self._losses)
 
     @property
     def unsettled(self) -> int:
-        """How many messages have no outcome yet."""
-        # In this order, a message that moves from one to the other may be counted twice, but is never missed.
+        """The number of messages whose outcome is not yet known."""
+        # Read `_fresh` first, so that a message moving between the two may be counted twice but is never missed.
         return len(self._fresh) + self._pending
 
     @property
     def failed(self) -> int:
-        """How many of the messages that this client has accepted had an outcome other than Durable."""
+        """The number of accepted messages whose outcome was an error."""
         return self._failed
 
     @property
     def last_error(self) -> Error | None:
-        """Why there is no progress now, or why the client has ended; None if all is well.
+        """The error that is blocking progress or that stopped the client, or None.
 
-        Its `code` is a reject code of a node, `unreachable`, `handshake` or `closed`. If a node has failed,
-        its `text` names that node.
+        Its `code` is a node's reject code, `unreachable`, `handshake` or `closed`. If a node has failed, its `text`
+        includes that node's address.
         """
         code, reason = self._session.reason_code, self._session.reason
         if code == "closed" and not reason:
@@ -131,19 +131,19 @@ class Shell:
 
     # --- for derived classes -------------------------------------------------------------------------
     def _wake(self) -> None:
-        """Makes sure that `_pump` is called soon. Called on any thread."""
+        """Schedules a call to `_pump`. Must be thread-safe."""
         raise NotImplementedError
 
     def _settle(self, tokens: list[Any], outcomes: list[Durable | Error]) -> None:
-        """Tells each message's outcome to its caller. All are Durable, or all the same error."""
+        """Delivers the outcomes to their callers. They are either all Durable or all the same error."""
         raise NotImplementedError
 
     def _changed_now(self) -> None:
-        """Wakes the callers that wait for capacity, for an outcome, or for the end of the client."""
+        """Wakes callers that are waiting for capacity, for an outcome, or for the client to stop."""
         raise NotImplementedError
 
     def _watch(self, descriptor: int) -> None:
-        """Makes sure that `_pump` is called when this descriptor can be read."""
+        """Arranges for `_pump` to be called when this descriptor becomes readable."""
         raise NotImplementedError
 
     def _unwatch(self, descriptor: int) -> None:
@@ -151,7 +151,7 @@ class Shell:
 
     @property
     def _is_giving_up(self) -> bool:
-        """Whether `close` waits no longer, and is about to raise if messages are left."""
+        """Whether `close` has stopped waiting, and will raise an error for any pending messages."""
         raise NotImplementedError
 
     def _warn(self, text: str) -> None:
@@ -161,7 +161,7 @@ class Shell:
         self._warn(text)
 
     def _post_failed(self, error: Error) -> None:
-        """A posted message has no future, and its program may never flush. So each new reason is logged."""
+        """Logs each new error, because a posted message has no future and the program may never call `flush`."""
         if not self._is_giving_up and self._warned != str(error):
             self._warned = str(error)
             self._warn(f"posted messages have failed: {error}")
@@ -174,9 +174,9 @@ class Shell:
         return os.getpid() != self._process
 
     def _pump(self) -> None:
-        """Does everything that can be done now without waiting."""
+        """Processes all pending input and timers without blocking."""
         try:
-            # Answers come before timeouts: if this program was busy, the node may have answered long ago.
+            # Check for replies before timeouts, because one may have arrived while this program was busy.
             for link, arrival in self._links.receive():
                 if isinstance(arrival, LookedUp):
                     self._watch_only(self._links.descriptors())
@@ -184,7 +184,7 @@ class Shell:
             self._step(Tick())
             self._outage.update("" if self._ended else self._session.error_text, self._warn_of_outage)
         except BaseException as error:
-            self._step(Abandon("closed", f"internal error in the client: {error!r}"))  # so that nobody waits for ever
+            self._step(Abandon("closed", f"internal error in the client: {error!r}"))  # unblock all callers
             raise
 
     def _abandon(self) -> None:
@@ -195,7 +195,7 @@ class Shell:
         return self._session.error_text or NO_ACK
 
     def _raise_first_error(self, errors: list[Error]) -> None:
-        """errors: `_errors` when the caller began to wait. Callers that wait together share it, and all raise."""
+        """`errors` is the `_errors` list from when the caller started waiting, so concurrent waiters all raise."""
         if errors:
             if self._errors is errors:
                 self._errors, self._warned = [], ""
@@ -219,7 +219,7 @@ class Shell:
                 self._changed_now()
             case Lost():
                 self._losses.append(action)
-                self._errors[:] = [action.again()]  # it matters more than the outcome of one message
+                self._errors[:] = [action.again()]  # data loss takes precedence over other errors
                 self._warn(action.text)
             case CloseLink():
                 self._watch_only([])

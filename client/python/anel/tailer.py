@@ -1,4 +1,4 @@
-"""Decides what a reader asks which feed, and what the answers mean (docs/PROTOCOL.md, part 3). No socket, no clock."""
+"""The reader's side of the feed protocol (docs/PROTOCOL.md, part 3). This module performs no I/O."""
 
 from __future__ import annotations
 
@@ -20,13 +20,13 @@ from .options import Address, Timing
 from .outcome import Unreadable
 from .wire import unpack
 
-Start = Union[str, int, datetime]  # "oldest", "end" or a cursor; a sequence; a time
+Start = Union[str, int, datetime]  # "oldest", "end", a cursor, a sequence number or a time
 
 VERSION = 1
-HEARTBEAT = 1.0  # s; a live node answers within this time
-TIMEOUT_MIN, TIMEOUT_MAX = 2 * HEARTBEAT, 60 * HEARTBEAT  # other links race against a node that is silent for this long
-UNREACHABLE_AFTER = 3 * HEARTBEAT  # a silent feed then counts as unreachable, although its link stays open
-EMPTY_ANSWERS_MAX = 5  # each takes a heartbeat
+HEARTBEAT = 1.0  # seconds; a live node responds within this time
+TIMEOUT_MIN, TIMEOUT_MAX = 2 * HEARTBEAT, 60 * HEARTBEAT  # how long to wait before also trying other nodes
+UNREACHABLE_AFTER = 3 * HEARTBEAT  # a silent feed counts as unreachable after this, but its link stays open
+EMPTY_ANSWERS_MAX = 5  # each takes one heartbeat interval
 BATCH_BYTES = 256 * 1024
 FINAL = ("malformed", "other_ledger", "other_history", "name_refused", "removed", "damaged")
 
@@ -40,7 +40,7 @@ class NewerFormat(ValueError):
 
 
 class Cursor(NamedTuple):
-    """The position after a message, in one history of one ledger. An empty ledger or hash stands for any."""
+    """The position after a message. An empty ledger or hash matches any value."""
 
     ledger: str
     sequence: int
@@ -58,20 +58,20 @@ class Cursor(NamedTuple):
 
 
 class Position:
-    """Where a reader is. It finds its start, has a node check that cursor, and then reads on from there."""
+    """Tracks a reader's position. It looks up the starting cursor, has a node verify it, and reads from there."""
 
     def __init__(self, start: Start) -> None:
-        """@raise ValueError, TypeError: this is no start."""
+        """Raises ValueError or TypeError if `start` is invalid."""
         self.can_fetch = False  # the current node sends decoded rows; nodes before 1.2 only send text
         self._start = start
         self._since: datetime | None = None
-        self._cursor: Cursor | None = None  # None: the start is not found yet
-        self._knows_format = False  # a node has said that the output is in a format that this reader can parse
-        self.begun: Cursor | None = None  # the start, once a node has checked it
-        self._last: Message | None = None  # the last one that next() has given
-        self._empty_answers = 0  # in a row
-        self._wants_oldest = start == "oldest"  # the start is the oldest message, and none has come yet
-        self._removed: Unreadable | None = None  # to be raised, unless the oldest message is a later one by now
+        self._cursor: Cursor | None = None  # None until the start has been looked up
+        self._knows_format = False  # a node has confirmed that this reader can parse the output format
+        self.begun: Cursor | None = None  # the starting cursor, once a node has verified it
+        self._last: Message | None = None  # the last message returned by next()
+        self._empty_answers = 0  # consecutive empty responses
+        self._wants_oldest = start == "oldest"  # start at the oldest message; cleared once one arrives
+        self._removed: Unreadable | None = None  # held back while we look up the new oldest message
         self._received: deque[Message] = deque()
         self._broken: Unreadable | None = None  # the text after `_received` cannot be parsed
         if isinstance(start, datetime):
@@ -81,10 +81,10 @@ class Position:
         elif not isinstance(start, int):
             raise TypeError(f"start is {start!r}; allowed: 'oldest', 'end', a sequence, a datetime or a cursor")
         elif not 1 <= start < 10**18:
-            raise ValueError(f"start is {start}, which is no sequence; the first one is 1")
+            raise ValueError(f"start is {start}, but sequence numbers start at 1")
 
     def next(self) -> Message | None:
-        """None: a node has to be asked.   @raise Unreadable"""
+        """Returns the next buffered message, or None if more must be fetched. May raise Unreadable."""
         if self._received:
             message = self._received.popleft()
             self._last = message
@@ -99,7 +99,7 @@ class Position:
 
     @property
     def given(self) -> Cursor | None:
-        """The cursor after the messages that next() has given; None: the start is not checked yet."""
+        """The position after the last message returned by next(), or None until the start has been verified."""
         return Cursor.parse(self._last.cursor) if self._last else self.begun
 
     def request(self) -> list[Any]:
@@ -108,10 +108,11 @@ class Position:
         return [VERSION, "fetch" if self.can_fetch else "read", str(self._cursor), BATCH_BYTES if self.begun else 0]
 
     def take(self, answer: Any) -> bool:
-        """Takes the answer to request().
+        """Handles the response to request().
 
-        @return false: another node may have more, because this one is behind, or has long had nothing new.
-        @raise ValueError, OverflowError: it is no such answer, and nothing has changed.   @raise Unreadable
+        @return False if another node should be tried, because this one is behind or has had nothing new for a while.
+        @raise ValueError, OverflowError: the response is invalid. The position is unchanged.
+        @raise Unreadable: the next messages have been removed.
         """
         asked = self.request()[1]
         match answer:
@@ -131,7 +132,7 @@ class Position:
         raise ValueError("an answer of another kind")
 
     def refused(self, error: Unreadable) -> None:
-        """No node could help, and one said this. @raise Unreadable: there is no way around it."""
+        """Called with a permanent error after all nodes have failed. Raises it unless the reader can recover."""
         if error.code != "removed" or not self._wants_oldest or self._removed:
             raise error
         self._removed = error
@@ -146,7 +147,7 @@ class Position:
         elif self._removed:
             removed, self._removed = self._removed, None
             if oldest <= self._cursor.sequence + 1:
-                raise removed  # the next messages lie in a hole, after older ones that are still there
+                raise removed  # older messages still exist, so this is a gap in the ledger
             self._cursor = Cursor(self._cursor.ledger, oldest - 1)
         self._knows_format = True
 
@@ -162,7 +163,7 @@ class Position:
             received.extend(messages if self._since is None else (one for one in messages if one.time >= self._since))
         except Unreadable as error:
             broken = error
-        # Only now, so that Ctrl-C during the parsing cannot move the cursor past messages that nobody was given.
+        # Update the cursor last, so that Ctrl-C during parsing cannot skip messages.
         self._cursor, self._received, self._broken, self.begun = after, received, broken, self.begun or after
         self._wants_oldest = self._wants_oldest and not sequences
         self._empty_answers = 0 if sequences else (self._empty_answers + 1) % EMPTY_ANSWERS_MAX
@@ -184,7 +185,7 @@ def _round_text(fields: Any) -> RoundText:
 
 
 class Questions(Protocol):
-    """What is asked of the feeds, and takes their answers. Position says what each call means."""
+    """Builds feed requests and handles their responses. See Position for a description of each method."""
 
     def request(self) -> list[Any]: ...
     def take(self, answer: Any) -> bool: ...
@@ -192,10 +193,10 @@ class Questions(Protocol):
 
 
 class Asker:
-    """Asks one node at a time, one question at a time. A node that cannot help is left for the next one.
-    While a node is silent, new connections race against it (dialer.py).
+    """Sends one request at a time to one node, and fails over on errors.
 
-    An error is final only after a whole lap, because another machine may still have the file that this one lacks.
+    While a node is unresponsive, other connections are tried in parallel (dialer.py). An error is only raised after
+    every node has been tried, because one replica may have files that another has lost.
     """
 
     def __init__(self, feeds: list[Address], questions: Questions) -> None:
@@ -203,11 +204,11 @@ class Asker:
         self.error_text = ""
         self.actions: list[OpenLink | CloseLink | Send] = []  # for the caller to perform and remove
         self._dialer = Dialer(feeds, 0, Timing(), secrets.randbits(31), self.actions.append)
-        self._asked: tuple[int, float] | None = None  # the link that owes the answer to the question, and since when
+        self._asked: tuple[int, float] | None = None  # the link and send time of the outstanding request
         self._timeout = AdaptiveTimeout(TIMEOUT_MIN, TIMEOUT_MAX)
-        self._awaited: dict[int, float] = {}  # since when each link owes an answer, until that counts as a failure
-        self._failed: set[Address] = set()  # in this lap
-        self._refusal: Unreadable | None = None  # the first final error of this lap
+        self._awaited: dict[int, float] = {}  # the send time of each link's request, until it completes or times out
+        self._failed: set[Address] = set()  # the feeds that have failed in the current pass
+        self._refusal: Unreadable | None = None  # the first permanent error in the current pass
 
     @property
     def address(self) -> Address:
@@ -215,13 +216,13 @@ class Asker:
 
     @property
     def _asked_at(self) -> float | None:
-        """None: the chosen link, if there is one, owes no answer."""
+        """When the outstanding request was sent on the chosen link, or None."""
         return self._asked[1] if self._asked and self._asked[0] == self._dialer.link else None
 
     def tick(self, now: float) -> float:
-        """Sends the question if no node has it, and acts on timeouts.
+        """Sends the request unless it is already in flight, and handles timeouts.
 
-        @return the seconds until the next call is due.   @raise Unreadable
+        Returns the number of seconds until the next tick. May raise Unreadable.
         """
         for link, since in list(self._awaited.items()):
             if link not in self._dialer.attempts:
@@ -238,11 +239,11 @@ class Asker:
         return min([due, *(since + UNREACHABLE_AFTER for since in self._awaited.values())]) - now
 
     def opened(self, link: int, now: float) -> None:
-        """Links race with the cheapest question. The real one may have a large answer, or store a name."""
+        """Tests a new link with the cheapest request. The real one might return a lot of data or register a name."""
         self._send(link, [VERSION, "find", 0, 0, 0], now)
 
     def answered(self, link: int, frame: bytes, now: float) -> bool:
-        """@return whether this was the answer to the question.   @raise Unreadable"""
+        """Handles a frame, and returns whether it was the response to the current request. May raise Unreadable."""
         asked_at, is_new = self._asked_at, link != self._dialer.link
         if is_new and now < self._dials_from():
             self._dialer.failed(link, now)
@@ -263,13 +264,13 @@ class Asker:
         return True
 
     def failed(self, link: int, why: str, now: float) -> None:
-        """@raise Unreadable"""
+        """Closes a failed link. May raise Unreadable once every node has failed."""
         feed = self._dialer.attempts[link].node
         self._dialer.failed(link, now)
         self._record_failure(feed, why)
 
     def disconnect(self) -> None:
-        """Closes all links. An open question is asked again at the next tick."""
+        """Closes all links. Any outstanding request is resent after reconnecting."""
         self._dialer.close_all()
 
     def _connected(self, frame: bytes) -> None:
@@ -285,7 +286,7 @@ class Asker:
         self.actions.append(Send(link, msgpack.packb(request)))
 
     def _take(self, frame: bytes, now: float) -> str | None:
-        """@return why this node cannot help; None: it has."""
+        """Handles a response. Returns an error message, or None on success."""
         try:
             match unpack(frame, "replace"):
                 case [1, "reject", str(code), str(text), int(resume), *_]:
@@ -304,7 +305,7 @@ class Asker:
         self._dialer.reset_backoff()
         self._dialer.close_others()
         if not is_current and len(self._dialer.nodes) > 1:
-            self._dialer.failed(self._dialer.link, now)  # it may be cut off from the others
+            self._dialer.failed(self._dialer.link, now)  # this node may be partitioned from the others
         return None
 
     def _record_failure(self, feed: Address, why: str) -> None:
@@ -313,7 +314,7 @@ class Asker:
             return
         refusal, self._refusal, self._failed = self._refusal, None, set()
         if refusal:
-            self.disconnect()  # there may be another question, which need not wait for a pause
+            self.disconnect()  # the next request should not be delayed by backoff
             self._dialer.reset_backoff()
             self._questions.refused(refusal)
         else:
@@ -321,14 +322,14 @@ class Asker:
 
 
 class Tailer(Asker):
-    """Asks for messages."""
+    """Fetches messages from the feeds."""
 
     def __init__(self, feeds: list[Address], start: Start) -> None:
         self.position = Position(start)
         super().__init__(feeds, self.position)
 
     def resume(self, cursor: Cursor) -> None:
-        """Before the first question: it begins there, unless it was given a cursor of its own."""
+        """Starts at `cursor`, unless the reader already has one. Must be called before the first request."""
         if not self.position.has_cursor:
             self._questions = self.position = Position(str(cursor))
 

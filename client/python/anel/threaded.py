@@ -1,4 +1,4 @@
-"""The thread of `anel.Client`, which speaks to the ring, and how other threads give it messages and wait for it."""
+"""The background thread of `anel.Client`, and its synchronization with user threads."""
 
 from __future__ import annotations
 
@@ -20,13 +20,13 @@ from .options import Options, check_process, checked_timeout
 from .outcome import Closed, Durable, Error, Outcome, Refused
 from .shell import Shell
 
-Token = Union["Future[Durable]", "queue.SimpleQueue[Outcome]", None]  # of a `push`, a `send` and a `post`
-# After the hooks of `atexit` only the main thread runs, so a destructor that waited for ours would hang the program.
+Token = Union["Future[Durable]", "queue.SimpleQueue[Outcome]", None]  # for `push`, `send` and `post`, respectively
+# Only the main thread runs after the `atexit` hooks, so a destructor that waited for the client's thread would hang.
 TOO_LATE = "Python is ending, and the thread of a client cannot run any more"
 
 
 class Threaded(Shell):
-    # Standard modules are used by their full names, because gevent replaces what is in them.
+    # Always access standard library functions through their modules, so that gevent's monkey patching takes effect.
 
     def __init__(
         self, nodes: str | Iterable[str], client_id: str | None, key: KeyFile | Key | None, options: Options,
@@ -36,9 +36,9 @@ class Threaded(Shell):
             raise RuntimeError(TOO_LATE)
         super().__init__(nodes, client_id, key, options, claim)
         self._waiters: set[queue.SimpleQueue[None]] = set()
-        self._idle = False  # the thread waits and no message is under way, so a new one would go out at once
+        self._idle = False  # the thread is sleeping with nothing in flight, so a new message must wake it
         self._loan: loan.Loan | None = None
-        self._acked_sends: list[tuple[queue.SimpleQueue[Outcome], Durable]] = []  # their callers are not told yet
+        self._acked_sends: list[tuple[queue.SimpleQueue[Outcome], Durable]] = []  # acks not yet delivered
         self._leaving = False
         self._stopping = False
         self._finished = False
@@ -47,11 +47,11 @@ class Threaded(Shell):
         self._maker = threading.get_native_id()
         self._thread = threading.Thread(target=self._run, name=f"anel-{self.client_id}", daemon=True)
         self._thread.start()
-        time.sleep(0)  # gevent finishes the start now; after a fork it would print an error about it
+        time.sleep(0)  # let gevent finish starting the thread, or it would print an error after a fork
 
     @property
     def unsettled(self) -> int:
-        """How many messages have no outcome yet."""
+        """The number of messages whose outcome is not yet known."""
         lent = self._loan
         return int(lent is not None and lent.sent is not None) + super().unsettled
 
@@ -66,7 +66,7 @@ class Threaded(Shell):
             if self._is_own_thread() or not self._wait_for(lambda: self._has_capacity(size) or self._ended, timeout):
                 raise Refused("would_block", "the window is full")
         session.check(size - wire.MESSAGE_OVERHEAD)
-        # This one step accepts the message, so an exception of a signal handler leaves nothing half done.
+        # Accept the message in one atomic step, so that an exception from a signal handler cannot corrupt the state.
         self._fresh.append((message, token))
         fresh = len(self._fresh)
         if self._idle or fresh >= session.options.batch_messages or fresh * size >= session.options.batch_bytes:
@@ -75,11 +75,11 @@ class Threaded(Shell):
             self._refuse_fresh()
 
     def _outcome_of(self, message: bytes, timeout: float | None) -> Outcome:
-        """@raise Refused: the message was not accepted.   @raise TimeoutError: it was, and has no outcome yet."""
+        """Sends a message and waits. Raises Refused if it was not accepted, or TimeoutError if it is still pending."""
         check_process(self._process)
         begin, timeout = monotonic(), checked_timeout(timeout)
         told: queue.SimpleQueue[Outcome] = queue.SimpleQueue()
-        # In this order, so that no earlier message is overtaken.
+        # Check `_fresh` before `_loan`, so that this message cannot overtake an earlier one.
         lent = None if self._fresh or sys.is_finalizing() else self._loan
         if lent is None or timeout is not None and timeout < loan.TIMEOUT or not lent.send((message, told)):
             self._accept(message, told, timeout)
@@ -89,7 +89,7 @@ class Threaded(Shell):
             raise TimeoutError(f"no ack after {timeout} s; {self._why_no_ack()}") from None
 
     def _has_capacity(self, size: int) -> bool:
-        """Whether a message of `size` bytes fits. Sums the queue only if that many of this size would not fit."""
+        """Returns whether the window has room. As a shortcut, first assumes that all queued messages have this size."""
         options, backlog, fresh = self._session.options, self._session.backlog, len(self._fresh)
         if fresh + backlog.messages >= options.window_messages:
             return False
@@ -126,7 +126,7 @@ class Threaded(Shell):
         try:
             self._waker.send(b"\0")
         except OSError:
-            return  # the thread has not read the last wake yet, or it has ended
+            return  # a wakeup is already pending, or the thread has exited
 
     # --- the client's own thread ----------------------------------------------------------------------
     def _run(self) -> None:
@@ -143,10 +143,10 @@ class Threaded(Shell):
                 self._tell_sends()
                 self._wait()
                 self._recall()
-                self._idle = False  # only now, so that a message which comes meanwhile leads to `record_call`
+                self._idle = False  # clear this last, so that messages arriving during the recall reach `record_call`
         finally:
-            # Under gevent this is a greenlet, which survives a fork. There it must leave the parent's sockets alone,
-            # and it cannot end, because the module `threading` has forgotten it.
+            # Under gevent, this is a greenlet and survives a fork. In the child, it must not touch the parent's
+            # sockets. It cannot exit either, because `threading` no longer knows about it.
             if self._is_inherited():
                 threading.Event().wait()
             self._finish()
@@ -163,13 +163,13 @@ class Threaded(Shell):
         self._waker.close()
 
     def _lend(self) -> None:
-        """A caller that was alone with its `send` is likely to come again, so it may use the link itself."""
-        is_greenlet = self._thread.native_id == self._maker  # then a caller that waits on the socket stops all others
+        """Lends out the link after a single `send`, because its caller is likely to send again."""
+        is_greenlet = self._thread.native_id == self._maker  # waiting on the socket would block all other greenlets
         if len(self._acked_sends) != 1 or self._fresh or self._waiters or is_greenlet:
             return
         terms = self._session.terms()
         if terms is not None and not self._links.is_ready():
-            self._watch_only(self._watched[1:])  # a connection that drops still wakes this thread, and an ack does not
+            self._watch_only(self._watched[1:])  # keep watching for disconnects, but not for acks
             self._loan = loan.Loan(self._links[self._session.link], terms, self._wake)
 
     def _recall(self) -> None:
@@ -188,7 +188,7 @@ class Threaded(Shell):
         self._changed_now()
 
     def _tell_sends(self) -> None:
-        """This comes after `_lend`, or a caller's next message would always be here before the loan."""
+        """Delivers acks to `send` callers. Runs after `_lend`, so that the loan is ready for their next message."""
         while self._acked_sends:
             told, durable = self._acked_sends.pop()
             told.put(durable)
@@ -205,15 +205,15 @@ class Threaded(Shell):
             self._session.push([message for message, _ in taken], tokens)
         except Refused as error:  # another thread is closing the client
             self._perform(Settled(tokens, [error] * count))
-        for _ in range(count):  # only now, so that `_has_capacity` never misses them
+        for _ in range(count):  # remove them last, so that `_has_capacity` never undercounts
             fresh.popleft()
         self._changed_now()
 
     def _refuse_fresh(self) -> None:
-        """Refuses what was pushed while the thread ended. Called on any thread; each message is popped once."""
+        """Fails messages that were pushed while the thread was exiting. Thread-safe, since each is popped only once."""
         try:
             while self._fresh:
-                self._record(self._session.refusal)  # before a flush can find that no message is left
+                self._record(self._session.refusal)  # record the error before `flush` can see an empty queue
                 token = self._fresh.popleft()[1]
                 self._failed += 1
                 self._settle([token], [self._session.refusal])

@@ -1,4 +1,4 @@
-"""The frames of version 1 of the client protocol (docs/PROTOCOL.md, part 1) and nothing else."""
+"""Encodes and decodes version 1 of the client protocol (docs/PROTOCOL.md, part 1)."""
 
 from __future__ import annotations
 
@@ -14,11 +14,11 @@ BATCH_MESSAGES_MAX = 65_535
 CLIENT_ID_BYTES_MAX = 64
 INTEGER_MAX = 2**64 - 1
 TIMESTAMP_MIN, TIMESTAMP_MAX = -(2**63), 2**63 - 1
-MESSAGE_OVERHEAD = 15  # bytes of a message besides its payload
-PUSH_OVERHEAD = 32 + CLIENT_ID_BYTES_MAX  # the most bytes of a push besides its messages
+MESSAGE_OVERHEAD = 15  # the encoded size of a message, excluding its payload
+PUSH_OVERHEAD = 32 + CLIENT_ID_BYTES_MAX  # the maximum size of a push, excluding its messages
 
-# The parts of a push are packed by hand, in their longest form, which every msgpack reader accepts. So a message is
-# packed once, however often it is sent, and its size is known before.
+# Pushes are encoded by hand with fixed-width msgpack types. This way, each message has a predictable size and is
+# encoded only once, even if it is resent.
 _MESSAGE_HEAD = struct.Struct(">BBqBI")  # fixarray of 2, int64, bin32
 _COUNT = struct.Struct(">BH")  # array16
 _AS_DATETIME = 3  # msgpack's option for unpacking timestamps
@@ -33,14 +33,14 @@ class Limits(NamedTuple):
 
 
 class ClientCursor(NamedTuple):
-    """The cursor after the last message that was acked to a client. Each hello carries it, once it has a ledger."""
+    """The position after a client's last acked message. It is sent in every hello once the ledger id is known."""
 
     ledger: int = 0
     sequence: int = 0
     hash: str = ""
 
     def is_related(self, ledger: int) -> bool:
-        """Whether that ledger is of the same ring. `anel repair --adopt` keeps the upper half of the id."""
+        """Returns whether `ledger` has the same origin. `anel repair --adopt` preserves the upper half of the id."""
         return self.ledger >> 32 == ledger >> 32
 
     def __str__(self) -> str:
@@ -52,7 +52,7 @@ class Welcome(NamedTuple):
     last: int
     node: int
     limits: Limits
-    session_epoch: int  # a client that has pushed anything names it in each later hello
+    session_epoch: int  # once the client has pushed a message, it includes this in every hello
 
 
 class Ack(NamedTuple):
@@ -60,15 +60,15 @@ class Ack(NamedTuple):
     last: int
     sequence: int
     round: int
-    runs: Sequence[int] = ()  # first sequence, count, first sequence, count, ... of the last messages up to `last`
-    hash: str = ""  # of the round
-    holder: str = ""  # the node where a busy client is served faster; empty: the ack names none
+    runs: Sequence[int] = ()  # flattened (first sequence, count) pairs for the messages ending at `last`
+    hash: str = ""  # the round's hash
+    holder: str = ""  # the address that the client may redirect to, or empty
 
     def sequences_after(self, acked: int) -> Iterator[int | None]:
-        """The ledger sequence of each message after `acked`, up to `last`; None where this ack does not tell it."""
+        """Yields the ledger sequence of each message from `acked` + 1 through `last`, or None where it is unknown."""
         runs = self.runs or (self.sequence, 1)
         known = chain.from_iterable(range(first, first + count) for first, count in zip(runs[::2], runs[1::2]))
-        unknown = self.last - acked - sum(runs[1::2])  # below 0: the runs begin with messages that were acked before
+        unknown = self.last - acked - sum(runs[1::2])  # negative if the runs include previously acked messages
         return chain(repeat(None, max(unknown, 0)), islice(known, max(-unknown, 0), None))
 
 
@@ -91,11 +91,11 @@ class Byed(NamedTuple):
 
 class Nodes(NamedTuple):
     ledger: int  # the ledger that the node writes
-    nodes: list[str]  # where clients reach the live nodes
+    nodes: list[str]  # the client addresses of the live nodes
 
 
 class Other(NamedTuple):
-    """An answer of a kind that this client does not know, and has to ignore."""
+    """An unknown kind of reply, which the client must ignore."""
 
     kind: str
 
@@ -104,13 +104,13 @@ Reply = Union[Welcome, Ack, Busy, Reject, Byed, Nodes, Other]
 
 
 class Unreadable(ValueError):
-    """A frame that no node of this version sends."""
+    """The frame is not valid in this protocol version."""
 
 
 def hello(
     client_id: str, instance: int, sent: int, session_epoch: int = 0, cursor: ClientCursor = ClientCursor()
 ) -> bytes:
-    """session_epoch: of the session to continue; 0 if the client has pushed nothing, and may begin in any session."""
+    """Encodes a hello. `session_epoch` is the session to resume, or 0 if the client has not pushed anything."""
     more = [session_epoch, str(cursor)] if cursor.ledger else [session_epoch] if session_epoch else []
     return _pack([VERSION, "hello", client_id, instance, sent, *more])
 
@@ -120,7 +120,7 @@ def bye(client_id: str, instance: int) -> bytes:
 
 
 def ask_nodes() -> bytes:
-    """Asks for Nodes now, and whenever that changes."""
+    """Encodes a request that subscribes to the list of nodes."""
     return _pack([VERSION, "nodes"])
 
 
@@ -130,14 +130,14 @@ def message(timestamp: int, payload: bytes) -> bytes:
 
 
 def push(client_id: str, instance: int, first: int, messages: list[bytes]) -> bytes:
-    """messages: each packed by `message`."""
+    """Encodes a push. The messages must already be encoded by `message`."""
     fields = _pack([VERSION, "push", client_id, instance, first])
     return b"".join([b"\x96", fields[1:], _COUNT.pack(0xDC, len(messages)), *messages])
 
 
 def unpack(frame: bytes, unicode_errors: str) -> Any:
-    """As msgpack.unpackb(), but a field of the array that Python cannot hold becomes None, such as a map whose keys are
-    numbers. It may be one that a later release has appended.   @raise ValueError, msgpack.UnpackException"""
+    """Like msgpack.unpackb(), but array fields that cannot be decoded, such as maps with integer keys, become None.
+    Newer releases may append such fields. Raises ValueError or msgpack.UnpackException for an invalid frame."""
     try:
         return msgpack.unpackb(frame, unicode_errors=unicode_errors, timestamp=_AS_DATETIME)
     except (ValueError, TypeError, OverflowError):
@@ -157,7 +157,7 @@ def unpack(frame: bytes, unicode_errors: str) -> Any:
 
 
 def decode(frame: bytes) -> Reply:
-    """Reads an answer. @raise Unreadable: the frame is not an answer from a node that speaks version 1."""
+    """Decodes a reply. Raises Unreadable if the frame is not a valid version 1 reply."""
     try:
         fields = unpack(frame, "surrogateescape")
     except (ValueError, TypeError, msgpack.UnpackException) as error:
@@ -171,7 +171,7 @@ def decode(frame: bytes) -> Reply:
 
 
 def _reply(kind: str, fields: list[Any]) -> Reply:
-    """A later release may append fields to any answer."""
+    """Ignores extra fields, which newer releases may append to any reply."""
     match kind, fields:
         case "ack", [str(client_id), last, sequence, number, list(runs), str(digest), *more] if _are_integers(
             last, sequence, number
