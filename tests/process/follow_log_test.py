@@ -79,7 +79,7 @@ class Follow(Sending):
             self.write(1)
         self.sender = self.start_welcomed(before=["prlimit", "--nofile=40:60"])
         self.wait_for_all()
-        self.assertIn("the idlest are closed", self.stop())
+        self.assertIn("the least active are closed", self.stop())
 
     def test_a_sender_is_killed_with_lines_of_several_files_in_flight(self):
         def give():
@@ -117,7 +117,7 @@ class Follow(Sending):
         self.ring.nodes[0].start()
         self.assertEqual(self.sender.wait(), 0, self.said())
         self.assert_all()
-        self.assertIn("allowed: 0.1 to 86400 seconds", self.send("--grace-period", "0", code=2))
+        self.assertIn("must be between 0.1 and 86400 seconds", self.send("--grace-period", "0", code=2))
 
     def test_a_truncation_without_a_copy_is_reported(self):
         self.follow()
@@ -131,7 +131,7 @@ class Follow(Sending):
         self.expected = []
         self.log.symlink_to("../later/true.log")
         self.follow()
-        self.assertIn("app.log is not there yet", self.said())
+        self.assertIn("app.log does not exist yet", self.said())
         (self.home / "later").mkdir()
         self.write(2)
         self.wait_for_all()
@@ -174,7 +174,7 @@ class Follow(Sending):
         state = self.state_file.read_bytes()
         self.send("--dry-run", "--follow", "*.txt")
         self.assertRegex(self.printed.decode(), r"^app.log.1: from line 4, byte 21\nother.txt: from line 1, byte 0\n"
-                                                r"app.log: from line 1, when it comes\n$")
+                                                r"app.log: from line 1, once it is written\n$")
         self.assertEqual((self.state_file.read_bytes(), len(self.ring.output().messages)), (state, 3))
 
     def test_a_pattern_leaves_the_state_file_out_and_must_be_quoted(self):

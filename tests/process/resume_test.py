@@ -60,7 +60,7 @@ class Resume(Sending):
             self.expected += [b"first"]
             self.wait_for_all()
             self.kill_with_a_batch_open(sender, lambda: sender.stdin.write(text_of(lines)) and messages, written)
-            self.assertRegex(self.said(), r"standard input: line \d+ is longer than a message, .* pieces of 1024 bytes")
+            self.assertRegex(self.said(), r"standard input: line \d+ exceeds the message size limit .* pieces of 1024 bytes")
             given += b"first\n" + text_of(lines)
             if written:
                 self.assertIn("does not begin with", self.send(mode=STREAM, given=given[:-2] + b"?\n", code=2))
@@ -77,7 +77,7 @@ class Resume(Sending):
         for other in true.replace(b"line 1\n", b"line 0\n"), true[:-9], true.replace(b"line 70", b"line 07") + b"new\n":
             self.log.write_bytes(other)
             refusal = self.send(code=2)
-            self.assertIn("of which the ledger has 100 lines", refusal)
+            self.assertIn("(100 lines stored)", refusal)
         self.assert_all()
         self.restart_at("101", refusal)
         self.log.write_bytes(b"another\n")
@@ -95,7 +95,7 @@ class Resume(Sending):
         self.assertEqual(self.ring.output().messages, [b"one", b"two"])
 
     def test_a_last_line_without_its_end_waits_until_it_has_one_or_the_source_is_finished(self):
-        self.assertIn("line 2 has no end yet", self.send(mode=STREAM, given=b"one\nhalf", code=1))
+        self.assertIn("line 2 is incomplete", self.send(mode=STREAM, given=b"one\nhalf", code=1))
         self.log.write_bytes(b"one\nhalf and rest\nend")
         self.send(code=1)
         self.assertEqual(self.ring.output().messages, [b"one", b"half and rest"])
@@ -117,7 +117,7 @@ class Resume(Sending):
 
     def test_with_z_lines_end_at_nul_and_the_state_says_so(self):
         self.send("-z", mode=STREAM, given=b"a\nb\0")
-        self.assertIn("has sent with --resume -z, not with --resume", self.send(mode=STREAM, given=b"a\nb\0c\n", code=2))
+        self.assertIn("last used with --resume -z, not with --resume", self.send(mode=STREAM, given=b"a\nb\0c\n", code=2))
         self.send("-z", mode=STREAM, given=b"a\nb\0c\0")
         self.assertEqual(self.ring.output().messages, [b"a\\nb", b"c"])
 
@@ -129,14 +129,14 @@ class Resume(Sending):
         self.send()
         newest = self.state_file.read_bytes().splitlines(keepends=True)
         self.write(1)
-        for state, why in ((old, "is an old copy"), (b"".join(newest[:2]), "more than that file has recorded"),
+        for state, why in ((old, "is an old copy"), (b"".join(newest[:2]), "than the file records"),
                            (b"something else\n", "it is damaged")):
             self.state_file.write_bytes(state)
             self.assertIn(why, self.send(code=2))
         self.state_file.unlink()
         refusal = self.send(code=2)
-        self.assertRegex(refusal, "knows nothing of it .*\nwhat to do: .*--restart-at N ")
-        self.assertIn("knows no acks", self.send("--restart-at", "acked", code=2))
+        self.assertRegex(refusal, "has no record of it .*\nwhat to do: .*--restart-at N ")
+        self.assertIn("records no acks", self.send("--restart-at", "acked", code=2))
         self.send("--restart-at", "5")
         self.send()
         self.assert_all()
@@ -147,7 +147,7 @@ class Resume(Sending):
         end_session(self.ring, "tea")
         self.write(2)
         refusal = self.send(code=2)
-        self.assertIn("has no session of client id 'tea' any more", refusal)
+        self.assertIn("no longer has a session for client id 'tea'", refusal)
         self.restart_at("acked", refusal)
         self.send("stranger", mode=())
         self.expected += [b"stranger"]
@@ -170,7 +170,7 @@ class Resume(Sending):
         # NFS refuses an exclusive lock on a read-only descriptor. The mode of its link in /proc tells which it is.
         lock, = (fd for fd in os.scandir(f"/proc/{first.pid}/fd") if os.path.realpath(fd).endswith(".lock"))
         self.assertTrue(os.lstat(lock).st_mode & 0o200)
-        self.assertIn("knows nothing of it", self.send("--state", "../other", code=2))
+        self.assertIn("has no record of it", self.send("--state", "../other", code=2))
         first.communicate(b"mine\n")
         self.assertEqual((first.returncode, self.ring.output().messages), (0, [b"mine"]))
 

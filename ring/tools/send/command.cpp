@@ -22,9 +22,9 @@ int run_send(const SendOptions& options) {
             "--follow takes one name or pattern, and no messages: put a pattern in quotes, and repeat --follow for "
             "more");
     if (!(options.grace_period_s >= 0.1 && options.grace_period_s <= 86400))
-        return usage("--grace-period: allowed: 0.1 to 86400 seconds");
+        return usage("--grace-period must be between 0.1 and 86400 seconds");
     if (options.dry_run) return print_dry_run(options);
-    if (options.id.empty()) return usage("--resume and --follow need an --id, the same in each run");
+    if (options.id.empty()) return usage("--resume and --follow need an --id that stays the same across runs");
     const bool is_stream = options.resume && options.file.empty() && options.messages == std::vector<std::string>{"-"};
     if (options.messages.empty() || is_stream) return send_resuming(options);
     return usage("--resume takes one source and no messages: standard input, or --file FILE");
@@ -68,9 +68,9 @@ void add_resume_options(Command& command, SendOptions& options) {
 Result<client::Options> client_options(const SendOptions& options) {
     client::Options wanted{.nodes = ANEL_TRY(nodes_of(options.nodes)), .client_id = options.id};
     if (options.resume || !options.follow.empty())
-        wanted.on_warning = [](const std::string&) {};  // they have their own
+        wanted.on_warning = [](const std::string&) {};  // these modes print their own warnings
     wanted.first_node = options.first_node;
-    wanted.message_bytes = SIZE_MAX;  // only the ring's limit counts
+    wanted.message_bytes = SIZE_MAX;  // only the ring's limit applies
     wanted.stay = options.stay;
     if (!options.key_file.empty()) wanted.key_file = options.key_file;
     wanted.when_full = client::WhenFull::refuse;
@@ -90,8 +90,7 @@ Command send_command() {
     add_nodes_option(command, options->nodes);
     add_key_option(command, options->key_file);
     command.add("--first-node", &options->first_node, "Index of the node to try first, from 0");
-    command.add("--stay", &options->stay,
-                "Stay on that node instead of moving to the token holder under sustained load");
+    command.add("--stay", &options->stay, "Stay on that node instead of moving to the token holder");
     add_timeout_option(command, options->timeout_s, "Give up after waiting this long for an ack");
     command.add("--json", &options->json, "Print the summary as one JSON object");
     command.add("--quiet", &options->quiet, "Print only failures");

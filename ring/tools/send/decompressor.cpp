@@ -80,7 +80,7 @@ Result<std::string> decompress_with(auto codec, const char* name, std::span<char
     }
 }
 
-/// The magic numbers of formats that are not read. Their bytes must not be sent as lines.
+/// Magic numbers of unsupported compression formats. Such files must not be sent as text.
 constexpr std::array<std::pair<std::string_view, std::string_view>, 5> other_formats{{{"\xfd\x37zXZ\0"sv, "xz"},
                                                                                       {"BZh91AY&SY", "bzip2"},
                                                                                       {"\x04\x22\x4d\x18", "lz4"},
@@ -92,15 +92,15 @@ constexpr std::array<std::pair<std::string_view, std::string_view>, 5> other_for
 Result<std::unique_ptr<Decompressor>> Decompressor::open(int file, const std::string& name) {
     std::string magic(10, '\0');
     magic.resize(ANEL_TRY(read_at(file, std::as_writable_bytes(std::span{magic}), 0, name)));
-    if (magic.starts_with("BZh") && magic.size() > 3) magic[3] = '9';  // this is the level of compression
+    if (magic.starts_with("BZh") && magic.size() > 3) magic[3] = '9';  // ignore the compression level
     for (const auto& [begin, format] : other_formats) {
         if (!magic.starts_with(begin)) continue;
         return failure(ErrorCode::unsupported, fmt::format("{} is compressed with {}", name, format),
-                       "use gzip or zstd, or a pattern that leaves it out");
+                       "use gzip or zstd, or a pattern that excludes this file");
     }
     std::unique_ptr<Decompressor> opened;
     if (magic.starts_with("\x1f\x8b")) opened = std::make_unique<Gzip>();
-    // The second is a skippable frame, with which pzstd begins.
+    // The second magic number is a skippable frame, which pzstd writes first.
     else if (magic.starts_with("\x28\xb5\x2f\xfd") || magic.starts_with("\x50\x2a\x4d\x18"))
         opened = std::make_unique<Zstd>();
     else return opened;
@@ -110,7 +110,7 @@ Result<std::unique_ptr<Decompressor>> Decompressor::open(int file, const std::st
 }
 
 Result<std::unique_ptr<Decompressor>> Decompressor::of_input(int file, const std::string& name) {
-    // Files in /proc have the size 0, and reading some of them consumes their text.
+    // Files in /proc report a size of 0. Do not probe them, because reading can consume their contents.
     const auto status = status_at(file, "").value_or(FileStatus{});
     if (!status.is_regular || status.bytes == 0 || ::lseek(file, 0, SEEK_CUR) != 0) return nullptr;
     auto opened = open(file, name);
@@ -132,7 +132,7 @@ Result<std::size_t> Decompressor::read(std::span<char> text) {
                 ANEL_TRY(read_at(file_, std::as_writable_bytes(std::span{buffer_}), offset_, name_)));
             offset_ += input_.size();
         }
-        if (input_.empty() && !has_more_text_) break;  // zstd takes many calls without input for an error
+        if (input_.empty() && !has_more_text_) break;  // zstd fails after repeated calls without input
         const auto before = input_.size() + left.size();
         const auto has_ended = step(input_, left);
         if (!has_ended)

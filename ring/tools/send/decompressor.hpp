@@ -1,4 +1,4 @@
-// Reads text that gzip or zstd has compressed.
+// Decompresses gzip and zstd data.
 #pragma once
 
 #include <cstdint>
@@ -13,44 +13,45 @@ namespace anel::command {
 
 class Decompressor {
 public:
-    /// Goes by the first bytes of the file, not by its name. @param file  must stay open as long as the result lives
-    /// @return null if the file is plain. `unsupported`: it is compressed in another way, such as xz.
+    /// Detects the format from the file's first bytes. `file` must stay open for the lifetime of the result.
+    /// Returns null for an uncompressed file, and `unsupported` for other formats, such as xz.
     [[nodiscard]] static Result<std::unique_ptr<Decompressor>> open(int file, const std::string& name);
-    /// The same for the input of `anel send`. A pipe, or a file that is not at its start, counts as plain.
+    /// Like open(), but treats a pipe, or a file with a nonzero offset, as uncompressed.
     [[nodiscard]] static Result<std::unique_ptr<Decompressor>> of_input(int file, const std::string& name);
     Decompressor(const Decompressor&) = delete;
     Decompressor& operator=(const Decompressor&) = delete;
     virtual ~Decompressor() = default;
 
-    /// @return how many bytes of `text` it has filled; fewer than all only at the present end of the file.
-    /// `malformed`: the archive is damaged.
+    /// Fills `text` and returns the number of bytes written. A short count means that the current end of the file was
+    /// reached. Returns `malformed` if the archive is corrupt.
     [[nodiscard]] Result<std::size_t> read(std::span<char> text);
-    /// Whether all that was read so far is a whole archive. False for one that is still being written.
+    /// Returns whether the data read so far forms a complete archive.
     [[nodiscard]] bool is_complete() const { return is_complete_; }
 
 protected:
     Decompressor() = default;
 
-    /// Takes bytes from the front of `input`, and fills the front of `text`. Both spans shrink.
-    /// @return whether a gzip member or a zstd frame has ended, or what is wrong with the input
+    /// Decompresses from `input` into `text`, and advances both spans.
+    /// @return whether a gzip member or a zstd frame has ended, or an error message
     [[nodiscard]] virtual tl::expected<bool, std::string> step(std::span<char>& input, std::span<char>& text) = 0;
 
 private:
     int file_ = -1;
     std::string name_;
-    std::uint64_t offset_ = 0;  ///< in the file, after the bytes of `buffer_`
+    std::uint64_t offset_ = 0;  ///< the file offset of the next read
     std::vector<char> buffer_;
-    std::span<char> input_;       ///< the part of `buffer_` that is left
-    bool has_more_text_ = false;  ///< the library may hold text that did not fit
+    std::span<char> input_;       ///< the unconsumed part of `buffer_`
+    bool has_more_text_ = false;  ///< the library may still have buffered output
     bool is_complete_ = false;
 };
 
-/// The error for an input that ends before its compressed data does.
+/// Returns the error for a compressed input that ends prematurely.
 [[nodiscard]] tl::unexpected<Error> truncated_archive(const std::string& name);
 
 enum class Compression { gzip, zstd };
 
-/// Unpacks data in memory. `malformed`: it is damaged or cut off. `too_large`: it has more than `bytes_max`.
+/// Decompresses data in memory. Returns `malformed` if the data is corrupt or truncated, and `too_large` if the output
+/// exceeds `bytes_max`.
 [[nodiscard]] Result<std::string> decompress(Compression compression, std::span<char> input, std::size_t bytes_max);
 
 }  // namespace anel::command

@@ -24,10 +24,10 @@ struct CutText {
     std::vector<std::string_view> messages{};
     std::size_t bytes = 0;
     std::uint64_t lines = 0;
-    std::vector<std::uint64_t> long_lines{};  ///< for each piece that does not end its line, the lines before it
+    std::vector<std::uint64_t> long_lines{};  ///< the zero-based line index of each piece that does not end its line
 };
 
-/// The one rule by which bytes become messages. It depends on nothing but its arguments, so a restart finds the same.
+/// Splits text into messages. The result depends only on the arguments, so a restarted sender splits the same way.
 CutText cut_text(std::string_view text, char separator, std::size_t piece_bytes, std::uint64_t most) {
     CutText cut;
     while (cut.messages.size() < most) {
@@ -46,14 +46,13 @@ CutText cut_text(std::string_view text, char separator, std::size_t piece_bytes,
     return cut;
 }
 
-/// Where the first zeros are that are no part of a message; npos: there are none. Those are 64 or more in a row. Where line
-/// feeds end the messages, they are also any at the start of a line or at the end of the text. So a NUL that a program
-/// has logged inside a line stays.
+/// Returns the offset of the first hole, or npos. A hole is a run of 64 or more zeros. In newline-separated input,
+/// zeros at the start of a line or at the end of the text are also a hole. A single NUL inside a line is preserved.
 std::size_t find_hole(std::string_view text, char separator) {
     for (auto at = text.find('\0'); at != text.npos;) {
         const auto end = std::min(text.find_first_not_of('\0', at), text.size());
         if (separator == '\0') {
-            if (at > 0) ++at;  // this one ends a message
+            if (at > 0) ++at;  // the first zero terminates a message
             if (end - at >= hole_bytes_min - 1) return at;
         } else if (at == 0 || text[at - 1] == '\n' || end == text.size() || end - at >= hole_bytes_min) {
             return at;
@@ -63,7 +62,7 @@ std::size_t find_hole(std::string_view text, char separator) {
     return text.npos;
 }
 
-/// The end of the last extent of data before `bytes`. A file system that knows no holes says that all is data.
+/// Returns the end of the last data extent before `bytes`. File systems without sparse files report everything as data.
 std::uint64_t end_of_data(int file, std::uint64_t bytes) {
     std::uint64_t low = 0;
     for (auto high = bytes; low < high;) {
@@ -93,7 +92,7 @@ LineReader::LineReader(std::shared_ptr<Descriptor> file, Wanted wanted, std::uni
     XXH3_64bits_reset(hash_.get());
     is_file_ = status_at(file_->get(), "").value_or(FileStatus{}).is_regular;
     if (is_file_) origin_ = static_cast<std::uint64_t>(::lseek(file_->get(), 0, SEEK_CUR));
-    // Each batch costs a sync. Meanwhile the writer of a pipe can fill the next one.
+    // Each batch costs a sync. A larger pipe lets the writer produce the next batch in the meantime.
     else ::fcntl(file_->get(), F_SETPIPE_SZ, static_cast<int>(batch_bytes_max - 1));
 }
 
@@ -115,7 +114,7 @@ Result<bool> trim_zeros(int file, std::uint64_t& bytes, std::string_view name) {
         block.assign(std::min(wanted, bytes), '\0');
         ANEL_TRY(read_at(file, std::as_writable_bytes(std::span{block}), bytes - block.size(), name));
         bytes -= block.size();
-        // Comparing a block with itself, shifted by one, is far quicker than a search.
+        // Comparing a block with itself at an offset of one byte is much faster than searching for a nonzero byte.
         if (block[0] != '\0' || std::memcmp(block.data(), block.data() + 1, block.size() - 1) != 0) {
             bytes += block.find_last_not_of('\0') + 1;
             break;
@@ -158,8 +157,8 @@ Result<bool> LineReader::fill_without_zeros(std::uint64_t text_bytes) {
         ANEL_TRY(fill());
         const auto hole = find_hole(text_, wanted_.separator);
         if (hole == text_.npos) return false;
-        // A program may fill a mapped file while we read it. So zeros count as a hole only if there was text after them
-        // before this read began.
+        // A program may be filling a memory-mapped file as we read it. Zeros therefore count as a hole only if data
+        // already followed them before this read.
         const bool is_hole = archive_ || position_.bytes + hole < text_bytes;
         if (is_hole && hole == 0 && position_.bytes < until) {
             consume(std::min(text_.find_first_not_of('\0'), text_.size()), 0);
@@ -172,8 +171,8 @@ Result<bool> LineReader::fill_without_zeros(std::uint64_t text_bytes) {
     }
 }
 
-/// Reads the last bytes before the position once more, in the same call. So a file that was truncated is noticed even
-/// if it has grown beyond the position again.
+/// Rereads the bytes just before the position in the same system call. This detects a truncation even if the file has
+/// since grown past the position again.
 Result<bool> LineReader::fill_from_file() {
     text_ = {};
     const auto known = last_bytes();
@@ -208,7 +207,7 @@ Result<bool> LineReader::fill_from_stream(std::chrono::milliseconds wait) {
     return filled > before;
 }
 
-/// Reads until this many bytes follow the position. @return false if the source does not have them.
+/// Reads until `bytes` bytes are buffered. Returns false if the source is too short.
 Result<bool> LineReader::need(std::size_t bytes) {
     using std::chrono::steady_clock;
     for (auto heard = steady_clock::now(); text_.size() < bytes;) {
@@ -257,14 +256,15 @@ Result<bool> LineReader::skip_to(std::uint64_t bytes) {
     return true;
 }
 
-/// It takes the number of lines from the prefix, because to count them would take longer than to hash them.
+/// Takes the line count from `prefix`, because counting lines is slower than hashing them.
 Result<bool> LineReader::pass(const Prefix& prefix) {
     if (!ANEL_TRY(skip_to(prefix.bytes))) return false;
     position_.lines = prefix.lines;
     return position_ == prefix;
 }
 
-/// The ledger's count ends inside this batch. Only the hash at its end is known, so all of it is compared.
+/// Skips the stored messages of a partially stored batch. The whole batch is verified, because only its final hash is
+/// known.
 Result<bool> LineReader::pass_begun(const SavedBatch& batch, std::uint64_t messages) {
     const auto bytes = batch.end.bytes - batch.begin;
     if (!ANEL_TRY(pass_bytes(batch.begin)) || !ANEL_TRY(need(bytes))) return false;
@@ -305,9 +305,9 @@ Result<bool> LineReader::pass_lines(std::uint64_t lines) {
 Result<ReadLines> LineReader::give(ReadLines lines, std::size_t bytes, std::uint64_t whole_lines) {
     if (lines.messages.empty()) return lines;
     if (is_file_ && origin_ + position_.bytes + bytes > synced_) {
-        // The zeros at the end of a mapped file are not written yet, so a log counts only as far as it has text.
+        // The trailing zeros of a memory-mapped log will be overwritten later, so they do not count as synced.
         synced_ = archive_ ? UINT64_MAX : is_log_ ? text_bytes_ : ANEL_TRY(status_of(file_->get(), name())).bytes;
-        // Some file systems cannot sync, because they cannot be written.
+        // Some read-only file systems do not support syncing.
         if (::fdatasync(file_->get()) != 0 && errno != EINVAL && errno != EROFS)
             return io_failure("sync " + name(), errno);
     }
@@ -328,8 +328,8 @@ Result<ReadLines> LineReader::take(std::size_t piece_bytes) {
     for (const auto before : cut.long_lines) {
         const auto line = position_.lines + before + 1;
         if (std::exchange(long_line_, line) == line) continue;
-        print_send_notice(fmt::format("{}: line {} is longer than a message, and is sent in pieces of {} bytes", name(),
-                                      line, piece_bytes));
+        print_send_notice(fmt::format("{}: line {} exceeds the message size limit and is sent in pieces of {} bytes",
+                                      name(), line, piece_bytes));
     }
     return give({{.piece_bytes = piece_bytes}, std::move(cut.messages)}, cut.bytes, cut.lines);
 }

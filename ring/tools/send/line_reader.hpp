@@ -1,4 +1,4 @@
-// Cuts a file, an archive or a stream into messages, and keeps a hash of all that it has read.
+// Splits a file, an archive or a stream into messages, and keeps a running hash of the data.
 #pragma once
 
 #include <chrono>
@@ -16,53 +16,54 @@ struct XXH3_state_s;
 
 namespace anel::command {
 
-/// The most that is read at once, unless a single line is longer.
+/// The maximum size of one read, unless a single line is longer.
 inline constexpr std::size_t batch_bytes_max = 1024 * 1024 + 1;
-/// So many zeros in a row are a hole, and no text.
+/// A run of at least this many zeros is treated as a hole rather than as data.
 inline constexpr std::size_t hole_bytes_min = 64;
 
-/// Messages of one batch. They are valid until their reader reads again.
+/// One batch of messages. The views remain valid until the reader's next read.
 struct ReadLines {
     SavedBatch batch{};
     std::vector<std::string_view> messages{};
-    bool has_more = false;  ///< there are no messages, but the source has more work to do at once
+    bool has_more = false;  ///< the source has more work to do immediately, even if `messages` is empty
 };
 
-/// A line is a message, also an empty one. A line that is longer than a message may be is cut into several.
+/// Each line becomes a message, even if it is empty. A line that exceeds the message size limit is split.
 class LineReader {
 public:
     struct Wanted {
-        std::string name;  ///< for people
+        std::string name;  ///< used in warnings and errors
         char separator = '\n';
-        double silence_s = 0;  ///< a stream that is silent for this long, while it repeats old lines, lacks them
+        double silence_s = 0;  ///< how long to wait for a stream to replay lines that were already sent
     };
-    /// For `--resume`. It begins where the descriptor stands.
+    /// Creates a reader for `--resume`, starting at the descriptor's current offset.
     LineReader(std::shared_ptr<Descriptor> file, Wanted wanted, std::unique_ptr<Decompressor> archive = {});
-    /// For a file of a log. It begins at the start, and decompresses an archive.
+    /// Creates a reader for `--follow`, starting at offset 0. Archives are decompressed.
     [[nodiscard]] static Result<LineReader> of_log(std::shared_ptr<Descriptor> file, Wanted wanted);
-    /// A plain file counts as ending here.
+    /// Treats an uncompressed file as if it ended at this offset.
     void limit_to(std::uint64_t bytes) { limit_ = bytes; }
 
-    /// Reads past all of `file` that is in the ledger. It must not stand after `file.position_bytes()`.
-    /// @return whether those bytes are the same.
+    /// Skips the part of `file` that is already in the ledger, and returns whether its hash still matches. The reader
+    /// must not be past `file.position_bytes()`.
     [[nodiscard]] Result<bool> pass_counted(const FileEntry& file);
-    /// Read on until the position has so many lines, or bytes. @return false if there are fewer.
+    /// These advance to the given line count or byte offset. They return false if the source is too short.
     [[nodiscard]] Result<bool> pass_lines(std::uint64_t lines);
     [[nodiscard]] Result<bool> pass_bytes(std::uint64_t bytes);
-    /// The same, but faster, because it does not count lines. pass_counted() sets their number.
+    /// Like pass_bytes(), but faster because it does not count lines. Call pass_counted() to restore the line count.
     [[nodiscard]] Result<bool> skip_to(std::uint64_t bytes);
 
-    /// Reads what is there, up to a megabyte, or more if take() has found a longer line.
-    /// @param wait  for a stream that has nothing   @return whether a stream has given more
+    /// Buffers up to a megabyte of available data, or more if take() has found a longer line.
+    /// @param wait  how long to wait if a stream has no data
+    /// @return whether a stream produced more data
     [[nodiscard]] Result<bool> fill(std::chrono::milliseconds wait = {});
-    /// The same for a log, without the zeros of a hole or of a mapped file. It passes those that have text after them,
-    /// a few megabytes in each call, and stops before the others.
-    /// @param text_bytes  where the file's text ended before this call
-    /// @return whether it has read only half a line, which zeros have cut off for good
+    /// Like fill(), but skips holes, up to a few megabytes per call, and stops before trailing zeros.
+    /// @param text_bytes  where the file's data ended before this call
+    /// @return true if the buffer holds only a partial line that is followed by a hole
     [[nodiscard]] Result<bool> fill_without_zeros(std::uint64_t text_bytes);
-    /// The whole lines that fill() has read. They are synced first, so that no power cut takes them from their file.
+    /// Returns the complete lines in the buffer. The file is synced first, so that it cannot lose them in a power
+    /// failure.
     [[nodiscard]] Result<ReadLines> take(std::size_t piece_bytes);
-    /// What is left after take(), as one message.
+    /// Returns the remainder of the buffer after take() as one message.
     [[nodiscard]] Result<ReadLines> take_rest(std::size_t piece_bytes);
 
     /// Frees the buffer of a plain file. rest() is empty until the next fill().
@@ -71,20 +72,20 @@ public:
     void release_tail();
 
     [[nodiscard]] const Prefix& position() const { return position_; }
-    /// The hash of all that was read, and then of `more`.
+    /// Returns the hash of everything read so far, followed by `more`.
     [[nodiscard]] std::uint64_t hash_with(std::string_view more) const;
     [[nodiscard]] const Fingerprint& fingerprint() const { return fingerprint_; }
-    /// The last bytes before the position: for a log, 256 KiB or more if it has them.
+    /// Returns the bytes just before the position. For a log, at least 256 KiB are kept until release_tail().
     [[nodiscard]] const std::string& tail() const { return tail_; }
-    /// What fill() has read after the position.
+    /// Returns the buffered data after the position.
     [[nodiscard]] std::string_view rest() const { return text_; }
-    /// The last fill() has reached the end of the text, or the stream is closed.
+    /// Returns whether the last fill() reached the end of the file or stream.
     [[nodiscard]] bool at_end() const { return at_end_; }
-    /// The bytes before the position are gone, or are others now. Nothing more is read.
+    /// Returns whether the data before the position was truncated or overwritten. If so, reading stops.
     [[nodiscard]] bool changed() const { return changed_; }
-    /// At its end: it is an archive whose last part is missing.
+    /// Returns whether the file is a truncated archive. This is only meaningful when at_end() is true.
     [[nodiscard]] bool is_partial_archive() const { return archive_ && !archive_->is_complete(); }
-    /// Whether the position follows a part of a line.
+    /// Returns whether the position is in the middle of a line.
     [[nodiscard]] bool is_inside_line() const { return !tail_.empty() && tail_.back() != wanted_.separator; }
     [[nodiscard]] bool is_archive() const { return archive_ != nullptr; }
     [[nodiscard]] const std::string& name() const { return wanted_.name; }
@@ -102,7 +103,7 @@ private:
     [[nodiscard]] Result<ReadLines> give(ReadLines lines, std::size_t bytes, std::uint64_t whole_lines);
     void consume(std::size_t bytes, std::uint64_t lines);
 
-    std::shared_ptr<Descriptor> file_;  ///< the readers of a log's file share it
+    std::shared_ptr<Descriptor> file_;  ///< shared by all readers of the same log file
     Wanted wanted_;
     bool is_file_ = false;
     bool is_log_ = false;
@@ -113,21 +114,21 @@ private:
     std::unique_ptr<char[]> buffer_;
     std::size_t buffer_bytes_ = 0;
     std::string_view text_;         ///< the part of the buffer that follows the position
-    std::size_t hidden_bytes_ = 0;  ///< follow `text_` in the buffer, and begin with zeros
+    std::size_t hidden_bytes_ = 0;  ///< the number of buffered bytes after `text_`, starting at a hole
     std::string tail_;
     Prefix position_;
     Hash hash_;
     Fingerprint fingerprint_;
-    std::uint64_t marked_lines_ = 0;  ///< those that `fingerprint_` has seen
-    std::uint64_t text_bytes_ = 0;    ///< as given to fill_without_zeros()
-    std::uint64_t synced_ = 0;        ///< the file is on the disk up to here
+    std::uint64_t marked_lines_ = 0;  ///< the number of lines that `fingerprint_` covers
+    std::uint64_t text_bytes_ = 0;    ///< the last argument to fill_without_zeros()
+    std::uint64_t synced_ = 0;        ///< the file is synced up to this offset
     std::uint64_t long_line_ = 0;     ///< the last line that was reported as too long
     bool at_end_ = false;
     bool changed_ = false;
 };
 
-/// Finds the size of a plain file without the zeros at its end. It skips holes, and reads 16 MiB at most.
-/// @param bytes  its size with them; it is lowered   @return false: there may be more zeros, so call it again
+/// Reduces `bytes` from the file size to the size without trailing zeros. Each call skips sparse regions and reads at
+/// most 16 MiB. Returns false if another call is needed.
 [[nodiscard]] Result<bool> trim_zeros(int file, std::uint64_t& bytes, std::string_view name);
 
 /// Prints one line on standard error.

@@ -18,13 +18,13 @@ public:
         : reader_{std::move(reader)}, is_finished_{options.finished}, state_{state} {}
 
     Result<void> catch_up() override {
-        // Its key is 0, which is also what a batch has by default.
+        // The only file has key 0, which is also the default key in a batch.
         if (!ANEL_TRY(reader_.pass_counted(state_.files.change(0)))) return differs(state_.durable_lines(0));
         return skip_named_lines(reader_, state_, 0);
     }
 
     Result<ReadLines> next(std::size_t piece_bytes, std::chrono::milliseconds wait) override {
-        // Lines that catch_up() has read must not wait for more input.
+        // Deliver any lines that catch_up() buffered before waiting for more input.
         auto lines = ANEL_TRY(reader_.take(piece_bytes));
         if (!lines.messages.empty()) return lines;
         ANEL_TRY(reader_.fill(wait));
@@ -41,8 +41,8 @@ public:
         if (has_ended_ && reader_.is_partial_archive()) return truncated_archive(reader_.name());
         if (!has_ended_ || reader_.rest().empty()) return has_ended_;
         return failure(ErrorCode::io_failed,
-                       fmt::format("{}: line {} has no end yet, and was not sent. Run the command again when it has "
-                                   "one, or with --finished if the source will not grow",
+                       fmt::format("{}: line {} is incomplete and was not sent. Run the command again when the line is "
+                                   "complete, or add --finished if the input will not grow",
                                    reader_.name(), reader_.position().lines + 1));
     }
 
@@ -52,14 +52,13 @@ public:
 
 private:
     [[nodiscard]] tl::unexpected<Error> differs(std::uint64_t lines) const {
-        return refuse_to_guess(
-            fmt::format("{} does not begin with what was read before, of which the ledger has {}. Either reading may "
-                        "be the wrong one",
-                        reader_.name(), plural(lines, "line")),
-            "give the same source again, from its first line",
-            fmt::format("--restart-at 1 takes this for a new source, and sends all of it; --restart-at {} leaves out "
-                        "as many lines as were sent; any other number goes on at that line",
-                        lines + 1));
+        return refuse_to_guess(fmt::format("{} does not begin with the data that was read before ({} stored). Either "
+                                           "this input or the earlier one may be wrong",
+                                           reader_.name(), plural(lines, "line")),
+                               "provide the same input again, from its first line",
+                               fmt::format("--restart-at 1 treats the input as new and sends all of it; --restart-at "
+                                           "{} skips as many lines as were sent; any other number resumes at that line",
+                                           lines + 1));
     }
 
     LineReader reader_;

@@ -1,4 +1,4 @@
-// The options of `anel send`, and its ways to run.
+// The options and modes of `anel send`.
 #pragma once
 
 #include <cstdint>
@@ -41,14 +41,14 @@ struct SendOptions {
     [[nodiscard]] char separator() const { return split_at_nul ? '\0' : '\n'; }
 };
 
-/// The options of the library that every way has. Its push() does not wait for capacity.
+/// Returns the client options that all modes share. They make push() fail instead of blocking when the queue is full.
 [[nodiscard]] Result<client::Options> client_options(const SendOptions& options);
 
-/// Sends the input from its beginning. @return the exit code
+/// Sends the entire input, and returns the exit status.
 [[nodiscard]] int send_plainly(const SendOptions& options);
-/// Sends what earlier runs have not sent: `--resume` and `--follow`. @return the exit code
+/// Implements `--resume` and `--follow`, which skip the lines sent by earlier runs. Returns the exit status.
 [[nodiscard]] int send_resuming(const SendOptions& options);
-/// Prints what `--follow` would send. It changes nothing, and asks no node. @return the exit code
+/// Prints what `--follow` would send, without saving state or contacting a node. Returns the exit status.
 [[nodiscard]] int print_dry_run(const SendOptions& options);
 
 }  // namespace anel::command

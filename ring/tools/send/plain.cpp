@@ -1,4 +1,4 @@
-// `anel send` without --resume and --follow: pushes its arguments and its input, from their beginning.
+// Implements `anel send` without --resume or --follow, which sends all of its arguments and input.
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <poll.h>
@@ -40,7 +40,7 @@ public:
           lines_{lines},
           terminal_{isatty(STDERR_FILENO) == 1 && !options.json && !options.sequences} {}
 
-    /// @return false: it gave up.
+    /// Returns false if the sender gave up.
     bool push(std::span<const std::string_view> messages) {
         while (!messages.empty()) {
             tally_.pushing(messages);
@@ -66,7 +66,7 @@ public:
         return true;
     }
 
-    /// @return false: it gave up.
+    /// Returns false if the sender gave up.
     bool wait_for_capacity() {
         while (!client_.wait_for_capacity(100ms)) {
             if (given_up()) return false;
@@ -75,7 +75,7 @@ public:
         return true;
     }
 
-    /// Waits until a node has said how large a message may be. @return none: it gave up
+    /// Waits for a node to report the message size limit. Returns nothing if the sender gave up.
     std::optional<std::size_t> message_limit() {
         last_push_ = steady_clock::now();
         while (client_.max_message_bytes() == SIZE_MAX) {
@@ -84,26 +84,27 @@ public:
         }
         return client_.max_message_bytes();
     }
-    /// @param beginning  of a message that has so many bytes
+    /// Records an oversized message, given its first bytes and its total size.
     void refuse_as_too_large(std::string_view beginning, std::uint64_t bytes, std::size_t limit) {
         not_taken(beginning, {Code::too_large, fmt::format("the message has {} bytes; the limit is {}", bytes, limit)});
     }
 
     [[nodiscard]] bool has_ended() const { return signalled() || client_.ended(); }
 
-    /// Prints the lines of --sequences that are due.
+    /// Prints any --sequences output that is ready.
     void print_sequences() {
         const auto text = lines_ ? lines_->take() : std::string{};
         if (text.empty()) return;
         std::fputs(text.c_str(), stdout);
         std::fflush(stdout);
     }
-    /// How long to wait for input. Not for long while a sequence is to come: the next input may depend on it. While no
-    /// message is under way, only a signal that came just before the wait can end the command.
+    /// Returns how long to wait for input. The wait is short while a sequence is pending, because the next input may
+    /// depend on it. With nothing in flight, the timeout only serves to catch a signal that arrived just before the
+    /// wait.
     [[nodiscard]] int poll_ms() const { return lines_ && lines_->waits() ? 5 : client_.unsettled() > 0 ? 250 : 2000; }
 
     void finish() {
-        // Time without progress counts from the last push at the earliest.
+        // The timeout runs from the last push or the last outcome, whichever is later.
         while (!client_.flush(100ms) && !given_up()) show_progress();
         if (last_shown_ > begun_) fmt::print(stderr, "\r\x1b[K");
     }
@@ -140,17 +141,17 @@ private:
     steady_clock::time_point last_shown_ = begun_;
 };
 
-/// Pushes lines as they come: all that one read brings, so that no line waits for the next.
-/// @param separator  ends a line. Every other byte is part of the message
-/// @return false: nothing more can be pushed. An error: the file could not be read to its end.
+/// Pushes the complete lines from each read immediately, without waiting for more input.
+/// @param separator  the line terminator. All other bytes are part of the message.
+/// @return false if the sender gave up, or an error if the file could not be read
 Result<bool> push_lines(int file, const std::string& name, char separator, PlainSender& sender) {
     const auto archive = ANEL_TRY(Decompressor::of_input(file, name));
     constexpr std::size_t read_bytes_max = 64 * 1024;
     std::vector<char> chunk(read_bytes_max);
-    std::string text;  // read, and not pushed yet
+    std::string text;  // data that has been read but not pushed
     std::vector<std::string_view> lines;
-    std::optional<std::size_t> limit;  // of the ring; only a long line needs it
-    std::uint64_t dropped = 0;         // bytes of the present line beyond that
+    std::optional<std::size_t> limit;  // the ring's size limit, fetched when a long line appears
+    std::uint64_t dropped = 0;         // bytes of the current line beyond the limit
     while (sender.wait_for_capacity() && !sender.has_ended()) {
         pollfd readable{file, POLLIN, 0};
         const int ready = ::poll(&readable, 1, sender.poll_ms());
@@ -228,7 +229,7 @@ int send_plainly(const SendOptions& options) {
     const bool read_once =
         std::ranges::count(options.messages, "-") > 0 || (file.valid() && ::lseek(file.get(), 0, SEEK_SET) < 0);
     if (options.repeat > 1 && read_once) {
-        return fail("send", "--repeat: standard input or a pipe is read only once; name a file with --file",
+        return fail("send", "--repeat: standard input or a pipe can be read only once; pass a regular file with --file",
                     exit_usage);
     }
     auto common = client_options(options);
@@ -242,7 +243,7 @@ int send_plainly(const SendOptions& options) {
     };
     wanted.on_lost = [&](const client::Lost& lost) {
         tally.lost(lost);
-        // At once, because the input may never end.
+        // Report the loss immediately, because the input may never end.
         std::fputs(fmt::format("lost: {}\n", lost.text).c_str(), stderr);
     };
     catch_signals();
@@ -255,13 +256,13 @@ int send_plainly(const SendOptions& options) {
     const auto pushed = push_all(options, file, sender);
     sender.finish();
     const std::chrono::duration<double> took = steady_clock::now() - begun;
-    // Nobody will use a random client id again, so the ledger may forget its session. It does not matter if the bye
-    // comes too late.
+    // A random client id is never reused, so ask the ring to drop its session. It is harmless if this request times
+    // out.
     const bool leave = options.id.empty() && client.unsettled() == 0 && !signalled();
     (void)client.close(leave ? 2s : 0s, leave ? client::OnClose::end_session : client::OnClose::keep_session);
     sender.print_sequences();
     const int exit_code = print_send_summary(options, client, tally.result(), took.count());
-    return pushed ? exit_code : fail("send", pushed.error().message(), std::max(exit_code, exit_send_refused));
+    return pushed ? exit_code : fail("send", pushed.error(), std::max(exit_code, exit_send_refused));
 }
 
 }  // namespace anel::command

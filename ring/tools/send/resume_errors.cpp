@@ -13,19 +13,20 @@ namespace {
 using client::Code;
 
 constexpr auto at_any_line =
-    "--restart-at N goes on at line N (anel read -n 20 shows the last messages of the ring); --restart-at 1 sends all";
+    "--restart-at N resumes at line N (anel read -n 20 shows the ring's latest messages); --restart-at 1 sends all "
+    "lines";
 
-std::string ways_from_the_state(const SendState& state) {
+std::string restart_choices(const SendState& state) {
     const auto open = state.saved_count() - state.durable;
     const auto doubled = open == 0 ? "" : fmt::format(", and may write up to {} twice", open);
     return fmt::format(
-        "--restart-at acked goes on after the last line that this state file knows as acked, and leaves out "
-        "those that the ring has lost{}; {}",
+        "--restart-at acked resumes after the last acknowledged line in the state file, without resending lines that "
+        "the ring has lost{}; {}",
         doubled, at_any_line);
 }
 
-/// How many of the state's messages the ring has after a loss; none: it does not say. This takes the session over, which
-/// the state cannot continue anyway.
+/// Asks the ring how many of our messages survived a loss. Returns nothing if that cannot be determined. This takes
+/// over the session, which is safe because the saved state can no longer resume it.
 std::optional<std::uint64_t> count_in_ring(const SendState& state, const SendOptions& options) {
     const auto before = client::parse_producer_state(state.producer);
     const auto wanted = client_options(options);
@@ -39,11 +40,11 @@ std::optional<std::uint64_t> count_in_ring(const SendState& state, const SendOpt
     return before->count - std::min(before->count, before->last.value - last.value);
 }
 
-/// The way that sends the lost lines again. A line that was cut into several messages makes it begin a little early.
-std::string way_to_lose_nothing(const SendState& state, const SendOptions& options) {
+/// Suggests how to resend the lost lines. If long lines were split, the suggested line is slightly too early.
+std::string resend_hint(const SendState& state, const SendOptions& options) {
     const auto count = count_in_ring(state, options);
     if (!count) return {};
-    std::vector<std::uint64_t> sources;  // whose lines may be among the last
+    std::vector<std::uint64_t> sources;  // files that may contain the lost lines
     for (const auto& [key, file] : state.files.all()) {
         if (!file.is_copy && !file.is_skipped && !file.finished && state.durable_lines(key) > 0) sources.push_back(key);
     }
@@ -52,12 +53,12 @@ std::string way_to_lose_nothing(const SendState& state, const SendOptions& optio
     if (lost == 0) return {};
     if (lost > lines && !options.resume) {
         return fmt::format(
-            "the ring lacks the last {} of several files, so send those with anel send --file first; then ",
+            "the ring is missing the last {} from several files, so send those with anel send --file first; then ",
             plural(lost, "line"));
     }
     const auto where =
-        options.resume ? "" : fmt::format(", unless {} was rotated since", state.files.at(sources.front()).name);
-    return fmt::format("--restart-at {} sends the {} again, and all after them{}; ", lines - std::min(lines, lost) + 1,
+        options.resume ? "" : fmt::format(", unless {} has been rotated since", state.files.at(sources.front()).name);
+    return fmt::format("--restart-at {} sends the {} again, and all later lines{}; ", lines - std::min(lines, lost) + 1,
                        plural(lost, "lost line"), where);
 }
 
@@ -66,38 +67,35 @@ std::string way_to_lose_nothing(const SendState& state, const SendOptions& optio
 tl::unexpected<Error> explain(const client::ClientError& error, const SendState& state, const StateFile& file,
                               const SendOptions& options) {
     if (error.code == Code::other_history) {
-        auto refusal = refuse_to_guess("lost: " + error.text, "",
-                                       way_to_lose_nothing(state, options) + ways_from_the_state(state));
+        auto refusal = refuse_to_guess("lost: " + error.text, "", resend_hint(state, options) + restart_choices(state));
         refusal.value().code = ErrorCode::modified_externally;
         return refusal;
     }
     if (error.code == Code::session_retired) {
-        return refuse_to_guess(fmt::format("the ring has no session of client id '{}' any more: it was idle for too "
-                                           "long, or a backup was restored",
+        return refuse_to_guess(fmt::format("the ring no longer has a session for client id '{}': the session was idle "
+                                           "for too long, or a backup was restored",
                                            state.client_id),
-                               "", ways_from_the_state(state));
+                               "", restart_choices(state));
     }
     if (error.code == Code::state_stale) {
         return refuse_to_guess(
             fmt::format(
-                "state file {}: of client id '{}' the ring has more than that file has recorded, so it is an old "
-                "copy",
+                "state file {} is an old copy: the ring has more messages from client id '{}' than the file records",
                 file.name(), state.client_id),
             "use the newest state file", at_any_line);
     }
     if (error.code == Code::conflict && state.runs == 0) {
-        return refuse_to_guess(fmt::format("the ring has a session of client id '{}', but the state file {} knows "
-                                           "nothing of it ({})",
-                                           state.client_id, file.name(), error.text),
-                               "name the state file of the earlier runs with --state, or use another --id",
-                               at_any_line);
+        return refuse_to_guess(
+            fmt::format("the ring has a session for client id '{}', but the state file {} has no record of it ({})",
+                        state.client_id, file.name(), error.text),
+            "pass the state file from the earlier runs with --state, or use another --id", at_any_line);
     }
     if (error.code == Code::conflict) {
         return refuse_to_guess(
             fmt::format("another process has used client id '{}' since the state file {} was written, or "
                         "that file or the ledger is an old copy ({})",
                         state.client_id, file.name(), error.text),
-            "give that process another --id, and use the newest state file", ways_from_the_state(state));
+            "give that process another --id, and use the newest state file", restart_choices(state));
     }
     if (error.code == Code::state_newer || error.code == Code::state_damaged)
         return failure(ErrorCode::bad_configuration, fmt::format("state file {}: {}", file.name(), error.text));

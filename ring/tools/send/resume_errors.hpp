@@ -1,4 +1,4 @@
-// What `anel send --resume` and `--follow` tell their user when the producer cannot go on.
+// Turns producer errors into messages for users of `anel send --resume` and `--follow`.
 #pragma once
 
 #include "anel/error.hpp"
@@ -7,8 +7,8 @@
 
 namespace anel::command {
 
-/// Says why, and how to go on. `bad_configuration`: the count would not tell which lines are in the ledger.
-/// `modified_externally`: lines that were acked are gone.
+/// Explains the error and how to recover. Returns `bad_configuration` if the sender cannot determine which lines are
+/// stored, and `modified_externally` if acknowledged lines were lost.
 [[nodiscard]] tl::unexpected<Error> explain(const client::ClientError& error, const SendState& state,
                                             const StateFile& file, const SendOptions& options);
 

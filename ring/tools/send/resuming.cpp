@@ -24,17 +24,17 @@ namespace {
 
 using client::Code;
 
-/// Each line of the state file has all batches without an ack, so their number has a limit.
+/// Limits the number of unacknowledged batches, because every line of the state file lists all of them.
 constexpr std::size_t open_batches_max = 16;
 constexpr std::chrono::milliseconds ring_wait{100};
-/// How long it waits for the source before it checks for signals and records acks.
+/// How long to wait for input before checking for signals and recording acks.
 constexpr std::chrono::milliseconds wait_while_idle{250};
 constexpr std::chrono::milliseconds wait_before_acks{50};
 constexpr double warn_after_s = 5;
-/// After a signal, `--resume` waits so long for its acks. A follower keeps as much of its grace period for them.
+/// How long `--resume` waits for acks after a signal. `--follow` reserves up to this much of its grace period for acks.
 constexpr double time_for_acks_s = 2;
 
-/// The state of a first run.
+/// Returns the state for a first run.
 SendState fresh_state(const SendOptions& options) {
     const auto source =
         fmt::format("{}{}", options.resume ? "--resume" : "--follow", options.split_at_nul ? " -z" : "");
@@ -45,16 +45,17 @@ Result<std::filesystem::path> state_path(const SendOptions& options) {
     return options.state.empty() ? default_state_path(options.id) : std::filesystem::path{options.state};
 }
 
-/// The state with which a run begins. `bad_configuration`: the saved one is of another id or source.
-Result<SendState> state_to_go_on(const SendOptions& options, const std::string& file, std::optional<SendState> saved) {
+/// Returns the state to start from, or `bad_configuration` if the saved state belongs to a different kind of source.
+Result<SendState> initial_state(const SendOptions& options, const std::string& file, std::optional<SendState> saved) {
     const auto fresh = fresh_state(options);
     auto state = std::move(saved).value_or(fresh);
     if (state.source == fresh.source) return state;
     if (!state.is_unused()) {
-        return refuse_to_guess(fmt::format("client id '{}' has sent with {}, not with {}, as the state file {} says",
-                                           state.client_id, state.source, fresh.source, file),
-                               "give each source its own --id",
-                               "--restart-at 1 sends all of this source; --restart-at N goes on at line N");
+        return refuse_to_guess(
+            fmt::format("client id '{}' was last used with {}, not with {}, according to the state file {}",
+                        state.client_id, state.source, fresh.source, file),
+            "give each source its own --id",
+            "--restart-at 1 sends all of this source; --restart-at N resumes at line N");
     }
     state.source = fresh.source;
     state.names.clear();
@@ -62,7 +63,8 @@ Result<SendState> state_to_go_on(const SendOptions& options, const std::string& 
     return state;
 }
 
-/// `--restart-at` changes the state and sends nothing. So it cannot be left in a command that is run again and again.
+/// `--restart-at` only updates the state and exits. This prevents users from leaving it in a command that runs
+/// repeatedly.
 Result<void> restart_at(const SendOptions& options, StateFile& file, const std::optional<SendState>& saved) {
     const auto producer = client::parse_producer_state(saved ? saved->producer : "");
     if (!producer && producer.error().code == client::Code::state_newer) {
@@ -73,20 +75,22 @@ Result<void> restart_at(const SendOptions& options, StateFile& file, const std::
         const auto line = parse_number(options.restart_at);
         if (!line || *line == 0)
             return failure(ErrorCode::bad_configuration,
-                           "--restart-at: allowed: acked, or the number of a line, from 1");
+                           "--restart-at must be 'acked' or a line number, starting at 1");
         state.skip_lines = *line - 1;
-        // This records which file is meant, because the log may be rotated before the next run.
+        // Record now which file the line number refers to, because the log may be rotated before the next run.
         if (!options.resume) ANEL_TRY(open_follower(options, state, {.state_file = file.name()}));
     } else if (saved && saved->source == state.source && (saved->runs > 0 || saved->restarts)) {
         state = *saved;
     } else {
-        return failure(ErrorCode::bad_configuration,
-                       fmt::format("--restart-at acked: the state file {} knows no acks of this source", file.name()));
+        return failure(
+            ErrorCode::bad_configuration,
+            fmt::format("--restart-at acked: the state file {} records no acks for this source", file.name()));
     }
     state.producer = client::Producer::state_at(state.durable);
     state.restarts = true;
     ANEL_TRY(file.save(state));
-    if (!options.quiet) print_send_notice("saved, and nothing was sent. Now run the command without --restart-at");
+    if (!options.quiet)
+        print_send_notice("saved the new position; nothing was sent. Now run the command without --restart-at");
     return {};
 }
 
@@ -95,20 +99,20 @@ public:
     ResumingSender(const SendOptions& options, StateFile& file, SendState& state, LineSource& source)
         : options_{options}, file_{file}, state_{state}, source_{source} {}
 
-    /// @return the exit code
+    /// Returns the exit status.
     int run() {
         if (const auto started = start(); !started) {
             const auto code = started.error().code;
             if (code == ErrorCode::bad_configuration) return fail("send", started.error());
-            return fail("send", started.error().message(),
+            return fail("send", started.error(),
                         code == ErrorCode::modified_externally ? exit_send_unknown : exit_send_refused);
         }
         const auto pushed = push_all();
         const auto finished = finish();
         print_summary();
         int code = source_.possible_losses() > 0 ? exit_send_unknown : exit_success;
-        if (!pushed) code = fail("send", pushed.error().message(), std::max(code, exit_send_refused));
-        if (!finished) code = fail("send", finished.error().message(), exit_send_unknown);
+        if (!pushed) code = fail("send", pushed.error(), std::max(code, exit_send_refused));
+        if (!finished) code = fail("send", finished.error(), exit_send_unknown);
         return code;
     }
 
@@ -148,7 +152,7 @@ private:
         for (bool saved_batches = false; record_acks();) {
             if (must_stop_reading()) {
                 return failure(ErrorCode::io_failed,
-                               "stopped before the end of the input; the same command sends the rest");
+                               "stopped before the end of the input; run the same command again to send the rest");
             }
             const bool has_capacity = state_.batches.size() < open_batches_max
                                           ? producer_->wait_for_capacity(ring_wait)
@@ -169,7 +173,8 @@ private:
                 producer_->post(first, lines.messages, options_.timestamp.value_or(moment_now().wall_us));
             if (!taken || *taken < lines.messages.size()) {
                 if (producer_->ended()) break;
-                return failure(ErrorCode::too_large, "a node takes only smaller messages than the first one did");
+                return failure(ErrorCode::too_large,
+                               "the current node has a lower message size limit than the first node");
             }
             if (ANEL_TRY(source_.has_ended())) return {};
         }
@@ -178,17 +183,17 @@ private:
 
     bool must_stop_reading() {
         if (!signalled()) return false;
-        if (!reads_on_since_) {
-            reads_on_since_ = Clock::now();
+        if (!signalled_at_) {
+            signalled_at_ = Clock::now();
             source_.stop();
         }
-        return options_.resume || seconds_since(*reads_on_since_) >=
+        return options_.resume || seconds_since(*signalled_at_) >=
                                       std::max(options_.grace_period_s - time_for_acks_s, options_.grace_period_s / 2);
     }
 
-    /// Waits for the last acks. An error says why some did not come.
+    /// Waits for the remaining acks, and returns an error if any are missing.
     Result<void> finish() {
-        auto signal_seen = reads_on_since_;
+        auto signal_seen = signalled_at_;
         const auto time_after_signal_s = options_.resume ? time_for_acks_s : options_.grace_period_s;
         while (!producer_->flush(ring_wait) && record_acks()) {
             if (signalled() && !signal_seen) signal_seen = Clock::now();
@@ -203,9 +208,8 @@ private:
         if (ended) return explain(*ended, state_, file_, options_);
         if (state_.batches.empty()) return {};
         return failure(ErrorCode::unreachable,
-                       fmt::format("no ack for {}{}\n"
-                                   "what to do: run the same command again; it sends what is missing, exactly once",
-                                   plural(state_.saved_count() - state_.durable, "message"), why));
+                       fmt::format("no ack for {}{}", plural(state_.saved_count() - state_.durable, "message"), why),
+                       Hint::on_own_line("run the same command again; it sends what is missing, exactly once"));
     }
 
     Result<void> keep_up() {
@@ -213,12 +217,12 @@ private:
         return options_.resume ? Result<void>{} : file_.save(state_);
     }
 
-    /// @return whether the client can go on.
+    /// Copies the producer's progress into the state. Returns false if the producer has stopped.
     bool record_acks() {
         auto progress = producer_->progress();
         if (progress.count > state_.durable || state_.batches.empty()) {
             last_progress_ = Clock::now();
-            if (std::exchange(has_warned_, false)) print_send_notice("the ring answers again");
+            if (std::exchange(has_warned_, false)) print_send_notice("the ring is responding again");
         }
         state_.settle(progress.count);
         state_.producer = std::move(progress.state);
@@ -226,7 +230,7 @@ private:
         return !producer_->ended();
     }
 
-    /// Called while the ring owes an answer. A follower never gives up. It says once that it waits.
+    /// Called while waiting for the ring. `--follow` never gives up, but prints one warning per outage.
     bool gives_up() {
         const auto waited = seconds_since(last_progress_);
         if (options_.resume) return waited >= options_.timeout_s;
@@ -276,10 +280,10 @@ private:
     std::optional<client::Producer> producer_;
     std::size_t piece_bytes_ = 0;
     Sequence last_sequence_;
-    std::uint64_t first_ = 0;  ///< the count with which this run began
+    std::uint64_t first_ = 0;  ///< the message count at the start of this run
     Clock::time_point begun_ = Clock::now();
     Clock::time_point last_progress_ = begun_;
-    std::optional<Clock::time_point> reads_on_since_;  ///< when a signal was noticed
+    std::optional<Clock::time_point> signalled_at_;  ///< when a signal was noticed
     bool has_warned_ = false;
 };
 
@@ -292,18 +296,18 @@ Result<int> send_with_state(const SendOptions& options) {
                                                                  file.name(), saved->client_id, id));
     }
     if (!options.restart_at.empty()) return restart_at(options, file, saved).map([] { return exit_success; });
-    auto state = ANEL_TRY(state_to_go_on(options, file.name(), std::move(saved)));
+    auto state = ANEL_TRY(initial_state(options, file.name(), std::move(saved)));
     catch_signals();
     const auto source = ANEL_TRY(options.resume ? open_one_source(options, state)
                                                 : open_follower(options, state, {.state_file = file.name()}));
     return ResumingSender{options, file, state, *source}.run();
 }
 
-/// Reads as a run would, and takes each batch as acked.
+/// Simulates a run in which every batch is acknowledged immediately.
 Result<int> list_unsent(const SendOptions& options) {
     const auto path = options.id.empty() && options.state.empty() ? "" : ANEL_TRY(state_path(options)).string();
     auto saved = ANEL_TRY(read_state(path));
-    auto state = ANEL_TRY(state_to_go_on(options, path, std::move(saved)));
+    auto state = ANEL_TRY(initial_state(options, path, std::move(saved)));
     state.drop_batches();
     const auto source = ANEL_TRY(open_follower(options, state, {.state_file = path}));
     ANEL_TRY(source->catch_up());
@@ -320,7 +324,7 @@ Result<int> list_unsent(const SendOptions& options) {
     }
     for (const auto& [key, file] : state.files.all()) {
         if (printed.contains(key) || file.finished || file.is_copy) continue;
-        fmt::print("{}: from line {}, when it comes\n", file.name, file.counted.lines + 1);
+        fmt::print("{}: from line {}, once it is written\n", file.name, file.counted.lines + 1);
     }
     return source->possible_losses() > 0 ? exit_send_unknown : exit_success;
 }

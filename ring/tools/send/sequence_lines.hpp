@@ -1,4 +1,4 @@
-// The lines that `anel send --sequences` prints: one for each message of the input, in the order of the input.
+// Formats the output of `anel send --sequences`, which has one line per message, in input order.
 #pragma once
 
 #include <cstdint>
@@ -11,22 +11,22 @@
 
 namespace anel::command {
 
-/// Outcomes may come in another order than the input, so a line waits for those before it. Two threads use this: one
-/// pushes and prints, and the client's own thread reports the outcomes.
+/// Outcomes can arrive out of order, so each line is held until the earlier ones are ready. The main thread pushes and
+/// prints, while the client's thread reports outcomes.
 class SequenceLines {
 public:
-    /// The next messages of the input were accepted by the client.
+    /// Records that the client accepted the next messages.
     void taken(const client::Taken& messages) { taken_ = messages.last; }
-    /// The next message of the input was refused at once, so it has no ordinal.
+    /// Records that the next message was rejected immediately, and therefore has no ordinal.
     void not_taken() { refused_after_.push_back(taken_); }
     void settled(const client::Settled& run) {
         const std::lock_guard lock{mutex_};
         runs_.emplace(run.first, run);
     }
 
-    /// Whether a message was accepted whose line take() has not returned yet.
+    /// Returns whether any accepted message is still waiting for its output line.
     [[nodiscard]] bool waits() const { return done_ < taken_; }
-    /// The lines that are due since the last call.
+    /// Returns the lines that have become ready since the last call.
     [[nodiscard]] std::string take() {
         const std::lock_guard lock{mutex_};
         std::string lines;
@@ -50,9 +50,9 @@ private:
     }
 
     client::Ordinal taken_;                      ///< the last message that was accepted
-    client::Ordinal done_;                       ///< the last message whose turn has come
-    std::deque<client::Ordinal> refused_after_;  ///< for each message that was refused at once, the one before it
-    std::mutex mutex_;                           ///< of `runs_`
+    client::Ordinal done_;                       ///< the last message that take() has reported
+    std::deque<client::Ordinal> refused_after_;  ///< the predecessor of each immediately rejected message
+    std::mutex mutex_;                           ///< guards `runs_`
     std::map<client::Ordinal, client::Settled> runs_;
 };
 

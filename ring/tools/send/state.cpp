@@ -35,7 +35,7 @@ std::string with_checksum(std::string_view text) {
     return fmt::format("{} {:016x}", text, XXH3_64bits(text.data(), text.size()));
 }
 
-/// A line has only those fields of a file that differ from these.
+/// Fields with these default values are omitted from the state file.
 const nlohmann::json& default_file() {
     static const nlohmann::json fields = FileEntry{};
     return fields;
@@ -131,7 +131,7 @@ Result<bool> apply_line(std::string_view line, SendState& state) {
         for (const auto& [key, given] : json.at("files").items()) {
             auto fields = default_file();
             fields.merge_patch(given);
-            // Release 1.0 has these exceptions to `finished`.
+            // In state files from release 1.0, these fields override `finished`.
             if (given.contains("may_precede_lost_files") || given.contains("is_unreadable")) fields["finished"] = false;
             if (given.contains("is_loss_settled")) fields["finished"] = true;
             if (given.is_null()) state.files.erase(parse_number(key).value_or(0));

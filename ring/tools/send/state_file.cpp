@@ -18,7 +18,7 @@
 namespace anel::command {
 namespace {
 
-constexpr std::uint64_t foreign_state_bytes = 1024 * 1024 * 1024;  ///< a file of this size is not read: it is no state
+constexpr std::uint64_t foreign_state_bytes = 1024 * 1024 * 1024;  ///< anything larger cannot be a state file
 
 tl::unexpected<Error> refuse_state(const std::filesystem::path& path, std::string_view why) {
     return failure(ErrorCode::bad_configuration, fmt::format("state file {}: {}", path.string(), why));
@@ -35,13 +35,13 @@ std::error_code make_durable_folders(const std::filesystem::path& folder) {
 
 Result<StateFile> StateFile::open(const std::filesystem::path& path) {
     const auto unwritable = [&](const std::string& why) {
-        return refuse_state(path, fmt::format("cannot be written: {}; name another file with --state", why));
+        return refuse_state(path, fmt::format("cannot be written: {}; choose another file with --state", why));
     };
-    if (!path.has_filename()) return refuse_state(path, "allowed: the name of a file");
+    if (!path.has_filename()) return refuse_state(path, "expected a file name");
     StateFile file;
     file.path_ = ANEL_TRY(add_target_file(path));
     if (const auto error = make_durable_folders(file.path_.parent_path())) return unwritable(error.message());
-    // NFS gives an exclusive lock only to a descriptor that may write.
+    // NFS grants an exclusive lock only on a descriptor that is open for writing.
     file.lock_ =
         Descriptor{open_at(AT_FDCWD, (file.name() + ".lock").c_str(), O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0666)};
     if (!file.lock_.valid()) return unwritable(std::strerror(errno));
@@ -53,7 +53,7 @@ Result<StateFile> StateFile::open(const std::filesystem::path& path) {
 }
 
 Result<std::optional<SendState>> read_state(const std::filesystem::path& path) {
-    constexpr auto no_state = "it is damaged, or is something else; move it away, or name another file with --state";
+    constexpr auto no_state = "it is damaged or is not a state file; move it away, or choose another file with --state";
     const Descriptor file{::open(path.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC)};
     if (!file.valid() && errno == ENOENT) return std::nullopt;
     if (!file.valid()) return refuse_state(path, fmt::format("cannot be read: {}", std::strerror(errno)));
@@ -62,8 +62,8 @@ Result<std::optional<SendState>> read_state(const std::filesystem::path& path) {
     Bytes bytes(status.bytes);
     bytes.resize(ANEL_TRY(read_at(file.get(), bytes, 0, path.string())));
     if (bytes.empty()) return std::nullopt;
-    // A torn line was never synced, so nothing of it was pushed. If a later damage hides a line that was, the ledger's
-    // count lies beyond the state, and that is refused.
+    // A torn line was never synced, so none of its new messages were pushed. If corruption hides a line that was
+    // synced, the ledger's count is ahead of the state, and the sender refuses to resume.
     SendState state;
     bool has_line = false;
     for (auto rest = as_text(bytes); !rest.empty(); has_line = true) {
@@ -100,7 +100,7 @@ Result<void> StateFile::replace(const SendState& state) {
     FileSystem files;
     file_ = ANEL_TRY(replace_file(files, path_, line));
     bytes_ = line.size();
-    // So the first lines are at most a quarter of all that is written, however many files a log has.
+    // This limits full snapshots to a quarter of the bytes written, however many files the log has.
     bytes_max_ = 4 * bytes_ + 256 * 1024;
     return {};
 }
@@ -116,7 +116,7 @@ Result<std::filesystem::path> default_state_path(std::string_view client_id) {
         const char* folder = std::getenv(variable);
         if (folder != nullptr && *folder == '/') return std::filesystem::path{folder} / below / (name + ".state");
     }
-    return failure(ErrorCode::bad_configuration, "HOME is not set, so name the state file with --state");
+    return failure(ErrorCode::bad_configuration, "HOME is not set; specify the state file with --state");
 }
 
 }  // namespace anel::command

@@ -10,17 +10,17 @@
 
 namespace anel::command {
 
-/// The first line of the file is a whole state. Each further line has it again, but with only those files of the log that
-/// have changed. A line is appended and synced, which takes one sync where a new file takes two. The first save of a
-/// process replaces the file, and so does one that finds it long. One process at a time may use it.
+/// The first line is a full snapshot of the state. Later lines omit the file entries that have not changed. Appending a
+/// line takes one sync, whereas replacing the file takes two. The file is replaced on a process's first save and
+/// whenever it grows too large. Only one process may use it at a time.
 class StateFile {
 public:
-    /// Makes the folders that are missing. `bad_configuration`: they cannot be made, or the file is in use.
+    /// Creates any missing parent folders. Returns `bad_configuration` if that fails or the file is in use.
     [[nodiscard]] static Result<StateFile> open(const std::filesystem::path& path);
 
     [[nodiscard]] std::string name() const { return path_.string(); }
-    /// When this returns, the state survives a power cut. Does nothing if this process has saved the same. After an
-    /// error every further call fails, because a second sync may succeed without writing what the first one lost.
+    /// Saves the state durably, unless it is unchanged. After an error, all further calls fail, because a retried sync
+    /// can succeed without writing the lost data.
     [[nodiscard]] Result<void> save(SendState& state);
 
 private:
@@ -31,16 +31,16 @@ private:
     Descriptor lock_;
     Descriptor file_;  ///< invalid until this process has replaced the file
     std::uint64_t bytes_ = 0;
-    std::uint64_t bytes_max_ = 0;  ///< beyond this the file is replaced
-    std::string saved_;            ///< the line of the last state that was saved, without files
+    std::uint64_t bytes_max_ = 0;  ///< the size at which the file is replaced
+    std::string saved_;            ///< the last saved state, serialized without file entries
     Result<void> last_save_;
 };
 
-/// What a state file has. It needs no lock. @return none: there is no such file, or it is empty.
-/// `bad_configuration`: it cannot be read, or has no state.
+/// Reads a state file without locking it. Returns nothing if the file is missing or empty, and `bad_configuration` if
+/// it is unreadable or invalid.
 [[nodiscard]] Result<std::optional<SendState>> read_state(const std::filesystem::path& path);
 
-/// `$XDG_STATE_HOME/anel/ID.state`, or the same in `~/.local/state`. `bad_configuration` if neither variable is set.
+/// Returns `anel/ID.state` under `$XDG_STATE_HOME` or `$HOME/.local/state`, or `bad_configuration` if neither is set.
 [[nodiscard]] Result<std::filesystem::path> default_state_path(std::string_view client_id);
 
 }  // namespace anel::command

@@ -16,17 +16,17 @@ namespace {
 using client::Client;
 using client::Code;
 
-constexpr std::size_t listed_max = 20;  ///< without --json
+constexpr std::size_t listed_max = 20;  ///< --json output has no such limit
 constexpr std::size_t shown_bytes = 60;
 
-/// The beginning of a message, in one printable line whatever its bytes are.
+/// Returns the start of a message, escaped to fit on one printable line.
 std::string shown(std::string_view text) {
     std::string line;
     append_escaped(line, text.substr(0, shown_bytes));
     return text.size() <= shown_bytes ? line : line + "...";
 }
 
-/// Adds a field that keeps every byte, as the format jsonl does: as NAME_base64 if the bytes are not UTF-8.
+/// Adds a field losslessly. As in the jsonl format, invalid UTF-8 is encoded in a field called NAME_base64.
 void add_exactly(nlohmann::json& object, const std::string& name, const std::string& bytes) {
     if (is_utf8(bytes)) {
         object[name] = bytes;
@@ -87,8 +87,8 @@ void print_advice(const Client& client, const Tally::Result& result) {
            "check output.txt and resend the missing messages. anel read does not show text that anel repair --adopt "
            "has accepted");
     advise(result.lost.empty() && any_has(Code::other_history),
-           "one node lacks messages that were acked, and another one did not answer: start that one, or take it out "
-           "of --nodes, or wait for it with --timeout 30");
+           "one node is missing acknowledged messages, and another did not respond: start the unresponsive node, "
+           "remove it from --nodes, or wait for it with --timeout 30");
     advise(any_has(Code::too_many_sessions), "wait, or raise ANEL_SESSIONS on all nodes");
     advise(any_has(Code::no_ring) || any_has(Code::shutting_down),
            "anel status and anel doctor show why the nodes cannot form a ring");

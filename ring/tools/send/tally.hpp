@@ -19,14 +19,14 @@ using client::Refused;
 using client::Settled;
 using client::Unknown;
 
-/// A message that is not durable, and why. Number 0: it was not even accepted.
+/// A message that was not acknowledged, with the reason. `message` is 0 if the client never accepted it.
 struct Failed {
     std::uint64_t message = 0;
     std::string text;
     client::ClientError error;
 };
 
-/// Two threads use this: one pushes, and the client's own thread reports the outcomes.
+/// Shared by the main thread, which pushes messages, and the client's thread, which reports outcomes.
 class Tally {
 public:
     struct Result {
@@ -37,12 +37,12 @@ public:
         std::vector<client::Lost> lost;
     };
 
-    /// Called before the messages are posted, because their outcomes may come at once.
+    /// Call this before posting the messages, because their outcomes may arrive immediately.
     void pushing(std::span<const std::string_view> texts) {
         const std::lock_guard lock{mutex_};
         texts_.insert(texts_.end(), texts.begin(), texts.end());
     }
-    /// The last `count` of these messages were not accepted.
+    /// Removes the last `count` messages, which the client did not accept.
     void take_back(std::size_t count) {
         const std::lock_guard lock{mutex_};
         texts_.resize(texts_.size() - count);
@@ -70,8 +70,7 @@ public:
             text.clear();
         }
         settled_ += run.last.value - run.first.value + 1;
-        // Outcomes come in the order of the messages, except for single refusals. So texts can be dropped from the
-        // front.
+        // Apart from individual rejections, outcomes arrive in message order, so texts can be dropped from the front.
         while (dropped_ < run.last.value && settled_ >= run.last.value) {
             texts_.pop_front();
             ++dropped_;

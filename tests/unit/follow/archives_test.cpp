@@ -95,7 +95,7 @@ BOOST_AUTO_TEST_CASE(a_file_that_cannot_be_read_is_named_once_and_stops_nothing_
     append("app.log.new", lines(2));
     run(30s);
     BOOST_TEST(ledger == expected, boost::test_tools::per_element());
-    for (const auto* words : {"3.gz is only a part of an archive", "2.gz is damaged", "1.xz is compressed with xz"})
+    for (const auto* words : {"3.gz is an incomplete archive", "2.gz is damaged", "1.xz is compressed with xz"})
         BOOST_TEST(times_said(words) == 1U, said);
     BOOST_TEST(stop() != "");
 }

@@ -54,7 +54,7 @@ BOOST_AUTO_TEST_CASE(files_that_came_and_went_are_reported) {
     remove("app.log.1");
     append("app.log", lines(1));
     end(2);
-    BOOST_TEST(times_said("app.log.1 is not there") == 1U);
+    BOOST_TEST(times_said("app.log.1 is missing") == 1U);
 }
 
 BOOST_AUTO_TEST_CASE(a_slow_scan_in_the_middle_of_a_rotation_reports_no_loss) {

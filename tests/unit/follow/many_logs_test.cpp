@@ -112,7 +112,7 @@ BOOST_AUTO_TEST_CASE(if_descriptors_run_out_the_idlest_files_are_closed_and_stil
     append("job-1.log", "unread\n");
     remove("job-1.log");
     end(1);
-    BOOST_TEST(times_said("the idlest are closed") == 1U);
+    BOOST_TEST(times_said("the least active are closed") == 1U);
 }
 
 BOOST_AUTO_TEST_CASE(neither_a_sparse_file_nor_a_large_archive_stalls_another_log) {

@@ -40,14 +40,14 @@ BOOST_AUTO_TEST_CASE(another_log_beside_it_is_named_once_and_is_not_read) {
     append("app.log", lines(1));
     run();
     end();
-    BOOST_TEST(times_said("app_8080.log is not read") == 1U);
+    BOOST_TEST(times_said("app_8080.log is not being followed") == 1U);
     BOOST_TEST(times_said("add --follow") == 0U);
 }
 
 BOOST_AUTO_TEST_CASE(a_writer_that_goes_on_under_a_new_name_is_an_error_until_a_pattern_is_added) {
     begin();
     append("app1.log", lines(3));
-    BOOST_TEST(stop().find("seems to go on in") != std::string::npos);
+    BOOST_TEST(stop().find("appears to continue in") != std::string::npos);
     start({"app*.log"});
     end();
 }
@@ -59,7 +59,7 @@ BOOST_AUTO_TEST_CASE(a_known_file_is_read_under_any_name_but_unread_ones_after_i
     rename("app.log", "old_1.log");
     append("old_2.log", "unread\n");
     end(1);
-    BOOST_TEST(times_said("old_2.log came after") == 1U);
+    BOOST_TEST(times_said("old_2.log is newer than") == 1U);
 }
 
 BOOST_AUTO_TEST_CASE(a_pattern_over_several_logs_loses_no_rotated_file_in_silence) {

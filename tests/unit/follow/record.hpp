@@ -168,7 +168,7 @@ private:
             return std::tuple{fits, !std::ranges::all_of(generation.unreported, is_sent), generation.may_lose};
         });
         // A file that has shrunk is reported again if its text turns out to differ, too.
-        file.is_reported = notice.find(", and it had ") == notice.npos;
+        file.is_reported = notice.find(" shrank to ") == notice.npos;
         generations.at(file.generation).unreported.clear();
         excuse_unknown_after(file);
         return generations.at(file.generation).may_lose;

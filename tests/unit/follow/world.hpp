@@ -127,7 +127,7 @@ public:
         for (std::string_view rest = journal; !rest.empty();)
             BOOST_REQUIRE(command::apply_line(take_until('\n', rest), state_).value());
         auto opened = open_follower(options, state_,
-                                    {.say =
+                                    {.warn =
                                          [this](const std::string& line) {
                                              said += line + "\n";
                                              history += "<" + line + "> ";

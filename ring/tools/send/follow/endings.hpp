@@ -1,28 +1,36 @@
-// Decides when a file has ended: when its last half line is sent, when it is closed, and when its going is a possible loss.
+// Handles the end of a file's life: sending a final partial line, closing the file, and reporting a possible loss.
 //
-// - A file is *closed* when no listing has it, all of it is sent, and no writer has it open. That is no loss.
-// - A file that goes while it is not open, or that is truncated, is a *possible loss*, unless it is finished or has a
-//   successor.
-// - A file is *finished* when all of it is sent, no writer has it open, a newer file of its series has begun, and it is
-//   rotated or has been idle for long. This only spares an alarm: the file stays open, and is read if it grows.
+// - A file is *closed* when it is no longer listed, has been sent completely, and no writer has it open.
+// - A file that is truncated, or disappears while we do not have it open, is a *possible loss*, unless it is finished
+//   or has a successor.
+// - A file is *finished* when it has been sent completely, no writer has it open, we have started a newer file of its
+//   series, and it is rotated or has been idle for `idle_time`. This only suppresses the loss warning. The file stays
+//   open, and is read again if it grows.
 #pragma once
 
 #include "ring/tools/send/follow/log_files.hpp"
 
 namespace anel::command {
 
+/// What to do with a last line that has no newline.
+enum class PartialLine {
+    hold,   ///< Keep the line until the file changes, because its writer may complete it.
+    retry,  ///< Check again shortly. The file is rotated, but was written to very recently.
+    send,   ///< Send the line as it is.
+};
+
 class Endings {
 public:
     Endings(LogFiles& files, SendState& state, const FollowContext& context)
         : files_{files}, state_{state}, context_{context} {}
 
-    /// Applies these rules to all files. This invalidates references to files.
-    /// @param is_last  the sender is about to end, and has all its acks
-    /// @return false: something is missing that may be in the middle of a rotation, so call it again after a scan
-    bool check(bool is_last);
-    /// What becomes of a last line without its end. `done`: it waits for its writer. `more`: it is sent as it is.
-    [[nodiscard]] Turn fate_of_half_line(const FollowedFile& file, bool is_last);
-    [[nodiscard]] bool has_half_line(const FollowedFile& file) const;
+    /// Applies the rules above to all files. This invalidates references to files.
+    /// @param is_stopping  true if the sender is shutting down and has received all its acks
+    /// @return false if a missing file may be in the middle of a rotation. Call again after the next scan.
+    bool check(bool is_stopping);
+    /// Decides what to do with a last line that has no newline.
+    [[nodiscard]] PartialLine partial_line_action(const FollowedFile& file, bool is_stopping);
+    [[nodiscard]] bool has_partial_line(const FollowedFile& file) const;
 
 private:
     [[nodiscard]] const FileEntry& entry(std::uint64_t key) const { return state_.files.at(key); }
@@ -30,11 +38,11 @@ private:
     [[nodiscard]] const FollowedFile* newer_than(const FollowedFile& file);
     [[nodiscard]] bool is_rotated(const FollowedFile& file);
     [[nodiscard]] bool is_sent(const FollowedFile& file) const;
-    void check_listed(FollowedFile& file, bool is_last);
-    void check_unlisted(FollowedFile& file, bool is_last);
-    void check_gone(bool is_last);
+    void check_listed(FollowedFile& file, bool is_stopping);
+    void check_unlisted(FollowedFile& file, bool is_stopping);
+    void check_gone(bool is_stopping);
     [[nodiscard]] std::optional<std::string> missing_number(const FollowedFile& file);
-    [[nodiscard]] bool report_if_lasting(std::uint64_t key, const std::string& why, bool is_last);
+    [[nodiscard]] bool report_if_lasting(std::uint64_t key, const std::string& why, bool is_stopping);
     void settle(std::uint64_t key);
     void forget_oldest();
 
@@ -42,7 +50,7 @@ private:
     SendState& state_;
     const FollowContext& context_;
     std::map<std::string, std::uint64_t> newest_;  ///< the key of the newest file of each series
-    /// Since when something is missing, by key: in this check, and in the one before.
+    /// When each missing file was first found to be missing, for the current check and the previous one.
     std::map<std::uint64_t, FollowTime> missing_;
     std::map<std::uint64_t, FollowTime> missing_before_;
 };

@@ -5,10 +5,14 @@
 
 #include <algorithm>
 
+#include "ring/tools/cli/commands.hpp"
+#include "ring/tools/send/follow/identity.hpp"
+
 namespace anel::command {
 namespace {
 
-/// The user may add a pattern, or change one. But an id must not pass to another log by mistake.
+/// Allows the user to add or change a pattern, but prevents a client id from being reused for a different log by
+/// mistake.
 bool is_same_log(const LogListing& listing, const SendOptions& options, const SendState& state) {
     const auto is_known = [&](const LogFile& file) {
         return std::ranges::any_of(state.files.all(), [&](const auto& one) {
@@ -23,34 +27,43 @@ bool is_same_log(const LogListing& listing, const SendOptions& options, const Se
     return std::ranges::any_of(options.follow, was_named) || std::ranges::any_of(listing.files, is_known);
 }
 
-/// Old files that a new pattern matches are sent after all. Files that are no longer named are neither read nor missed.
+/// Updates the state after the `--follow` arguments have changed. Previously skipped files are sent if a new pattern
+/// matches them. Files that are no longer selected are not read, and their deletion is not reported.
 void change_names(const LogListing& listing, SendState& state) {
-    std::map<std::uint64_t, const LogFile*> by_inode;
-    for (const auto& file : listing.files) by_inode[file.identity.inode] = &file;
+    const auto keys = identify_files(listing, state.files, {});
+    std::set<FileId> listed;
+    std::set<std::uint64_t> named;
+    for (const auto& file : listing.files) {
+        listed.insert(file.id());
+        if (file.is_named() && keys.contains(file.id())) named.insert(keys.at(file.id()));
+    }
     for (auto next = state.files.all().begin(); next != state.files.all().end();) {
         const auto key = next->first;
         const auto& known = next++->second;
-        const auto listed = by_inode.find(known.identity.inode);
-        if (listed != by_inode.end() && listed->second->identity == known.identity) {
-            const bool is_unsent = known.is_skipped && known.seen_bytes == 0;
-            if (is_unsent && listed->second->is_named()) state.files.erase(key);
-        } else if (LogFile there{path_of(known)}; there.stat().value_or(false) && there.identity == known.identity) {
+        LogFile saved{path_of(known)};
+        // If a listing error hides the file, assume that it is selected.
+        if (named.contains(key) || listing.may_hide(saved.path)) {
+            if (known.is_skipped && known.seen_bytes == 0) state.files.erase(key);
+        } else if (saved.stat().value_or(false) && saved.identity == known.identity && !listed.contains(saved.id())) {
             state.files.change(key).identity = {};
             state.files.change(key).finished = true;
         }
     }
 }
 
-/// `--restart-at N` counts in the newest file, and leaves the older ones out.
+/// Applies `--restart-at N` to the newest file, and skips all older files.
 Result<void> skip_lines(LogFiles& files, const SendOptions& options, SendState& state) {
     if (state.skip_lines == 0) return {};
+    // An incomplete listing may lack the newest file, and we would then skip lines in the wrong one.
+    if (const auto& errors = files.listing().errors; !errors.empty())
+        return failure(ErrorCode::io_failed, printable(errors.begin()->second.message()));
     std::vector<FollowedFile*> order;
     for (auto& [key, file] : files.all()) {
         if (files.is_new(file)) order.push_back(&file);
     }
     if (order.empty()) {
         return refuse_to_guess(
-            fmt::format("--restart-at has named a line, but {} is not there", fmt::join(options.follow, " or ")), "",
+            fmt::format("--restart-at specifies a line, but {} does not exist", fmt::join(options.follow, " or ")), "",
             "--restart-at 1 waits for the file");
     }
     std::ranges::sort(order, [&](const auto* one, const auto* other) { return files.is_read_earlier(*one, *other); });
@@ -85,7 +98,7 @@ Result<void> adopt_names(LogFiles& files, const SendOptions& options, SendState&
         ANEL_TRY(skip_lines(files, options, state));
     } else {
         return refuse_to_guess(
-            fmt::format("client id '{}' has sent with --follow {}, and none of those files is named now",
+            fmt::format("client id '{}' was last used with --follow {}, but this command selects none of those files",
                         state.client_id, state.names),
             "give each log its own --id", "--restart-at 1 sends all of this log");
     }

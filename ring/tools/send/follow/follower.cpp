@@ -19,15 +19,15 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// A file that waits gets a turn in each pass, and begins one after this time.
+/// A waiting file is retried in every pass, and triggers a new pass after this delay.
 constexpr auto retry_time = 20ms;
-/// All files are polled once a second, or less often if they are many.
+/// Files are polled once a second, or less often if there are many of them.
 constexpr auto poll_time_per_file = 3ms;
-/// Newer files do not wait while we pass the zeros of a file that has more than this left.
+/// While we skip zeros in a file with more than this many bytes left, newer files do not wait for it.
 constexpr std::uint64_t huge_bytes = 4ULL * 1024 * 1024 * 1024;
 
-/// It works in passes. In each pass, every file that is due gets one turn, which sends one batch or hashes a few
-/// megabytes. So no file stalls the others.
+/// Reads the files in round-robin passes. In each pass, every file with pending work gets one turn, which sends one
+/// batch or hashes a few megabytes. This prevents any file from stalling the others.
 class LogFollower final : public LineSource {
 public:
     LogFollower(const SendOptions& options, SendState& state, FollowContext context)
@@ -37,18 +37,19 @@ public:
 
     Result<void> catch_up() override {
         scan();
-        if (std::ranges::none_of(files_.listing().files, &LogFile::is_named))
-            context_.say(fmt::format("{} is not there yet; waiting for it", fmt::join(options_.follow, " or ")));
+        if (files_.listing().errors.empty() && std::ranges::none_of(files_.listing().files, &LogFile::is_named))
+            context_.warn(fmt::format("{} does not exist yet; waiting for it", fmt::join(options_.follow, " or ")));
         has_caught_up_ = true;
         return {};
     }
 
     void keep_up() override {
-        // Until the ring has said how many messages it has, files with batches have no known position.
-        if (has_caught_up_ || state_.batches.empty()) take_in_changes({});
+        // The position of a file with unacknowledged batches is unknown until the ring reports its message count.
+        if (has_caught_up_ || state_.batches.empty()) poll_changes({});
     }
 
-    /// The files are measured once more and read up to there, because they may go away together with their application.
+    /// Reads every file up to its current end before stopping, because the files may be deleted along with their
+    /// application.
     void stop() override { stop_ = Stop::asked; }
 
     Result<ReadLines> next(std::size_t piece_bytes, std::chrono::milliseconds wait) override {
@@ -60,7 +61,7 @@ public:
                 has_begun = true;
                 continue;
             }
-            take_in_changes({});
+            poll_changes({});
             auto* file = files_.find(pass_.front());
             pass_.pop_front();
             if (file == nullptr) continue;
@@ -71,7 +72,7 @@ public:
 
     [[nodiscard]] Result<bool> has_ended() const override {
         if (stop_ != Stop::done) return false;
-        // Here already, so that no file name can pass for a line of advice.
+        // Escape the message here, so that a file name containing a newline cannot forge a hint.
         if (auto error = files_.any_error()) return failure(ErrorCode::io_failed, printable(error->message()));
         if (auto error = unread_.unread_successor()) return failure(error->code, printable(error->message()));
         return true;
@@ -83,7 +84,7 @@ private:
     enum class Stop { no, asked, reading, done };
 
     [[nodiscard]] const FileEntry& entry(std::uint64_t key) const { return state_.files.at(key); }
-    [[nodiscard]] bool is_last() const { return stop_ != Stop::no; }
+    [[nodiscard]] bool is_stopping() const { return stop_ != Stop::no; }
 
     // --- a pass ------------------------------------------------------------------------------------
 
@@ -100,14 +101,14 @@ private:
             context_.now() + std::max<FollowTime::duration>(quiet_time, poll_time_per_file * files_.all().size());
     }
 
-    void take_in_changes(std::chrono::milliseconds wait) {
+    void poll_changes(std::chrono::milliseconds wait) {
         if (stop_ == Stop::no) files_.wait(wait);
         else std::this_thread::sleep_for(std::min(wait, retry_time));
         if (stop_ == Stop::asked || (stop_ == Stop::no ? files_.is_scan_due() : files_.needs_scan())) {
             if (stop_ == Stop::asked) stop_ = Stop::reading;
             scan();
         } else if (stop_ == Stop::no && context_.now() >= poll_at_) {
-            // Some file systems report no changes, and none reports a write to a mapped file.
+            // Polling is needed because some file systems have no change notifications, and none reports mmap writes.
             files_.refresh_all();
             check_endings();
         }
@@ -117,11 +118,11 @@ private:
         const auto now = context_.now();
         auto until = now + wait;
         for (const auto& [key, file] : files_.all()) until = std::min(until, std::max(now, file.due_at));
-        take_in_changes(std::chrono::ceil<std::chrono::milliseconds>(until - now));
+        poll_changes(std::chrono::ceil<std::chrono::milliseconds>(until - now));
         const auto is_due = [soon = context_.now() + retry_time](const FollowedFile& file) {
             return file.due_at <= soon;
         };
-        // A new file may show that an older one is rotated, whose half line then comes first.
+        // A new file may reveal that an older one was rotated. The older file's partial line must then be sent first.
         const auto is_due_and_new = [&](const FollowedFile& file) { return is_due(file) && files_.is_new(file); };
         if (std::ranges::any_of(files_.all() | std::views::values, is_due_and_new)) check_endings();
         for (const auto& [key, file] : files_.all()) {
@@ -134,7 +135,7 @@ private:
 
     void try_to_end() {
         const auto has_work = [&](const FollowedFile& file) {
-            return file.due_at != never && !files_.has_error(file.key) && !is_to_skip(entry(file.key));
+            return file.due_at != never && !files_.has_error(file.key) && !needs_skipping(entry(file.key));
         };
         const auto is_busy = [&] {
             return files_.needs_scan() || !state_.batches.empty() ||
@@ -145,8 +146,8 @@ private:
         if (stop_ == Stop::asked || is_busy()) return;
         unread_.check({});
         for (const auto& [key, file] : files_.all()) {
-            if (!files_.has_error(key) && endings_.has_half_line(file))
-                context_.say(file.name() + ": the last line has no end yet");
+            if (!files_.has_error(key) && endings_.has_partial_line(file))
+                context_.warn(file.name() + ": the last line is incomplete and was not sent");
         }
         stop_ = Stop::done;
     }
@@ -154,7 +155,7 @@ private:
     // --- a turn ------------------------------------------------------------------------------------
 
     ReadLines take_turn(FollowedFile& file, std::size_t piece_bytes) {
-        // Only one file at a time has a buffer.
+        // To save memory, only one file at a time keeps a read buffer.
         if (auto* last = files_.find(std::exchange(last_read_, file.key));
             last != nullptr && last != &file && last->reader)
             last->reader->release_buffer();
@@ -173,66 +174,77 @@ private:
     }
 
     Result<Turn> work_on(FollowedFile& file, std::size_t piece_bytes, ReadLines& lines) {
-        if (is_last() && files_.is_new(file)) files_.refresh(file);  // it may be a copy that is being made
-        if (!ANEL_TRY(files_.open(file))) return Turn::wait;
-        ANEL_TRY(files_.measure(file));
-        if (file.zeros_from || files_.needs_scan()) {
-            file.holds_back = !file.zeros_from;
-            return Turn::more;
+        if (is_stopping() && files_.is_new(file)) files_.refresh(file);  // the file may be a copy in progress
+        if (ANEL_TRY(files_.open(file))) {
+            ANEL_TRY(files_.measure(file));
+            file.holds_back = files_.phase_of(file) != FilePhase::measuring;
+            if (files_.needs_scan()) return Turn::more;
         }
-        if (!file.reader) {
-            const auto turn = ANEL_TRY(find_position(file, piece_bytes));
-            if (!file.reader) return turn;
-        }
+        const auto turn = ANEL_TRY(advance_phase(file, piece_bytes));
+        if (files_.phase_of(file) != FilePhase::reading) return turn;
         return read(file, piece_bytes, lines);
     }
 
-    /// Gives the file a reader that stands after all of its text that was sent. That may take several turns.
-    Result<Turn> find_position(FollowedFile& file, std::size_t piece_bytes) {
+    /// Does one turn's work toward the reading phase.
+    Result<Turn> advance_phase(FollowedFile& file, std::size_t piece_bytes) {
+        switch (files_.phase_of(file)) {
+            case FilePhase::closed: return Turn::wait;
+            case FilePhase::skipping: return skip(file);
+            case FilePhase::matching: return match(file, piece_bytes);
+            case FilePhase::verifying: return verify(file);
+            case FilePhase::duplicate:
+            case FilePhase::unchanged: return Turn::done;
+            case FilePhase::measuring:
+            case FilePhase::reading: break;
+        }
+        return Turn::more;
+    }
+
+    /// Searches for the file's original, once the file has enough data and the older files have been read.
+    Result<Turn> match(FollowedFile& file, std::size_t piece_bytes) {
         const auto& known = entry(file.key);
-        if (is_to_skip(known)) return skip(file);
-        if (known.closed == file.file.stamp) return Turn::done;
-        if (state_.has_batch_of(file.key)) return Turn::wait;
-        if (!files_.is_new(file)) return seek(file);
         if (file.text_bytes == 0) return Turn::done;
         if (is_held_back(file)) return Turn::wait;
         ANEL_TRY(origins_.refuse_shredded(file));
         if (!file.search.reader || known.fingerprint.marks.empty()) ANEL_TRY(files_.check_first_lines(file));
         if (files_.needs_scan()) return Turn::more;
         if (known.is_copy && !known.is_archive && file.text_bytes == known.counted.bytes) return Turn::done;
-        // Half a line tells us nothing about a file.
+        // A partial first line is not enough to identify a file.
         if (known.fingerprint.marks.empty() && !known.is_archive &&
             file.text_bytes <= std::min(piece_bytes, first_lines_bytes)) {
-            if (const auto fate = endings_.fate_of_half_line(file, is_last()); fate != Turn::more) return fate;
+            const auto action = endings_.partial_line_action(file, is_stopping());
+            if (action != PartialLine::send) return action == PartialLine::retry ? Turn::wait : Turn::done;
         }
-        return origins_.search(file, is_last());
+        return origins_.search(file, is_stopping());
     }
 
-    /// A new file begins only after the older files of its series. One that is still being written a second after the new
-    /// file began to be is no older generation.
+    /// Returns whether a new file must wait for older files of its series. A file that is still being written a second
+    /// after the new file's first write does not count as older.
     bool is_held_back(const FollowedFile& file) {
         return std::ranges::any_of(files_.all() | std::views::values, [&](const FollowedFile& other) {
             if (!other.holds_back || &other == &file || other.series != file.series || entry(other.key).is_overwritten)
                 return false;
             if (files_.is_new(other)) return files_.is_read_earlier(other, file);
-            return other.file.role != Role::live && !is_to_skip(entry(other.key)) &&
+            return other.file.role != Role::live && !needs_skipping(entry(other.key)) &&
                    other.changed_at <= file.text_since + quiet_time;
         });
     }
 
-    /// Checks that a known file still has the text that was sent from it.
-    Result<Turn> seek(FollowedFile& file) {
+    /// Verifies that a known file still starts with the data that was sent from it.
+    Result<Turn> verify(FollowedFile& file) {
+        if (state_.has_batch_of(file.key)) return Turn::wait;
         auto& reader = file.search.reader;
         if (!reader) reader = ANEL_TRY(files_.text_of(file));
         const auto bytes = entry(file.key).position_bytes();
         const bool has_all = ANEL_TRY(reader->skip_to(std::min(bytes, reader->position().bytes + turn_bytes)));
         if (has_all && reader->position().bytes < bytes) return Turn::more;
         if (has_all && ANEL_TRY(reader->pass_counted(entry(file.key)))) files_.start_reading(file, std::move(*reader));
-        else files_.overwritten(file);
+        else files_.mark_overwritten(file);
         return Turn::more;
     }
 
-    /// Takes what the file had before the first run as its position. One that is empty or damaged gets none.
+    /// Hashes the data that the file contained before the first run, and sets the file's position after that data. An
+    /// empty or corrupt file gets no position.
     Result<Turn> skip(FollowedFile& file) {
         auto& reader = file.search.reader;
         if (!reader)
@@ -252,15 +264,15 @@ private:
         return skipped.closed == file.file.stamp ? Turn::done : Turn::more;
     }
 
-    /// Takes the next batch of the file into `lines`.
+    /// Reads the file's next batch into `lines`.
     Result<Turn> read(FollowedFile& file, std::size_t piece_bytes, ReadLines& lines) {
         auto& reader = *file.reader;
-        // Half of a message is left for the text, however long the path is.
+        // Truncate a very long path, so that half of the message remains available for the line.
         const auto prefix = options_.with_filename ? file.name().substr(0, piece_bytes / 2) + ":" : "";
         piece_bytes -= prefix.size();
         const bool is_cut_off = ANEL_TRY(reader.fill_without_zeros(file.text_bytes));
         if (reader.changed()) {
-            files_.overwritten(file);
+            files_.mark_overwritten(file);
             return Turn::more;
         }
         lines = ANEL_TRY(reader.take(piece_bytes));
@@ -270,17 +282,17 @@ private:
         }
         if (lines.messages.empty()) {
             if (reader.rest().empty() || (reader.at_end() && reader.is_partial_archive())) return Turn::done;
-            if (const auto fate = is_cut_off ? Turn::more : endings_.fate_of_half_line(file, is_last());
-                fate != Turn::more)
-                return fate;
-            context_.say(fmt::format("{}: line {} is cut, because {}. Its parts are sent as messages of their own",
-                                     file.name(), reader.position().lines + 1,
-                                     is_cut_off ? "zeros follow" : "the file ends inside it"));
+            const auto action = is_cut_off ? PartialLine::send : endings_.partial_line_action(file, is_stopping());
+            if (action != PartialLine::send) return action == PartialLine::retry ? Turn::wait : Turn::done;
+            context_.warn(
+                fmt::format("{}: line {} is cut short because {}. Each part is sent as a separate message", file.name(),
+                            reader.position().lines + 1,
+                            is_cut_off ? "it is followed by NUL bytes" : "the file ends in the middle of it"));
             lines = ANEL_TRY(reader.take_rest(piece_bytes));
         }
         record_batch(file, lines.batch);
         if (!prefix.empty()) add_prefix(prefix, lines.messages);
-        // The writer may be faster than the ring, so what it has added since the file was measured is left for later.
+        // The writer may be faster than the ring, so leave anything appended since the last size check for later.
         const bool is_through =
             reader.is_archive() ? reader.at_end() && reader.rest().empty() : reader.position().bytes >= file.text_bytes;
         return is_through ? Turn::done : Turn::more;
@@ -315,9 +327,9 @@ private:
     Origins origins_{files_, options_, state_, context_};
     Endings endings_{files_, state_, context_};
     UnreadFiles unread_{files_, state_, context_};
-    std::deque<std::uint64_t> pass_;  ///< the keys of the files that have yet to get their turn
+    std::deque<std::uint64_t> pass_;  ///< keys of the files still waiting for a turn in this pass
     std::uint64_t last_read_ = 0;     ///< the key of the file that had the last turn
-    std::string prefixed_;            ///< the messages of the last batch, with `-H`
+    std::string prefixed_;            ///< storage for the last batch's messages when `-H` is set
     FollowTime poll_at_{};
     bool has_caught_up_ = false;
     Stop stop_ = Stop::no;
@@ -333,7 +345,7 @@ Result<std::unique_ptr<LineSource>> open_follower(const SendOptions& options, Se
         return failure(
             ErrorCode::bad_configuration,
             fmt::format(
-                "--follow {}: allowed: a regular file, or a pattern such as 'logs/*.log'; for a pipe use --resume",
+                "--follow {}: expected a regular file, or a pattern such as 'logs/*.log'; for a pipe use --resume",
                 name));
     }
     auto follower = std::make_unique<LogFollower>(options, state, std::move(context));

@@ -1,13 +1,15 @@
-// The source of `anel send --follow`. Its one rule: a guess may delay a line, or repeat it with a warning, but never
-// skips one silently. Decision 0059 has the design.
+// The line source for `anel send --follow`. When in doubt, it delays a line or repeats it with a warning, but never
+// skips it silently. See docs/reference/sending.md for the rules.
 //
-//     log_folder    lists the files that the user has named
-//     first_scan    prepares the state for a first run, or for other names
-//     log_files     opens them, and notices their changes
-//     follower      WHEN a file is read: each that has changed gets one bounded turn in each pass
-//     origin        FROM WHERE a new file is read
-//     endings       when a file is CLOSED, and when that is a possible loss
-//     unread_files  warns of files that the user may have forgotten to name
+//     log_folder    lists the files that the user selected
+//     identity      pairs the listed files with their entries in the state
+//     first_scan    prepares the state for a first run or for changed arguments
+//     log_files     opens the files, detects changes, and defines the phases of a file
+//     follower      gives each changed file one turn per pass, according to its phase
+//     origin        compares an unknown file with the files that were already sent
+//     verdict       decides whether that file is new, a continuation or a duplicate
+//     endings       closes files and reports possible losses
+//     unread_files  warns about files that the user may have forgotten to select
 #pragma once
 
 #include <chrono>
@@ -24,15 +26,15 @@ namespace anel::command {
 using FollowTime = std::chrono::steady_clock::time_point;
 
 struct FollowContext {
-    std::filesystem::path state_file{};  ///< is never read as a file of the log
-    std::function<void(const std::string&)> say = print_send_notice;
+    std::filesystem::path state_file{};  ///< never followed, even if a pattern matches it
+    std::function<void(const std::string&)> warn = print_send_notice;
     std::function<FollowTime()> now = std::chrono::steady_clock::now;
     std::function<std::chrono::system_clock::time_point()> wall = std::chrono::system_clock::now;
-    std::optional<std::size_t> open_files_max{};  ///< none: as many as the limit on descriptors allows
+    std::optional<std::size_t> open_files_max{};  ///< derived from the file descriptor limit by default
 };
 
-/// Options and state must outlive the source. `bad_configuration`: a name is that of a folder or a pipe, the state is
-/// of another log, or the line of `--restart-at` is not there.
+/// `options` and `state` must outlive the source. Returns `bad_configuration` if an argument is a folder or a pipe, the
+/// state belongs to a different log, or the `--restart-at` line does not exist.
 [[nodiscard]] Result<std::unique_ptr<LineSource>> open_follower(const SendOptions& options, SendState& state,
                                                                 FollowContext context);
 

@@ -6,22 +6,24 @@
 
 #include <algorithm>
 #include <array>
+#include <cerrno>
 #include <ranges>
 
 #include "common/descriptor_limit.hpp"
 #include "common/escape.hpp"
 #include "common/plural.hpp"
+#include "ring/tools/send/follow/identity.hpp"
 #include "ring/tools/send/follow/log_names.hpp"
 
 namespace anel::command {
 namespace {
 
 constexpr std::size_t tails_max = 8;
-/// No file has this stamp. It tells our entries from those of release 1.0, which has left zeros there.
+/// A stamp that no real file has. It distinguishes new entries from those written by release 1.0, which stored zeros.
 constexpr FileStamp not_closed_yet{.written_ns = 1};
 
-/// Makes a rotation durable before the new log is synced. Otherwise a power cut leaves f2fs with only one of the two
-/// files (seen with Linux 6.1 and 6.12). An error is no reason to stop sending: many shares cannot sync a folder.
+/// Makes a rotation durable before the new log is synced. Otherwise, f2fs keeps only one of the two files after a power
+/// failure (seen with Linux 6.1 and 6.12). Errors are ignored, because many network file systems cannot sync a folder.
 void sync_folder_of(const std::filesystem::path& log) {
     std::error_code error;
     const auto path = std::filesystem::canonical(log, error).parent_path();
@@ -29,10 +31,11 @@ void sync_folder_of(const std::filesystem::path& log) {
     if (folder.valid()) ::fsync(folder.get());
 }
 
-/// A write to a mapped file changes no stamp.
+/// Detects writes to a memory-mapped file, which do not update its stamp. Also returns true after a read error, so that
+/// the caller reads the file and reports the error.
 bool has_text_after(int file, std::uint64_t bytes) {
     std::array<char, hole_bytes_min> next{};
-    return ::pread(file, next.data(), next.size(), static_cast<off_t>(bytes)) > 0 && next != decltype(next){};
+    return ::pread(file, next.data(), next.size(), static_cast<off_t>(bytes)) < 0 || next != decltype(next){};
 }
 
 }  // namespace
@@ -68,41 +71,39 @@ void LogFiles::scan() {
     scanned_at_ = context_.now();
     needs_scan_ = false;
     list();
-    // After the listing, because overlayfs gives an open file another identity when it is first written to.
+    // This must follow the listing, because overlayfs changes the identity of an open file on its first write.
     refresh_all();
     for (auto next = files_.begin(); next != files_.end();) {
         if (const auto key = next++->first; find(key) == nullptr) forget(key);
     }
-    take_in_listing();
+    apply_listing();
     for (auto& [key, file] : files_ | std::views::reverse) {
         const bool may_open = !has_error(key) && (open_count_ < open_max_ || file.due_at != never);
         if (const auto opened = may_open ? open(file) : false; !opened) set_error(file, opened.error());
     }
     find_oldest_dated();
     if (files_.size() > open_max_ && !std::exchange(has_warned_of_limit_, true)) {
-        context_.say(
-            fmt::format("only {} of {} files can be open, so the idlest are closed. Lines may be missed if such a "
-                        "file is removed; raise the limit on open files (ulimit -n)",
+        context_.warn(
+            fmt::format("only {} of {} files can be open at once, so the least active are closed. Lines may be lost if "
+                        "a closed file is deleted; raise the limit on open files (ulimit -n)",
                         open_max_, files_.size()));
     }
-    for (const auto& [path, error] : listing_.errors) record_error({0, path}, error);
-    std::erase_if(errors_,
-                  [&](const auto& one) { return one.first.first == 0 && !listing_.errors.contains(one.first.second); });
-    // However large the folders are, scans take at most a fifth of the time. While the kernel reports no change, they
-    // take about half a per cent.
+    update_listing_errors();
+    // Limit scanning to 20% of the time, however large the folders are. When the kernel reports no changes, scanning
+    // takes about 0.5%.
     const auto now = context_.now();
     const std::chrono::milliseconds pause{5 * listing_.files.size() + 20 * listing_.folders};
     rests_until_ = now + 4 * (now - scanned_at_);
     scan_at_ = std::max(rests_until_, now + std::max<FollowTime::duration>(quiet_time, pause));
 }
 
-/// A file that is missing may have got a name that no rule knows. Then all files of the folders are listed.
+/// Lists the log's files. If a known file is missing, lists everything in the folders, in case it was renamed.
 void LogFiles::list() {
     listing_ = folders_.list(scan_at_ == FollowTime{} ? Role::other : Role::related);
     std::set<FileId> listed;
-    for (const auto& file : listing_.files) listed.insert(id_of(file.identity));
+    for (const auto& file : listing_.files) listed.insert(file.id());
     const auto is_missing = [&](const FollowedFile& file) {
-        return file.is_listed && !listed.contains(id_of(file.file.identity));
+        return file.is_listed && !listed.contains(file.file.id());
     };
     if (std::ranges::none_of(files_ | std::views::values, is_missing)) return;
     const auto missed = std::move(listing_.missed);
@@ -110,27 +111,27 @@ void LogFiles::list() {
     listing_.missed.insert(listing_.missed.end(), missed.begin(), missed.end());
 }
 
-void LogFiles::take_in_listing() {
-    known_.clear();
-    for (const auto& [key, entry] : state_.files.all()) {
-        if (!entry.is_overwritten) known_[id_of(entry.identity)] = key;
-    }
+void LogFiles::apply_listing() {
+    known_ = identify_files(listing_, state_.files, files_);
     std::set<std::uint64_t> listed;
     std::vector<const LogFile*> added;
     for (const auto& file : listing_.files) {
-        if (const auto found = known_.find(id_of(file.identity)); found != known_.end())
-            take_in(*listed.insert(found->second).first, file);
+        if (const auto found = known_.find(file.id()); found != known_.end())
+            track(*listed.insert(found->second).first, file);
         else if (file.is_of_log()) added.push_back(&file);
     }
     for (auto& [key, file] : files_) {
-        if (listed.contains(key) || !std::exchange(file.is_listed, false)) continue;
+        if (listed.contains(key) || !file.is_listed) continue;
+        // An open file that a listing error hides has not been rotated or deleted, as far as we know.
+        if (file.descriptor && !file.is_removed() && listing_.may_hide(file.file.path)) continue;
+        file.is_listed = false;
         file.file.role = Role::other;
         file.changed_at = context_.now();
     }
-    // These get an entry, too, so that they are missed unless their archives appear.
+    // Files that disappeared before we saw them also get entries, so that a loss is reported unless an archive appears.
     for (const auto& path : listing_.missed) (void)add_entry({path});
     std::ranges::sort(added, [](const auto* one, const auto* other) { return is_older(*one, *other); });
-    for (const auto* file : added) take_in(known_[id_of(file->identity)] = add_entry(*file), *file);
+    for (const auto* file : added) track(known_[file->id()] = add_entry(*file), *file);
 }
 
 void LogFiles::find_oldest_dated() {
@@ -151,7 +152,7 @@ std::uint64_t LogFiles::add_entry(const LogFile& file) {
     return key;
 }
 
-void LogFiles::take_in(std::uint64_t key, const LogFile& listed) {
+void LogFiles::track(std::uint64_t key, const LogFile& listed) {
     const auto& entry = state_.files.at(key);
     const auto [found, is_added] = files_.try_emplace(key);
     auto& file = found->second;
@@ -161,9 +162,10 @@ void LogFiles::take_in(std::uint64_t key, const LogFile& listed) {
                 .file = listed,
                 .series = series_of(path_of(entry), options_.follow),
                 .changed_at = context_.now()};
-        if (entry.closed != listed.stamp || is_to_skip(entry)) file.wake();
+        if (entry.closed != listed.stamp || needs_skipping(entry)) file.wake();
     }
     file.is_listed = true;
+    file.file.device = listed.device;
     file.file.role = listed.role;
     file.file.log = listed.log;
     file.file.link = listed.link;
@@ -179,7 +181,7 @@ void LogFiles::scan_first() {
     auto old = folders_.list(Role::rotated).files;
     std::erase_if(old, [](const LogFile& file) { return file.role != Role::rotated; });
     if (!old.empty())
-        context_.say(fmt::format("skipping {} rotated before this first run", plural(old.size(), "file")));
+        context_.warn(fmt::format("skipping {} rotated before this first run", plural(old.size(), "file")));
     for (const auto& file : old) {
         auto& entry = state_.files.change(add_entry(file));
         entry.closed = file.stamp;
@@ -193,24 +195,25 @@ void LogFiles::scan_first() {
 
 Result<bool> LogFiles::open(FollowedFile& file) {
     if (file.descriptor) return true;
-    if (!file.is_listed || (open_count_ >= open_max_ && !make_room())) return false;
+    if (!file.is_listed || (open_count_ >= open_max_ && !close_idlest())) return false;
     auto opened = ANEL_TRY(open_source_file(file.file.path, O_RDONLY | O_NONBLOCK, file.file.link));
     auto found = file.file;
-    if (!opened.valid() || !ANEL_TRY(found.stat(opened.get())) || found.identity != file.file.identity) {
-        needs_scan_ = true;  // the name has passed to another file since the listing
+    if (!opened.valid() || !ANEL_TRY(found.stat(opened.get())) || found.id() != file.file.id()) {
+        needs_scan_ = true;  // the file was renamed or replaced after the listing
         return false;
     }
     file.descriptor = std::make_shared<Descriptor>(std::move(opened));
     ++open_count_;
     watches_[file.watch = folders_.watch(file.descriptor->get())] = file.key;
-    ANEL_TRY(file.file.stat(file.descriptor->get()));
-    ANEL_TRY(take_in_change(file));
-    return true;
+    const auto examined = file.file.stat(file.descriptor->get()).and_then([&](bool) { return handle_change(file); });
+    // Start over after an error. An open file that was never measured would look empty.
+    if (!examined) close(file);
+    return examined.map([] { return true; });
 }
 
-/// Closes the file whose last write is the oldest. One that is being read stays open, and so does one that could not be
-/// opened again. One that waits for its first turn is closed only if no other can be.
-bool LogFiles::make_room() {
+/// Closes the least recently written file. Files that are being read, or that could not be reopened, stay open. A file
+/// that is waiting for its first turn is closed only as a last resort.
+bool LogFiles::close_idlest() {
     FollowedFile* idlest = nullptr;
     const auto rank = [](const FollowedFile& file) {
         return std::pair{file.due_at != never, file.file.stamp.written_ns};
@@ -242,7 +245,7 @@ void LogFiles::forget(std::uint64_t key) {
     forget_error(key);
 }
 
-void LogFiles::overwritten(FollowedFile& file) {
+void LogFiles::mark_overwritten(FollowedFile& file) {
     state_.files.change(file.key).is_overwritten = true;
     needs_scan_ = true;
 }
@@ -260,7 +263,8 @@ void LogFiles::start_reading(FollowedFile& file, LineReader reader) {
 
 // --- changes -------------------------------------------------------------------------------------
 
-/// The newest first, while they are read oldest first. So lines from before a rotation are sent before those after it.
+/// Files are refreshed newest first but read oldest first. This ensures that lines written before a rotation are sent
+/// before lines written after it.
 void LogFiles::refresh_all() {
     for (auto& [key, file] : files_ | std::views::reverse) refresh(file);
 }
@@ -279,27 +283,30 @@ void LogFiles::refresh(FollowedFile& file) {
         if (file.file.stamp == stamp && !(may_be_mapped && has_text_after(file.descriptor->get(), file.text_bytes)))
             return {};
         file.recheck = file.file.stamp.bytes == stamp.bytes && !may_be_mapped ? Recheck::all : Recheck::first_lines;
-        return take_in_change(file);
+        return handle_change(file);
     });
     if (!refreshed) set_error(file, refreshed.error());
 }
 
-Result<void> LogFiles::take_in_change(FollowedFile& file) {
+Result<void> LogFiles::handle_change(FollowedFile& file) {
     const auto& entry = state_.files.at(file.key);
     const bool has_changed = file.file.stamp != entry.closed;
     if (has_changed) file.wake();
+    file.zeros_from = file.file.stamp.bytes;
     if (!file.reader) {
-        // A format that is not read is an error only when it is the file's turn.
-        const bool is_archive = Decompressor::open(file.descriptor->get(), file.name()).value_or(nullptr) != nullptr;
+        // An unsupported compression format is reported later, during the file's turn.
+        const auto archive = Decompressor::open(file.descriptor->get(), file.name());
+        if (!archive && archive.error().code != ErrorCode::unsupported) return tl::unexpected{archive.error()};
+        const bool is_archive = archive && *archive != nullptr;
         if (is_archive != entry.is_archive && !entry.has_position()) {
             state_.files.change(file.key).is_archive = is_archive;
-            state_.files.change(file.key).seen_bytes = 0;  // its first bytes were taken for text
+            state_.files.change(file.key).seen_bytes = 0;  // the archive's first bytes were mistaken for text
             file.search = {};
         }
     }
-    // A finished file may be used again for more text than it had. That must not count as unsent text of the old one.
+    // A finished file may be reused and grow beyond its old size. Do not mistake that for an append to the old
+    // contents.
     if (entry.finished && has_changed) ANEL_TRY(check_first_lines(file));
-    file.zeros_from = file.file.stamp.bytes;
     return measure(file);
 }
 
@@ -309,17 +316,17 @@ Result<void> LogFiles::measure(FollowedFile& file) {
     if (!file.zeros_from) return {};
     if (!entry.is_archive && !ANEL_TRY(trim_zeros(file.descriptor->get(), *file.zeros_from, file.name()))) return {};
     auto bytes = *std::exchange(file.zeros_from, std::nullopt);
-    // With -z the first of the zeros ends a message, and a few more are empty ones.
+    // With -z, the first trailing zero terminates a message, and a short run of further zeros encodes empty messages.
     if (const auto size = file.file.stamp.bytes; options_.split_at_nul && bytes < size)
         bytes = size - bytes < hole_bytes_min ? size : bytes + (bytes > 0 ? 1 : 0);
-    // A power cut may take text that was not sent, and leave the rest as it was.
+    // A power failure can drop unsent data from the end of a file and leave the rest intact.
     const bool has_lost_text = !entry.is_archive && bytes < entry.seen_bytes;
     if (bytes < file.text_bytes || (has_lost_text && (bytes < entry.counted.bytes || entry.counted.bytes == 0))) {
-        overwritten(file);
+        mark_overwritten(file);
         return {};
     }
     if (has_lost_text)
-        report_loss(fmt::format("{} has {}, and it had {}", file.name(), plural(bytes, "byte"), entry.seen_bytes));
+        report_loss(fmt::format("{} shrank to {} from {}", file.name(), plural(bytes, "byte"), entry.seen_bytes));
     if (bytes > file.text_bytes) file.changed_at = context_.now();
     if (std::exchange(file.text_bytes, bytes) == 0) file.text_since = file.changed_at;
     if (!entry.is_archive && file.file.stamp != entry.closed) record_size(file.key, bytes);
@@ -338,14 +345,14 @@ void LogFiles::record_size(std::uint64_t key, std::uint64_t bytes) {
 Result<void> LogFiles::check_first_lines(FollowedFile& file) {
     auto reader = ANEL_TRY(text_of(file));
     reader.limit_to(is_new(file) ? std::min(file.text_bytes, first_lines_bytes) : first_lines_bytes);
-    // Of a short file we have more than the fingerprint: the hash of all that was read.
+    // For a short file, compare the hash of everything read so far, which is stricter than the fingerprint.
     const auto read =
         file.reader && file.reader->position().bytes <= first_lines_bytes ? file.reader->position() : Prefix{};
     ANEL_TRY(reader.skip_to(read.bytes));
     const bool has_same_hash = reader.position().hash == read.hash;
     ANEL_TRY(reader.skip_to(first_lines_bytes));
     const auto& known = state_.files.at(file.key).fingerprint;
-    if (!has_same_hash || !reader.fingerprint().agrees_with(known)) overwritten(file);
+    if (!has_same_hash || !reader.fingerprint().agrees_with(known)) mark_overwritten(file);
     else if (is_new(file) && reader.fingerprint().marks.size() > known.marks.size())
         state_.files.change(file.key).fingerprint = reader.fingerprint();
     return {};
@@ -357,14 +364,14 @@ void LogFiles::recheck(FollowedFile& file) {
     const auto& entry = state_.files.at(file.key);
     if (what == Recheck::nothing || !file.reader || entry.is_archive || entry.is_overwritten) return;
     if (what == Recheck::all && file.reader->position().bytes > first_lines_bytes) {
-        file.reader.reset();  // its next turns hash it from the start, as after a restart
+        file.reader.reset();  // return to the verifying phase, which hashes the file from the start
         file.wake();
     } else if (const auto checked = check_first_lines(file); !checked) {
         set_error(file, checked.error());
     }
 }
 
-// --- questions -----------------------------------------------------------------------------------
+// --- queries -------------------------------------------------------------------------------------
 
 FollowedFile* LogFiles::find(std::uint64_t key) {
     const auto found = files_.find(key);
@@ -376,13 +383,23 @@ bool LogFiles::is_present(std::uint64_t key) {
     return file != nullptr && (file->descriptor ? !file->is_removed() : file->is_listed);
 }
 
+FilePhase LogFiles::phase_of(const FollowedFile& file) const {
+    const auto& entry = state_.files.at(file.key);
+    if (!file.descriptor) return FilePhase::closed;
+    if (file.zeros_from) return FilePhase::measuring;
+    if (file.reader) return FilePhase::reading;
+    if (needs_skipping(entry)) return FilePhase::skipping;
+    if (entry.closed == file.file.stamp) return entry.is_copy ? FilePhase::duplicate : FilePhase::unchanged;
+    return is_new(file) ? FilePhase::matching : FilePhase::verifying;
+}
+
 bool LogFiles::is_new(const FollowedFile& file) const {
     const auto& entry = state_.files.at(file.key);
     if (file.reader || entry.is_skipped) return false;
     return entry.is_copy || (!entry.has_position() && !state_.has_batch_of(file.key));
 }
 
-/// Whether both its date and its time put an archive after a plain file that has not begun.
+/// Returns whether an archive is newer than an unread plain file, both by the date in its name and by its mtime.
 bool LogFiles::follows_plain_file(const FollowedFile& archive) const {
     const auto oldest = oldest_dated_.find(archive.series);
     const auto plain = oldest == oldest_dated_.end() ? files_.end() : files_.find(oldest->second);
@@ -399,7 +416,7 @@ bool LogFiles::is_read_earlier(const FollowedFile& one, const FollowedFile& othe
     return rank(one) != rank(other) ? rank(one) < rank(other) : is_older(one.file, other.file);
 }
 
-/// By our own clock, or by the time of the file, which another machine may have set.
+/// Accepts either our own clock or the file's mtime, which another machine may have set.
 bool LogFiles::is_quiet(const FollowedFile& file, std::chrono::milliseconds time) const {
     const std::chrono::nanoseconds written{file.file.stamp.written_ns};
     const bool may_be_mapped = file.text_bytes < file.file.stamp.bytes;
@@ -424,18 +441,33 @@ void LogFiles::record_error(const ErrorSource& source, Error error) {
     errors_.try_emplace(source, LastingError{{}, context_.now()}).first->second.error = std::move(error);
 }
 
+/// An error normally clears because the path has become readable. If the path was deleted instead, we will never know
+/// what it contained.
+void LogFiles::update_listing_errors() {
+    for (const auto& [path, error] : listing_.errors) record_error({0, path}, error);
+    std::erase_if(errors_, [&](const auto& one) {
+        const auto& [key, path] = one.first;
+        if (key != 0 || listing_.errors.contains(path)) return false;
+        // Removing a rejected or looping link loses no data.
+        const int number = one.second.error.error_number;
+        if (std::error_code error; number != 0 && number != ELOOP && !std::filesystem::exists(path, error) && !error)
+            report_loss(path + " was deleted or moved while it was inaccessible");
+        return true;
+    });
+}
+
 void LogFiles::set_error(FollowedFile& file, Error error) {
     record_error({file.key, ""}, std::move(error));
     file.search = {};
     file.holds_back = false;
-    // The next attempt may read all of it again.
+    // Back off longer for a large file, because the next attempt may read all of it again.
     file.due_at = context_.now() + quiet_time * (1 + file.text_bytes / (1024 * 1024));
 }
 
 void LogFiles::report_errors() {
     for (auto& [source, one] : errors_) {
         if (context_.now() - one.since >= quiet_time && !std::exchange(one.is_reported, true))
-            context_.say(one.error.message() + "; trying again");
+            context_.warn(one.error.message() + "; trying again");
     }
 }
 
@@ -444,7 +476,7 @@ std::optional<Error> LogFiles::any_error() const {
 }
 
 void LogFiles::report_loss(const std::string& why) {
-    context_.say("possible loss: " + why);
+    context_.warn("possible loss: " + why);
     ++losses_;
 }
 

@@ -1,4 +1,4 @@
-// The files of the followed logs: each has an entry in the state, and stays open until it is gone.
+// Tracks the files of the followed logs. Each file has an entry in the state, and stays open until it is deleted.
 #pragma once
 
 #include <deque>
@@ -14,58 +14,75 @@
 
 namespace anel::command {
 
-/// After this long without a write, we take a copy or a rotation as complete.
+/// A copy or a rotation is considered complete after this long without a write.
 inline constexpr std::chrono::seconds quiet_time{1};
-/// After this long without a write, we take a file as abandoned if we cannot know better.
+/// A file is considered abandoned after this long without a write, unless it is known to have a writer.
 inline constexpr std::chrono::minutes idle_time{5};
-/// So much of a file is hashed before the next file has its turn.
+/// The maximum number of bytes to hash in one turn.
 inline constexpr std::uint64_t turn_bytes = 8 * 1024 * 1024;
-/// The fingerprint of a file is taken from so many bytes, until it is read.
+/// The initial fingerprint of a file covers at most this many bytes.
 inline constexpr std::size_t first_lines_bytes = 256 * 1024;
 inline constexpr auto never = FollowTime::max();
 
-/// How a file's turn has ended.
-enum class Turn {
-    done,  ///< It has nothing to do until it changes.
-    more,  ///< It goes on in the next pass.
-    wait,  ///< It waits for acks, for another file, or for its writer to pause.
+/// Determines what a file's next turn does. Every file is opened and measured first, and is measured again after each
+/// change. The usual paths from there are:
+///
+///     unknown file:                  matching -> reading or duplicate
+///     known from an earlier run:     unchanged -> verifying -> reading
+///     rotated before the first run:  skipping -> unchanged
+enum class FilePhase {
+    closed,     ///< The file is not open, because of an error or the descriptor limit.
+    measuring,  ///< We are scanning backward over trailing zeros to find the end of the data.
+    skipping,   ///< The file predates the first run. We hash it without sending it, to recognize its archive later.
+    matching,   ///< We are comparing the file with those already sent, to decide where to start.
+    duplicate,  ///< All of the file's data was sent from another file. A change returns it to `matching`.
+    unchanged,  ///< The file has not changed since it was completely sent or skipped.
+    verifying,  ///< We are checking that a known file still starts with the data that was sent from it.
+    reading,    ///< The position is known, and new lines are sent as they appear.
 };
 
-/// How much of what was sent is compared with a file that has changed. Each read compares only the last 4 KiB.
+/// The outcome of a file's turn.
+enum class Turn {
+    done,  ///< There is nothing to do until the file changes.
+    more,  ///< Work continues in the next pass.
+    wait,  ///< The file is waiting for acks, for another file, or for its writer to pause.
+};
+
+/// How much of the sent data to verify after a file changes. An ordinary read verifies only the last 4 KiB.
 enum class Recheck {
     nothing,
     first_lines,
-    all,  ///< Its last change has kept its size, so that was no append.
+    all,  ///< The file changed but kept its size, so the change was not an append.
 };
 
-/// The progress of the search for the place from which a file is read.
+/// Progress of the skipping, verifying or matching phase, each of which can take several turns.
 struct Search {
     std::optional<LineReader> reader{};
-    bool is_whole = false;                    ///< it is an archive, and we have seen its end
-    std::uint64_t archive_bytes = 0;          ///< how much text we have seen in that archive
-    std::uint64_t twin = 0;                   ///< the key of the entry that `reader` is compared with
-    std::optional<LineReader> twin_reader{};  ///< for a file that is shorter than its twin
-    std::set<std::uint64_t> rejected{};       ///< the keys of the entries that it does not continue
+    bool is_whole = false;                        ///< the file is an archive and is known to be complete
+    std::uint64_t archive_bytes = 0;              ///< the uncompressed size of the archive so far
+    std::uint64_t original = 0;                   ///< the key of the entry that `reader` is compared with
+    std::optional<LineReader> original_reader{};  ///< used if the file is shorter than its original
+    std::set<std::uint64_t> rejected{};           ///< keys of the candidates that were ruled out
 };
 
 struct FollowedFile {
-    std::uint64_t key = 0;  ///< of its entry
-    LogFile file;           ///< its role is `other` if no listing has it
+    std::uint64_t key = 0;  ///< the key of the file's entry in the state
+    LogFile file;           ///< has the role `other` if the file is no longer listed
     std::string series{};   ///< see series_of()
     bool is_listed = true;
-    std::shared_ptr<Descriptor> descriptor{};  ///< null: it cannot be opened, or descriptors have run out
+    std::shared_ptr<Descriptor> descriptor{};  ///< null while the file is closed
     int watch = -1;
 
-    std::uint64_t text_bytes = 0;               ///< its size, without the zeros at the end of a plain file
-    std::optional<std::uint64_t> zeros_from{};  ///< while `text_bytes` is being searched for: only zeros follow this
-    FollowTime text_since{};                    ///< when we first saw text in it
-    FollowTime changed_at{};                    ///< when we last noticed more text, or that it has gone
+    std::uint64_t text_bytes = 0;               ///< the file size, excluding a plain file's trailing zeros
+    std::optional<std::uint64_t> zeros_from{};  ///< while measuring, the start of the known trailing zeros
+    FollowTime text_since{};                    ///< when we first saw data in the file
+    FollowTime changed_at{};                    ///< when we last saw the file grow or disappear
 
-    FollowTime due_at = never;  ///< when it gets its next turn
-    bool holds_back = false;    ///< it may have lines that must be sent before a newer file of its series begins
+    FollowTime due_at = never;  ///< when the file gets its next turn
+    bool holds_back = false;    ///< newer files of the series must wait, because this one may have unsent lines
     Recheck recheck = Recheck::nothing;
     Search search{};
-    std::optional<LineReader> reader{};  ///< stands after all that was sent; none: the search has not ended
+    std::optional<LineReader> reader{};  ///< positioned after the sent data, once that position is known
 
     [[nodiscard]] std::string name() const { return file.path.string(); }
     [[nodiscard]] bool is_removed() const { return file.names == 0; }
@@ -75,15 +92,15 @@ struct FollowedFile {
     }
 };
 
-/// The end of what was read of a file.
+/// The last bytes read from a file.
 struct Tail {
     Prefix end{};
     std::string text{};
 };
 
 [[nodiscard]] std::filesystem::path path_of(const FileEntry& entry);
-/// Whether the file was rotated before the first run, and we have yet to hash it, so that its archive will be known.
-[[nodiscard]] inline bool is_to_skip(const FileEntry& entry) { return entry.is_skipped && !entry.has_position(); }
+/// Returns whether the file was rotated before the first run and has not been hashed yet.
+[[nodiscard]] inline bool needs_skipping(const FileEntry& entry) { return entry.is_skipped && !entry.has_position(); }
 
 class LogFiles {
 public:
@@ -91,7 +108,7 @@ public:
 
     /// Lists the folders, gives each new file an entry, and opens it. This invalidates references to files.
     void scan();
-    /// The first scan of a log. Files that only the rule for rotated names finds will get their position at their end.
+    /// Performs the first scan of a log. Existing rotated files are skipped unless an argument selects them explicitly.
     void scan_first();
     /// Waits for a change, and refreshes the files that were written to.
     void wait(std::chrono::milliseconds most);
@@ -99,80 +116,83 @@ public:
     /// When the last scan began.
     [[nodiscard]] FollowTime scanned_at() const { return scanned_at_; }
     [[nodiscard]] bool needs_scan() const { return needs_scan_; }
-    /// Takes in the present size of a file, and wakes it if that has changed.
+    /// Updates a file's size and mtime, and schedules a turn if either has changed.
     void refresh(FollowedFile& file);
     void refresh_all();
 
-    /// Opens the file unless it is open. If descriptors have run out, it closes the idlest file.
-    /// @return false: not now, because all open files are busy, or a scan has to come first
+    /// Opens the file if necessary. At the descriptor limit, this first closes the least recently written file.
+    /// @return false if the caller must retry later, because all open files are busy or a scan is needed
     [[nodiscard]] Result<bool> open(FollowedFile& file);
-    /// Goes on with the search for `text_bytes`.
+    /// Continues the backward scan over trailing zeros that determines `text_bytes`.
     [[nodiscard]] Result<void> measure(FollowedFile& file);
-    /// Saves how much text a file has. If not all of it was sent, it is not finished, and no copy has all of it.
+    /// Records a file's size. If the file now contains unsent data, this clears `finished` and `successor`.
     void record_size(std::uint64_t key, std::uint64_t bytes);
-    /// Compares the file's first lines with those that it had. A new file's entry gets their fingerprint.
+    /// Marks the file as overwritten if its first lines have changed. For a new file, also records their fingerprint.
     [[nodiscard]] Result<void> check_first_lines(FollowedFile& file);
-    /// Looks for a rewrite in place, if the file has changed since the last call and has nothing to do.
+    /// Checks whether an idle file was rewritten in place since the last call.
     void recheck(FollowedFile& file);
-    /// The file no longer has the text of its entry. That counts as gone, and the next scan finds the file as a new one.
-    void overwritten(FollowedFile& file);
+    /// Records that the file no longer matches its entry. The old contents count as deleted, and the next scan treats
+    /// the file as new.
+    void mark_overwritten(FollowedFile& file);
     /// Closes the file, and keeps only its entry.
     void forget(std::uint64_t key);
-    /// All after the position of this reader is sent from now on.
+    /// Moves the file to the reading phase. Everything after the position of `reader` will be sent.
     void start_reading(FollowedFile& file, LineReader reader);
 
     [[nodiscard]] std::map<std::uint64_t, FollowedFile>& all() { return files_; }
-    /// Null: it is gone and closed, or overwritten.
+    /// Returns null if the file was overwritten, or was deleted and closed.
     [[nodiscard]] FollowedFile* find(std::uint64_t key);
-    /// Whether the text of this entry is still in a file that has a name.
+    /// Returns whether the entry's file still exists and has not been overwritten.
     [[nodiscard]] bool is_present(std::uint64_t key);
-    /// Whether any scan of this run has found the file of this entry.
+    /// Returns whether any scan in this run has seen the entry's file.
     [[nodiscard]] bool was_found(std::uint64_t key) const { return !gone_at_start_.contains(key); }
-    /// Whether we have yet to decide from where the file is read. So it is for a copy, too.
+    /// Derives the phase from the file and its saved entry, so that the same rule applies after a restart.
+    [[nodiscard]] FilePhase phase_of(const FollowedFile& file) const;
+    /// Returns whether the file's starting position is undecided. That includes duplicates, which may still grow.
     [[nodiscard]] bool is_new(const FollowedFile& file) const;
-    /// The order of turns. Files that have begun come first, and of them those that are gone. In doubt, archives come before
-    /// plain files: a writer compresses its oldest files, and not every writer keeps their times.
+    /// Defines the order of turns. Files that we have started to read come first, beginning with deleted ones. When in
+    /// doubt, archives precede plain files, because writers compress their oldest files and may not preserve the mtime.
     [[nodiscard]] bool is_read_earlier(const FollowedFile& one, const FollowedFile& other) const;
-    /// Whether nothing was written to the file for so long.
+    /// Returns whether the file has been unchanged for at least `time`.
     [[nodiscard]] bool is_quiet(const FollowedFile& file, std::chrono::milliseconds time) const;
-    /// A new reader at the start of the text of an open file.
+    /// Creates a reader at the start of an open file.
     [[nodiscard]] Result<LineReader> text_of(const FollowedFile& file) const;
-    /// Empty if the file was not read in this run, or has been gone for long.
+    /// The result is empty unless the file is being read or was closed recently.
     [[nodiscard]] Tail tail_of(std::uint64_t key);
     [[nodiscard]] const LogListing& listing() const { return listing_; }
-    /// Whether a file of the listing has an entry.
-    [[nodiscard]] bool is_known(const LogFile& file) const { return known_.contains(id_of(file.identity)); }
+    /// Returns whether a listed file has an entry in the state.
+    [[nodiscard]] bool is_known(const LogFile& file) const { return known_.contains(file.id()); }
 
-    /// Records that a file cannot be read, until forget_error(). It is tried again, and stops no other file.
+    /// Records that a file cannot be read, and schedules a retry. Other files are not affected.
     void set_error(FollowedFile& file, Error error);
     void forget_error(std::uint64_t key) { errors_.erase({key, ""}); }
     [[nodiscard]] bool has_error(std::uint64_t key) const { return errors_.contains({key, ""}); }
-    /// Says each error once, when it has lasted for a second. A new file may be unreadable only until it has its mode.
+    /// Prints each error once, after it has persisted for a second. The delay gives a writer time to set the
+    /// permissions of a new file.
     void report_errors();
     [[nodiscard]] std::optional<Error> any_error() const;
-    /// Call it before the state forgets the reason. Then a crash can repeat the report, but not lose it.
+    /// Call this before updating the state, so that a crash can repeat the report but cannot lose it.
     void report_loss(const std::string& why);
     [[nodiscard]] std::uint64_t losses() const { return losses_; }
 
 private:
-    using FileId = std::pair<std::uint64_t, std::uint64_t>;
-    using ErrorSource = std::pair<std::uint64_t, std::string>;  ///< the key of a file, or the path of what has none
+    using ErrorSource = std::pair<std::uint64_t, std::string>;  ///< a file's key, or 0 and a path from the listing
     struct LastingError {
         Error error;
         FollowTime since;
         bool is_reported = false;
     };
 
-    [[nodiscard]] static FileId id_of(const FileIdentity& identity) { return {identity.inode, identity.created_ns}; }
     [[nodiscard]] FollowTime scan_time() const;
     void list();
-    void take_in_listing();
+    void apply_listing();
+    void update_listing_errors();
     void find_oldest_dated();
     [[nodiscard]] bool follows_plain_file(const FollowedFile& archive) const;
-    void take_in(std::uint64_t key, const LogFile& listed);
+    void track(std::uint64_t key, const LogFile& listed);
     [[nodiscard]] std::uint64_t add_entry(const LogFile& file);
-    [[nodiscard]] Result<void> take_in_change(FollowedFile& file);
-    [[nodiscard]] bool make_room();
+    [[nodiscard]] Result<void> handle_change(FollowedFile& file);
+    [[nodiscard]] bool close_idlest();
     void close(FollowedFile& file);
     void record_error(const ErrorSource& source, Error error);
 
@@ -182,11 +202,11 @@ private:
     LogFolders folders_;
     LogListing listing_;
     std::map<std::uint64_t, FollowedFile> files_;
-    std::map<FileId, std::uint64_t> known_;             ///< the keys of the entries
-    std::map<int, std::uint64_t> watches_;              ///< the keys of the open files
-    std::deque<std::pair<std::uint64_t, Tail>> tails_;  ///< of the last files that were closed, the latest first
+    std::map<FileId, std::uint64_t> known_;             ///< entry keys of the listed files
+    std::map<int, std::uint64_t> watches_;              ///< entry keys by inotify watch
+    std::deque<std::pair<std::uint64_t, Tail>> tails_;  ///< tails of recently closed files, newest first
     std::set<std::uint64_t> gone_at_start_;
-    /// For each series, the key of the oldest plain file with a date that had not begun at the last scan.
+    /// For each series, the key of the oldest plain file with a date in its name that was unread at the last scan.
     std::map<std::string, std::uint64_t> oldest_dated_;
     std::map<ErrorSource, LastingError> errors_;
     std::size_t open_count_ = 0;
@@ -194,7 +214,7 @@ private:
     std::uint64_t losses_ = 0;
     FollowTime scan_at_{};
     FollowTime scanned_at_{};
-    FollowTime rests_until_{};  ///< changes of names start no scan before this
+    FollowTime rests_until_{};  ///< folder events do not trigger a scan before this time
     bool needs_scan_ = true;
     bool has_warned_of_limit_ = false;
 };

@@ -25,6 +25,9 @@ std::uint64_t nanoseconds_of(const statx_timestamp& time) {
     return static_cast<std::uint64_t>(time.tv_sec) * 1'000'000'000U + time.tv_nsec;
 }
 
+/// Only these errors prove that a path does not exist.
+bool means_absent(int error_number) { return error_number == ENOENT || error_number == ENOTDIR; }
+
 bool is_link(int folder, const std::string& name) {
     struct stat status{};
     return ::fstatat(folder, name.c_str(), &status, AT_SYMLINK_NOFOLLOW) == 0 && S_ISLNK(status.st_mode);
@@ -41,10 +44,11 @@ Result<Descriptor> open_source_file(const std::filesystem::path& path, int flags
     if (walk.error() != 0) return io_failure("read " + path.string(), walk.error());
     if (!walk.may_link_owners_read()) {
         const auto way = link.empty() ? "" : fmt::format(" (through {})", link.string());
-        return failure(ErrorCode::io_failed,
-                       fmt::format("{} is not sent: uid {} has made a link on the way to it{}, and may not read it",
-                                   path.string(), walk.link_owners().front().uid, way),
-                       "remove the link, or give it to root with chown -h");
+        return failure(
+            ErrorCode::io_failed,
+            fmt::format("{} is not sent: uid {} owns a link in its path{} but has no permission to read the file",
+                        path.string(), walk.link_owners().front().uid, way),
+            "remove the link, or make root its owner with chown -h");
     }
     Descriptor file{::open(path_of_descriptor(walk.file()).c_str(), flags | O_CLOEXEC)};
     if (!file.valid()) return io_failure("read " + path.string(), errno);
@@ -56,17 +60,17 @@ Result<bool> LogFile::stat(int descriptor) {
     const bool is_open = descriptor >= 0;
     if (::statx(is_open ? descriptor : AT_FDCWD, is_open ? "" : path.c_str(), AT_EMPTY_PATH,
                 STATX_BASIC_STATS | STATX_BTIME, &status) != 0) {
-        if (errno == ENOENT || errno == ENOTDIR) return false;
+        if (means_absent(errno)) return false;
         return io_failure("read " + path.string(), errno);
     }
     stamp = {status.stx_size, nanoseconds_of(status.stx_mtime)};
     names = status.stx_nlink;
+    device = makedev(status.stx_dev_major, status.stx_dev_minor);
     const bool knows_creation = (status.stx_mask & STATX_BTIME) != 0;
     if (created_ns == 0) created_ns = knows_creation ? nanoseconds_of(status.stx_btime) : stamp.written_ns;
-    // An inode's number comes again, here and on other devices. The number of a device may change with each boot, so it
-    // is only the second choice.
-    identity = {status.stx_ino, knows_creation ? nanoseconds_of(status.stx_btime)
-                                               : makedev(status.stx_dev_major, status.stx_dev_minor)};
+    // Inode numbers are reused, so combine them with the birth time. The device number is only a fallback here, because
+    // the identity is saved and device numbers can change on reboot.
+    identity = {status.stx_ino, knows_creation ? nanoseconds_of(status.stx_btime) : device};
     return S_ISREG(status.stx_mode);
 }
 
@@ -77,6 +81,20 @@ bool is_older(const LogFile& one, const LogFile& other) {
     return age(one) != age(other) ? age(one) < age(other) : has_older_name(one.path, other.path);
 }
 
+void LogListing::add_error(const std::filesystem::path& folder, int error_number) {
+    if (error_number == 0 || means_absent(error_number)) return;
+    const auto where = folder.empty() ? "." : folder.string();
+    errors.emplace(where, io_failure("list " + where, error_number).value());
+}
+
+bool LogListing::may_hide(std::filesystem::path path) const {
+    if (errors.empty()) return false;
+    for (; path.has_relative_path(); path = path.parent_path()) {
+        if (errors.contains(path)) return true;
+    }
+    return errors.contains(path.empty() ? "." : path);
+}
+
 std::pair<Role, std::string> LogFolders::Rule::role_of(const std::string& file) const {
     if (!is_pattern) {
         if (file == name) return {Role::live, name};
@@ -85,42 +103,50 @@ std::pair<Role, std::string> LogFolders::Rule::role_of(const std::string& file) 
     }
     const auto matches = [&](const std::string& one) { return ::fnmatch(name.c_str(), one.c_str(), FNM_PERIOD) == 0; };
     if (matches(file)) return {Role::matched, ""};
-    // `error.log.1` beside a pattern that matches `error.log`.
+    // For example, `error.log.1` is related if the pattern matches `error.log`.
     if (auto log = log_name_of(file); is_rotation_of(file, log) && matches(log)) return {Role::related, std::move(log)};
     return {Role::other, ""};
 }
 
-/// The folders in this one whose names match. `**` does not go through links, which may form a loop.
+/// Returns the subfolders that match `pattern`. `**` does not follow symbolic links, because they may form a loop.
 std::vector<std::filesystem::path> LogFolders::subfolders(const std::filesystem::path& folder,
-                                                          const std::string& pattern) {
+                                                          const std::string& pattern, LogListing& listing) {
     const auto where = folder.empty() ? "." : folder;
     watch_.add(where, IN_CREATE | IN_MOVED_TO | IN_MASK_ADD);
     std::vector<std::filesystem::path> found;
     std::error_code error;
     for (std::filesystem::directory_iterator next{where, error}, end; next != end; next.increment(error)) {
         const auto name = next->path().filename();
-        if (::fnmatch(pattern.c_str(), name.c_str(), FNM_PERIOD) == 0 && next->is_directory(error) &&
-            (pattern != "**" || !next->is_symlink(error)))
-            found.push_back(folder / name);
+        if (::fnmatch(pattern.c_str(), name.c_str(), FNM_PERIOD) != 0) continue;
+        std::error_code type_error;
+        if (pattern == "**" && next->is_symlink(type_error)) continue;
+        if (!type_error && next->is_directory(type_error)) found.push_back(folder / name);
+        listing.add_error(folder / name, type_error.value());
     }
+    listing.add_error(folder, error.value());
     return found;
 }
 
-std::vector<std::filesystem::path> LogFolders::matching_folders(const std::filesystem::path& pattern) {
-    if (std::error_code ignored; !is_pattern(pattern.native()) || is_directory(pattern, ignored)) return {pattern};
-    auto above = matching_folders(pattern.parent_path());
+std::vector<std::filesystem::path> LogFolders::matching_folders(const std::filesystem::path& pattern,
+                                                                LogListing& listing) {
+    std::error_code error;
+    if (!is_pattern(pattern.native()) || is_directory(pattern, error)) return {pattern};
+    // If the only wildcards are brackets, the path may be the literal name of a folder.
+    if (pattern.native().find_first_of("*?") == std::string::npos) listing.add_error(pattern, error.value());
+    auto above = matching_folders(pattern.parent_path(), listing);
     const auto name = pattern.filename().string();
     std::vector<std::filesystem::path> found;
     for (std::size_t index = 0; index < above.size(); ++index) {
-        const auto below = is_pattern(name) ? subfolders(above[index], name) : std::vector{above[index] / name};
+        const auto below =
+            is_pattern(name) ? subfolders(above[index], name, listing) : std::vector{above[index] / name};
         std::ranges::copy(below, std::back_inserter(name == "**" ? above : found));
     }
     return name == "**" ? above : found;
 }
 
-void LogFolders::find_folders() {
+void LogFolders::find_folders(LogListing& listing) {
     folders_.clear();
-    // A log behind a link is rotated where it really is.
+    // If the log is a symbolic link, its rotated files appear next to the link's target.
     const auto add_target = [&](const std::filesystem::path& link) {
         const auto target = client::target_of_links(link);
         if (target != link) folders_[target.parent_path()].push_back({target.filename().string(), false, link});
@@ -128,8 +154,8 @@ void LogFolders::find_folders() {
     for (std::filesystem::path given : names_) {
         if (given.filename() == "**") given /= "*";
         const auto name = given.filename().string();
-        for (const auto& folder : matching_folders(given.parent_path())) {
-            // Brackets may just be a part of the name.
+        for (const auto& folder : matching_folders(given.parent_path(), listing)) {
+            // Brackets may be a literal part of the name.
             if (name.find_first_of("*?") == name.npos) {
                 folders_[folder].push_back({name});
                 add_target(folder / name);
@@ -143,6 +169,7 @@ void LogFolders::find_folders() {
                 const auto file = next->path().filename();
                 if (next->is_symlink(error) && rule.role_of(file).first == Role::matched) add_target(folder / file);
             }
+            listing.add_error(folder, error.value());
         }
     }
 }
@@ -171,14 +198,14 @@ void LogFolders::list_folder(const std::filesystem::path& folder, const std::vec
                              LogListing& listing) {
     const auto where = folder.empty() ? "." : folder.string();
     const Descriptor opened{::open(where.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
-    if (!opened.valid() && (errno == ENOENT || errno == ENOTDIR)) return;
+    if (!opened.valid() && means_absent(errno)) return;
     const auto names = opened.valid() ? list_names(opened.get(), where) : io_failure("list " + where, errno);
     if (!names) listing.errors.emplace(where, names.error());
     const bool has_links = !PathWalk{where}.link_owners().empty();
     for (const auto& name : names.value_or(std::vector<std::string>{})) {
         LogFile file{folder / name};
         if (is_state_file(file.path)) continue;
-        // A file that is refused stays out of the listing. Otherwise a link could hide a file that is named directly, too.
+        // Leave rejected links out of the listing. Otherwise, a link could hide a file that is also selected directly.
         Result<Descriptor> allowed;
         for (const auto& rule : rules) {
             auto found = rule.role_of(name);
@@ -199,27 +226,23 @@ void LogFolders::list_folder(const std::filesystem::path& folder, const std::vec
 }
 
 LogListing LogFolders::list(Role least) {
-    // A file that is renamed or compressed during a listing may be missing from it. So we list again if the kernel tells of that.
+    // A listing can miss a file that is being renamed or compressed, so retry if inotify reports such a change.
     constexpr int tries_max = 5;
     LogListing listing;
     read_events();
     for (int tries = 0; tries == 0 || (lost_a_name_ && tries < tries_max); ++tries) {
         names_changed_ = lost_a_name_ = false;
         listing = {};
-        find_folders();
+        find_folders(listing);
         watch_folders();
         for (const auto& [folder, rules] : folders_) list_folder(folder, rules, least, listing);
         read_events();
     }
-    const auto by_identity = [](const LogFile& file) {
-        return std::pair{file.identity.inode, file.identity.created_ns};
-    };
-    // A file keeps its own name rather than that of a link, because its archive is named after that.
-    std::ranges::sort(listing.files, std::greater{}, [&](const LogFile& file) {
-        return std::tuple{by_identity(file), file.role, !file.link.empty()};
-    });
+    // Prefer a file's real name to the name of a link, because its archive will be named after the real one.
+    std::ranges::sort(listing.files, std::greater{},
+                      [](const LogFile& file) { return std::tuple{file.id(), file.role, !file.link.empty()}; });
     for (const auto& file : listing.files) unlisted_.erase(file.path);
-    listing.files.erase(std::ranges::unique(listing.files, {}, by_identity).begin(), listing.files.end());
+    listing.files.erase(std::ranges::unique(listing.files, {}, &LogFile::id).begin(), listing.files.end());
     listing.folders = folders_.size();
     listing.missed = take_missed();
     return listing;
@@ -227,7 +250,7 @@ LogListing LogFolders::list(Role least) {
 
 std::vector<std::filesystem::path> LogFolders::take_missed() {
     for (const auto& [cookie, path] : std::exchange(moving_, {})) missed_.push_back(path);
-    // A link that is made anew for each file is no file of its own.
+    // Some writers recreate a link to their current file on every rotation. Replacing that link loses nothing.
     std::erase_if(missed_, [](const std::filesystem::path& path) {
         struct stat status{};
         return ::lstat(path.c_str(), &status) == 0 && (!S_ISREG(status.st_mode) || status.st_nlink > 1);
@@ -254,7 +277,7 @@ void LogFolders::read_events() {
     }
 }
 
-/// Tracks each new file through its renames until a listing has it, so that we know if it has gone before that.
+/// Tracks each new file across renames until it is listed, so that we notice if it is deleted first.
 void LogFolders::note_name(const inotify_event& event, const std::string& name) {
     const auto has = [&](std::uint32_t events) { return (event.mask & events) != 0; };
     const auto& [folder, rules] = watched_.at(event.wd);
@@ -263,7 +286,7 @@ void LogFolders::note_name(const inotify_event& event, const std::string& name) 
     for (const auto& rule : rules) role = std::max(role, rule.role_of(name).first);
     const bool is_of_log = role >= Role::rotated;
     if (is_state_file(path)) {
-        moving_.erase(event.cookie);  // it is replaced by way of a temporary file
+        moving_.erase(event.cookie);  // the state file is replaced by renaming a temporary file
         return;
     }
     if (is_of_log) names_changed_ = true;

@@ -12,26 +12,26 @@
 namespace anel::command {
 namespace {
 
-bool is_digit(char sign) { return sign >= '0' && sign <= '9'; }
+bool is_digit(char character) { return character >= '0' && character <= '9'; }
 
 std::string_view without_compression(std::string_view name) {
     if (name.ends_with(".gz") || name.ends_with(".zst")) name = name.substr(0, name.rfind('.'));
     return name;
 }
 
-/// A number or a date, with the sign that parts it from the name.
+/// Matches a separator followed by a number or a date.
 bool is_stamp(std::string_view text) {
     return text.size() >= 2 && text.find_first_of(".-_") == 0 && is_digit(text[1]) &&
            text.find_first_not_of("0123456789.-_:TZ") == text.npos;
 }
 
-/// A month at least, or seconds since 1970. No port and no process id looks like that.
+/// Matches YYYYMM or longer, and Unix timestamps. Port numbers and typical process ids are too short to match.
 bool is_date(std::string_view stamp) {
     const auto digits = std::ranges::count_if(stamp, is_digit);
     return digits >= 8 || (digits >= 6 && stamp.substr(1).starts_with("20"));
 }
 
-/// The number after the last dot, unless it is so high that it must be a date.
+/// Returns the number after the last dot, unless it is too large to be a rotation number.
 std::optional<std::uint64_t> last_number(std::string_view name) {
     constexpr std::uint64_t rotations_max = 1000;
     name = without_compression(name);
@@ -39,17 +39,17 @@ std::optional<std::uint64_t> last_number(std::string_view name) {
     return number <= rotations_max ? number : std::nullopt;
 }
 
-/// Each run of digits between blanks: ` 2026 01 ` for `app-2026-01.log`.
+/// Returns the numbers in a name, surrounded by spaces. For example, `app-2026-01.log` yields ` 2026 01 `.
 std::string numbers_in(std::string_view name) {
     std::string numbers = " ";
-    for (const char sign : name) {
-        if (is_digit(sign)) numbers += sign;
+    for (const char character : name) {
+        if (is_digit(character)) numbers += character;
         else if (numbers.back() != ' ') numbers += ' ';
     }
     return numbers.back() == ' ' ? numbers : numbers + ' ';
 }
 
-/// Where the stamp is in a rotation of `log`: its offset, and its size.
+/// Returns the offset and length of the number or date in a rotated name of `log`.
 std::pair<std::size_t, std::size_t> find_stamp(std::string_view name, std::string_view log) {
     return {name.starts_with(log) ? log.size() : log.rfind('.'), without_compression(name).size() - log.size()};
 }
@@ -129,7 +129,8 @@ std::string series_name_of(std::string_view name) {
     for (const auto day : days) {
         if (const auto at = series.find(day); at != series.npos) series.erase(at, day.size());
     }
-    std::erase_if(series, [](char sign) { return is_digit(sign) || std::strchr(".-_:", sign) != nullptr; });
+    std::erase_if(series,
+                  [](char character) { return is_digit(character) || std::strchr(".-_:", character) != nullptr; });
     return series;
 }
 
@@ -141,7 +142,7 @@ std::string series_of(const std::filesystem::path& path, const std::vector<std::
         return exists(folder / log, ignored);
     };
     auto home = path.parent_path();
-    // A rotated file may have been moved to a folder below that of its log, or to any folder if that of the log is named.
+    // A rotated file may have been moved to a subfolder, or to any folder if the log's own folder was given explicitly.
     if (const auto log = log_name_of(name); log != name && !has(home, log)) {
         auto above = home.parent_path();
         while (above.has_relative_path() && !has(above, log)) above = above.parent_path();
@@ -173,10 +174,10 @@ bool is_shifted_from(std::string_view name, std::string_view earlier) {
 
 std::string literal_pattern(std::string_view text) {
     std::string pattern;
-    for (const char sign : text) {
-        if (sign == '\\') pattern += "[\\\\]";
-        else if (is_pattern({&sign, 1})) pattern += fmt::format("[{}]", sign);
-        else pattern += sign;
+    for (const char character : text) {
+        if (character == '\\') pattern += "[\\\\]";
+        else if (is_pattern({&character, 1})) pattern += fmt::format("[{}]", character);
+        else pattern += character;
     }
     return pattern;
 }
@@ -184,12 +185,13 @@ std::string literal_pattern(std::string_view text) {
 std::string pattern_for(std::string_view name, std::string_view log) {
     const auto [at, size] = find_stamp(name, log);
     auto pattern = literal_pattern(name.substr(0, at));
-    for (const char sign : name.substr(at, size)) pattern += is_digit(sign) ? "[0-9]" : std::string{sign};
+    for (const char character : name.substr(at, size))
+        pattern += is_digit(character) ? "[0-9]" : std::string{character};
     return pattern + literal_pattern(name.substr(at + size));
 }
 
 bool has_older_name(const std::string& one, const std::string& other) {
-    // A name without a number is the newest of those that shift.
+    // With numbered rotation, the name without a number is the newest.
     const auto shifts = [](const std::string& name) { return last_number(name).value_or(0); };
     if (shifts(one) != shifts(other)) return shifts(one) > shifts(other);
     return ::strverscmp(one.c_str(), other.c_str()) < 0;  // 9 before 10

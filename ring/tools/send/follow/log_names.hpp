@@ -1,4 +1,4 @@
-// What the name of a file has to do with the name of a log. The examples are for `app.log`.
+// Recognizes the names that log rotation produces. The examples assume a log called `app.log`.
 #pragma once
 
 #include <cstdint>
@@ -10,43 +10,44 @@
 
 namespace anel::command {
 
-/// Whether a value of `--follow` has the wildcards of a shell.
+/// Returns whether a `--follow` argument contains shell wildcards.
 [[nodiscard]] bool is_pattern(std::string_view name);
 
-/// The usual rotations: `app.log.1`, `app.1.log`, `app.log-20260131` and `app-2026-01-31.log`, with or without `.gz` or
-/// `.zst`. But `app_8080.log` and `app1.log` may well be other logs.
+/// Matches the standard rotation names: `app.log.1`, `app.1.log`, `app.log-20260131` and `app-2026-01-31.log`, with or
+/// without `.gz` or `.zst`. It does not match `app_8080.log` or `app1.log`, which may be separate logs.
 [[nodiscard]] bool is_rotation_of(std::string_view name, std::string_view log);
-/// Whether it is a usual rotation with a date, such as `app.log-20260131`.
+/// Matches standard rotation names that contain a date, such as `app.log-20260131`.
 [[nodiscard]] bool has_date(std::string_view name);
-/// 3 for `app.log.3`, `app.log.03` and `app.log.3.gz`; none for a date, or any other name.
+/// Returns 3 for `app.log.3`, `app.log.03` and `app.log.3.gz`. Returns nothing for names of any other form.
 [[nodiscard]] std::optional<std::uint64_t> rotation_number(std::string_view name, std::string_view log);
-/// A name that may have lines of the log: `app1.log`, `app.log.old`, `20260131-app.log`.
+/// Matches names that might belong to the log, such as `app1.log`, `app.log.old` and `20260131-app.log`.
 [[nodiscard]] bool looks_related(std::string_view name, std::string_view log);
-/// `app1.log`: the name is that of the log with other digits.
+/// Returns whether the names are equal apart from their digits, like `app1.log` and `app.log`.
 [[nodiscard]] bool differs_only_in_digits(std::string_view name, std::string_view log);
-/// Whether `name` has all the numbers of `earlier`. `run-1-20260131.log` has those of `run-1.log`, and `run-10.log` has not.
+/// Returns whether `name` contains all the numbers in `earlier`. For `run-1.log`, this is true of `run-1-20260131.log`
+/// but not of `run-10.log`.
 [[nodiscard]] bool keeps_numbers_of(std::string_view name, std::string_view earlier);
 
-/// The name without `.gz` or `.zst`, and without the suffix that a file has while it is rotated, such as `.tmp`.
+/// Strips `.gz` or `.zst`, and any temporary suffix used during rotation, such as `.tmp`.
 [[nodiscard]] std::string_view stem_of(std::string_view name);
-/// `app.log` for each of its usual rotations. Any other name is its own log.
+/// Maps a standard rotation name back to `app.log`. For any other name, returns its stem.
 [[nodiscard]] std::string log_name_of(std::string_view name);
-/// The name without numbers, times and punctuation. Files that agree in this may be generations of one log.
+/// Strips numbers, dates and punctuation. Files with the same result may be generations of one log.
 [[nodiscard]] std::string series_name_of(std::string_view name);
-/// Files with the same result may be generations of one log: their series names are equal, and they are in one folder,
-/// or one is in a folder for the old files of the other. It checks which files exist.
-/// @param followed  the values of `--follow`
+/// Identifies a file's *series*, the group of files that may be generations of one log. They have the same series name,
+/// and are in the log's folder or in a folder for its old files. The result depends on which files exist.
+/// @param followed  the `--follow` arguments
 [[nodiscard]] std::string series_of(const std::filesystem::path& path, const std::vector<std::string>& followed);
-/// Whether shifting the numbers can turn `earlier` into `name`: `app.log.1` into `app.log.2.gz`.
+/// Returns whether numbered rotation can turn `earlier` into `name`, such as `app.log.1` into `app.log.2.gz`.
 [[nodiscard]] bool is_shifted_from(std::string_view name, std::string_view earlier);
 
-/// A pattern that matches only this text.
+/// Returns a pattern that matches only `text`.
 [[nodiscard]] std::string literal_pattern(std::string_view text);
-/// A pattern for this rotation of `log`, with any digits in its stamp: `app.log.[0-9].gz` for `app.log.2.gz`.
+/// Turns a rotated name into a pattern that accepts any digits. For example, `app.log.2.gz` yields `app.log.[0-9].gz`.
 [[nodiscard]] std::string pattern_for(std::string_view name, std::string_view log);
 
-/// For files that the clock cannot tell apart: `app.log.2` is older than `app.log.1`, and otherwise a lower number or
-/// date is older than a higher one.
+/// Breaks ties between files with equal timestamps. `app.log.2` is older than `app.log.1`. For other names, the lower
+/// number or date is older.
 [[nodiscard]] bool has_older_name(const std::string& one, const std::string& other);
 
 }  // namespace anel::command

@@ -9,19 +9,20 @@
 namespace anel::command {
 namespace {
 
-/// We suggest a pattern only for a usual rotation, and it has no `*`. So it cannot match another kind of file.
+/// Suggests a pattern only for standard rotation names. The pattern contains no `*`, so it cannot match unrelated
+/// files.
 std::string advice_for(const LogFile& file) {
     const auto name = file.path.filename().string();
     if (!is_rotation_of(name, file.log) || escaped_for_state(file.path.native()) != file.path.native() ||
         file.path.native().find('\'') != name.npos)
-        return "name it with another --follow";
+        return "add another --follow for it";
     const std::filesystem::path folder = literal_pattern(file.path.parent_path().native());
     return fmt::format("add --follow '{}'", (folder / pattern_for(name, file.log)).string());
 }
 
 }  // namespace
 
-/// To name an archive that we cannot read would only cause an error.
+/// Ignores archives in unsupported formats, because following them would only cause an error.
 bool UnreadFiles::is_unread(const LogFile& file) const {
     const auto suffix = file.path.extension();
     const auto is_suffix = [&](const char* other) { return suffix == other; };
@@ -51,19 +52,19 @@ void UnreadFiles::check(std::chrono::milliseconds grace) {
     related_since_ = std::move(related);
     for (const auto& [advice, paths] : by_advice) {
         const auto more = paths.size() > 1 ? fmt::format(" (and {} more)", paths.size() - 1) : "";
-        context_.say(
-            fmt::format("{}{} is not read; if it belongs to this log, {}", std::ranges::min(paths), more, advice));
+        context_.warn(fmt::format("{}{} is not being followed; if it belongs to this log, {}", std::ranges::min(paths),
+                                  more, advice));
     }
 }
 
-/// A file that was being read has got a name that no rule knows. So later ones may have such names, too.
+/// Called when a followed file is renamed to an unrecognized name. Looks for newer, unread files with similar names.
 void UnreadFiles::check_siblings(const LogFile& renamed) {
     for (const auto& file : files_.listing().files) {
         if (file.log != renamed.log || file.path.parent_path() != renamed.path.parent_path() || !is_unread(file) ||
             !is_older(renamed, file) || !differs_only_in_digits(file.path.native(), renamed.path.native()))
             continue;
-        return files_.report_loss(fmt::format("{} came after {}, and is not read; to send it, {}", file.path.string(),
-                                              renamed.path.string(), advice_for(file)));
+        return files_.report_loss(fmt::format("{} is newer than {}, but is not being followed; to send it, {}",
+                                              file.path.string(), renamed.path.string(), advice_for(file)));
     }
 }
 
@@ -77,7 +78,7 @@ std::optional<Error> UnreadFiles::unread_successor() const {
             !differs_only_in_digits(file.path.filename().native(), file.log))
             continue;
         return Error{ErrorCode::io_failed,
-                     fmt::format("the log seems to go on in {}, which was not read", file.path.string()),
+                     fmt::format("the log appears to continue in {}, which was not read", file.path.string()),
                      "give --follow a pattern that matches all files of this log, and no others"};
     }
     return std::nullopt;

@@ -1,4 +1,4 @@
-// Warns of files that look as if they belonged to a log, but that the user has not named.
+// Warns about files that appear to belong to a log but are not selected by any `--follow` argument.
 #pragma once
 
 #include "ring/tools/send/follow/log_files.hpp"
@@ -10,9 +10,9 @@ public:
     UnreadFiles(LogFiles& files, const SendState& state, const FollowContext& context)
         : files_{files}, state_{state}, context_{context} {}
 
-    /// After each scan. It names each such file once, when it has been there for `grace`.
+    /// Call this after each scan. It warns once about each file that has existed for at least `grace`.
     void check(std::chrono::milliseconds grace);
-    /// An error if the writer seems to have gone on in a file that is not read.
+    /// Returns an error if the writer appears to have switched to a file that is not followed.
     [[nodiscard]] std::optional<Error> unread_successor() const;
 
 private:
@@ -22,8 +22,8 @@ private:
     LogFiles& files_;
     const SendState& state_;
     const FollowContext& context_;
-    std::map<std::string, FollowTime> related_since_;  ///< by path; `never` once it was named
-    std::set<std::uint64_t> renamed_;                  ///< the keys of the files that have names which no rule knows
+    std::map<std::string, FollowTime> related_since_;  ///< when each path was first seen, or `never` once reported
+    std::set<std::uint64_t> renamed_;                  ///< keys of the files with unrecognized names
 };
 
 }  // namespace anel::command

@@ -1,0 +1,71 @@
+// Decides whether an unknown file is new, or continues or duplicates a file that was already sent (its *original*).
+// The rules are listed in docs/reference/sending.md, and verdict_test.cpp checks them against that table.
+#pragma once
+
+namespace anel::command {
+
+/// The length of a file, compared with the part of its original that was sent.
+enum class Length { shorter, equal, longer };
+
+/// What is known about a file and one candidate for its original.
+struct MatchFacts {
+    bool has_original = true;  ///< A known file has a suitable name and the same first lines.
+    Length length = Length::equal;
+    bool contents_differ = false;    ///< The part that both files should share could not be shown to match.
+    bool has_same_path = false;      ///< The file has replaced the original.
+    bool has_same_mtime = false;     ///< The file has the original's mtime, possibly rounded down to the second.
+    bool shares_many_lines = false;  ///< The files share more lines than a header would explain.
+    bool resembles_another = false;  ///< The file shares more lines with a candidate that was ruled out.
+    bool is_archive = false;
+    bool matches_pattern = false;  ///< The file was selected by a pattern rather than by name.
+    bool may_be_growing = false;   ///< The file was just written to, and the sender has time to wait.
+
+    bool original_exists = false;
+    bool original_is_archive = false;
+    bool original_is_unsent = false;      ///< None of the original has been acknowledged yet.
+    bool original_is_being_sent = false;  ///< The original's position is about to advance.
+    bool original_may_have_rest = false;  ///< The original is open, and is at least as long as the file.
+    bool original_is_continued = false;   ///< An incomplete copy has already resumed from the original's position.
+    bool original_is_finished = false;    ///< The original is finished, or is itself a duplicate.
+    bool original_is_large = false;       ///< More was sent than a repeated job is likely to print.
+    bool original_is_from_1_0 = false;    ///< Release 1.0 saved the original's entry, and this run never saw the file.
+};
+
+enum class Verdict {
+    new_file,      ///< Send the whole file, unless another candidate turns out to be its original.
+    continuation,  ///< Send only the data after the original's position.
+    duplicate,     ///< Send nothing, and compare again if the file grows.
+    wait,          ///< Decide later.
+};
+
+/// The rule that produced a verdict, in the order of the table in the reference.
+enum class MatchRule {
+    no_original,
+    original_first,
+    partial_line,
+    copy_in_progress,
+    different_contents,
+    already_continued,
+    grown_since_1_0,
+    moved_since_1_0,
+    longer_replacement,
+    restored,
+    rewritten,
+    shared_header,
+    next_run,
+    longer_copy,
+    longer_than_original,
+    short_sibling,
+    copy,
+};
+
+struct Classification {
+    Verdict verdict;
+    MatchRule rule;
+};
+
+/// Applies the first rule that fits. A `wait` verdict never depends on `contents_differ`, so the caller can postpone
+/// the final hash comparison until it gets another verdict.
+[[nodiscard]] Classification classify(const MatchFacts& facts);
+
+}  // namespace anel::command
