@@ -33,9 +33,7 @@ using LedgerAction = std::variant<AskGrant, CatchUp, DecideRound, RotateSegment,
                                   SyncRounds, CheckContains, RefreshLedger, FindLastRound, Snapshot>;
 
 /// Whether this action of the core may take several syncs, or read much of the journal.
-[[nodiscard]] inline bool is_slow_call(const LedgerAction& action) {
-    return is_one_of<AskGrant, CatchUp, RotateSegment>(action);
-}
+[[nodiscard]] bool is_slow_call(const auto& action) { return is_one_of<AskGrant, CatchUp, RotateSegment>(action); }
 
 class LedgerCalls {
 public:
