@@ -78,7 +78,7 @@ class Night(unittest.TestCase):
             leader = ring.engine.wait_leader("ANEL_orders").id
             first, second = (ring.engine.servers[(leader + step) % 3] for step in (1, 2))
             first.kill()
-            told = f"only 2 of 3 copies of the log are up to date, so stop no other server. The server s{first.id} is away"
+            told = f"only 2 of 3 replicas of the log are up to date, so do not stop another server. The server s{first.id} is unreachable"
             wait_until(lambda: told in findings(ring.nodes[leader]), "the doctor names the server")
             self.assertEqual(ring.anel("status", *LONG_TIMEOUT).returncode, 1)
             wait_until(lambda: ring.anel("status", "--healthy", *LONG_TIMEOUT).returncode == 0, "all nodes stay in service")
@@ -97,7 +97,7 @@ class Night(unittest.TestCase):
         with ring:
             wait_until(lambda: "other nodes cannot reach this one at 192.0.2.1" in ring.log_tail(2, 1000), "its log")
             wait_until(lambda: "Here, set ANEL_ADVERTISE" in findings(lost), "its doctor")
-            wait_until(lambda: "node 2 runs, but cannot be reached at 192.0.2.1" in findings(ring.nodes[0]), "another")
+            wait_until(lambda: "node 2 is running, but cannot be reached at 192.0.2.1" in findings(ring.nodes[0]), "another")
             lost.stop()
             lost.environment["ANEL_ADVERTISE"] = "127.0.0.1"
             lost.start()

@@ -150,7 +150,7 @@ class FullDisk(unittest.TestCase):
                            "no node has free space")
             for node in ring.nodes:
                 self.assertEqual(ring.get("/readyz", node.id)[0::2],
-                                 (503, "operational: the data folder has no free space; the log says what is used up\n"))
+                                 (503, "operational: the data folder has no free space; see the node's log for details\n"))
                 self.assertEqual(ring.get("/healthz", node.id)[0], 200)
             healthy = ring.anel("status", "--healthy", "--timeout", str(TIMEOUT))
             self.assertEqual(healthy.returncode, 1)

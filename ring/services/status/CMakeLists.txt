@@ -8,7 +8,7 @@ add_custom_command(
   VERBATIM)
 add_library(ring_status STATIC
   http_access.cpp page_server.cpp metrics_json.cpp health_monitor.cpp metrics_text.cpp cluster_health.cpp output_tail.cpp
-  report_text.cpp ring_picture.cpp status_page.cpp ${page_source})
+  last_round.cpp report_text.cpp ring_picture.cpp status_page.cpp ${page_source})
 target_link_libraries(ring_status
   PUBLIC anel_common ring_daemon ring_http ring_retention nlohmann_json::nlohmann_json
-  PRIVATE ring_ledger fmt::fmt prometheus-cpp::core Threads::Threads)
+  PRIVATE ring_ledger ring_reading fmt::fmt prometheus-cpp::core Threads::Threads)

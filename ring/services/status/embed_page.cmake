@@ -1,11 +1,11 @@
 # Writes the status page's files into a C++ source. Usage: cmake -D FOLDER=... -D OUT=... -P embed_page.cmake
-set(source "// Made from ring/services/status/page/ by the build.\n#include \"ring/services/status/page.hpp\"\n\nnamespace anel::page {\n")
+set(source "// Generated from ring/services/status/page/ by the build.\n#include \"ring/services/status/page.hpp\"\n\nnamespace anel::page {\n")
 foreach(pair "html;index.html" "script;page.js" "style;page.css")
   list(GET pair 0 name)
   list(GET pair 1 file)
   file(READ "${FOLDER}/${file}" text)
   if(text MATCHES "\\)anel_page\"")
-    message(FATAL_ERROR "${FOLDER}/${file}: it must not contain the text that ends a raw string of the source")
+    message(FATAL_ERROR "${FOLDER}/${file}: the file must not contain the raw string delimiter anel_page")
   endif()
   string(APPEND source "const std::string_view ${name} = R\"anel_page(${text})anel_page\";\n")
 endforeach()

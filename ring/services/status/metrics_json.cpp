@@ -5,7 +5,7 @@ namespace {
 
 using Json = nlohmann::ordered_json;
 
-/// [[bucket, count], ...] of the buckets that are not empty.
+/// Returns the non-empty buckets as [[bucket, count], ...].
 Json buckets_of(const Histogram& histogram) {
     auto list = Json::array();
     for (std::size_t bucket = 0; bucket < Histogram::bucket_count; ++bucket) {
@@ -54,6 +54,7 @@ std::string metrics_json(const Report& report, const ProcessInfo& process) {
     status.erase("living");
     return as_text({{"status", status},
                     {"token", token_of(report.token)},
+                    {"written", {ring.written_first.value, ring.written_last.value}},
                     {"views", views_of(report.views)},
                     {"acks", ring.acks},
                     {"rejects", ring.rejects},

@@ -27,7 +27,7 @@ public:
     void counter(const char* name, const char* help, std::uint64_t value) {
         add(name, help, MetricType::Counter).counter.value = static_cast<double>(value);
     }
-    /// The histogram has microseconds, and Prometheus gets seconds.
+    /// Converts the histogram from microseconds to seconds.
     void durations(const char* name, const char* help, const Histogram& histogram) {
         constexpr unsigned first = 4;  // 16 us
         constexpr unsigned last = 24;  // 16.8 s
@@ -38,7 +38,7 @@ public:
         }
         close(out, histogram, seconds_per_us);
     }
-    /// The histogram knows how many values are below 8, say. Prometheus wants to know how many are 7 or less.
+    /// Histogram's upper bounds are exclusive and Prometheus's are inclusive, so "below 8" becomes le="7".
     void sizes(const char* name, const char* help, const Histogram& histogram) {
         constexpr unsigned first = 2;  // 3
         constexpr unsigned last = 18;  // 262,143
@@ -54,7 +54,7 @@ public:
         metric.label.push_back({label, std::string{value}});
         metric.gauge.value = 1;
     }
-    /// One gauge for each reader, with its name as a label.
+    /// Adds one gauge per reader, labelled with the reader's name.
     void of_readers(const char* name, const char* help, const std::vector<ReaderName>& readers, const auto& value_of) {
         if (readers.empty()) return;
         auto& family = families_.emplace_back(MetricFamily{std::string{"anel_"} + name, help, MetricType::Gauge, {}});

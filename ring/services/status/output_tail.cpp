@@ -15,15 +15,15 @@ constexpr std::uint64_t tail_bytes = 16 * 1024;
 constexpr std::size_t line_bytes_max = 400;
 constexpr const char* ellipsis = "\u2026";
 
-std::string cut(std::string line) {
-    if (line.size() <= line_bytes_max) return line;
-    auto end = line_bytes_max;
-    // Do not cut a UTF-8 character in two.
-    while (end > 0 && (static_cast<unsigned char>(line[end]) & 0xc0U) == 0x80U) --end;
-    return line.substr(0, end) + ellipsis;
-}
-
 }  // namespace
+
+std::string shortened_for_page(std::string_view text) {
+    if (text.size() <= line_bytes_max) return std::string{text};
+    auto end = line_bytes_max;
+    // Avoid splitting a UTF-8 character.
+    while (end > 0 && (static_cast<unsigned char>(text[end]) & 0xc0U) == 0x80U) --end;
+    return std::string{text.substr(0, end)} + ellipsis;
+}
 
 OutputTail read_output_tail(const std::string& path, std::size_t lines_max) {
     const Descriptor file{open_guarded(AT_FDCWD, path.c_str(), O_RDONLY | O_CLOEXEC, 0)};
@@ -33,10 +33,10 @@ OutputTail read_output_tail(const std::string& path, std::size_t lines_max) {
     OutputTail tail{status->bytes, {}};
     std::string text(status->bytes - from, '\0');
     text.resize(read_at(file.get(), std::as_writable_bytes(std::span{text}), from, path).value_or(0));
-    // Skip what may be the rest of a longer line at the beginning, and an unfinished line at the end.
+    // Skip the first line, which may be partial, and any unterminated line at the end.
     std::size_t at = from == 0 ? 0 : text.find('\n') + 1;
     for (auto end = text.find('\n', at); end != std::string::npos; end = text.find('\n', at)) {
-        tail.lines.push_back(cut(text.substr(at, end - at)));
+        tail.lines.push_back(shortened_for_page(text.substr(at, end - at)));
         at = end + 1;
     }
     if (tail.lines.size() > lines_max) {

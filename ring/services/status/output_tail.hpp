@@ -4,15 +4,18 @@
 #include <cstddef>
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace anel {
 
 struct OutputTail {
-    std::uint64_t bytes = 0;         ///< size of the file; 0 if there is none
-    std::vector<std::string> lines;  ///< complete lines, the newest last; long ones are shortened
+    std::uint64_t bytes = 0;         ///< the file size, or 0 if the file does not exist
+    std::vector<std::string> lines;  ///< complete lines, oldest first; long lines are truncated
 };
-/// Reads a few KiB at the end of the file, whatever its size.
+/// Reads only the last few KiB of the file.
 [[nodiscard]] OutputTail read_output_tail(const std::string& path, std::size_t lines_max);
+/// Truncates long text to a few hundred bytes, followed by an ellipsis.
+[[nodiscard]] std::string shortened_for_page(std::string_view text);
 
 }  // namespace anel

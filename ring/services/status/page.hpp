@@ -1,4 +1,4 @@
-// The files of the status page. The build copies them from ring/services/status/page/ into the program.
+// The status page's static files, which the build embeds from ring/services/status/page/.
 #pragma once
 
 #include <string_view>

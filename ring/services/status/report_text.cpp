@@ -42,7 +42,7 @@ nlohmann::ordered_json readers_json(const std::vector<ReaderName>& readers, Sequ
     return list;
 }
 
-/// Adds the fields that only a ring on several machines has.
+/// Adds the fields that are specific to multi-machine rings.
 void add_machines(nlohmann::ordered_json& json, const ClusterHealth& health) {
     json["copies"] = health.copies();
     json["copies_wanted"] = health.copies_wanted();
@@ -56,11 +56,11 @@ std::optional<std::string_view> refuses_because(Readiness readiness) {
     switch (readiness) {
         case Readiness::ready: return std::nullopt;
         case Readiness::no_ring: return "it cannot reach the ring";
-        case Readiness::no_space: return "the data folder has no free space; the log says what is used up";
-        case Readiness::no_sync: return "nothing becomes durable; check the disk";
-        case Readiness::no_ledger: return "the servers that store the ledger do not answer";
-        case Readiness::no_keys: return "no client can be served; the log says why";
-        case Readiness::leaving: return "it was told to stop";
+        case Readiness::no_space: return "the data folder has no free space; see the node's log for details";
+        case Readiness::no_sync: return "syncs are not completing; check the disk";
+        case Readiness::no_ledger: return "the servers that store the ledger are not responding";
+        case Readiness::no_keys: return "no client can be served; see the node's log for details";
+        case Readiness::leaving: return "it is shutting down";
     }
     return std::nullopt;
 }
@@ -73,13 +73,13 @@ std::string_view state_of(const NodeStatus& status) {
 std::vector<std::string> warnings_of(const Report& report, const ProcessInfo& process) {
     auto lines = process.warnings();
     const auto health = process.health.now();
-    // If the servers cannot be reached, the engine's warnings give the better reason.
+    // If the servers are unreachable, prefer the NATS client's warnings, which are more specific.
     if (health.reaches_quorum() || lines.empty()) {
         for (auto& line : health.warnings()) lines.push_back(std::move(line));
     }
     const auto retention = process.retention.seen();
     lines.insert(lines.end(), retention.warnings.begin(), retention.warnings.end());
-    // A named reader may be the cause of a full disk, even if the limit is not reached or is applied by hand.
+    // A named reader can cause a full disk even if the retention limit has not been reached, or pruning is manual.
     const bool is_held_named =
         std::ranges::any_of(lines, [&](const auto& line) { return line.ends_with(retention.held); });
     if (report.node.readiness == Readiness::no_space && !retention.held.empty() && !is_held_named)

@@ -14,11 +14,11 @@ namespace {
 using Json = nlohmann::ordered_json;
 
 constexpr std::size_t views_shown = 12;
-constexpr std::chrono::seconds recent_time{10};  ///< rates and quantiles cover this time
+constexpr std::chrono::seconds recent_time{10};  ///< the window for rates and quantiles
 constexpr std::chrono::seconds rate_time_min{3};
 constexpr const char* histograms[] = {"ack_us", "lap_us", "fsync_us"};
 
-/// The time in milliseconds that this part of the values does not exceed; null if there are no values.
+/// Returns the given quantile in milliseconds, or null if the histogram is empty.
 Json quantile_ms(std::span<const std::uint64_t> buckets, double part) {
     const auto count = std::accumulate(buckets.begin(), buckets.end(), std::uint64_t{0});
     if (count == 0) return nullptr;
@@ -38,26 +38,29 @@ Json quantile_ms(std::span<const std::uint64_t> buckets, double part) {
 
 }  // namespace
 
-void RingPicture::draw_node(NodeId id, const Json& document, Basis& basis, Json& picture) {
+void RingPicture::draw_node(NodeId id, const Json& document, Sample& sample, Json& picture) {
     const auto& status = document.at("status");
-    Grown grown{status.at("incarnation").get<std::string>(), {}};
+    NodeTotals totals{status.at("incarnation").get<std::string>(), {}};
     for (const auto* name : histograms) {
-        auto& buckets = grown.histograms[name];
+        auto& buckets = totals.histograms[name];
         for (const auto& pair : document.at(name))
             buckets.at(pair.at(0).get<std::size_t>()) = pair.at(1).get<std::uint64_t>();
     }
-    basis.nodes[id] = std::move(grown);
-    basis.sequence = std::max(basis.sequence, status.at("sequence").get<std::uint64_t>());
+    sample.nodes[id] = std::move(totals);
+    sample.sequence = std::max(sample.sequence, status.at("sequence").get<std::uint64_t>());
     const auto& token = document.at("token");
     const auto epoch = token.at("epoch").get<std::uint64_t>();
     const auto hop = token.at("hop").get<std::uint64_t>();
-    // Show the newest token. The node before its holder reports the same hop, but not what happened to it since.
-    const std::pair shown{basis.epoch, basis.hop};
+    // Show the newest token. The holder and its predecessor report the same hop, but the holder's state is more recent.
+    const std::pair shown{sample.epoch, sample.hop};
     if (std::pair{epoch, hop} > shown || (std::pair{epoch, hop} == shown && status.value("holder", false))) {
-        basis.epoch = epoch;
-        basis.hop = hop;
+        sample.epoch = epoch;
+        sample.hop = hop;
         picture["token"] = token;
+        picture["token"]["seen_by"] = id.value;
     }
+    // Nodes older than 1.2 do not report this range.
+    if (document.contains("written") && document.at("written").at(1) != 0) document.at("written").get_to(written_[id]);
     keep_views(id, document.at("views"));
     picture["nodes"].push_back({{"id", id.value},
                                 {"answers", true},
@@ -70,7 +73,7 @@ void RingPicture::draw_node(NodeId id, const Json& document, Basis& basis, Json&
 void RingPicture::keep_views(NodeId of, const Json& views) {
     for (const auto& view : views) {
         const auto epoch = view.at("epoch").get<std::uint64_t>();
-        // The coordinator knows why it made the view. A node that joins knows only of its own start.
+        // Prefer the coordinator's reason for a view change. A joining node only knows that it has just started.
         if (view.at("coordinator") == of.value || !views_.contains(epoch)) views_[epoch] = view;
     }
     while (views_.size() > views_shown) views_.erase(views_.begin());
@@ -87,7 +90,7 @@ void RingPicture::add_missing(Json& nodes) const {
     }
 }
 
-RingPicture::Buckets RingPicture::grown(const std::string& histogram) const {
+RingPicture::Buckets RingPicture::increase_of(const std::string& histogram) const {
     Buckets sum{};
     for (const auto& [id, node] : recent_.back().nodes) {
         for (const auto& earlier : recent_) {
@@ -97,17 +100,17 @@ RingPicture::Buckets RingPicture::grown(const std::string& histogram) const {
             const auto& had = old->second.histograms.at(histogram);
             for (std::size_t bucket = 0; bucket < sum.size(); ++bucket)
                 sum[bucket] += has[bucket] - std::min(has[bucket], had[bucket]);
-            break;  // the oldest picture that has this node counts
+            break;  // compare with the oldest sample that includes this node
         }
     }
     return sum;
 }
 
-/// The slope of the straight line that fits the counter best (least squares). The first and the last picture alone
-/// would not do: with one round of five messages each second, the rate would jump with each round that comes or goes.
-Json RingPicture::rate(std::uint64_t Basis::* counter, std::uint64_t first_epoch) const {
+/// Uses a least-squares fit. Comparing only the first and last samples would make the rate jump whenever a round enters
+/// or leaves the window.
+Json RingPicture::rate(std::uint64_t Sample::* counter, std::uint64_t first_epoch) const {
     const auto& last = recent_.back();
-    const auto first = std::ranges::find_if(recent_, [&](const Basis& one) { return one.epoch >= first_epoch; });
+    const auto first = std::ranges::find_if(recent_, [&](const Sample& one) { return one.epoch >= first_epoch; });
     if (last.at - first->at < rate_time_min) return nullptr;
     double count = 0, times = 0, values = 0, squares = 0, products = 0;
     for (auto one = first; one != recent_.end(); ++one) {
@@ -123,48 +126,65 @@ Json RingPicture::rate(std::uint64_t Basis::* counter, std::uint64_t first_epoch
 }
 
 Json RingPicture::point_of(std::uint64_t pending, Moment now) const {
-    const auto ack = grown("ack_us");
+    const auto ack = increase_of("ack_us");
     return {{"t", now.wall_us / 1000},
             {"queue", pending},
-            {"messages", rate(&Basis::sequence, 0)},
-            {"hops", rate(&Basis::hop, recent_.back().epoch)},
+            {"messages", rate(&Sample::sequence, 0)},
+            {"hops", rate(&Sample::hop, recent_.back().epoch)},
             {"ack_p50", quantile_ms(ack, 0.5)},
             {"ack_p99", quantile_ms(ack, 0.99)},
-            {"lap", quantile_ms(grown("lap_us"), 0.5)},
-            {"fsync", quantile_ms(grown("fsync_us"), 0.5)}};
+            {"lap", quantile_ms(increase_of("lap_us"), 0.5)},
+            {"fsync", quantile_ms(increase_of("fsync_us"), 0.5)}};
+}
+
+Json RingPicture::last_round(Sequence own_last) const {
+    // This node's report predates the others, so the writer of `own_last` has already counted that message. Other
+    // nodes' sequences are ignored, because they may include rounds that were written after the writer responded.
+    auto newest = own_last;
+    for (const auto& [id, range] : written_) newest = std::max(newest, Sequence{range.second});
+    auto round = read_round_ ? read_round_(newest) : Json{};
+    if (round.is_null()) return round;
+    const auto first = round.at("first").get<std::uint64_t>();
+    for (const auto& [id, range] : written_) {
+        if (range.first <= first && first <= range.second) round["writer"] = id.value;
+    }
+    return round;
 }
 
 std::string RingPicture::draw(const std::map<NodeId, std::string>& documents, const OutputTail& tail, Moment now) {
-    Basis basis;
-    basis.at = now.steady;
+    Sample sample;
+    sample.at = now.steady;
     Json picture{
         {"served_by", self_.value}, {"version", this_build().version}, {"token", nullptr}, {"nodes", Json::array()}};
     std::uint64_t pending = 0;
-    for (const auto& [id, said] : documents) {
-        const auto document = Json::parse(said, nullptr, false);
+    Sequence own_last;
+    for (const auto& [id, text] : documents) {
+        const auto document = Json::parse(text, nullptr, false);
         try {
-            draw_node(id, document, basis, picture);
+            draw_node(id, document, sample, picture);
             pending += document.at("status").at("pending_messages").get<std::uint64_t>();
+            if (id == self_) document.at("status").at("sequence").get_to(own_last.value);
         } catch (const std::exception&) {
-            // The text is empty, or a node of another version has sent other metrics. The node is shown as silent.
+            // The response is empty or comes from an incompatible version. Show the node as not responding.
             picture["nodes"].push_back({{"id", id.value}, {"answers", false}});
         }
     }
     add_missing(picture["nodes"]);
     picture["nodes_expected"] = nodes_expected_;
-    std::erase_if(recent_, [&](const Basis& one) { return now.steady - one.at > recent_time; });
+    std::erase_if(recent_, [&](const Sample& one) { return now.steady - one.at > recent_time; });
     if (!recent_.empty()) {
-        // The counters must not go back if the only node that knows their last values is silent now.
+        // Keep the counters from decreasing when the node with the latest values stops responding.
         const auto& before = recent_.back();
-        basis.sequence = std::max(basis.sequence, before.sequence);
-        std::tie(basis.epoch, basis.hop) =
-            std::max(std::pair{basis.epoch, basis.hop}, std::pair{before.epoch, before.hop});
+        sample.sequence = std::max(sample.sequence, before.sequence);
+        std::tie(sample.epoch, sample.hop) =
+            std::max(std::pair{sample.epoch, sample.hop}, std::pair{before.epoch, before.hop});
     }
-    recent_.push_back(std::move(basis));
+    recent_.push_back(std::move(sample));
     auto views = Json::array();
     for (const auto& [epoch, view] : views_) views.push_back(view);
     picture["views"] = views;
     picture["output"] = {{"bytes", tail.bytes}, {"lines", tail.lines}};
+    picture["last_round"] = last_round(own_last);
     picture["point"] = point_of(pending, now);
     return as_text(picture);
 }

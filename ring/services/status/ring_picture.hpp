@@ -1,10 +1,11 @@
-// Makes the picture of the whole ring for the status page, from the metrics of each node. Rates and quantiles are
-// computed from the pictures of the last seconds.
+// Combines the metrics of all nodes into the "picture": the JSON snapshot of the ring that the status page displays.
+// Rates and quantiles are computed over the last few seconds.
 #pragma once
 
 #include <array>
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <map>
 #include <nlohmann/json.hpp>
 #include <string>
@@ -18,42 +19,51 @@ namespace anel {
 
 class RingPicture {
 public:
-    RingPicture(NodeId self, std::size_t nodes_expected) : self_{self}, nodes_expected_{nodes_expected} {}
+    /// Describes the round that contains the given message; see read_last_round().
+    using ReadRound = std::function<nlohmann::ordered_json(Sequence)>;
 
-    /// @param documents  from metrics_json() of each node. One whose text is empty is shown as silent.
+    RingPicture(NodeId self, std::size_t nodes_expected, ReadRound read_round = {})
+        : self_{self}, nodes_expected_{nodes_expected}, read_round_{std::move(read_round)} {}
+
+    /// @param documents  each node's metrics_json(), or an empty string if the node did not respond
     /// @return one line of JSON
     [[nodiscard]] std::string draw(const std::map<NodeId, std::string>& documents, const OutputTail& tail, Moment now);
 
 private:
     using Json = nlohmann::ordered_json;
     using Buckets = std::array<std::uint64_t, Histogram::bucket_count>;
-    /// Metrics of one node that only grow.
-    struct Grown {
+    /// A node's cumulative histograms.
+    struct NodeTotals {
         std::string incarnation;
         std::map<std::string, Buckets> histograms;
     };
-    /// The part of a picture with which later ones are compared.
-    struct Basis {
+    /// The counters at one point in time, kept for computing rates.
+    struct Sample {
         Instant at{};
-        std::map<NodeId, Grown> nodes;
+        std::map<NodeId, NodeTotals> nodes;
         std::uint64_t sequence = 0;
         std::uint64_t epoch = 0;
         std::uint64_t hop = 0;
     };
-    void draw_node(NodeId id, const Json& document, Basis& basis, Json& picture);
+    void draw_node(NodeId id, const Json& document, Sample& sample, Json& picture);
     void keep_views(NodeId of, const Json& views);
-    /// While the ring has fewer nodes than expected, adds those as silent that were members last.
+    /// If the ring has fewer nodes than expected, adds its most recent former members as not responding.
     void add_missing(Json& nodes) const;
-    /// What was added to a histogram in the last seconds, on all nodes together.
-    [[nodiscard]] Buckets grown(const std::string& histogram) const;
-    /// By how much a counter grew per second, in the pictures from this epoch on; null: these cover too short a time.
-    [[nodiscard]] Json rate(std::uint64_t Basis::* counter, std::uint64_t first_epoch) const;
-    /// The part of a picture that the charts keep.
+    /// Returns a histogram's increase during the window, summed over all nodes.
+    [[nodiscard]] Buckets increase_of(const std::string& histogram) const;
+    /// Returns a counter's increase per second since `first_epoch`, or null if the samples span too little time.
+    [[nodiscard]] Json rate(std::uint64_t Sample::* counter, std::uint64_t first_epoch) const;
+    /// Returns the next data point for the charts.
     [[nodiscard]] Json point_of(std::uint64_t pending, Moment now) const;
+    /// Returns the last round with its `writer`, if known. @param own_last  the last message known to this node
+    [[nodiscard]] Json last_round(Sequence own_last) const;
 
     NodeId self_;
     std::size_t nodes_expected_;
-    std::deque<Basis> recent_;             ///< the newest last
+    ReadRound read_round_;
+    /// The first and last sequence of the range that each node wrote most recently. Entries outlive their nodes.
+    std::map<NodeId, std::pair<std::uint64_t, std::uint64_t>> written_;
+    std::deque<Sample> recent_;            ///< oldest first
     std::map<std::uint64_t, Json> views_;  ///< by epoch
 };
 

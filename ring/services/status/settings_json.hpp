@@ -1,11 +1,11 @@
-// A ledger's settings in force, as the status of a node and `anel settings --json` have them.
+// Formats a ledger's effective settings for the node status and `anel settings --json`.
 #pragma once
 
 #include "ring/node/settings/ledger_settings.hpp"
 
 namespace anel {
 
-/// The keys are the names of the settings, and `summary`. A limit that is not set is 0.
+/// The result has one key per setting, plus `summary`. Unset limits are reported as 0.
 template <class Json>
 [[nodiscard]] Json settings_json(OutputFormat format, const OutputSettings& settings) {
     const auto rotation = settings.rotation_in_force();

@@ -304,7 +304,7 @@ class Page(unittest.TestCase):
         push_text(ring, via, f"via {via}")
         writer, = (node for node, count in enumerate(written()) if count > before[node])
         self.until(f"at('last_messages').textContent.endsWith('via {via}') && "
-                   f"at('last_writer').textContent === '2. Node {writer}, the holder, wrote it'", "the writer is named")
+                   f"at('last_writer').textContent === '2. Node {writer}, the holder at the time, wrote it'", "the writer is named")
 
     def test_the_page_fits_and_is_readable_in_dark_and_light_on_a_screen_and_on_a_phone(self):
         grounds = set()

@@ -11,7 +11,7 @@ from tests.integration.page.browser import Browser
 from tests.support.http_ring import PageRing
 from tests.support.process import BINARIES, wait_until
 
-WIDTH, HEIGHT = 1200, 1600
+WIDTH, HEIGHT = 1200, 1610
 SHOWN_AFTER_S = 55  # the charts show one minute, and are almost full by then
 
 

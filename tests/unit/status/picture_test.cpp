@@ -149,6 +149,23 @@ BOOST_AUTO_TEST_CASE(the_newest_token_is_shown) {
     zero["token"] = {{"epoch", 2}, {"hop", 3}, {"open", nullptr}};
     one["token"] = {{"epoch", 1}, {"hop", 900}, {"open", nullptr}};
     BOOST_TEST(draw()["token"]["hop"] == 3);
+    BOOST_TEST(draw()["token"]["seen_by"] == 0);
+}
+
+BOOST_AUTO_TEST_CASE(the_writer_of_the_last_round_is_shown_only_if_it_is_known) {
+    picture =
+        RingPicture{NodeId{0}, 0, [](Sequence newest) { return nlohmann::ordered_json{{"first", newest.value}}; }};
+    zero["written"] = {1, 4};
+    one["written"] = {5, 9};
+    const Json by_one{{"first", 9}, {"writer", 1}};
+    BOOST_TEST(draw()["last_round"] == by_one);
+    one["written"] = {1, 0};  // after a restart
+    BOOST_TEST(draw()["last_round"] == by_one);
+    one.erase("written");  // an older release writes the next round
+    zero["status"]["sequence"] = 10;
+    const auto drawn = draw();
+    BOOST_TEST(drawn["last_round"] == (Json{{"first", 10}}));
+    BOOST_TEST(drawn["nodes"][1]["answers"] == true);
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -1,16 +1,17 @@
-// The status page: draws the pictures of the ring that it fetches from the node. Text from nodes and clients is never parsed as HTML.
+// The status page polls the node for a snapshot of the ring (the "picture") and draws it.
+// Text from nodes and clients is never parsed as HTML.
 "use strict";
 
 const SVG = "http://www.w3.org/2000/svg";
 const CENTRE = 200;
 const RADIUS = 138;
 const MEMBER = 27;
-const PAST_MS = 300000; // charts show this much at most, and less after the start
+const PAST_MS = 300000; // the longest period that the charts show
 const PAST_MS_LEAST = 60000;
-const GAP_MS = 12000; // a line of a chart is interrupted where no point came for longer
-const MEAN_MS = 10000; // the node's rates and times cover as much
-const LAPS_SHOWN_MAX = 0.4; // a second; a token that is faster is drawn this slow, so that one can see it move
-const POLL_MS = 500; // between an answer and the next request
+const GAP_MS = 12000; // a longer gap between points breaks a chart's line
+const MEAN_MS = 10000; // matches the node's window for rates and quantiles
+const TRAIL_MS = 450; // the animation ends before the next picture is drawn
+const POLL_MS = 500; // the delay between a response and the next request
 const ANSWER_MS_MAX = 5000;
 const CLOCK_SKEW_MS_MAX = 300000; // the same limit as in anel status
 
@@ -21,7 +22,7 @@ let shown = null; // the newest picture that was drawn
 let latest = null; // the newest picture that was fetched
 let paused = false;
 
-// ---- words and numbers ----------------------------------------------------------------------------------------
+// ---- formatting -----------------------------------------------------------------------------------------------
 
 const whole = new Intl.NumberFormat("en", { maximumFractionDigits: 0 });
 const number = (value) => (value == null ? "–" : whole.format(value));
@@ -70,9 +71,9 @@ function put(element, text) {
   if (element.textContent !== text) element.textContent = text;
 }
 
-// ---- what the picture says ------------------------------------------------------------------------------------
+// ---- ring state -----------------------------------------------------------------------------------------------
 
-/// What is wrong with a node that answers. Each of these makes the ring degraded.
+/// Returns the problems of a responding node. Any of them marks the ring as degraded.
 function faultsOf({ status }, picture) {
   const skew = Math.abs(status.time_ms - picture.point.t);
   return [
@@ -81,7 +82,7 @@ function faultsOf({ status }, picture) {
     ...(status.warnings || []),
   ].filter(Boolean);
 }
-/// Risks in how a node is set up. As in anel status, they are shown but leave the ring healthy.
+/// Returns a node's configuration risks. As in anel status, they do not affect the ring's health.
 function risksOf({ status }) {
   const open = "anyone on the network can write; create a key with anel key new";
   return [status.open_to_network && open, status.power_cut_risk].filter(Boolean);
@@ -93,16 +94,20 @@ function ringOf(picture) {
   const inRing = talking.filter((node) => node.status.state === "operational");
   const newest = inRing.reduce((best, node) => (best && best.status.epoch >= node.status.epoch ? best : node), null);
   const members = newest ? newest.status.members : [];
-  const holder = inRing.find((node) => node.status.epoch === newest.status.epoch && node.status.holder);
   const alive = members.filter((id) => talking.some((node) => node.id === id));
   const token = picture.token && newest && picture.token.epoch === newest.status.epoch ? picture.token : null;
+  // Nodes respond at slightly different times, so several of them, or none, may claim the token. The diagram, its
+  // caption and the table all use the single position that is chosen here.
+  const current = inRing.filter((node) => node.status.epoch === newest.status.epoch);
+  const seenAt = current.find((node) => node.id === token?.seen_by) ?? current.find((node) => node.status.holder);
   return {
     all, members, alive, token,
     expected: Math.max(all.length, picture.nodes_expected),
     epoch: newest ? newest.status.epoch : null,
     gone: all.filter((id) => !alive.includes(id)),
-    holder: holder ? holder.id : null,
-    parked: Boolean(holder && holder.status.parked),
+    tokenAt: seenAt?.id ?? null,
+    held: Boolean(seenAt?.status.holder),
+    parked: Boolean(seenAt?.status.holder && seenAt.status.parked),
     degraded: talking.some((node) => faultsOf(node, picture).length > 0),
     serving: inRing.some((node) => node.status.taking_pushes),
   };
@@ -155,7 +160,7 @@ function drawArcs(ring) {
 function drawMember(ring, node, open) {
   const gone = ring.gone.includes(node.id);
   const [x, y] = placeAt(angleOf(ring, node.id), gone ? RADIUS + 20 : RADIUS);
-  const kind = gone ? "gone" : ring.parked && ring.holder === node.id ? "holder" : "in";
+  const kind = gone ? "gone" : ring.tokenAt === node.id ? "holder" : "in";
   const group = make(at("members"), "g", { class: "member " + kind, transform: `translate(${x} ${y})` });
   group.dataset.node = node.id;
   make(group, "circle", { class: "body", r: MEMBER });
@@ -189,12 +194,12 @@ function roundText(ring, picture) {
   const sentences = [];
   if (ring.parked) {
     const until = picture.point.queue > 0 ? "the next round" : "a message arrives";
-    sentences.push(`The token is parked at node ${ring.holder} until ${until}.`);
+    sentences.push(`The token is parked at node ${ring.tokenAt} until ${until}.`);
   } else {
+    if (ring.tokenAt != null) sentences.push(`The token ${ring.held ? "is" : "was last seen"} at node ${ring.tokenAt}.`);
     if (ring.token?.open) sentences.push(openRoundText(ring, ring.token.open));
     const hops = picture.point.hops;
-    const slowed = hops / ring.members.length > 1.5 * LAPS_SHOWN_MAX && !still.matches;
-    if (hops > 0) sentences.push(`The token makes ${short(hops)} hops per second${slowed ? " (shown in slow motion)" : ""}.`);
+    if (hops > 0) sentences.push(`The token makes ${short(hops)} hops per second.`);
   }
   const linger = Math.max(0, ...picture.nodes.map((node) => node.status?.linger_ms ?? 0));
   if (linger > 0) sentences.push(`Each round waits ${time(linger)} for more messages (ANEL_LINGER_MS).`);
@@ -217,67 +222,61 @@ function drawRing(ring, picture) {
   put(at("picture_text"), ring.members.length > 0 ? `A ring of ${nodes(ring.alive)}.${gone} ${text}` : text + gone);
 }
 
-// ---- the token's way ------------------------------------------------------------------------------------------
-
-const token = { at: 0, last: 0, frame: 0 }; // `at`: its position in the ring; 1.5 is halfway between members[1] and members[2]
-
-function tokenAngle(ring) {
-  const members = ring.members;
-  const index = Math.floor(token.at) % members.length;
-  const from = angleOf(ring, members[index]);
-  const to = angleOf(ring, members[(index + 1) % members.length]);
-  const arc = (to - from + 4 * Math.PI) % (2 * Math.PI) || (members.length === 1 ? 0 : 2 * Math.PI);
-  return from + arc * (token.at % 1);
-}
-function placeToken(ring) {
-  const [x, y] = placeAt(tokenAngle(ring), RADIUS - MEMBER - 14);
+function drawToken(ring) {
+  const [x, y] = placeAt(angleOf(ring, ring.tokenAt), RADIUS - MEMBER - 14);
   for (const id of ["token", "token_glow"]) {
+    at(id).toggleAttribute("hidden", ring.tokenAt == null);
     at(id).setAttribute("cx", x);
     at(id).setAttribute("cy", y);
   }
 }
-/// How to draw the token: its `speed` in members a second, or the member where it rests.
-function tokenMotion(ring, picture) {
-  const hops = picture.point.hops || 0;
-  const rests = ring.parked || hops < 0.2;
-  const rest = ring.holder != null ? ring.members.indexOf(ring.holder) : -1;
-  if (rests || still.matches) return { speed: 0, rest };
-  return { speed: Math.min(hops, LAPS_SHOWN_MAX * ring.members.length), rest: -1 };
-}
-function animateToken(now) {
-  token.frame = 0;
-  if (!shown || paused || document.body.classList.contains("stale") || shown.ring.members.length === 0) return;
-  const { ring, picture } = shown;
-  const length = ring.members.length;
-  const motion = tokenMotion(ring, picture);
-  const passed = Math.min(Math.max(now - token.last, 0) / 1000, 0.1);
-  token.last = now;
-  token.at %= length;
-  let moves = motion.speed > 0;
-  if (moves) {
-    token.at += motion.speed * passed;
-  } else if (motion.rest >= 0) {
-    const left = (motion.rest - token.at + length) % length;
-    const step = 1.5 * passed * Math.max(left, 1);
-    moves = !still.matches && left > step && length - left > 0.02;
-    token.at = moves ? token.at + step : motion.rest;
+/// Lights up, in order, the links that the token has crossed since the previous picture, up to one lap.
+function drawTrail(ring, before) {
+  if (still.matches || ring.tokenAt == null || !ring.token || before?.epoch !== ring.token.epoch) return;
+  const arcs = [...at("arcs").children];
+  const hops = Math.min(ring.token.hop - before.hop, arcs.length);
+  const step = TRAIL_MS / (hops + 2);
+  for (let hop = 0; hop < hops; ++hop) {
+    const arc = arcs.at(ring.members.indexOf(ring.tokenAt) - hops + hop);
+    arc?.animate([{ offset: 0.3, stroke: "var(--token)", strokeWidth: 5 }], { delay: hop * step, duration: 3 * step });
   }
-  placeToken(ring);
-  if (moves) token.frame = requestAnimationFrame(animateToken);
 }
-function moveToken(ring) {
-  const known = ring.members.length > 0;
-  at("token").toggleAttribute("hidden", !known);
-  at("token_glow").toggleAttribute("hidden", !known);
-  if (!known || token.frame) return;
-  token.last = performance.now();
-  token.frame = requestAnimationFrame(animateToken);
+
+// ---- the last round -------------------------------------------------------------------------------------------
+
+function drawLastRound(round) {
+  const key = JSON.stringify(round);
+  if (at("last").dataset.key === key) return; // redrawing would clear a selection
+  at("last").dataset.key = key;
+  at("last_none").hidden = Boolean(round);
+  at("last_steps").hidden = !round;
+  put(at("last_number"), round ? `round ${number(round.round)}` : "");
+  if (!round) return;
+
+  put(at("last_collected"), `1. The token collected ${count(round.count, "message")}`);
+  at("last_bids").replaceChildren();
+  for (const bid of round.bids) make(at("last_bids"), "li", {}, `Node ${bid.node} added ${count(bid.count, "message")}`);
+
+  const writer = round.writer == null ? "The holder" : `Node ${round.writer}, the holder at the time,`;
+  put(at("last_writer"), `2. ${writer} ${round.count === 1 ? "wrote it" : "sorted them by timestamp and wrote them"}`);
+  const hasTimestamps = round.messages.some((message) => "timestamp" in message); // the classic format omits them
+  at("last_timestamp").hidden = !hasTimestamps;
+  at("last_messages").replaceChildren();
+  for (const message of round.messages) {
+    const row = make(at("last_messages"), "tr");
+    make(row, "th", { scope: "row" }, number(message.sequence));
+    make(row, "td", {}, `node ${message.node}`);
+    if (hasTimestamps) make(row, "td", { class: "timestamp" }, message.timestamp);
+    make(row, "td", { class: "payload" }, message.text);
+  }
+  const omitted = round.count - round.messages.length;
+  put(at("last_more"), omitted > 0 ? `and ${number(omitted)} more` : "");
 }
 
 // ---- charts ---------------------------------------------------------------------------------------------------
 
 const compact = new Intl.NumberFormat("en", { notation: "compact" });
-// How a unit is written: `text` for a measured value, `tick` for a round one on an axis. An axis reaches at least `least`.
+// `text` formats a measured value, and `tick` formats an axis label. `least` is the minimum range of the axis.
 const AMOUNT = { text: short, tick: compact.format, least: 4 };
 const TIME = { text: time, tick: (ms) => (ms >= 1000 ? ms / 1000 + " s" : ms + " ms"), least: 1 };
 const CHARTS = [
@@ -309,7 +308,7 @@ function makeCharts() {
     chart.xLabels = makeAxis(figure, "x_axis");
   }
 }
-/// The top of an axis: a round number whose half is round, too.
+/// Rounds an axis maximum up so that both it and its midpoint are round numbers.
 function niceTop(value) {
   const power = 10 ** Math.floor(Math.log10(value));
   return [1, 2, 4, 6, 8, 10].map((step) => step * power).find((step) => step >= value);
@@ -354,7 +353,7 @@ function drawCharts() {
 }
 function keepPoint(point) {
   points.push(point);
-  // Each round empties the queue, so its single values would be drawn as a saw.
+  // Each round empties the queue, so the raw values would form a sawtooth.
   const recent = points.filter((one) => point.t - one.t < MEAN_MS);
   point.queue_mean = recent.reduce((sum, one) => sum + one.queue, 0) / recent.length;
   while (points.length > 0 && point.t - points[0].t > PAST_MS) points.shift();
@@ -375,7 +374,7 @@ function drawNodes(ring, picture) {
     }
     const status = node.status;
     make(row, "td", {}, status.state + (status.refuses_because ? ", not accepting messages" : ""));
-    make(row, "td", {}, status.holder ? (status.parked ? "parked here" : "here") : "");
+    make(row, "td", {}, node.id !== ring.tokenAt ? "" : ring.parked ? "parked here" : ring.held ? "here" : "last seen here");
     for (const text of [number(status.epoch), number(status.round), number(status.durable_round),
       number(status.pending_messages), number(node.acks), number(node.rejects + node.busys), number(status.clients),
       span(status.uptime_ms)]) {
@@ -385,7 +384,7 @@ function drawNodes(ring, picture) {
   });
   at("nodes").tBodies[0].replaceChildren(...rows);
 }
-/// The nodes of one folder have the same readers. On several machines each folder has its own.
+/// Nodes that share a data folder report the same readers. In a multi-machine ring, each node has its own.
 function drawReaders(picture) {
   const rows = new Map();
   for (const node of picture.nodes.filter((one) => one.answers)) {
@@ -436,12 +435,15 @@ function drawWarnings(lines) {
 }
 function draw(picture) {
   const ring = ringOf(picture);
+  const before = shown?.ring.token;
   shown = { ring, picture };
   put(at("served"), `as seen from node ${picture.served_by}`);
   put(at("version"), `Anel ${picture.version}`);
   drawWarnings(warningsOf(ring, picture));
   drawRing(ring, picture);
-  moveToken(ring);
+  drawToken(ring);
+  drawTrail(ring, before);
+  drawLastRound(picture.last_round);
   drawCharts();
   drawNodes(ring, picture);
   drawReaders(picture);
@@ -451,7 +453,7 @@ function draw(picture) {
   drawViews(picture.views);
 }
 
-// ---- asking the node ------------------------------------------------------------------------------------------
+// ---- polling --------------------------------------------------------------------------------------------------
 
 /// Shows the health in the header and in the tab's title. With a `problem`, the rest of the page is marked as stale.
 function showHealth([kind, word], problem = "") {
@@ -463,8 +465,8 @@ function showHealth([kind, word], problem = "") {
   at("notice").hidden = !problem;
   document.body.classList.toggle("stale", Boolean(problem));
 }
-/// On this machine the page goes on at a node that answers. Its port is as far from ours as the nodes' ports are apart, or
-/// in containers, where all have the same one, their numbers.
+/// Fails over to another local node's page. The port is derived from the difference between the nodes' HTTP ports. In
+/// containers, all nodes use the same internal port, so the difference between their ids is used instead.
 async function goToAnotherNode() {
   const all = latest ? latest.nodes.filter((node) => node.answers && node.status.http_port) : [];
   const own = all.find((node) => node.id === latest.served_by);
@@ -477,7 +479,7 @@ async function goToAnotherNode() {
     if (await probe.then(() => true, () => false)) return location.replace(page);
   }
 }
-/// The node's picture of the ring; null if there is none, and then the page says why.
+/// Fetches a snapshot of the ring. On failure, shows the error and returns null.
 async function fetchPicture() {
   try {
     const answer = await fetch("/picture", { signal: AbortSignal.timeout(ANSWER_MS_MAX) });
@@ -490,7 +492,7 @@ async function fetchPicture() {
   return null;
 }
 async function poll() {
-  // A background tab polls, too, or its title would go stale. Browsers slow its timers down.
+  // Keep polling in a background tab, so that the title stays current.
   const picture = await fetchPicture();
   setTimeout(poll, POLL_MS);
   if (!picture) return;
