@@ -169,7 +169,7 @@ struct Ack {
     Round round;
     SequenceRuns runs{};     ///< ledger sequences of the messages ending at `last`; empty if only `sequence` is known
     std::uint64_t hash = 0;  ///< the round's hash; with the ledger id and `sequence`, it forms the client's cursor
-    std::string holder{};    ///< the address that a busy client may redirect to, or empty
+    std::string holder{};    ///< the address that a client may redirect to, or empty
     friend bool operator==(const Ack&, const Ack&) = default;
 };
 struct Busy {

@@ -15,6 +15,14 @@ EPOCH = datetime.fromtimestamp(0, timezone.utc)
 MICROSECOND = timedelta(microseconds=1)
 
 
+class TextReader(anel.Reader):
+    """Parses the text of the output, as a reader does at a node before 1.2."""
+
+    def __init__(self, feeds, **options):
+        super().__init__(feeds, **options)
+        self._tailer._connected = lambda _: None
+
+
 class AsyncioReader:
     def __init__(self, feeds, **options):
         self.reader = anel.aio.Reader(feeds, **options)

@@ -1,4 +1,4 @@
-"""Gets the messages back from the text of a round, in either format of the output (docs/DESIGN.md, section 8)."""
+"""Messages, and the parser for nodes before 1.2, whose feeds only send the text of the output (docs/DESIGN.md)."""
 
 from __future__ import annotations
 
@@ -17,31 +17,26 @@ _JSONL = re.compile(
     rb'\{"sequence":(\d{1,20}),"round":\d{1,20},"time":"[^"]+","node":(\d{1,20}),"client' + _VALUE
     + rb',"client_sequence":(\d{1,20}),"timestamp":(-?\d{1,19}),"message(_base64)?":"(.*)"\}\n'
 )
-# The same for a text without base64, and without escapes in its client ids. They begin only at the start of a line.
-_PLAIN_CLASSIC = re.compile(b"(?m)^" + _CLASSIC.pattern)
-_PLAIN_JSONL = re.compile(b"(?m)^" + _JSONL.pattern.replace(_VALUE, rb'":"([^"\\]*)"').replace(b"(_base64)?", b""))
 _ESCAPE = re.compile(rb'\\(?:([nrt\\"])|x([0-9a-fA-F]{2})|u([0-9a-fA-F]{4})|)')
 _LETTERS = {b"n": b"\n", b"r": b"\r", b"t": b"\t", b"\\": b"\\", b'"': b'"'}
-_OTHER_ESCAPE = re.compile(rb'\\[^"]')  # than that of a quotation mark
-_decode_json = json.JSONDecoder().decode
 
 
 class Message(NamedTuple):
-    """A durable message. The last three fields are None in the format `classic`, which does not have them."""
+    """A durable message. The last three fields are None in the `classic` format, which does not store them."""
 
     sequence: int
     round: int
-    time: datetime  # of its round, by the ring's clock
-    node: int  # the node that took it
+    time: datetime  # when its round was written, by the ring's clock
+    node: int  # the node that received it
     payload: bytes  # byte for byte as it was pushed
-    cursor: str  # a reader that starts here continues after this message
+    cursor: str  # pass this as `start` to resume after this message
     client_id: str | None = None
     client_sequence: int | None = None
-    timestamp: int | None = None  # the `time` of its push
+    timestamp: int | None = None  # the `time` that the client sent with it
 
 
 class RoundText(NamedTuple):
-    """The messages of a round, or some of them in a row, as the output has them."""
+    """Consecutive messages of one round, as they appear in the output."""
 
     round: int
     time: datetime
@@ -51,40 +46,13 @@ class RoundText(NamedTuple):
     text: bytes
 
     def messages(self, ledger: str) -> Iterator[Message]:
-        """@raise Unreadable: the rest of the text is not what a ring writes."""
+        """@raise Unreadable: if the rest of the text cannot be parsed."""
         try:
-            yield from self._parse_plain(ledger) or self._parse(ledger)
+            yield from self._parse(ledger)
         except ValueError:
             which = f"sequence {self.last}" if self.first == self.last else f"sequences {self.first} to {self.last}"
             why = f"the text of round {self.round} is not what a ring writes"
             raise Unreadable("damaged", f"{which} cannot be read: {why}", self.last + 1) from None
-
-    def _parse_plain(self, ledger: str) -> list[Message]:
-        """The usual round, in less than half the time. Empty: it is no such round."""
-        text, number, time, digest = self.text.removesuffix(_SEPARATOR), self.round, self.time, self.hash
-        sequences = range(self.first, self.last + 1)
-        is_jsonl = text.startswith(b"{")
-        if not text.endswith(b"\n") or text.count(b"\n") != len(sequences) * (1 if is_jsonl else 2):
-            return []
-        new = tuple.__new__  # Message(...) would call a function in Python
-        if is_jsonl:
-            found = _PLAIN_JSONL.findall(text)
-            if b"\\" in text:
-                found = [(*fields[:-1], _json_string(fields[-1])) for fields in found]
-            messages = [
-                new(Message, (sequence, number, time, int(node), payload, f"{ledger}:{sequence}:{digest}",
-                              client.decode("utf-8", "surrogateescape"), int(client_sequence), int(timestamp)))
-                for sequence, (named, node, client, client_sequence, timestamp, payload)
-                in zip(sequences, found) if int(named) == sequence
-            ]
-        elif b"\\" in text:
-            return []
-        else:
-            messages = [
-                new(Message, (sequence, number, time, int(node), payload, f"{ledger}:{sequence}:{digest}", None, None, None))
-                for sequence, (node, payload) in zip(sequences, _PLAIN_CLASSIC.findall(text))
-            ]
-        return messages if len(messages) == len(sequences) else []
 
     def _parse(self, ledger: str) -> Iterator[Message]:
         at = 0
@@ -104,15 +72,9 @@ class RoundText(NamedTuple):
 
 
 def _value(base64_suffix: bytes | None, text: bytes) -> bytes:
-    return base64.b64decode(text, validate=True) if base64_suffix else _json_string(text)
-
-
-def _json_string(text: bytes) -> bytes:
-    """The bytes of a JSON string, given without its quotation marks. A JSON payload has about a hundred escapes, which is
-    too many for a loop in Python."""
-    if not _OTHER_ESCAPE.search(text) and not text.endswith(b"\\"):
-        return text.translate(None, b"\\")  # twice as fast as the json module
-    string: str = _decode_json(f'"{text.decode()}"')
+    if base64_suffix:
+        return base64.b64decode(text, validate=True)
+    string: str = json.loads(f'"{text.decode()}"')
     return string.encode(errors="surrogatepass")
 
 

@@ -1,4 +1,4 @@
-"""Reads the durable messages of a ring, in order, from the feeds of its nodes. The Tailer decides; this does I/O."""
+"""Reads the durable messages of a ring, in order, from the feeds of its nodes. This module performs the I/O for Tailer."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ SOCKET_OPTIONS: dict[int, int] = {
     zmq.HEARTBEAT_TTL: 20_000,  # a node may forget this reader after this much silence
 }
 
-_process = os.getpid()  # to ask the system would take as long as to parse a message
+_process = os.getpid()  # cached, because the system call costs as much as decoding a message
 os.register_at_fork(after_in_child=lambda: globals().update(_process=os.getpid()))
 
 
@@ -39,7 +39,7 @@ class _Line:
 
     def __init__(self, asker: Asker, key: Key | None) -> None:
         self._asker = asker
-        self._context: zmq.Context[Any] | None = None  # while it is used
+        self._context: zmq.Context[Any] | None = None  # created on first use
         resolver = Resolver(lambda: None, answer_lasts=math.inf)  # the next read may come at any time
         self._links = Links(self._own_context, key, SOCKET_OPTIONS, resolver)
 
@@ -50,11 +50,11 @@ class _Line:
             self._context = None
 
     def descriptors(self) -> list[int]:
-        """They signal what arrives after a cycle that has not returned 0."""
+        """Returns the descriptors to wait on after cycle() has returned a positive time."""
         return self._links.descriptors()
 
     def cycle(self) -> float:
-        """Does what can be done without waiting. @return the seconds until there is more to do, if nothing arrives."""
+        """Performs all pending work without blocking. @return the seconds until the next timeout."""
         try:
             # Answers come before timeouts: if this program was busy, the node may have answered long ago.
             while not self._receive():
@@ -100,18 +100,18 @@ def _warn(text: str) -> None:
 
 
 class ReaderShell:
-    """What the readers for threads and for asyncio share: everything but waiting."""
+    """The base of the threaded and asyncio readers, which differ only in how they wait."""
 
     def __init__(self, feeds: str | Iterable[str], *, start: Start = "oldest", key: KeyFile | None = None,
                  name: str | None = None) -> None:
-        """No node is asked before the first read.
+        """Creates a reader, which connects on the first read.
 
-        feeds: "host:port" with each node's ANEL_FEED_PORT, written as the nodes of a client are.
-        start: "oldest", the oldest message that was not removed; "end", after the last one that is durable when the
-            first node answers; a sequence; a datetime, by the ring's clock; or the cursor of a message, to go on after.
-        key: the file that `anel key new` made for this client, if any.
-        name: the reader commits its cursor under this name, and retention removes nothing after it. `start` then counts
-            only for a new name, unless it is a cursor. A message is taken as handled when the next one is asked for.
+        feeds: the "host:port" of each node's ANEL_FEED_PORT, in the same syntax as a client's nodes.
+        start: "oldest" for the oldest retained message, "end" for new messages only, a sequence number, a datetime
+            (by the ring's clock), or the cursor of a message to resume after that message.
+        key: the key file that `anel key new` created, if the ring uses keys.
+        name: commits the cursor under this name, so that retention keeps all unread messages. If the name already
+            exists, `start` is ignored unless it is a cursor. A message counts as handled once you read the next one.
         """
         addresses = parse_nodes(feeds)
         self._tailer = Tailer(addresses, start)
@@ -126,17 +126,17 @@ class ReaderShell:
 
     @property
     def last_error(self) -> Error | None:
-        """Why no node has answered lately, with the code `unreachable`; None if all is well."""
+        """An `unreachable` error while no node is responding, and otherwise None."""
         text = self._tailer.error_text or (self._name.error_text if self._name else "")
         return Error("unreachable", text) if text else None
 
     def close(self) -> None:
-        """Ends the connection. A later read continues from the same cursor."""
+        """Closes the connection. A later read resumes from the same cursor."""
         self._reading.close()
         self._naming.close()
 
     def _steps(self, timeout: float | None) -> Iterator[Message | float]:
-        """One read: the seconds to wait for `_descriptors`, again and again, and then the message if one came."""
+        """Performs one read. Yields each time to wait on `_descriptors`, in seconds, and finally the message, if any."""
         check_process(self._process)
         timeout = checked_timeout(timeout)
         until = math.inf if timeout is None else monotonic() + timeout
@@ -157,7 +157,7 @@ class ReaderShell:
         yield message
 
     def _steps_of_done(self, timeout: float | None) -> Iterator[float | None]:
-        """The same for done(). None: the cursor is committed."""
+        """Like `_steps`, but for done(). Yields None once the cursor is committed."""
         check_process(self._process)
         timeout = checked_timeout(timeout)
         until = math.inf if timeout is None else monotonic() + timeout
@@ -171,7 +171,7 @@ class ReaderShell:
         yield None
 
     def _take_name(self, name: Name) -> float:
-        """One step of the start: fetches the committed cursor, finds where to begin, and then commits that."""
+        """Performs the next startup step: fetching the committed cursor, finding the start, or committing it."""
         if not name.has_fetched:
             wait = self._cycle(self._naming)
             if name.committed:
@@ -181,7 +181,7 @@ class ReaderShell:
         return self._cycle(self._naming if name.done else self._reading)
 
     def _pass(self, name: Name) -> None:
-        """Now and then, reads the last answer and commits the present cursor. It never waits."""
+        """Periodically commits the current cursor, without blocking."""
         if monotonic() < self._pass_at:
             return
         self._pass_at = monotonic() + COMMIT_INTERVAL
@@ -200,19 +200,19 @@ class ReaderShell:
 
 
 class Reader(ReaderShell):
-    """Gives each message once and in order, and waits at the end for more. For one thread at a time.
+    """Returns each message once and in order, and then waits for new ones. A reader is not thread-safe.
 
         with Reader("127.0.0.1:7000..7004") as reader:
             for message in reader:
                 print(message.sequence, message.payload)
 
-    When a node is silent, gone, or cannot help, it goes to the next one, and continues with the same message.
+    If a node fails or stops responding, the reader resumes from the same message on another node.
     """
 
     def read(self, timeout: float | None = None) -> Message | None:
-        """The next message; None: none came within `timeout` seconds. Then `last_error` says whether nodes answered.
+        """Returns the next message, or None after `timeout` seconds. Check `last_error` to detect an outage.
 
-        @raise Unreadable: no node can give the next message.
+        @raise Unreadable: no node can deliver the next message.
         """
         # If the message is here and nothing else is due, this is much quicker than `_steps`.
         name = self._name
@@ -226,10 +226,10 @@ class Reader(ReaderShell):
         return None
 
     def done(self, timeout: float | None = None) -> bool:
-        """For a reader with a name, before it ends: all messages that were given are handled. Without this call the
-        next start repeats the last ones.
+        """Marks all messages read so far as handled. Call this before a named reader exits, or it will repeat the last
+        few messages when it restarts.
 
-        @return false: the folder has not confirmed it within `timeout` seconds.   @raise Unreadable
+        @return False if no node confirms the commit within `timeout` seconds.   @raise Unreadable
         """
         for step in self._steps_of_done(timeout):
             if step is None:

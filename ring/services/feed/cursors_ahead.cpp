@@ -6,7 +6,7 @@ namespace anel {
 namespace {
 
 constexpr std::size_t cursors_ahead_max = 4096;
-/// Each question adds an entry to the log, and readers must not slow the ring.
+/// Limits how often the log is queried. Each query appends an entry, and readers must not slow down the ring.
 constexpr std::chrono::seconds questions_apart{1};
 
 bool has_come(const std::shared_future<Round>& answer) {

@@ -1,9 +1,9 @@
-// A copy of a replicated ledger may end before a reader's cursor for two reasons: it is behind, or all copies went back
-// to an older state. Only the log can tell which.
+// A replica may end before a reader's cursor for two reasons: it is lagging, or all replicas were restored to an older
+// state. Only the replicated log can tell which.
 //
-// For example, a reader shows sequence 50, and the folder ends with 30. The feed answers "nothing new", and asks the
-// log for its last round. When the reader comes again, the folder has that round and still ends with 30. The reader had
-// message 50 before the question was asked, so that message is lost.
+// For example, a reader's cursor is at sequence 50, and the folder ends at 30. The feed returns no messages, and asks
+// the log for its last round. By the next request, the folder contains that round but still ends at 30. The reader
+// received message 50 before the log was asked, so that message has been lost.
 #pragma once
 
 #include <functional>
@@ -29,9 +29,9 @@ public:
 
 private:
     AskLog ask_;
-    /// For each sequence and hash, the answer to the first question after it was shown; invalid: none was asked yet.
+    /// For each sequence and hash, the log's first answer since a reader sent that cursor. Invalid until requested.
     std::map<std::pair<Sequence, std::uint64_t>, std::shared_future<Round>> shown_;
-    std::shared_ptr<std::promise<Round>> asked_;  ///< held, so that a dropped question causes no exception
+    std::shared_ptr<std::promise<Round>> asked_;  ///< kept so that a dropped request does not throw
     std::shared_future<Round> answer_;
     Instant ask_at_{};
 };

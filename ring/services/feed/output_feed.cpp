@@ -19,14 +19,14 @@ namespace {
 
 using std::chrono::milliseconds;
 
-/// A folder that could not be read is tried again after this.
+/// A folder that could not be read is retried after this delay.
 constexpr milliseconds refresh_again_after{80};
 constexpr milliseconds close_linger{200};
 constexpr std::chrono::seconds open_again_after{1};
-/// An idle feed closes the folder. Otherwise a file that it has open would take space forever after its removal.
+/// An idle feed closes the folder. Otherwise, deleted files would keep using disk space.
 constexpr std::chrono::seconds close_folder_after{1};
 
-/// Ends a batch with the message that reaches `bytes` of text.
+/// Truncates a batch after the message that reaches `bytes` of text.
 void shorten(ReadBatch& batch, std::size_t bytes) {
     for (auto round = batch.rounds.begin(); round != batch.rounds.end(); ++round) {
         if (round->text.size() >= bytes) {
@@ -39,7 +39,7 @@ void shorten(ReadBatch& batch, std::size_t bytes) {
     }
 }
 
-/// How many bytes for one sender libzmq has not sent yet. Their blobs may outlive the feed.
+/// The number of bytes that libzmq still has to send to one sender. The blobs may outlive the feed.
 using BytesInFlight = std::shared_ptr<std::atomic<std::uint64_t>>;
 
 Blob counted(Bytes bytes, BytesInFlight& in_flight) {
@@ -93,7 +93,7 @@ private:
     }
 
     /// Waits until there is something to do. If no reader waits for output, only a request wakes this thread.
-    /// @return false: the feed has to stop
+    /// @return false if the feed has to stop
     bool wait() {
         bool stop = false;
         bool woken = false;
@@ -163,7 +163,7 @@ private:
                                   [this](const auto& one) { return serve(one); }));
     }
 
-    /// An answer without messages says where the ledger ends. A node that cannot know that refuses instead.
+    /// An empty answer implies that the ledger ends here, so a node that may be stale returns an error instead.
     ReadResult<void> check_end_is_known() const {
         const auto why_stale = options_.why_stale();
         if (why_stale.empty()) return {};
@@ -173,7 +173,7 @@ private:
                                         why_stale));
     }
 
-    ReadResult<FeedAnswer> answer_to(const FeedRequest& request, const Sender& sender) {
+    ReadResult<Bytes> answer_to(const FeedRequest& request, const Sender& sender) {
         if (port_.has_stale_keys()) return read_failure(ReadFault::unreachable, keys_are_stale);
         if (options_.needs_key && !sender.is_key) {
             return read_failure(ReadFault::unreadable,
@@ -183,14 +183,16 @@ private:
         if (const auto* commit = std::get_if<CommitCursor>(&request)) {
             std::unique_lock<std::mutex> claim;
             if (options_.admit_reader) claim = ANEL_TRY(options_.admit_reader(*commit));
-            return ANEL_TRY(
-                reader_.commit_cursor(*commit, {.is_at_feed = true, .key = sender.is_key ? sender.name : ""}));
+            const auto committed =
+                ANEL_TRY(reader_.commit_cursor(*commit, {.is_at_feed = true, .key = sender.is_key ? sender.name : ""}));
+            return encode(FeedAnswer{committed});
         }
         if (const auto* search = std::get_if<Search>(&request)) {
             ANEL_TRY(check_end_is_known());
-            return ANEL_TRY(reader_.find(*search));
+            const auto bounds = ANEL_TRY(reader_.find(*search));
+            return encode(FeedAnswer{bounds});
         }
-        const auto& [cursor, bytes, asks_files] = std::get<FeedRead>(request);
+        const auto& [cursor, bytes, asks_files, asks_rows] = std::get<FeedRead>(request);
         auto batch = ANEL_TRY(reader_.read(cursor, bytes));
         if (cursor.sequence > batch.end && ahead_.is_lost(cursor, reader_.last_round(), options_.now())) {
             return tl::unexpected{ends_before(cursor, batch.end)};
@@ -200,12 +202,13 @@ private:
         if (!asks_files) batch.begins_file.reset();
         if (!batch.rounds.empty()) ++options_.metrics.answers;
         for (const auto& round : batch.rounds) options_.metrics.bytes += round.text.size();
-        return batch;
+        if (asks_rows) return encode_rows(batch);
+        return encode(FeedAnswer{std::move(batch)});
     }
 
     std::size_t serve(const WaitingReaders::Waiting& reader) {
-        const auto answer = answer_to(reader.request, reader.sender);
-        if (answer) return send(reader.from, encode(*answer), reader.sender);
+        auto answer = answer_to(reader.request, reader.sender);
+        if (answer) return send(reader.from, std::move(*answer), reader.sender);
         const auto* read = std::get_if<FeedRead>(&reader.request);
         if (read != nullptr && answer.error().fault == ReadFault::damaged)
             options_.found_damage(read->cursor.sequence.next());
@@ -232,15 +235,15 @@ private:
     CursorsAhead ahead_;
     WaitingReaders readers_;
     PublicPort port_;
-    std::string last_error_;  ///< why the port is closed; empty: it is open
+    std::string last_error_;  ///< why the port is closed, or empty if it is open
     Mailbox<std::monostate> stop_;
     RoundWatch watch_{options_.folder};
     PollSet polled_;
     Sequence end_;                     ///< as of the last refresh
-    Instant refresh_at_{};             ///< not before
-    std::optional<Instant> close_at_;  ///< none: the folder is closed
+    Instant refresh_at_{};             ///< the earliest time for the next refresh
+    std::optional<Instant> close_at_;  ///< empty while the folder is closed
     std::map<Sender, BytesInFlight> in_flight_;
-    std::thread thread_;  ///< last, because it uses all the others
+    std::thread thread_;  ///< declared last, because it uses all other members
 };
 
 }  // namespace

@@ -1,7 +1,7 @@
 // Serves the durable messages to readers over ZeroMQ, on a thread of its own.
 //
-// It needs nothing from the node that it runs in. It reads the data folder as any other reader does (ring/services/reading). So
-// readers do not slow down the ring's thread, and a node that has dropped out of the ring still serves them.
+// The feed is independent of its node, and reads the data folder like any other reader (ring/services/reading). Readers
+// therefore do not slow down the main loop, and a node that has dropped out of the ring still serves them.
 #pragma once
 
 #include <filesystem>
@@ -16,8 +16,8 @@
 #include "common/reading/source.hpp"
 #include "ring/services/feed/cursors_ahead.hpp"
 #include "ring/services/feed/feed_metrics.hpp"
-#include "ring/services/keys/client_keys.hpp"
 #include "ring/transport/address.hpp"
+#include "ring/transport/client_keys.hpp"
 #include "ring/transport/guard/guard.hpp"
 
 namespace anel {
@@ -26,16 +26,16 @@ struct FeedOptions {
     std::filesystem::path folder;    ///< the folder of output.txt
     Endpoint at;                     ///< where to listen, as listening_hosts takes it
     std::function<Instant()> now;    ///< called on the feed's thread
-    std::size_t connections;         ///< limit of the port
-    std::size_t bytes_under_way;     ///< limit of the output in flight to all readers
+    std::size_t connections;         ///< maximum number of connections
+    std::size_t bytes_under_way;     ///< maximum bytes in flight to all readers
     CursorsAhead::AskLog ask_log{};  ///< empty if the folder is the ledger itself
-    ClientKeys keys;                 ///< until the first call of clients_are()
-    bool needs_key = false;          ///< also while no client has one
+    ClientKeys keys;                 ///< the initial keys; see clients_are()
+    bool needs_key = false;          ///< require a key even if none has been created
     FeedMetrics& metrics;            ///< must outlive the feed
     Guard& guard;                    ///< must outlive the feed, too
-    /// Why the folder may lack messages for more than a moment; empty: it does not. Called on the feed's thread.
+    /// Returns why the folder may be out of date, or an empty string if it is current. Called on the feed's thread.
     std::function<std::string_view()> why_stale;
-    /// A reader could not be given this message, because the folder is damaged. Called on the feed's thread.
+    /// Reports that this message could not be served because the folder is damaged. Called on the feed's thread.
     std::function<void(Sequence)> found_damage = [](Sequence) {};
     /// Checks that this folder may store the cursor of a named reader. Called on the feed's thread, which holds the
     /// returned lock until the cursor is stored.
@@ -44,7 +44,7 @@ struct FeedOptions {
 
 class OutputFeed {
 public:
-    /// `address_in_use`.
+    /// Returns `address_in_use` if the port is taken.
     [[nodiscard]] static Result<std::unique_ptr<OutputFeed>> start(zmq::context_t& context, const FeedOptions& options);
     /// Sets the clients that have keys. Called on any thread.
     virtual void clients_are(const ClientKeys& keys) = 0;

@@ -1,10 +1,9 @@
-// The readers that wait for output, and which of them get an answer now. It knows no socket, file or clock.
+// Tracks the readers that are waiting for messages, and decides which to answer. This class performs no I/O.
 //
-// It stores requests, not output: the bytes of an answer are read when it is sent. A reader has one request at a time.
-// A new request replaces its last one.
+// Only requests are stored; messages are read when the answer is sent. A reader's new request replaces its previous one.
 //
-// No sender (sender.hpp) can shut out another: it gets output only while as much capacity stays free as it has in
-// flight, and if too many readers wait, the sender with the most loses one.
+// No sender (sender.hpp) can starve another. A sender is served only while the free capacity exceeds its bytes in
+// flight. If too many readers are waiting, the sender with the most readers has one of them rejected.
 #pragma once
 
 #include <deque>
@@ -43,25 +42,25 @@ public:
     [[nodiscard]] std::optional<Refusal> add_request(const Connection& from, const Sender& sender, BytesView frame,
                                                      Instant now);
 
-    /// Serves the requests that are due, in the order in which they came. Those readers do not wait any more.
+    /// Serves the requests that are due, in order of arrival, and removes them.
     /// @param end  the last durable message   @param capacity  how many bytes may be sent now
     /// @param in_flight  bytes that were sent before and are still in memory
     /// @return the readers that timed out waiting for capacity
     [[nodiscard]] std::vector<Refusal> serve_due(Sequence end, std::uint64_t capacity, BytesOf in_flight, Instant now,
                                                  const Serve& serve);
-    /// Refuses all readers that wait, for this reason.
+    /// Rejects all waiting readers with this error.
     [[nodiscard]] std::vector<Refusal> refuse_all(const ReadError& why);
 
     [[nodiscard]] std::size_t waiting() const { return waiting_.size(); }
     /// Whether a reader waits although there are messages for it, because the last serve_due() ran out of capacity.
     [[nodiscard]] bool lacks_capacity() const { return lacks_capacity_; }
-    /// When the next reader has to be answered, even if no message has come.
+    /// When the next reader has to be answered, even if no message has arrived.
     [[nodiscard]] std::optional<Instant> next_wakeup() const;
 
 private:
     std::size_t readers_max_;
     bool lacks_capacity_ = false;
-    std::deque<Waiting> waiting_;  ///< in the order in which they came, which is the order of `until`
+    std::deque<Waiting> waiting_;  ///< in order of arrival, which is also the order of `until`
 };
 
 }  // namespace anel

@@ -8,7 +8,7 @@ import subprocess
 import unittest
 
 from tests.integration.docs.common import BINARIES, REPOSITORY, TIMEOUT, free_ports
-from tests.support.ring import Ring, output_bytes  # after common, which says where it is
+from tests.support.ring import Ring
 
 PAGE = (REPOSITORY / "docs" / "guides" / "READING.md").read_text(encoding="utf-8").split("\n## In a program")[0]
 REFERENCE = (REPOSITORY / "docs" / "reference" / "reading.md").read_text(encoding="utf-8")
@@ -58,7 +58,7 @@ class Reading(unittest.TestCase):
         error = re.search(r"^anel read: .*\n", REFERENCE, re.MULTILINE)[0]
         self.assertEqual(self.shell("anel read --raw", code=1), "hello, ring\ntwo\n" + error)
 
-    def test_the_reader_of_the_protocol_prints_the_output_from_its_oldest_file_on(self):
+    def test_the_reader_of_the_protocol_prints_the_messages_from_the_oldest_file_on(self):
         port, = free_ports(1)
         self.start(ANEL_FEED_PORT=str(port))
         self.shell("anel send removed; anel rotate; anel send one two; rm shared_data/output.000001.txt")
@@ -67,7 +67,7 @@ class Reading(unittest.TestCase):
         with subprocess.Popen(["timeout", str(TIMEOUT), "/usr/bin/python3", "-c", program.replace("7001", str(port))],
                               stdout=subprocess.PIPE) as reader:
             self.shell("anel send three")
-            expected = output_bytes(self.ring.data)
+            expected = b"2 b'one'\n3 b'two'\n4 b'three'\n"
             printed = reader.stdout.read(len(expected))
             reader.terminate()
         self.assertEqual(printed, expected)

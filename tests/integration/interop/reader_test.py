@@ -12,8 +12,11 @@ import sys
 import unittest
 from datetime import datetime, timezone
 
+import msgpack
+import zmq
+
 from tests.support.harness import BINARIES, REPOSITORY, SEED, TIMEOUT, wait_until
-from tests.support.library_readers import MICROSECOND, READERS, anel
+from tests.support.library_readers import MICROSECOND, READERS, TextReader, anel
 from tests.support.ports import free_ports
 from tests.support.ring import IMPATIENT, Dealer, HttpRing
 
@@ -80,6 +83,9 @@ class WithARing(unittest.TestCase):
 
 
 class Payloads(WithARing):
+    def readers(self, **options):
+        return [*super().readers(**options), self.enterContext(TextReader(self.feeds, **options))]
+
     def come_back(self, output_format):
         self.start(ANEL_FORMAT=output_format)
         chance = random.Random(SEED)
@@ -103,11 +109,22 @@ class Payloads(WithARing):
         self.assertEqual([one.client_sequence for one in messages], [one.sequence for one in messages])
 
     def test_rounds_of_json_events_come_back_as_they_were_pushed(self):
-        """Python has a faster way for rounds without base64, and one for payloads with no escape but that of `"`."""
         self.start(ANEL_FORMAT="jsonl")
         payloads = [b'{"a":"b"}', b'"', b'""}', rb'{"a":"\"b\\"}', '{\n"é":"\u2028"}'.encode(), b"plain", b'"\\']
         self.push(*payloads)
         self.expect(self.readers(), *payloads)
+
+    def test_a_client_id_that_is_not_utf8_comes_back_exactly(self):
+        self.start(ANEL_FORMAT="jsonl")
+        with zmq.Context() as context, context.socket(zmq.REQ) as socket:
+            socket.linger, socket.rcvtimeo = 0, int(1000 * TIMEOUT)
+            socket.connect(f"tcp://{self.ring.addresses()}")
+            for request in ["hello", "t\udce9a", 7, 0], ["push", "t\udce9a", 7, 1, [[0, b"tea"]]]:
+                socket.send(msgpack.packb([1, *request], unicode_errors="surrogateescape"))
+                socket.recv()
+        with anel.Reader(self.feeds) as rows, TextReader(self.feeds) as text:
+            self.assertEqual(self.expect([rows, text], b"tea")[0].client_id, "t\udce9a")
+            self.assertEqual([one._tailer.position.request()[1] for one in (rows, text)], ["fetch", "read"])
 
     def test_a_message_in_jsonl_names_its_sender_its_node_its_round_and_its_time(self):
         self.start(2, ANEL_FORMAT="jsonl")
@@ -203,6 +220,22 @@ class Errors(WithARing):
         self.push(b"tea")
         self.feeds = f"127.0.0.1:{free_ports(1)[0]},{self.ring.addresses()},{self.feeds}"
         self.expect(self.readers(), b"tea")
+
+    def test_a_reader_at_a_client_port_is_told_so(self):
+        self.start()
+        self.feeds = self.ring.addresses()
+        for reader in self.readers():
+            wait_until(lambda: reader.read(0.05) or "this is a client port" in str(reader.last_error), f"{reader} is told")
+
+    def test_a_client_at_a_feed_port_is_told_so(self):
+        self.start()
+        with anel.Client(self.feeds) as client:
+            client.push("tea")
+            wait_until(lambda: "this is a feed port" in str(client.last_error), "Python is told")
+            client.close(timeout=0)
+        command = [f"{BINARIES}/anel", "send", "--nodes", self.feeds, "--timeout", "1", "tea"]
+        wait_until(lambda: b"this is a feed port" in subprocess.run(command, capture_output=True, check=False).stderr,
+                   "anel send is told")
 
     def test_a_removed_file_is_named_and_is_read_when_it_is_put_back(self):
         self.start(2)

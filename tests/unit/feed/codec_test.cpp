@@ -24,10 +24,10 @@ const FeedAnswer some_batch = ReadBatch{{{{3}, 99, 5, {7}, 1, "abc"}}, {{0xabc},
 }  // namespace
 
 BOOST_AUTO_TEST_CASE(a_request_reads_back) {
-    for (const FeedRequest& request :
-         {FeedRequest{FeedRead{}}, some_read, FeedRequest{Search{-1, 2, largest}}, FeedRequest{CommitCursor{"a"}},
-          FeedRequest{CommitCursor{"b", Cursor{{1}, {2}, 3}, true}},
-          FeedRequest{FeedRead{{{UINT64_MAX}, {largest}, UINT64_MAX}, UINT64_MAX}}}) {
+    for (const FeedRequest& request : {FeedRequest{FeedRead{}}, some_read, FeedRequest{FeedRead{{}, 1, false, true}},
+                                       FeedRequest{Search{-1, 2, largest}}, FeedRequest{CommitCursor{"a"}},
+                                       FeedRequest{CommitCursor{"b", Cursor{{1}, {2}, 3}, true}},
+                                       FeedRequest{FeedRead{{{UINT64_MAX}, {largest}, UINT64_MAX}, UINT64_MAX}}}) {
         const auto read = decode_feed_request(encode(request));
         BOOST_REQUIRE(read.has_value());
         BOOST_TEST((*read == request));
@@ -56,6 +56,15 @@ BOOST_AUTO_TEST_CASE(the_question_whether_a_batch_begins_a_file_and_both_answers
         const FeedAnswer answer = ReadBatch{{}, {}, {}, begins};
         BOOST_TEST((decode_feed_answer(encode(answer)).value() == answer));
     }
+}
+
+BOOST_AUTO_TEST_CASE(rows_end_before_a_round_that_cannot_be_parsed_and_the_next_fetch_reports_it) {
+    const RoundText intact{{3}, 99, 5, {7}, 1, "Container 1 \nMensagem: tea\n"};
+    const RoundText damaged{{4}, 99, 6, {8}, 2, "Container 1 \nMensagem: tea\nContainer 1 \nMensagem: \\q\n"};
+    BOOST_TEST((encode_rows({{intact, damaged}, {{1}, {9}, 6}, {9}}).value() ==
+                encode_rows({{intact}, {{1}, {7}, 5}, {9}}).value()));
+    const auto refused = encode_rows({{damaged}, {{1}, {9}, 6}, {9}});
+    BOOST_TEST((!refused && refused.error() == not_messages(damaged)));
 }
 
 BOOST_AUTO_TEST_CASE(each_fault_has_a_name_of_its_own) {
@@ -111,7 +120,7 @@ BOOST_AUTO_TEST_CASE(the_refusal_of_a_feed_request_says_what_is_wrong) {
     const auto request = encode(FeedRequest{FeedRead{}});
     BOOST_TEST(text_of(with_byte(request, 1, 2)) == "version 2 is not supported, only version 1");
     BOOST_TEST(text_of(with_byte(request, 3, 'l')) ==
-               "unknown kind; the requests of the feed are find, read and commit");
+               "unknown kind; the requests of the feed are find, fetch, read and commit");
     BOOST_TEST(text_of(with_byte(request, 8, 'x')) ==
                "the cursor cannot be read; allowed: a string of the form ledger:sequence:hash");
     BOOST_TEST(text_of(Bytes(257)) == "the request has 257 bytes; the limit is 256");
