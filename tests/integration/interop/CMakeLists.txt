@@ -26,10 +26,12 @@ anel_test(reader TIER full NEEDS driven_reader)
 
 # The clients of docs/guides/CLIENTS.md. A language that is not installed is skipped, and the test says what is missing.
 set(example ${python} ${CMAKE_CURRENT_SOURCE_DIR}/examples_test.py)
-foreach(language JavaScript Perl PHP Ruby Python)
-  anel_test(example_${language} TIER full COMMAND ${example} ${language} -v)
+anel_test(example_JavaScript TIER full COMMAND ${example} JavaScript -v)
+anel_test(example_Go TIER full COMMAND ${example} Go -v Consumer)
+foreach(language Perl PHP Ruby Python)
+  anel_test(example_${language} TIER full COMMAND ${example} ${language} -v Sender)
 endforeach()
 foreach(language Java Rust)
-  anel_test(example_${language} TIER full COMPILES COMMAND ${example} ${language} -v)
+  anel_test(example_${language} TIER full COMPILES COMMAND ${example} ${language} -v Sender)
 endforeach()
 anel_test(go TIER release COMPILES)  # Go is a large install

@@ -1,9 +1,10 @@
-"""A client of client/example, installed and run as docs/guides/CLIENTS.md says.
+"""A sender or a consumer of client/example, installed and run as docs/guides/CLIENTS.md or READING.md says.
 
 Usage: examples_test.py LANGUAGE [unittest arguments]. What it builds stays in build/examples for the next run.
 """
 
 import os
+import pathlib
 import re
 import shlex
 import shutil
@@ -11,8 +12,10 @@ import subprocess
 import sys
 import unittest
 
+import anel
 from tests.support.harness import BINARIES, REPOSITORY, TIMEOUT, skip_file
 from tests.support.killed_nodes import push_while_nodes_die
+from tests.support.readers import RingWithFeeds
 from tests.support.ring import Dealer, Ring, wait_until
 
 LANGUAGE = sys.argv.pop(1)
@@ -21,13 +24,13 @@ FOLDER = REPOSITORY / "build" / "examples" / LANGUAGE
 ENVIRONMENT = dict(os.environ, PATH=f"/usr/bin:{os.environ['PATH']}", LC_ALL="C")
 # They keep no files elsewhere.
 ENVIRONMENT.update(npm_config_cache=str(FOLDER / "npm"), CARGO_HOME=str(FOLDER / "cargo"),
-                   JAVA_TOOL_OPTIONS="-XX:-UsePerfData")
+                   GOCACHE=str(FOLDER / "go"), JAVA_TOOL_OPTIONS="-XX:-UsePerfData")
 
 
-def told():
+def told(guide):
     """What the page tells people to type: what installs and builds, and what runs the client."""
-    page = (REPOSITORY / "docs" / "guides" / "CLIENTS.md").read_text(encoding="utf-8")
-    block = re.search(rf"\n## {re.escape(LANGUAGE)}\n.*?```sh\n(.*?)```", page, re.DOTALL).group(1)
+    page = (REPOSITORY / "docs" / "guides" / guide).read_text(encoding="utf-8")
+    block = re.search(rf"\n##+ {re.escape(LANGUAGE)}\n.*?```sh\n(.*?)```", page, re.DOTALL).group(1)
     *installing, running = block.replace("\\\n", "").strip().splitlines()
     return [shlex.split(line) for line in installing], shlex.split(running)
 
@@ -52,10 +55,10 @@ def prepare(commands):
             subprocess.run(command, cwd=FOLDER / "example", env=ENVIRONMENT, check=True)
 
 
-class Example(unittest.TestCase):
+class Sender(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        installing, cls.running = told()
+        installing, cls.running = told("CLIENTS.md")
         prepare(installing)
 
     def command(self, nodes):
@@ -84,6 +87,58 @@ class Example(unittest.TestCase):
             self.assertNotEqual(program.returncode, 0)
             self.assertEqual(ring.output().messages, [b"mine"] * 100)
             self.assertEqual(ring.stop(), [0])
+
+
+class Consumer(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        installing, cls.running = told("READING.md")
+        prepare(installing)
+
+    def setUp(self):
+        self.ring = self.enterContext(RingWithFeeds(2, settings={"ANEL_FORMAT": "jsonl"}))
+        self.ring.wait_healthy()
+        self.cursor, self.printed = (pathlib.Path(self.ring.folder, name) for name in ("cursor", "printed"))
+        self.lines = []
+
+    def start(self, feeds):
+        with self.printed.open("ab") as output:
+            program = self.enterContext(subprocess.Popen([*self.running[:-2], feeds, self.cursor], stdout=output,
+                                                         stderr=subprocess.PIPE, cwd=FOLDER / "example", env=ENVIRONMENT))
+        self.addCleanup(program.kill)
+        return program
+
+    def send(self):
+        """Sends more than fits into one answer."""
+        with anel.Client(self.ring.addresses()) as client:
+            for sequence in range(len(self.lines) + 1, len(self.lines) + 301):
+                payload = f'{{"chá":"\\{sequence:0500}"}}'
+                client.push(payload)
+                self.lines.append(f"{sequence} {payload}")
+            client.flush(TIMEOUT)
+
+    def check_all_is_printed_once(self, program):
+        wait_until(lambda: self.assertIsNone(program.poll()) or
+                   self.cursor.exists() and f":{len(self.lines)}:" in self.cursor.read_text(), "the consumer catches up")
+        self.assertEqual(self.printed.read_text(encoding="utf-8").splitlines(), self.lines)
+
+    def test_the_consumer_resumes_after_it_is_killed_and_after_its_node_is(self):
+        self.send()
+        self.check_all_is_printed_once(program := self.start(self.ring.feeds()))
+        program.kill()
+        program.wait()
+        self.send()
+        self.check_all_is_printed_once(program := self.start(self.ring.feeds()))
+        self.ring.nodes[0].kill()
+        self.send()
+        self.check_all_is_printed_once(program)
+
+    def test_the_consumer_exits_with_the_reason_at_another_ring_or_at_a_client_port(self):
+        self.cursor.write_text("0000000000000abc:1:")
+        for feeds, reason in (self.ring.feeds(), b"other_ledger the"), (self.ring.addresses(), b"this is a client port"):
+            program = self.start(feeds)
+            self.assertIn(reason, program.communicate(timeout=TIMEOUT)[1])
+            self.assertEqual(program.returncode, 1)
 
 
 if __name__ == "__main__":

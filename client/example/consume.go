@@ -1,0 +1,42 @@
+// Prints each message with its sequence number, and resumes from CURSOR_FILE. A crash can repeat the last batch.
+// Usage: consume 127.0.0.1:7001,127.0.0.1:7002 CURSOR_FILE
+package main
+
+import (
+	"fmt"
+	"log"
+	"os"
+	"regexp"
+	"strings"
+	"time"
+)
+
+var final = regexp.MustCompile(`\b(malformed|other_ledger|other_history|removed|damaged)\b`)
+
+func main() {
+	feeds, file := strings.Split(os.Args[1], ","), os.Args[2]
+	cursor, err := os.ReadFile(file)
+	if os.IsNotExist(err) {
+		cursor, err = []byte(":0:"), nil
+	}
+	check(err)
+	for turn := 0; ; turn++ {
+		feed := dial(feeds[turn%len(feeds)], 3*time.Second) // a live node answers within a second
+		answer := feed.ask(1, "fetch", string(cursor), 100_000)
+		for ; answer != nil && answer[1] == "messages"; answer = feed.ask(1, "fetch", string(cursor), 100_000) {
+			for _, row := range answer[4].([]any) {
+				_, err = fmt.Printf("%d %s\n", row.([]any)[0], row.([]any)[4])
+				check(err)
+			}
+			cursor = []byte(answer[2].(string))
+			check(os.WriteFile(file+".new", cursor, 0o600))
+			check(os.Rename(file+".new", file))
+		}
+		if answer != nil && final.MatchString(fmt.Sprintln(answer[2], answer[4])) { // a client port's code is in field 4
+			log.Fatalln(answer[2:]...)
+		}
+		log.Println("cannot read from", feeds[turn%len(feeds)])
+		feed.close()
+		time.Sleep(100 * time.Millisecond)
+	}
+}
