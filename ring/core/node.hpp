@@ -71,7 +71,7 @@ public:
     [[nodiscard]] NodeStatus status() const;
     /// Returns a summary of the token if this node is holding it.
     [[nodiscard]] std::optional<TokenSeen> held_token() const;
-    /// Returns the member that busy clients should redirect to, or nullopt if they should stay.
+    /// Returns the member that clients should redirect to, or nullopt if they should stay.
     [[nodiscard]] std::optional<NodeId> holder_hint() const;
     /// The session table, for a checkpoint.
     [[nodiscard]] Snapshot snapshot() const;

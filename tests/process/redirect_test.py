@@ -1,10 +1,11 @@
-"""Busy clients of both libraries redirect to the holder, and only clients that listen for `nodes` are told of it."""
+"""Clients of both libraries redirect to the holder, and only clients that listen for `nodes` are told of it."""
 
 import collections
 import itertools
 import os
 import subprocess
 import threading
+import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
@@ -49,6 +50,27 @@ class Redirect(unittest.TestCase):
         counts.append(python.result(TIMEOUT))
         self.assertEqual(collections.Counter(ring.output().messages),
                          collections.Counter(b"0 %d" % number for count in counts for number in range(count)))
+
+    def last_nodes_of_slow_clients(self, options):
+        """Returns a function that sends a message from each of three clients, and tells which nodes received them."""
+        clients = [self.enterContext(anel.Client(f"localhost:{node.port}", options=options)) for node in self.ring.nodes]
+
+        def send():
+            for client in clients:
+                client.send("x")
+                time.sleep(0.01)  # the pace of the load
+            return [node for one in self.ring.output().rounds for node, _ in one][-3:]
+        return send
+
+    def test_clients_that_pause_between_messages_meet_too_and_the_ring_stays_healthy(self):
+        send = self.last_nodes_of_slow_clients(anel.Options())
+        wait_until(lambda: len(set(send())) == 1, "all messages come through one node")
+        status = self.ring.anel("status", "--timeout", str(TIMEOUT))
+        self.assertEqual(status.returncode, 0, status.stdout)
+
+    def test_clients_that_are_configured_to_stay_do(self):
+        send = self.last_nodes_of_slow_clients(anel.Options(stay=True, answer_timeout=TIMEOUT))
+        self.assertEqual([send() for _ in range(20)], [[0, 1, 2]] * 20)
 
     def test_an_ack_names_the_holder_only_to_a_client_that_has_asked_for_the_nodes(self):
         clients = {(node, asks): self.enterContext(Dealer(self.ring, node, f"{node} {asks}", 1))

@@ -52,7 +52,7 @@ struct Options {
     /// Called on the client's thread, once per outage, when no node has been available for five seconds. By default,
     /// the warning is printed to standard error.
     std::function<void(const std::string&)> on_warning{};
-    /// Under sustained load, the client normally reconnects to the token holder for better performance, even if that
+    /// After a few messages, the client normally reconnects to the token holder for better performance, even if that
     /// node is not listed in `nodes`. Set this to stay with the current node for as long as it is available.
     bool stay = false;
 };

@@ -18,27 +18,17 @@ void HolderRedirect::set_living_nodes(const std::vector<std::string>& living) {
 }
 
 void HolderRedirect::start_over() {
-    busy_since_.reset();
-    paused_at_.reset();
     hints_ = 0;
     target_.reset();
-}
-
-void HolderRedirect::on_busy(Instant now) {
-    if (paused_at_ && now - *paused_at_ > idle_gap_max) start_over();
-    paused_at_.reset();
-    if (!busy_since_) busy_since_ = now;
 }
 
 void HolderRedirect::acked(const std::string& holder, const std::string& present, Instant now) {
     if (holder.empty()) return;
     if (holder != holder_) {
         holder_ = holder;
-        hints_ = 0;
-        target_.reset();
+        start_over();
     }
-    if (++hints_ < same_holder_acks_min || !busy_since_ || now < *busy_since_ + busy_min || now < backs_off_until_)
-        return;
+    if (++hints_ < same_holder_acks_min || now < backs_off_until_) return;
     target_ = address_of(holder);
     if (target_ && (*target_ == present || unreachable_.contains(*target_))) target_.reset();
 }

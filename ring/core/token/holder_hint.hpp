@@ -1,4 +1,4 @@
-// Chooses the member that this node recommends to busy clients as the token holder (docs/decisions/0041). This is only
+// Chooses the member that this node recommends to clients as the token holder (docs/decisions/0041). This is only
 // a hint.
 //
 // For example, nodes 1, 2 and 3 have busy clients and take turns writing. All three recommend the coordinator, node 0,

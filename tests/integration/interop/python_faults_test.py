@@ -5,7 +5,6 @@ import concurrent.futures
 import threading
 import time
 import unittest
-from unittest import mock
 
 import anel
 import anel.aio
@@ -185,7 +184,7 @@ class UnderFaults(unittest.TestCase):
             self.check(ring, load)
 
     def test_busy_clients_meet_at_one_node(self):
-        with mock.patch("anel.redirect.IDLE_GAP_MAX", 60), Ring(BINARIES, nodes=3) as ring:
+        with Ring(BINARIES, nodes=3) as ring:
             ring.wait_healthy()
             with Load(ring) as load:
                 load.wait_acks()

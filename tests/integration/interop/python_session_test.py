@@ -50,7 +50,6 @@ class OnlyInPython(unittest.TestCase):
                                       ("host:2", "a:2,b:2", "b:2"), ("x:2,y:2", "a:1,b:2", "b:2")):
             redirect = HolderRedirect(parse_nodes(named))
             redirect.set_living_nodes({node: parse_address(node) for node in living.split(",")})
-            redirect.on_busy(0)
             for _ in range(16):
                 redirect.acked("b:2", parse_address("host:1"), 1)
             self.assertEqual(str(redirect.target), wanted)

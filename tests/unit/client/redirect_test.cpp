@@ -9,12 +9,11 @@ using namespace std::chrono_literals;
 
 namespace {
 
-/// Where a busy client at `named[0]` goes. Empty: it stays.
+/// Where a client at `named[0]` goes. Empty: it stays.
 std::string target_for(const std::vector<std::string>& named, const std::vector<std::string>& living,
                        const std::string& holder) {
     HolderRedirect following{named};
     following.set_living_nodes(living);
-    following.on_busy(Instant{1s});
     for (std::size_t ack = 0; ack < HolderRedirect::same_holder_acks_min; ++ack)
         following.acked(holder, named[0], Instant{2s});
     return following.target().value_or("");

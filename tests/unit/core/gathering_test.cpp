@@ -24,9 +24,9 @@ struct BusyRing : SmallRing {
         boot_all();
         run(1s);
         for (std::size_t client = 0; client < sent.size(); ++client) greet(client);
-        for (int text = 0; text < 5; ++text) {
+        for (int text = 0; text < 8; ++text) {
             say(0, "text", Blob::copy(std::string_view{"here"}));
-            run(1s);
+            run(2s);
         }
         BOOST_REQUIRE(status(0).parked);
     }
@@ -175,7 +175,10 @@ BOOST_AUTO_TEST_CASE(a_member_whose_results_do_not_fit_into_a_notice_gets_the_to
 
 BOOST_AUTO_TEST_CASE(a_frozen_holder_that_had_all_busy_clients_is_missed_before_they_come_elsewhere) {
     BusyRing ring{{0}};
-    for (int message = 0; message < 1100; ++message) (void)ring.ack_time(0);  // one lap, and more rounds after it
+    for (int message = 0; message < 115; ++message) {  // one lap, and more rounds after it
+        ring.run(10ms);
+        (void)ring.ack_time(0);
+    }
     const auto frozen = ring.freeze(0);
     ring.run(450ms);
     BOOST_TEST(ring.status(1).view.value_or(View{}).members.size() == 2U);
@@ -200,7 +203,7 @@ BOOST_AUTO_TEST_CASE(a_member_names_the_holder_until_the_token_has_come_to_it) {
     (void)ring.ack_time(0);
     BOOST_TEST((ring.named_by(2) == NodeId{0}));
     BOOST_TEST(!ring.named_by(0).has_value());
-    for (int message = 0; message < 4; ++message) (void)ring.ack_time(0);
+    for (int message = 0; message < 6; ++message) (void)ring.ack_time(0);
     BOOST_TEST(!ring.named_by(2).has_value());
 }
 

@@ -75,18 +75,18 @@ BOOST_AUTO_TEST_CASE(the_token_comes_to_rest_where_the_work_is) {
     welcome(1);
     for (int turn = 0; turn < 10; ++turn) {
         push_at(3);
-        BOOST_TEST(ring.status(1).parked);
+        BOOST_TEST(ring.status(1).holder);
         push_at(1);
-        BOOST_TEST(ring.status(1).parked);
+        BOOST_TEST(ring.status(1).holder);
     }
-    for (int turn = 0; turn < 3; ++turn) push_at(3);
-    BOOST_TEST(ring.status(3).parked);
+    for (int turn = 0; turn < 7; ++turn) push_at(3);
+    BOOST_TEST(ring.status(3).holder);
     const auto hops = ring.hops;
     for (int turn = 0; turn < 10; ++turn) push_at(3);
-    BOOST_TEST(ring.hops <= hops + 10 * 5 + 3);  // one lap each, which tells the result; three hops were sent again
-    BOOST_TEST(ring.status(3).parked);
-    for (int turn = 0; turn < 3; ++turn) push_at(1);
-    BOOST_TEST(ring.status(1).parked);
+    BOOST_TEST(ring.hops <= hops + 5 + 3);  // one lap at most, and three hops that were sent again
+    BOOST_TEST(ring.status(3).holder);
+    for (int turn = 0; turn < 7; ++turn) push_at(1);
+    BOOST_TEST(ring.status(1).holder);
 }
 
 BOOST_AUTO_TEST_CASE(only_the_holder_tells_how_the_resting_token_is) {

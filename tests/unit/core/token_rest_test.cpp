@@ -35,7 +35,7 @@ BOOST_AUTO_TEST_CASE(a_round_that_gathered_nothing_stays_open_and_elects_what_co
     BOOST_TEST(stand.sent()[0].open->votes == 0U);
 }
 
-BOOST_AUTO_TEST_CASE(a_token_that_is_held_goes_round_before_its_results_are_too_many) {
+BOOST_AUTO_TEST_CASE(a_held_token_makes_one_lap_a_second_under_steady_load) {
     for (const std::uint64_t clients : {1U, 40U}) {
         Stand stand;
         for (std::uint64_t one = 0; one < clients; ++one) stand.greet(std::to_string(one), std::to_string(one), 7);
@@ -45,9 +45,10 @@ BOOST_AUTO_TEST_CASE(a_token_that_is_held_goes_round_before_its_results_are_too_
         for (; stand.sent().empty() && rounds < 2000; ++rounds) {
             const auto name = std::to_string(rounds % clients);
             stand.forget();
+            stand.tick(10ms);
             stand.write(name, push(name, 7, rounds / clients + 1, {"x"}));
         }
-        BOOST_TEST(rounds == 1024U);
+        BOOST_TEST(rounds == 101U);
         BOOST_REQUIRE_EQUAL(stand.sent().at(0).closed.size(), 1U);
         BOOST_TEST(stand.sent()[0].closed[0].result->changes.size() == clients);
     }
@@ -72,16 +73,18 @@ BOOST_AUTO_TEST_CASE(a_token_that_is_held_goes_round_when_4096_sessions_have_cha
     BOOST_TEST(stand.sent().size() == 1U);
 }
 
-BOOST_AUTO_TEST_CASE(a_slow_sync_in_the_loop_is_no_pause_of_the_client) {
+BOOST_AUTO_TEST_CASE(a_pause_between_two_messages_causes_no_lap) {
     Stand stand;
     stand.greet("c", "id", 7);
     stand.take(stand.open_by_self(5));
     stand.write("c", push("id", 7, 1, {"x"}));
     stand.tick(10ms);
     stand.token_handler.became_durable(stand.context.tip.round);
-    stand.wait(1ms);
+    stand.wait(500ms);
+    stand.write("c", push("id", 7, 2, {"y"}));
+    stand.wait(489ms);
     BOOST_TEST(stand.sent().empty());
-    stand.wait(stand.context.config.timing.hold_token);
+    stand.wait(1ms);
     BOOST_TEST(stand.sent().size() == 1U);
 }
 

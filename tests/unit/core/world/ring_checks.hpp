@@ -58,6 +58,7 @@ inline void check_service(SmallRing& ring, const std::string& prefix) {
         BOOST_TEST(acks.front().last.value == 1U);
         BOOST_TEST(times(ring, prefix + " of " + std::to_string(id.value)) == 1U);
     }
+    ring.run(NodeConfig{}.timing.hold_token);  // until all members have the results
 }
 
 }  // namespace anel::testing
