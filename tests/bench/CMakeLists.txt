@@ -6,7 +6,7 @@ endif()
 # The bench beside other systems: load generators that speak the peers' own protocols, and the plain pipeline.
 add_executable(bench_load EXCLUDE_FROM_ALL load/main.cpp load/meter.cpp load/conversation.cpp load/redis.cpp load/nats.cpp
                load/etcd.cpp load/anel.cpp load/library.cpp load/processes.cpp load/files.cpp load/pair.cpp
-               load/delays.cpp load/gateway.cpp)
+               load/delays.cpp load/gateway.cpp load/floor.cpp)
 target_link_libraries(bench_load PRIVATE anel_client anel_common PkgConfig::zmq fmt::fmt CLI11::CLI11
                                          nlohmann_json::nlohmann_json Threads::Threads)
 

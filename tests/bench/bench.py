@@ -13,7 +13,7 @@ import sys
 import time
 
 from tests.bench import (archives, backups, events, gateway, longrun, machine, measure, page, pictures, reading, retention,
-                         rows, sending, signing, tables, waiting, watching)
+                         rows, sending, signing, steady, tables, waiting, watching)
 from tests.bench.common import TimedOut
 from tests.bench.results import Results
 from tests.bench.servers import NotHere
@@ -100,7 +100,8 @@ def all_rows(options, bench):
     earlier = [waiting.fixed_rate(bench.with_binaries(options.before))] if options.before else []
     return [*waiting.rows(), *watching.rows(), *earlier, *rows.anel_rows(), *rows.peer_rows(), *rows.sweep_rows(options.quick),
             *reading.rows(gigabytes), *sending.rows(gigabytes), *retention.rows(), *archives.rows(gigabytes),
-            *backups.rows(2 * gigabytes), *signing.rows(options.quick), *events.rows(options.quick), *gateway.rows()]
+            *backups.rows(2 * gigabytes), *signing.rows(options.quick), *events.rows(options.quick), *gateway.rows(),
+            *steady.rows()]
 
 
 def chosen(options, bench):
@@ -135,7 +136,7 @@ def main():
         print(f"{len(picked)} rows in {(time.monotonic() - begun) / 60:.1f} minutes")
     made = tables.all_tables(bench.results)
     for name in ("waiting", "watching", "lone", "musts", "peers", "reading", "sending", "retention", "backups", "events",
-                 "gateway", "long" if options.long else "latency"):
+                 "gateway", "steady", "long" if options.long else "latency"):
         print(f"\n{made[name]}")
     if options.before:
         print(f"\n{tables.before_table(bench.results)}")

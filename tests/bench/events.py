@@ -4,6 +4,7 @@ The events come from bench_events. All files are in the page cache, and a time i
 """
 
 import collections
+import contextlib
 import glob
 import os
 import re
@@ -152,16 +153,21 @@ def plain(place, days, count):
                 for _ in range(count)]
 
 
-def python(bench, days, count):
+def python(bench, days, count, one_by_one=False):
     import redis
     place = bench.place
     events = b"".join(events_of(place, day) for day in range(days))
     payloads = events.splitlines()
-    settings = SETTINGS | {"ANEL_FEED_PORT": str(free_ports(1)[0])}
-    with place.folder() as folder, Ring(place.binaries, nodes=1, folder=folder, settings=settings) as ring, \
-            servers.Redis(place.work, bench.unpacked) as server:
-        ring.wait_healthy()
-        send(place, ring, events, "service")
+    with place.folder() as folder, contextlib.ExitStack() as stack, servers.Redis(place.work, bench.unpacked) as server:
+        ring = Ring(place.binaries, nodes=3, folder=folder, settings=SETTINGS)
+        ring.nodes[0].environment["ANEL_FEED_PORT"] = str(free_ports(1)[0])
+        stack.enter_context(ring).wait_healthy()
+        if one_by_one:
+            with anel.Client(ring.addresses(), "service") as client:
+                for payload in payloads:
+                    client.send(payload)
+        else:
+            send(place, ring, events, "service")
         with redis.Redis(port=server.ports[0]).pipeline(transaction=False) as pipeline:
             for payload in payloads:
                 pipeline.xadd("log", {"m": payload})
@@ -200,7 +206,9 @@ def rows(quick):
                 lambda bench, count, _: year(bench.place, few(365), count)),
             Row("events-plain", "anel", "filtering and signing JSON events in a plain file",
                 lambda bench, count, _: plain(bench.place, few(90), count)),
-            Row("events-python", "anel", "Python's reader with JSON events, beside redis-py",
+            Row("events-python", "pair", "Python's reader with JSON events, beside redis-py",
                 lambda bench, count, _: python(bench, few(10), count)),
+            Row("events-python-singles", "pair", "the same with one event a round",
+                lambda bench, count, _: python(bench, few(5), count, one_by_one=True)),
             Row("events-idle", "anel", "an idle ring with limits and seven years of files",
                 lambda bench, count, seconds: idle(bench.place, few(2555), count, seconds))]

@@ -100,9 +100,16 @@ def events_musts(results):
             at_most("`--raw` against the same text without escapes", 1.4, "events-plain", "raw"),
             at_most("writing against the same text without escapes", 1.2, "events-plain", "write"),
             at_most("`anel sign` against the same text without escapes", 1.2, "events-plain", "sign"),
-            figure(results, "rate of Python's reader against redis-py with hiredis", 0.2, "times", "events-python", "ratio"),
+            figure(results, "rate of Python's reader against redis-py with hiredis", 0.8, "times", "events-python", "ratio"),
+            figure(results, "the same with one event a round", 0.8, "times", "events-python-singles", "ratio"),
             at_most("idle ring of three with limits and 2,555 archives", 1, "events-idle", "percent_of_a_core",
                     "% of a core")]
+
+
+def steady_musts(results):
+    return [figure(results, what, limit, "times the floor", name, key, at_least=False) for what, limit, name, key in (
+        ("20 clients at 100 messages a second each: p50", 2.6, "steady-20", "p50"), ("the same: p99", 3, "steady-20", "p99"),
+        ("5 clients at 20 messages a second each: CPU time", 3, "steady-5", "cpu"))]
 
 
 def gateway_musts(results):

@@ -213,6 +213,7 @@ def all_tables(results):
         "backups": must_table(musts.backup_musts(results)),
         "gateway": must_table(musts.gateway_musts(results)),
         "events": must_table(musts.events_musts(results)),
+        "steady": must_table(musts.steady_musts(results)),
         "peers": peer_table(results),
         "bare": bare_table(results),
         "latency": ack_table(results, "ack of a message, us",

@@ -13,17 +13,6 @@
 namespace anel::bench {
 namespace {
 
-void send_one_by_one(const Load& load, std::size_t number, Meter& meter,
-                     const std::function<void(const std::string&)>& send) {
-    while (!meter.over()) {
-        meter.pace();
-        const auto begun = Clock::now();
-        send(load.payload());
-        meter.acked(number, 1);
-        meter.took(number, Clock::now() - begun);
-    }
-}
-
 /// Sends a request, and reads the answer that it must get.
 template <class Answer>
 void ask(zmq::socket_t& socket, const Bytes& request) {

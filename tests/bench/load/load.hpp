@@ -3,6 +3,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <random>
 #include <string>
 #include <vector>
 
@@ -24,6 +25,7 @@ struct Load {
     bool idempotent = false;  ///< Redis: each message has an id, so that a repeat is dropped; from Redis 8.6 on
     bool processes = false;   ///< each client on a plain socket is a process, as the others always are
     unsigned rate = 0;        ///< messages a second of one client; 0: as many as it can
+    bool poisson = false;  ///< with a rate: the pauses are random, as in an application, and every latency is reported
 
     [[nodiscard]] const std::string& host(std::size_t client) const { return hosts[client % hosts.size()]; }
     [[nodiscard]] std::uint16_t port(std::size_t client) const { return ports[client % ports.size()]; }
@@ -57,6 +59,8 @@ private:
     };
     double seconds_;
     Clock::duration interval_;
+    bool poisson_;
+    std::mt19937_64 random_{std::random_device{}()};
     Clock::time_point due_ = Clock::now();
     Clock::time_point begin_;
     Clock::time_point end_;
@@ -77,6 +81,9 @@ void run_gateway(const Load& load);
 void run_dealer(const Load& load);
 /// Prints the messages of the stream as they come, until it is killed.
 void run_redis_reader(const Load& load);
+/// Serves run_floor() until it is killed.
+void run_floor_server(const Load& load);
+void run_floor(const Load& load);
 void run_delays(const Load& load);
 void run_flock(const Load& load);
 void run_pair(const Load& load);

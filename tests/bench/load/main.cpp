@@ -7,14 +7,21 @@
 
 int main(int argc, char** argv) {
     using namespace anel::bench;
-    const std::map<std::string, void (*)(const Load&)> kinds{
-        {"redis", run_redis},    {"nats", run_nats},
-        {"etcd", run_etcd},      {"flock", run_flock},
-        {"pair", run_pair},      {"disk", run_disk},
-        {"anel", run_anel},      {"library", run_library},
-        {"dealer", run_dealer},  {"redis-reader", run_redis_reader},
-        {"delays", run_delays},  {"threads", run_threads},
-        {"gateway", run_gateway}};
+    const std::map<std::string, void (*)(const Load&)> kinds{{"redis", run_redis},
+                                                             {"nats", run_nats},
+                                                             {"etcd", run_etcd},
+                                                             {"flock", run_flock},
+                                                             {"pair", run_pair},
+                                                             {"disk", run_disk},
+                                                             {"anel", run_anel},
+                                                             {"library", run_library},
+                                                             {"dealer", run_dealer},
+                                                             {"redis-reader", run_redis_reader},
+                                                             {"delays", run_delays},
+                                                             {"threads", run_threads},
+                                                             {"gateway", run_gateway},
+                                                             {"floor", run_floor},
+                                                             {"floor-server", run_floor_server}};
     CLI::App app{"Loads one of the systems that Anel is compared with, and prints what became durable as JSON."};
     std::string kind;
     Load load;
@@ -34,6 +41,7 @@ int main(int argc, char** argv) {
     app.add_option("--idempotent", load.idempotent, "Whether Redis drops repeats")->capture_default_str();
     app.add_option("--processes", load.processes, "Whether each client on a plain socket is a process");
     app.add_option("--rate", load.rate, "Messages a second of one client, for library and redis");
+    app.add_option("--poisson", load.poisson, "Whether the pauses of --rate are random; for one client");
     CLI11_PARSE(app, argc, argv);
     const bool on_file = kind == "flock" || kind == "disk";
     if (on_file ? load.path.empty() : load.ports.empty() && kind != "pair" && kind != "delays") {

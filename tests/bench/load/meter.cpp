@@ -35,12 +35,15 @@ std::string Load::payload() const {
 Meter::Meter(const Load& load)
     : seconds_{load.seconds},
       interval_{load.rate == 0 ? Clock::duration{} : in_seconds(1.0 / load.rate)},
+      poisson_{load.poisson},
       begin_{Clock::now() + in_seconds(load.warm_up)},
       end_{begin_ + in_seconds(load.seconds)},
       counts_(load.clients) {}
 
 void Meter::pace() {
-    if (interval_.count() != 0) std::this_thread::sleep_until(due_ += interval_);
+    if (interval_.count() == 0) return;
+    const double intervals = poisson_ ? std::exponential_distribution{}(random_) : 1;
+    std::this_thread::sleep_until(due_ += std::chrono::duration_cast<Clock::duration>(intervals * interval_));
 }
 
 void Meter::acked(std::size_t client, std::size_t messages) {
@@ -72,6 +75,7 @@ void Meter::report() const {
                              {"p99_us", at_share(latencies, 0.99)},
                              {"max_us", latencies.back()}};
     }
+    if (poisson_) result["latencies_us"] = latencies;
     fmt::print("{}\n", result.dump());
 }
 

@@ -67,6 +67,17 @@ std::uint64_t run_processes(std::size_t processes, const std::function<void(std:
     return sum;
 }
 
+void send_one_by_one(const Load& load, std::size_t number, Meter& meter,
+                     const std::function<void(const std::string&)>& send) {
+    while (!meter.over()) {
+        meter.pace();
+        const auto begun = Clock::now();
+        send(load.payload());
+        meter.acked(number, 1);
+        meter.took(number, Clock::now() - begun);
+    }
+}
+
 void run_clients(const Load& load, const std::function<void(std::size_t, Meter&)>& work) {
     Meter meter{load};
     if (load.clients == 1) {

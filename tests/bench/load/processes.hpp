@@ -19,6 +19,10 @@ struct alignas(64) Shared {
 /// @return the sum of what they counted   @throws std::runtime_error when one of them fails
 std::uint64_t run_processes(std::size_t processes, const std::function<void(std::size_t number, Shared* all)>& work);
 
+/// Calls `send`, which waits for the ack, until the time is over.
+void send_one_by_one(const Load& load, std::size_t number, Meter& meter,
+                     const std::function<void(const std::string&)>& send);
+
 /// Runs each client as a process, and reports. Latencies are reported only if there is one client.
 void run_clients(const Load& load, const std::function<void(std::size_t number, Meter& meter)>& work);
 
