@@ -13,6 +13,7 @@ import signal
 import socket
 import ssl
 import subprocess
+import time
 import unittest
 
 from tests.support.gateway import Gateway, answer_on, make_certificate, request_bytes, rows_of
@@ -229,6 +230,16 @@ class Holding(GatewayTest):
         self.node.resume()
         self.assertEqual({answer_on(one)[0] for one in held}, {200})
         self.assertEqual(self.messages(), ["first", *map(str, range(24))])
+
+    def test_uploads_that_may_not_be_evicted_yet_do_not_exceed_the_connection_limit(self):
+        gateway = self.start(before=["prlimit", "--nofile=120"])  # 60 connections
+        head, uploads = request_bytes("/message", b"x" * 200_000, "Expect: 100-continue")[:-200_000], []
+        for _ in range(65):
+            uploads.append(self.enterContext(gateway.connect(head)))
+            uploads[-1].recv(25, socket.MSG_WAITALL)
+            uploads[-1].sendall(b"x" * 100_000)
+            time.sleep(0.01)  # the pace of the load: an upload is protected once the gateway has read its start
+        self.assertTrue(select.select(uploads, [], [], 0)[0], "no upload was closed to make room")
 
     def test_memory_is_bounded_and_uploads_that_stall_starve_nobody(self):
         gateway = self.start()
