@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(anel VERSION 1.1.0 DESCRIPTION "A durable token ring on ZeroMQ" LANGUAGES C CXX)
+project(anel VERSION 1.2.0 DESCRIPTION "A durable token ring on ZeroMQ" LANGUAGES C CXX)
 
 include(CMakeDependentOption)
 option(ANEL_PROGRAMS "Build aneld and anel; off: only the C++ client library" ${PROJECT_IS_TOP_LEVEL})

@@ -33,9 +33,9 @@ def messages_in(facts):
 
 
 def subject_of(request):
-    """What decides the answer: the kind of a request, and for `read` its cursor and whether it wants text."""
+    """What decides the answer: the kind of a request, and for `read` and `fetch` its cursor and whether it wants text."""
     fields = decoded(request)
-    return ("read", fields[2], fields[3] > 0) if fields[1:2] == ["read"] else tuple(fields[1:2])
+    return (*fields[1:3], fields[3] > 0) if fields[1:2] in (["read"], ["fetch"]) else tuple(fields[1:2])
 
 
 class Releases(unittest.TestCase):
@@ -136,7 +136,7 @@ class Releases(unittest.TestCase):
             self.assertEqual(set((release / "interface.txt").read_text().splitlines()) - present, set(), release.name)
 
     def test_a_program_for_the_library_of_each_release_sends_and_reads(self):
-        for release in RELEASES[1:]:
+        for release in [one for one in RELEASES if (one / "program.cpp").exists()]:  # only if the library gained names
             [feed] = free_ports(1)
             with self.subTest(release.name), Ring(BINARIES, nodes=1, settings={"ANEL_FEED_PORT": str(feed)}) as ring:
                 subprocess.run([f"{BINARIES}/program_of_{release.name}", ring.addresses(), f"127.0.0.1:{feed}"], check=True)

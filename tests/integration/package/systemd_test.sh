@@ -18,7 +18,7 @@ trap 'exit 143' TERM INT
 (cd "$build" && cpack -B "$stage/cpack") >"$stage/cpack.log" 2>&1 || { cat "$stage/cpack.log"; exit 1; }
 mkdir "$stage/test"
 cp "$stage"/cpack/anel_*.deb "$stage/test/anel.deb"
-earlier=$("$here/../compatibility/build_1.0.sh")
+earlier=$("$here/../compatibility/build_release.sh" 1.0)
 cp "$earlier"/package/anel_*.deb "$stage/test/anel-1.0.deb"
 
 root=${ANEL_BARE_ROOT:-$stage/root}

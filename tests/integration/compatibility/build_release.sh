@@ -1,16 +1,17 @@
 #!/usr/bin/env bash
-# Builds release 1.0.0 from this repository's history, once, with its Debian package. Prints the folder of that build.
+# build_release.sh 1.0|1.1: builds that release and its Debian package from the history, once. Prints the build folder.
 # Exit code 77: the history does not have it.
 set -euo pipefail
 cd "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/../../.."
-commit=5aef3345 source=$PWD/build/releases/1.0
+declare -A commits=([1.0]=5aef3345 [1.1]=e90ead93)
+commit=${commits[$1]} source=$PWD/build/releases/$1
 
 mkdir -p "$source"
 exec 9>"$source.lock"
 flock 9
 if [ ! -e "$source/built" ]; then
-    git cat-file -e $commit 2>/dev/null || { echo "skipped: this clone does not have release 1.0" >&2; exit 77; }
-    git archive $commit | tar -x -C "$source"
+    git cat-file -e "$commit" 2>/dev/null || { echo "skipped: this clone does not have release $1" >&2; exit 77; }
+    git archive "$commit" | tar -x -C "$source"
     ANEL_WERROR=OFF "$source/dev" package >"$source.log" 2>&1 || { tail -n 20 "$source.log" >&2; exit 1; }
     touch "$source/built"
 fi
