@@ -48,7 +48,7 @@ Result<void> check_files(const Folders& folders, const LedgerFile& file, const O
                             hints::start_on_backup));
         }
         return modified_externally(
-            fmt::format("{}/.anel was copied or restored (.anel/ledger is not the original file)", where),
+            fmt::format("{}/.anel was copied or restored (.anel/ledger is not the file that was made here)", where),
             hints::adopt(folders.path, "to continue with it, "));
     }
     const bool rotated = ANEL_TRY(is_named(folders.data.get(), rotated_name(output.newest().number))) ||

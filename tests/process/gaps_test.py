@@ -36,7 +36,7 @@ class Gaps(ReadingTest):
             self.assertEqual(code, 1)
             self.assertIn("sequences 9 to 10 cannot be read", out.decode() + said)
             os.truncate(ring.file(2), 20)
-            self.assert_gap(ring, 7, 12, 20, "output.000002.txt was changed or cut")
+            self.assert_gap(ring, 7, 12, 20, "output.000002.txt was changed or truncated")
 
     def test_damage_in_text_that_the_journal_still_has_is_named_and_repair_fixes_it(self):
         ring = self.filled(0)

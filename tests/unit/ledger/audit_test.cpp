@@ -160,7 +160,7 @@ BOOST_AUTO_TEST_CASE(a_message_that_somebody_appended_is_a_difference_whether_th
     BOOST_TEST(must_audit(folder).difference.has_value());
     ledger.reset();
     BOOST_TEST(must_audit(folder).difference.value_or("").starts_with(
-        "the output has 82 bytes after the last round, and no record"));
+        "the output has 82 bytes after the last round, and they match no journal record"));
 }
 
 BOOST_AUTO_TEST_CASE(an_undecided_record_is_no_difference_even_if_the_next_segment_is_already_trimmed) {
