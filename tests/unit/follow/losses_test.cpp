@@ -185,6 +185,19 @@ BOOST_AUTO_TEST_CASE(a_file_that_was_empty_is_no_loss_after_renamecopy) {
     end();
 }
 
+BOOST_AUTO_TEST_CASE(a_file_that_was_seen_but_not_read_is_no_loss_after_renamecopy_has_run_twice) {
+    append("app.log", lines(5));
+    start({"app.log"});
+    kill();
+    for (const auto* copy : {"app.log.2", "app.log.1"}) {
+        rename("app.log", "app.log.tmp");
+        append("app.log", lines(1));
+        append(copy, read("app.log.tmp"));
+        remove("app.log.tmp");
+    }
+    end();
+}
+
 BOOST_AUTO_TEST_CASE(a_shorter_archive_does_not_hide_the_loss_of_an_unread_file) {
     append("app.log", "seen, but never read\n");
     start({"app.log"});

@@ -329,7 +329,12 @@ Result<void> LogFiles::measure(FollowedFile& file) {
         report_loss(fmt::format("{} shrank to {} from {}", file.name(), plural(bytes, "byte"), entry.seen_bytes));
     if (bytes > file.text_bytes) file.changed_at = context_.now();
     if (std::exchange(file.text_bytes, bytes) == 0) file.text_since = file.changed_at;
-    if (!entry.is_archive && file.file.stamp != entry.closed) record_size(file.key, bytes);
+    if (entry.is_archive || file.file.stamp == entry.closed) return {};
+    record_size(file.key, bytes);
+    // Fingerprint a live file right away. If the sender is killed before the file's first turn, the next run can then
+    // recognize a copy of it instead of reporting a loss.
+    if (file.file.role == Role::live && bytes > 0 && is_new(file) && entry.fingerprint.marks.empty())
+        return check_first_lines(file);
     return {};
 }
 
