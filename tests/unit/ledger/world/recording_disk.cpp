@@ -23,14 +23,15 @@ SharedFile image_of_real(const std::filesystem::path& path) {
     return file;
 }
 
-/// The last round that a segment calls durable.
-std::uint64_t durable_by(const std::string& segment) {
+/// The last round that segment `number` reports as durable. After a power cut, the old name of a reused file may lead to
+/// the header of the new segment and the counters of the old one. The ledger treats that as trimmed, and so does this.
+std::uint64_t durable_by(std::uint64_t number, const std::string& segment) {
     SegmentHeader header;
     std::uint64_t slots = 0;
     if (segment.size() < MappedPage::bytes + sizeof header) return 0;
     std::memcpy(static_cast<void*>(&header), segment.data() + MappedPage::bytes, sizeof header);
     std::memcpy(&slots, segment.data() + sizeof slots, sizeof slots);
-    return header.base_round + slots;
+    return header.number == number ? header.base_round + slots : 0;
 }
 
 /// As calls() has it; none: it does not count.
@@ -119,7 +120,8 @@ int RecordingDisk::status(int fd, const char* name, int flags, unsigned mask, st
 void RecordingDisk::note_moment() {
     if (const auto journal = disk_.find("data/.anel/journal")) {
         for (const auto& [name, segment] : journal->names) {
-            if (parse_number(name)) vouched_ = std::max(vouched_, durable_by(segment->bytes));
+            if (const auto number = parse_number(name))
+                vouched_ = std::max(vouched_, durable_by(*number, segment->bytes));
         }
     }
     if (is_recording_) moments_.push_back({PowerCut{disk_.find("data")}, vouched_});
