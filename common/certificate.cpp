@@ -18,8 +18,8 @@ namespace {
 constexpr std::size_t key_characters = 40;
 constexpr std::size_t name_characters_max = 40;
 constexpr std::size_t file_bytes_max = 64 * 1024;
-/// The lowest allowed rate limit, in bytes per second. At this rate a full batch takes five seconds, and the client
-/// libraries fail over after eight.
+/// The lowest allowed rate limit, in bytes per second. At this rate, a full batch takes five seconds, which stays below
+/// the client libraries' eight-second failover timeout.
 constexpr std::uint64_t rate_min = 50'000;
 constexpr std::string_view letters_and_digits = "0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
 
@@ -158,8 +158,8 @@ Result<ClientRights> rights_of(const Certificate& certificate, std::string_view 
             (right == "push" ? rights.push : rights.read) = true;
         }
     }
-    // The session quota applies per family, which is an id's prefix up to the first slash (see may_add_session). A key
-    // with several families could fill the session table.
+    // Allow only one family (an id's prefix up to the first slash) per key. The session quota applies per family (see
+    // may_add_session), so a key with several families could fill the session table.
     std::string family;
     for (const auto& id : rights.ids) {
         if (!rights.push || !id.ends_with('*')) continue;

@@ -413,7 +413,7 @@ Result<std::optional<ClientReply>> decode_reply(BytesView frame) {
     if (is("ack", 6)) return first(6).ack(false);
     if (is("welcome", 4)) return first(4).welcome();
     if (is("busy", 3)) return first(3).read(&Busy::client_id, &Busy::first, &Busy::retry_after_ms);
-    // A feed rejects with [code, text, resume], so the second field is a string.
+    // Detect a rejection from a feed port. Its fields are [code, text, resume], so the second field is a string.
     if (auto fields = reader; *kind == "reject" && fields.text() && fields.text())
         return failure(ErrorCode::malformed, is_a_feed_port);
     if (is("reject", 4)) return first(4).reject();

@@ -1,4 +1,4 @@
-// For commands that hold many files open at once.
+// Raises the open file limit for commands that keep many files open.
 #pragma once
 
 #include <sys/resource.h>

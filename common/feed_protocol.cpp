@@ -13,7 +13,7 @@
 
 namespace anel {
 
-/// The put() for vectors calls this for each round.
+/// Encodes one round of a batch.
 static void put(Packer& packer, const RoundText& round) {
     packer.pack_array(6);
     put(packer, round.round);

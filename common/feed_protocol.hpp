@@ -16,7 +16,8 @@ inline constexpr std::uint64_t feed_protocol_version = 1;
 namespace limits {
 
 inline constexpr std::size_t feed_request_bytes_max = 256;
-/// Oversized requests get an error response up to this size. Beyond it, the node closes the connection.
+/// The node closes the connection if a request exceeds this size. Smaller requests that are still too large get an
+/// error response.
 inline constexpr std::size_t feed_frame_bytes_max = 64 * 1024;
 inline constexpr std::uint64_t feed_answer_bytes_max = 256 * 1024;  ///< the last message may exceed this limit
 inline constexpr std::size_t feed_readers_max = 1024;               ///< waiting readers per node

@@ -71,8 +71,8 @@ namespace avx2 {
 
 #define ANEL_AVX2 __attribute__((target("avx2,popcnt")))
 
-/// Shuffle patterns indexed by an 8-bit mask. Each either drops the marked bytes, or inserts byte 8 before each of
-/// them.
+/// Shuffle patterns indexed by an 8-bit mask. A pattern either drops the bytes that the mask selects, or inserts the
+/// byte at index 8 (a backslash) before each of them.
 using Shuffles = std::array<std::array<char, 16>, 256>;
 constexpr Shuffles make_shuffles(bool inserts) {
     Shuffles shuffles{};
@@ -114,7 +114,8 @@ ANEL_AVX2 std::size_t plain_length(std::string_view text) {
     std::size_t length = 0;
     for (; length + 32 <= text.size(); length += 32) {
         const auto bytes = load(text.data() + length);
-        const auto below_space = _mm256_movemask_epi8(_mm256_cmpgt_epi8(_mm256_set1_epi8(' '), bytes));  // signed
+        // The comparison is signed, so it also matches non-ASCII bytes.
+        const auto below_space = _mm256_movemask_epi8(_mm256_cmpgt_epi8(_mm256_set1_epi8(' '), bytes));
         const unsigned special = static_cast<unsigned>(below_space) | mask_of(bytes, '\\') | mask_of(bytes, '\x7f');
         if (special != 0) return length + static_cast<std::size_t>(std::countr_zero(special));
     }

@@ -1,5 +1,6 @@
-// The errors for a client at a feed port, and for a reader at a client port. Nodes send them. The libraries also derive
-// them from the shape of the rejection, because neither protocol can parse the other's answers.
+// Error messages for a client that connects to a feed port, or a reader that connects to a client port. Nodes send
+// these messages, but the recipient cannot parse a reply in the other protocol. The libraries therefore recognize such
+// a reply by its field types and generate the message themselves.
 #pragma once
 
 namespace anel {

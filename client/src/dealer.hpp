@@ -49,7 +49,7 @@ public:
     [[nodiscard]] std::optional<Event> next_event();
 
     /// Returns the deadline for a request. Every byte received restarts the timeout, up to a total of 20 times
-    /// `timeout`, so a slow link gets more time than a frozen node. Drain next_event() before calling this.
+    /// `timeout`, so a slow link is not mistaken for a frozen node. Drain next_event() before calling this.
     [[nodiscard]] Instant deadline(Instant asked_at, Duration timeout) const;
 
 private:

@@ -18,7 +18,7 @@ constexpr std::chrono::milliseconds feed_timeout_max = 60 * feed_heartbeat;
 /// A feed that is silent for this long counts as unreachable, although its link stays open.
 constexpr std::chrono::milliseconds unreachable_after = 3 * feed_heartbeat;
 constexpr std::chrono::milliseconds look_up_pause{10};
-constexpr unsigned empty_answers_max = 5;  ///< each takes one heartbeat interval
+constexpr unsigned empty_answers_max = 5;  ///< each empty batch takes one heartbeat interval to arrive
 
 /// Nodes do not send heartbeats to readers. Instead, the reader sends them, so that the node can detect a frozen
 /// reader.

@@ -1,8 +1,8 @@
 // Determines whether a node requires keys after a failed handshake.
 //
-// libzmq does not report this. Whichever side first sees a mismatched security mechanism closes the connection. That is
-// usually the node, before it has sent its own mechanism. However, the node does send its mechanism if the peer waits
-// for it.
+// libzmq does not report this. When the security mechanisms differ, the node usually closes the connection before
+// announcing its own mechanism. We therefore open a plain TCP connection and read the node's mechanism without sending
+// ours.
 #pragma once
 
 #include <optional>

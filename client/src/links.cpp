@@ -59,7 +59,8 @@ Links::Links(zmq::context_t& context, std::optional<Key> key, void (*prepare)(zm
 
 void Links::perform(const Action& action) {
     if (const auto* send = std::get_if<SendFrame>(&action)) {
-        // If the frame cannot be queued, the connection is about to close. An event or a timeout reports that.
+        // Ignore a failure to queue the frame. It means that the connection is closing, which a later event or timeout
+        // will report.
         auto message = message_of(send->frame);
         (void)zmq_msg_send(message.handle(), links_.at(send->link).dealer.socket().handle(), ZMQ_DONTWAIT);
     } else if (const auto* open = std::get_if<OpenLink>(&action)) {

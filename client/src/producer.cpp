@@ -75,7 +75,8 @@ public:
 private:
     [[nodiscard]] bool is_first_run() const { return state_.instance == Instance{}; }
 
-    /// The instances are probed in the order of their hellos, because the session may pass to a later one meanwhile.
+    /// Lists the instances to probe, oldest first. The order matters because a delayed hello may transfer the session
+    /// to a newer instance while we are probing.
     Done plan_probes() {
         if (options_.client_id.empty() || !given_.save_state)
             return producer_error(Code::cannot_start,
@@ -152,8 +153,9 @@ private:
         return {};
     }
 
-    /// Persists the error. Otherwise, it would disappear once the program had added enough new messages to its outdated
-    /// data, and those messages would be treated as already sent.
+    /// Fails with `state_stale` if the ring has more than `max_count` messages, and saves that failure in the state.
+    /// Otherwise, the check would pass once the program had added enough new messages to its outdated data, and those
+    /// messages would be treated as already sent.
     Done check_max_count() {
         if (state_.is_reset || !given_.max_count || state_.count <= *given_.max_count) return {};
         state_ = {.count = state_.count};

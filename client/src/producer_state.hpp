@@ -21,8 +21,9 @@ struct ProducerState {
     std::vector<Instance> tried{};  ///< instances that may have taken over the session, but never pushed
     std::set<LedgerId> former_ledgers{};
 
-    /// Returns true if this state records a `state_stale` failure. No other state has a count without an instance or a
-    /// reset. Release 1.0 treats such a state as a first run, which fails with `conflict`.
+    /// Returns true if this state records a `state_stale` failure. This is encoded as a nonzero count with neither
+    /// `instance` nor `is_reset` set, which cannot occur otherwise. Release 1.0 treats such a state as a first run,
+    /// which fails with `conflict`.
     [[nodiscard]] bool is_stale() const { return count > 0 && instance == Instance{} && !is_reset; }
 };
 

@@ -16,7 +16,7 @@ Result<std::string> endpoint_at(Result<std::string> numeric, std::uint16_t port)
     return tcp_address(*numeric, port);
 }
 
-/// A result that arrives too late for one connection attempt remains usable by the next attempt for this long.
+/// How long a lookup result is kept for the next connection attempt if it arrives too late for the current one.
 constexpr std::chrono::seconds answer_lifetime{10};
 
 }  // namespace

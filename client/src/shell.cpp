@@ -27,8 +27,8 @@ std::chrono::steady_clock::time_point after(std::chrono::milliseconds time) {
 /// A longer timeout would overflow the derived timeouts and ZeroMQ's timers.
 constexpr std::chrono::days answer_timeout_max{1};
 constexpr std::size_t replies_at_once = 256;
-/// The maximum time that a user thread waits on the socket with signals blocked. For slower acks, the cost of switching
-/// threads is negligible.
+/// The maximum time that a user thread waits on the socket with signals blocked. After that, the client's thread takes
+/// over, since the cost of a thread switch no longer matters.
 constexpr std::chrono::milliseconds ack_wait_max{100};
 
 /// Blocks signals while a thread uses a socket, so that libzmq does not fail with EINTR in the middle of an operation.
@@ -177,8 +177,8 @@ bool Shell::send_alone(Ordinal ordinal, std::optional<std::chrono::steady_clock:
     return session_.next_wakeup().value_or(Instant::max()) >= asleep_until_;
 }
 
-/// Reads the answer to a lone message. Only the usual case is handled here: it is an ack, and no other message was
-/// pushed meanwhile. Everything else is left to the client's own thread.
+/// Reads the reply to a message from send_alone(). Handles the reply here only if it is an ack and no other message has
+/// been pushed since. Otherwise, leaves it to the client's thread.
 void Shell::await_ack(std::chrono::steady_clock::time_point until) {
     const auto left = std::chrono::floor<std::chrono::milliseconds>(until - std::chrono::steady_clock::now());
     const auto link = session_.link();
@@ -275,8 +275,8 @@ int Shell::poll_milliseconds(bool was_woken) {
     if (stopping_ || session_.wants_step()) return 0;
     const auto time = session_time();
     asleep_until_ = session_.next_wakeup().value_or(Instant::max());
-    // After recent activity, keep the sleep short, so that user threads can send without waking us to start the probe
-    // timer.
+    // After recent activity, sleep no longer than the probe interval. If a user thread sends a message in the meantime,
+    // we then wake up in time for the probe without being signaled.
     if (was_woken) asleep_until_ = std::min(asleep_until_, time + options_.timing.probe_after());
     if (asleep_until_ == Instant::max()) return -1;
     const auto wait = std::chrono::ceil<std::chrono::milliseconds>(asleep_until_ - time).count();

@@ -74,8 +74,8 @@ private:
     [[nodiscard]] Instant session_time() const;
 
     const Options options_;
-    /// Guards everything that `mutex_` does not. The client's thread holds it except while sleeping. User threads only
-    /// use try_lock, so they are not blocked by callbacks, which run with this mutex held.
+    /// Guards all members that are not guarded by `mutex_`. The client's thread holds it except while sleeping. User
+    /// threads only use try_lock, so they are not blocked by callbacks, which run with this mutex held.
     std::mutex link_mutex_;
     std::shared_ptr<zmq::context_t> context_;
     Descriptor wake_fd_;

@@ -118,7 +118,7 @@ private:
         rest_ = {};
         return std::nullopt;
     }
-    /// Returned at the end of the input. No msgpack value starts with this byte, so the read fails without an extra
+    /// A sentinel for the end of the input. No msgpack value starts with this byte, so the read fails without an extra
     /// check.
     static constexpr std::uint8_t nothing = 0xc1;
     std::uint8_t byte() {

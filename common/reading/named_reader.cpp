@@ -29,7 +29,7 @@ ReadResult<void> NamedReader::commit_if_due(const Cursor& done, Instant now) {
     constexpr std::chrono::milliseconds pass_every{200};
     if (now < pass_at_) return {};
     pass_at_ = now + pass_every;
-    // Finish the outstanding request first, because a different request would close its connection.
+    // Finish the outstanding request first, because sending a different one would force a reconnect.
     auto confirmed = asked_ && asked_->done ? ask(CommitCursor{*asked_}, {}) : ReadResult<bool>{true};
     if (confirmed && *confirmed && (!committed_ || committed_->sequence < done.sequence))
         confirmed = commit_cursor(done, {});

@@ -31,9 +31,9 @@ struct Bounds {
     OutputFormat format = OutputFormat::classic;
     Sequence oldest;  ///< the first message in the oldest remaining file
     Sequence end;     ///< the last durable message, or 0 if there is none
-    /// The first and last messages that match the search, including removed ones. If nothing matches, `last` is `first`
-    /// - 1, and `first` is where a search without `until` would start, or `end` + 1. If a clock was set back, some
-    /// messages in this range may be outside the requested times.
+    /// The first and last messages that match the search, including removed ones. If nothing matches, `last` is one
+    /// less than `first`, and `first` is the first match when `until` is ignored, or `end` + 1 if there is none. If a
+    /// clock was set back, some messages in this range may be outside the requested times.
     Sequence first;
     Sequence last;
     std::uint64_t unnumbered_bytes = 0;  ///< size of the text that `anel repair --adopt` kept without sequence numbers

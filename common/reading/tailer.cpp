@@ -14,7 +14,8 @@ constexpr std::size_t batch_bytes = 256 * 1024;
 }  // namespace
 
 ReadResult<bool> Tailer::start(std::chrono::milliseconds wait) {
-    // Verify the cursor first, which skips feeds of other rings. Otherwise, we might get another ring's bounds.
+    // Verify the cursor before asking for the bounds. Verification skips any feed that belongs to another ring, so the
+    // bounds come from the right ring.
     if (const auto* given = std::get_if<Cursor>(&selection_.start); given != nullptr && !bounds_) {
         if (!ANEL_TRY(check(*given, wait))) return false;
     }
@@ -80,7 +81,8 @@ void Tailer::take(const ReadBatch& batch) {
     if (batch.rounds.empty()) cursor_ = batch.next;
     for (const auto& whole : batch.rounds) {
         const bool is_late = selection_.search.is_late(whole.wall_us);
-        // A round after `until` ends the selection, unless more matches follow because a clock was wrong.
+        // Stop at the first round that is later than `until`. If a clock was wrong, matching rounds may still follow,
+        // in which case we continue.
         if (is_late && whole.first > bounds_->last) last_ = cursor_.sequence;
         if (is_done()) return;
         const auto round = last_ ? whole.front(last_->value - cursor_.sequence.value) : whole;

@@ -1,4 +1,4 @@
-// Decides when a checkpoint is due, both for the token holder and for a replica.
+// Decides when a checkpoint is due. Used by the token holder and by replicas.
 #pragma once
 
 #include <cstdint>
@@ -13,8 +13,8 @@ public:
         rounds_ += rounds;
     }
 
-    /// A rotation always needs a checkpoint. Until one covers the rotated file, all nodes keep that file open and the
-    /// journal keeps its rounds.
+    /// Rotating the output file always triggers a checkpoint. Until that checkpoint is written, nodes cannot close the
+    /// old file or trim its rounds from the journal.
     [[nodiscard]] bool is_due(const auto& config, bool file_rotated) const {
         const bool is_large = bytes_ >= config.checkpoint_bytes || rounds_ >= config.checkpoint_rounds;
         return is_large || file_rotated;

@@ -23,7 +23,7 @@ struct Timing {
     Duration token_timeout;      ///< the token is overdue after this long without hearing from its holder
     Duration silence;            ///< overrides `token_timeout` in a working ring, if longer (Context::overdue_after)
     Duration hop_resend;         ///< how long to wait for a HopAck before resending the token
-    Duration hold_token;         ///< how long the holder may keep results before a lap delivers them
+    Duration hold_token;         ///< how long the holder may delay sending results around the ring
     Duration wake_resend;        ///< how long a wake may go unanswered before it is sent to all members
     Duration wake_delay;         ///< how long to wait before sending a wake if the token is known to be on its way
     Duration link_hello_resend;  ///< resend interval for LinkHello, NewView and Ready while entering a view
@@ -32,12 +32,12 @@ struct Timing {
     Duration late_answers;       ///< how long to wait for the remaining nodes once a majority has answered a call
     Duration call_again;         ///< retry interval for a call that got too few answers
     Duration answer_backoff;     ///< after answering a call, a node waits this long before sending its own
-    Duration admit_after;        ///< minimum age of an epoch before admitting nodes, so that joins are batched
+    Duration admit_after;        ///< minimum age of an epoch before new nodes may join, so that joins are batched
     Duration ring_beat;          ///< interval between register heartbeats while some live nodes are outside the ring
     Duration ring_silent;        ///< a minority may form a ring after this long without a heartbeat from another ring
     Duration no_ring_after;      ///< after this time without a ring, clients are refused
     Duration durable_recheck;    ///< how long acks wait for a DurableNotice before the node polls the ledger
-    Duration ledger_timeout;     ///< a sync or a remote ledger that takes longer counts as hung
+    Duration ledger_timeout;     ///< a sync or remote ledger call that takes longer than this is considered hung
     Duration check_free_space;   ///< how often a full disk is checked for free space
     Duration bids_travel;        ///< how long spilling stays disabled after a spilled bid was lost
     Duration asleep;             ///< if a step is this late, we assume that the process was paused

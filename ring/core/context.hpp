@@ -41,8 +41,8 @@ struct Context {
     void found_no_space() { check_free_space_at = now.steady + config.timing.check_free_space; }
     std::optional<Instant> check_free_space_at{};  ///< the time of the next check; set while the disk is full
 
-    /// True if output was written in the tip's rotation period, so the file must be rotated when that period ends. When
-    /// in doubt we assume true, which costs one empty round but does not create a file.
+    /// True if any output was written during the last round's rotation period. If so, the file must be rotated when
+    /// that period ends. When in doubt we assume true, which costs one empty round but does not create a file.
     bool period_has_text = false;
     /// Returns true if the rotation period has ended and the token holder still has to rotate the file. Rotation is
     /// suspended while the disk is full.
@@ -59,14 +59,15 @@ struct Context {
         return now.steady + std::min<Duration>(left, std::chrono::minutes{1});
     }
 
-    /// See History. Checkpoints are named after their round, so an idle ring needs an empty round to write a new one.
+    /// Set if the journal has enough segments to need a checkpoint. Checkpoints are named after their round, so an idle
+    /// ring must first decide an empty round.
     bool has_many_segments = false;
     /// Returns true if a round is needed even without any client requests.
     [[nodiscard]] bool round_is_due() const { return file_is_due() || (has_many_segments && !check_free_space_at); }
 
     LedgerWait ledger_wait{};
     /// Returns true if the ledger has been stuck for longer than a slow sync or a leader election would take. The node
-    /// then stops asking the others to wait, since they may not be affected.
+    /// then stops sending Waiting messages, since the other nodes may still be able to use the ledger.
     [[nodiscard]] bool ledger_hangs() const {
         const auto deadline = ledger_wait.deadline(config.timing.ledger_timeout);
         return deadline && now.steady >= *deadline;

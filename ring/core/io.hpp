@@ -219,7 +219,7 @@ template <class... Kinds>
 [[nodiscard]] bool is_one_of(const auto& variant) {
     return (std::holds_alternative<Kinds>(variant) || ...);
 }
-/// The ledger answers each such action with exactly one input.
+/// Returns true if the action is a ledger call whose outcome comes back as exactly one input.
 inline constexpr auto asks_ledger = [](const auto& action) {
     return is_one_of<AskGrant, CatchUp, DecideRound, RotateSegment, ReadSegmentState>(action);
 };

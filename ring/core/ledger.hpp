@@ -88,8 +88,8 @@ struct RoundResult {
     friend bool operator==(const RoundResult&, const RoundResult&) = default;
 };
 
-/// The end of the ledger. In a History, this is the actual end. In the core's Context, it is the last round that this
-/// node has applied, which may be older.
+/// A position at the end of the ledger. In a History, it is the last decided round. In a Context, it is the last round
+/// that this node has applied, which may be older.
 struct Tip {
     SegmentNumber segment;  ///< the newest segment known to this node
     Epoch epoch;            ///< the epoch of `segment`
@@ -150,8 +150,8 @@ public:
     /// Like read(), but may omit rounds decided since the given epoch began. This lets a remote ledger skip a barrier.
     [[nodiscard]] virtual Result<History> read_until(Round applied, Epoch /*epoch*/) { return read(applied); }
 
-    /// Verifies that the ledger still contains the last round that this node applied (S7), which the node may have seen
-    /// only on the token. Any error is fatal.
+    /// Verifies that the ledger still contains the last round that this node applied (S7). The node may have received
+    /// that round on the token without ever reading it from the ledger. Any error is fatal.
     [[nodiscard]] virtual Result<void> check_contains(const Tip& /*known*/) { return {}; }
 
     /// Grants a new epoch to this node. First seals the newest segment, so that the previous epoch cannot decide any

@@ -77,7 +77,7 @@ struct Answer {
     std::string link_address;
     friend bool operator==(const Answer&, const Answer&) = default;
 };
-/// Tells a candidate that a working ring already exists, and that it should ask the coordinator to join.
+/// Tells a candidate that a working ring already exists, and that it should send Join to the ring's coordinator.
 struct RingWorks {
     Epoch epoch;
     NodeId coordinator;
@@ -99,7 +99,7 @@ struct Ready {
     friend bool operator==(const Ready&, const Ready&) = default;
 };
 
-/// `epoch_must_end` is also used when the token is missing a result or a vote.
+/// Why a node ends an epoch. `epoch_must_end` includes the case where the token is missing a result or a vote.
 enum class SuspectReason {
     link_dropped,
     token_overdue,
@@ -127,8 +127,8 @@ struct Wake {
     bool all = false;  ///< the sender has no other work, so it does not need the token
     friend bool operator==(const Wake&, const Wake&) = default;
 };
-/// Confirms that the holder is alive and will forward the token. If the wake contained all of the member's work, the
-/// holder sends only a DurableNotice.
+/// Replies to a Wake, confirming that the holder is alive and will forward the token. If the Wake carried all of the
+/// member's requests, the holder skips this reply and sends only a DurableNotice.
 struct WakeAck {
     Epoch epoch;
     friend bool operator==(const WakeAck&, const WakeAck&) = default;

@@ -257,8 +257,8 @@ private:
     void handle(const RoundRefused& refused) { token_handler_.round_refused(refused.why); }
     void handle(const OutputFull& full) { token_handler_.output_full(full.record); }
     void handle(const Rotated& rotated) { token_handler_.rotated(rotated.segment); }
-    /// At the start of an epoch, this poll also reveals that the grant has synced all earlier rounds. That releases any
-    /// acks that were waiting for a dead holder.
+    /// The first poll of an epoch also shows that all earlier rounds are durable, because the grant synced them. We can
+    /// then send the acks that were pending when the previous holder died.
     void handle(const SegmentStateRead& read) {
         const auto poll = std::exchange(poll_, std::nullopt);
         if (!operational()) return;
@@ -278,8 +278,8 @@ private:
         // Another node has decided rounds that we have not seen, and one of our clients may be waiting for them.
         if (read.state.decided > context_.tip.round) token_handler_.probe();
         sync_for_the_writer(read);
-        // If all clients are waiting for acks, no node needs the token, and a frozen holder would go unnoticed. Probe
-        // it.
+        // Probe the holder. While all clients are waiting for acks, no node requests the token, so a frozen holder
+        // would otherwise go unnoticed.
         if (clients_.misses_sync()) token_handler_.probe();
     }
 
@@ -388,8 +388,9 @@ private:
     /// example, if 50 pushes are waiting at the holder, 50 steps queue them and step 51 closes a single round.
     bool work_waits_ = false;
     std::optional<ReadSegmentState> poll_;  ///< the outstanding poll
-    Instant reported_away_until_;           ///< when another node's report of an unreachable remote ledger expires
-    bool is_outside_ = false;               ///< we have had no ring for so long that all queued requests were rejected
+    /// Another node reported the remote ledger unreachable; we assume so until this time.
+    Instant reported_away_until_;
+    bool is_outside_ = false;  ///< we have had no ring for so long that all queued requests were rejected
     std::optional<Instant> leave_until_;
     std::optional<Instant> due_;  ///< what next_wakeup() returned after the last step
 };

@@ -20,7 +20,7 @@ const auto classic_heads = [] {
 /// Formats into a stack buffer and appends the result in one call. This runs millions of times per second, and is much
 /// faster than appending each part separately.
 void append(std::string& text, auto format, std::integral auto... numbers) {
-    constexpr std::size_t digits_max = 20;  // the longest 64-bit integer, including a minus
+    constexpr std::size_t digits_max = 20;  // the longest 64-bit integer, including a minus sign
     std::array<char, fmt::string_view{decltype(format){}}.size() + digits_max * sizeof...(numbers)> buffer;
     const char* end = fmt::format_to(buffer.data(), format, numbers...);
     text.append(buffer.data(), static_cast<std::size_t>(end - buffer.data()));

@@ -28,8 +28,8 @@ struct OutputRotation {
     /// Returns true if the round should start a new file. An empty round can do so too, which leaves output.txt empty
     /// for a while. Empty files are never rotated, so a period without messages produces no file.
     ///
-    /// A node only rotates by time on its own first round in a period. Otherwise, two nodes whose clocks are in
-    /// different periods would rotate every time the token passed between them.
+    /// Each node checks for time-based rotation only in the first round that it writes in a period. Otherwise, two
+    /// nodes whose clocks are in different periods would rotate every time the token passed between them.
     [[nodiscard]] bool begins_file(const OutputFill& fill, const RoundRecord& next) const {
         if (fill.bytes == 0) return false;
         const bool is_first_own = fill.own_us == 0 || !same_period(fill.own_us, next.wall_us);

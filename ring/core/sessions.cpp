@@ -42,7 +42,7 @@ void SessionTable::change(const SessionChange& change) {
 
 /// @param heir  the session that replaces this one, or nullopt if it was retired or its client sent `bye`
 void SessionTable::end(Entry entry, const std::optional<SessionEntry>& heir) {
-    // The same round may have written the old instance's messages before accepting the new instance's hello.
+    // Account for any messages that the old instance wrote in the same round in which the new instance took over.
     if (heir && heir->inherited > entry.second.last) {
         entry.second.last = heir->inherited;
         entry.second.sequence = heir->sequence;

@@ -24,7 +24,7 @@ struct Build {
 [[nodiscard]] std::string version_text(std::string_view version = this_build().version,
                                        std::string_view commit = this_build().commit);
 
-/// Whether this build and that node speak a common version of the ring protocol.
+/// Returns true if this build and `node` support a common version of the ring protocol.
 [[nodiscard]] bool can_talk_to(const Registration& node);
 /// Returns a warning for each node that is incompatible with this build.
 [[nodiscard]] std::vector<std::string> protocol_mismatches(const Registrations& living);

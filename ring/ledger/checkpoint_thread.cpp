@@ -38,7 +38,7 @@ Result<void> CheckpointThread::catch_up(SegmentNumber newest) {
     if (written > (mark ? mark->round : Round{})) {
         // Wait for durability first, so that we never write the text of a round that is later lost.
         auto walk = sync_.wait_durable(newest, written).and_then([&] { return walk_to(written, mark); });
-        // If the ring has moved on, leave the text to the next checkpoint.
+        // If the ring has moved on in the meantime, the next checkpoint will rewrite the text instead.
         if (!walk) {
             const auto code = walk.error().code;
             return code == ErrorCode::epoch_must_end || code == ErrorCode::try_again ? Result<void>{}
@@ -180,7 +180,7 @@ Result<void> CheckpointThread::store_text(const Walk& walk, const std::optional<
     const std::uint64_t from = previous ? previous->output_end : 0;
     if (ANEL_TRY(is_stored(walk))) return output_.make_durable(from);
     ANEL_TRY(output_.drop_cache_from(from));
-    // The dropped pages may also have contained later rounds.
+    // The pages that were dropped from the cache may also have contained text from later rounds.
     const Round durable{walk.segment->base_round().value + walk.segment->durable()};
     ANEL_TRY(walk_to(std::max(walk.position.round, durable), previous));
     const bool is_repaired = ANEL_TRY(is_stored(walk));

@@ -62,11 +62,12 @@ private:
     /// Fails with `modified_externally` if the checkpoint folder was moved or replaced.
     [[nodiscard]] Result<void> check_folder() const;
     /// Compares the end of output.txt with the records and the previous checkpoint. A mismatch fails with
-    /// `modified_externally`, because once the checkpoint exists, a starting node would accept the modified text.
-    /// Rotated files are left to readers and audits, since damage to old text must not block new writes.
+    /// `modified_externally`. Otherwise, the new checkpoint would record the modified text as valid. Rotated files are
+    /// checked only by readers and audits, since damage to old text must not block new writes.
     [[nodiscard]] Result<void> check_tail(const Walk& walk, const std::optional<CheckpointMark>& previous);
     [[nodiscard]] Result<std::optional<std::uint32_t>> crc_of_output(const ByteRange& bytes);
-    /// Whether the suspect text in this scan has reached the disk (see OutputWriter::is_suspect).
+    /// Returns true if all scanned text that a failed write may have affected is on disk (see
+    /// OutputWriter::is_suspect).
     [[nodiscard]] Result<bool> is_stored(const Walk& walk);
     /// Syncs the scanned text, and reads it back wherever a sync cannot be trusted. May fail with `sync_failed`.
     [[nodiscard]] Result<void> store_text(const Walk& walk, const std::optional<CheckpointMark>& previous);

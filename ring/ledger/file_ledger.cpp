@@ -111,8 +111,8 @@ Result<void> FileLedger::write_record(SegmentNumber number, RoundRecord&& record
     const std::uint64_t end = before.file_offset + written_.header.length;
     ANEL_TRY(reservation_.ensure(files_, segment.fd(), before.file_offset, end, "record.reserve", "the journal"));
     ANEL_TRY(output_.reserve(before.output_end, before.output_end + record.text.size()));
-    // Once a record is complete, it counts and can no longer be rejected or replaced. Every step that can run out of
-    // space must therefore come before the write.
+    // A completely written record is part of the ledger, and can no longer be rejected or replaced. Every step that can
+    // run out of space must therefore come before the write.
     ANEL_TRY(segment.touch_counters());
     static constexpr std::array<std::byte, 8> zeros{};
     const BytesView pad{zeros.data(), padding(written_.header)};
@@ -147,7 +147,7 @@ Result<void> FileLedger::decide(SegmentNumber number, Round round) {
     written_.decided = true;
     own_us_ = written_.header.wall_us;
     fail_points::pass("decide.after");
-    // Without a pin, the text must not be written until the record is durable.
+    // If the slot could not be pinned, wait until the record is durable before writing its text.
     return is_pinned_ ? Result<void>{} : sync_->wait_durable(number, round);
 }
 
@@ -210,8 +210,8 @@ Result<SegmentState> FileLedger::segment_state(SegmentNumber number) {
                             folders_.path.string(), number.value),
                 "run anel verify, and start this node again");
         }
-        // A trimmed segment must have been sealed. Its last round is no longer known, and it may be missing a round
-        // that this node has applied.
+        // The segment was trimmed, so it must have been sealed. Report no rounds, because we cannot tell whether it
+        // contained all the rounds that this node applied.
         return SegmentState{.sealed = true, .decided = {}, .durable = {}};
     }
     Segment& segment = *entry->second;

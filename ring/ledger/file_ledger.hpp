@@ -28,9 +28,9 @@ struct LedgerOptions {
     OutputFormat format = OutputFormat::classic;
     OutputSettings settings;
     bool adopt = false;  ///< allows a new ledger to start after existing text in output.txt
-    /// Set if the folder is a replica of the ledger with this id. A replica truncates the remains of a lost round
-    /// instead of blanking them, because the same text will be written again. It also always reports a full disk as
-    /// `disk_full`, never as `epoch_must_end`.
+    /// Set if the folder is a replica of the ledger with this id. A replica truncates any text left by a lost round
+    /// instead of overwriting it with blanks, because the same text will be written again. It also always reports a
+    /// full disk as `disk_full`, never as `epoch_must_end`.
     std::optional<LedgerId> replica_of;
     DurableCallback durable;  ///< called on a ledger thread, or from within sync()
     SyncTookCallback sync_took;
@@ -72,7 +72,8 @@ public:
     /// Reserves space and appends the record, without deciding it. The text is moved out of `record` only on success.
     [[nodiscard]] Result<void> write_record(SegmentNumber segment, RoundRecord&& record);
     /// Decides the most recently written record with a compare-and-set on the segment's decided counter. Fails with
-    /// `epoch_must_end` if the segment is sealed or the disk is full. The next grant may still count the record.
+    /// `epoch_must_end` if the segment is sealed or the disk is full. The next grant may still include the record in
+    /// the ledger.
     [[nodiscard]] Result<void> decide(SegmentNumber segment, Round round);
     /// Writes the text of the round just decided to output.txt. Fails with `epoch_must_end` if the disk is full.
     [[nodiscard]] Result<void> write_output(Round round);
@@ -116,7 +117,8 @@ private:
     struct PreparedSegment {
         std::variant<NewFile, Spare> file;
         std::optional<OutputFile> output;  ///< set if the segment starts a new output file
-        std::uint64_t agreed_slots = 0;    ///< every candidate counts at least this many slots in the previous segment
+        /// A lower bound on the slots that any candidate finds in the previous segment.
+        std::uint64_t agreed_slots = 0;
     };
     FileLedger(FileSystem& files, Folders folders, LedgerFile file, OutputWriter output, const BootId& boot,
                const OutputRotation& rotation);

@@ -2,8 +2,8 @@
 // full.
 //
 // A segment is linked into the journal only after its predecessor, including the seal, is durable. Linking it also
-// fixes the number of rounds in the predecessor. See docs/internals/RECOVERY.md for startup after a power cut or volume
-// failure.
+// finalizes the number of rounds in the predecessor. See docs/internals/RECOVERY.md for startup after a power cut or
+// volume failure.
 //
 // For example, the power fails while segment 8 holds rounds 51 to 60. Some of them may be missing from output.txt, and
 // torn text may follow them. The next grant seals segment 8, rewrites the rounds since the last checkpoint, and creates
@@ -119,8 +119,8 @@ Result<SegmentHeader> FileLedger::complete_sealed(PreparedSegment& prepared, Epo
     if (!slots) return forward_error(slots);
     const auto tip = ANEL_TRY(last.position_at(*slots));
     fail_points::pass("grant.durable");
-    // A candidate that finds fewer records than the sealed counter shows lowers the counter and recounts. Either it
-    // finds the records that we just rewrote, or we see its lower count here.
+    // Another candidate may have found fewer records than we did. If so, it lowers the sealed counter and then counts
+    // again. So either its second count includes the records that we just rewrote, or we see the lowered counter here.
     prepared.agreed_slots = last.from_earlier_boot() ? tip.slots : std::min(tip.slots, last.decided());
     ANEL_TRY(recovery_.recover_agreed_text(last, prepared.agreed_slots, tip.slots));
     header.number = last.number().next().value;
@@ -130,8 +130,8 @@ Result<SegmentHeader> FileLedger::complete_sealed(PreparedSegment& prepared, Epo
     header.base_wall_us = tip.wall_us;
     header.base_hash = tip.hash;
     header.gap_begin = header.base_offset = tip.output_end;
-    // After a power cut, the file may end with arbitrary bytes. Otherwise, we may remove only the remains of a lost
-    // round.
+    // After a power cut, the file may end with arbitrary bytes. Without a power cut, we remove trailing bytes only if a
+    // lost round left them there.
     const bool is_torn = last.from_earlier_boot() || ANEL_TRY(output_.has_torn_round_at(tip.output_end, format()));
     if (is_torn && is_replica_) {
         ANEL_TRY(output_.cut_off(header.base_offset));
@@ -173,7 +173,7 @@ Result<SegmentNumber> FileLedger::link_next(PreparedSegment prepared, SegmentHea
     // lose that segment's directory entry while keeping this one.
     ANEL_TRY(fsync_folder(files_, folders_.journal.get(), ".anel/journal"));
     fail_points::pass("grant.before_link");
-    // Linking now would only make the next candidate fail.
+    // This node is exiting, so do not link the segment. Doing so would make the next candidate's grant fail.
     if (is_stopping_) return epoch_must_end("this node is exiting");
     const auto linked = link_file(files_, fd, folders_.journal.get(), name);
     if (!linked && spare != nullptr) {

@@ -19,8 +19,8 @@ Result<void> FileLedger::go_to_newest() {
 Result<void> FileLedger::open_newest() {
     ANEL_TRY(walk_segments());
     if (handover_.is_holding() && newest() != nullptr) {
-        // This is the newest segment, so any text written before the descriptor was opened belongs to its last round or
-        // an earlier one.
+        // Any text that was written before the descriptor was opened belongs to a round in this segment or an earlier
+        // one, because this segment is the newest.
         auto slots = ANEL_TRY(newest()->count_records());
         handover_.hand_over(*checkpoints_, {newest()->base_round().value + slots});
     }
@@ -35,17 +35,19 @@ bool FileLedger::may_block() const {
 
 Result<void> FileLedger::refresh() {
     if (newest() == nullptr) return {};
-    // Avoid go_to_newest() here. Every idle node would rewrite the same megabytes and delay the holder's syncs.
+    // Do not call go_to_newest(), which may rewrite megabytes of output. If every idle node did that, the holder's
+    // syncs would be delayed.
     const auto opened = open_newest();
-    // Most errors will recur on the next call that needs the journal. Report only two cases now: a failed sync must
-    // never be retried, and sync() requires an open segment.
+    // Most errors can be ignored, because the next call that needs the journal will hit them again. Report the error
+    // only if a sync failed, since it must never be retried, or if no segment is open, since sync() needs one.
     return !opened && (newest() == nullptr || opened.error().code == ErrorCode::sync_failed) ? opened : Result<void>{};
 }
 
 Result<void> FileLedger::walk_segments() {
     while (newest() != nullptr) {
         if (!is_closed(*newest())) return {};
-        const SegmentNumber named = file_.named_segment();  // read first, so the search below must find this segment
+        // Read this first, so that the search below must find this segment or a later one.
+        const SegmentNumber named = file_.named_segment();
         auto next = ANEL_TRY(view().open_segment(newest()->number().next(), Access::write));
         if (next) {
             ANEL_TRY(switch_to(std::move(next), false));
@@ -77,7 +79,8 @@ Result<void> FileLedger::enter_output(const Segment& segment) {
     ANEL_TRY(output_.rename_next(file));
     output_.forget_rotated();
     if (is_starting()) return output_.show_move();
-    // Open the file as early as possible, because a descriptor misses write errors that predate it.
+    // Open the file as early as possible, because Linux does not report write errors that occurred before the
+    // descriptor was opened.
     handover_.hold(ANEL_TRY(OutputWriter::reopen(files_, folders_)));
     return output_.show_move();
 }
@@ -92,7 +95,7 @@ Result<void> FileLedger::switch_to(std::unique_ptr<Segment> segment, bool made_h
     // Open a separate descriptor for the sync thread as early as possible.
     auto own = ANEL_TRY(view().open_segment(number, Access::write));
     if (!own || !segment->status_in(folders_.journal.get())) {
-        keep_segments(0);  // trimmed between the two opens
+        keep_segments(0);  // the segment was trimmed after we first opened it
         return find_newest();
     }
     // Ignore a full disk: reads do not need the new file, and the next write will retry. At startup, the previous file

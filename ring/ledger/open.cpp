@@ -111,7 +111,7 @@ Result<void> FileLedger::start(const LedgerOptions& options) {
     ANEL_TRY(go_to_newest());
     if (newest() != nullptr) ANEL_TRY(recovery_.inspect(*newest()));
     if (newest() != nullptr && !recovery_.may_lack_text()) {
-        // If the disk is full, the next write tries again.
+        // If the disk is full, retry on the next write.
         const auto entered = enter_output(*newest());
         if (!entered && entered.error().code != ErrorCode::disk_full) return entered;
     }

@@ -1,7 +1,7 @@
 // Passes each new output file to the checkpoint thread.
 //
-// A descriptor misses write errors that occurred before it was opened. The ledger therefore opens the thread's
-// descriptor as early as possible, and the thread rewrites any text that may have been written before then.
+// Linux does not report write errors that occurred before a descriptor was opened. The ledger therefore opens the
+// thread's descriptor as early as possible, and the thread rewrites any text that may have been written before then.
 #pragma once
 
 #include <optional>

@@ -17,7 +17,7 @@ Result<void> OutputRecovery::for_each_text(SegmentNumber last, Round end, const 
     JournalWalk walk{view_, mark ? mark->segment : SegmentNumber{1}};
     while (true) {
         auto next = walk.next();
-        // A checkpoint has trimmed what this node is recovering, so the ring has moved on without it.
+        // Another node has trimmed the segments that we are recovering, so a newer epoch must have started.
         if (!next && next.error().code == ErrorCode::try_again) return epoch_must_end("{}", next.error().cause);
         Segment* segment = ANEL_TRY(std::move(next));
         if (segment == nullptr || segment->number() > last) return {};

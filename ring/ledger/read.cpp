@@ -47,8 +47,8 @@ Result<History> FileLedger::read(Round applied) {
         // A segment has disappeared. Unless a newer checkpoint trimmed it, it is lost.
         if (!ANEL_TRY(view().is_trimmed(*lowest))) return lost_after(from);
     }
-    // A ring cannot write this many checkpoints so quickly, so the newest one must have a valid header but damaged
-    // sessions.
+    // Every attempt failed. New checkpoints cannot have trimmed the journal that often, so the newest checkpoint must
+    // have a valid header but corrupt sessions.
     return checkpoint_is_damaged(folders_);
 }
 
@@ -91,7 +91,8 @@ Result<bool> FileLedger::read_rounds(Round applied, SegmentNumber from, History&
 Result<void> FileLedger::read_segment(Segment& segment, Round applied, History& history) {
     auto slots = ANEL_TRY(segment.slots());
     const std::uint64_t base = segment.base_round().value;
-    // Apply only rounds that are known to be decided. If the counter lags, the next grant will supply the rest.
+    // Apply only rounds that are known to be decided. If the counter lags, the remaining rounds are applied after the
+    // next grant.
     if (!segment.final_slots() && !segment.from_earlier_boot() && !is_replica_) {
         slots = std::min(slots, std::max(segment.decided(), std::max(applied.value, base) - base));
     }

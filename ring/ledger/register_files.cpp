@@ -53,8 +53,8 @@ bool has_name(int file, int folder, const std::string& name) {
     return status && status_if_same(folder, name.c_str(), status->inode);
 }
 
-/// Locks the entry for a node id. If a reader has locked a dead node's file, that file is replaced. Returns an invalid
-/// descriptor if another process holds the id or is acquiring it.
+/// Locks the entry for a node id. If another process holds a read lock on a dead node's entry, replaces the entry with
+/// a new file. Returns an invalid descriptor if another process holds the id or is acquiring it.
 Result<Descriptor> lock_entry(Descriptor file, int folder, const std::string& name) {
     const auto lock = lock_range(file.get(), LockKind::exclusive, whole_file);
     if (lock == Lock::taken && has_name(file.get(), folder, name)) return file;
@@ -62,10 +62,10 @@ Result<Descriptor> lock_entry(Descriptor file, int folder, const std::string& na
     FileSystem files;
     const auto anel = ANEL_TRY(open_existing(files, folder, "..", O_RDONLY | O_DIRECTORY));
     const auto alone = ANEL_TRY(lock_out_other_writers(files, anel.get()));
-    // Our own read lock keeps other nodes from taking the old file, even if the reader releases it now.
+    // Take a read lock too, so that no other node can claim the old file if the existing read lock is released now.
     if (lock_range(file.get(), LockKind::shared, whole_file) != Lock::taken || !has_name(file.get(), folder, name))
         return Descriptor{};
-    // No reader may open the new file before it is locked.
+    // Lock the new file before other processes can open it, so that they cannot read-lock it first.
     auto fresh =
         ANEL_TRY(NewFile::create(files, folder, {.kind = "node", .what = ".anel/nodes/" + name, .mode = 0600}));
     if (lock_range(fresh.fd(), LockKind::exclusive, whole_file) != Lock::taken) return Descriptor{};
@@ -199,7 +199,7 @@ bool RegisterFiles::has_left(NodeId node, Incarnation incarnation) const {
 }
 
 void RegisterFiles::deregister() {
-    // If this fails, the worst outcome is that other nodes log the wrong reason.
+    // Ignore errors. At worst, other nodes log the wrong reason for this node's exit.
     if (self_ && own_) static_cast<void>(write(files_[self_->value].get(), *self_, left_line(own_->incarnation)));
     own_.reset();
     if (self_) files_[self_->value] = Descriptor{};  // this releases the lock

@@ -22,7 +22,7 @@ public:
 
 private:
     struct Sample {
-        std::uint64_t who = 0;   ///< hash of the client id, or of a plain text client's connection; 0: free
+        std::uint64_t who = 0;   ///< hash of the client id (or of the connection, for plain text); 0 if unused
         std::uint64_t last = 0;  ///< the client sequence whose ack ends the measurement
         Instant since{};
     };

@@ -50,7 +50,7 @@ public:
     [[nodiscard]] virtual Ledger& ledger() = 0;
     [[nodiscard]] virtual NodeRegister& nodes() = 0;
 
-    /// Fails if the data folder is no longer where the node found it.
+    /// Fails if the data folder was moved or replaced after the node opened it.
     [[nodiscard]] virtual Result<void> check_path() = 0;
     /// Applies the current rotation policy to the ledger, and returns that policy.
     [[nodiscard]] virtual OutputRotation reload_rotation() = 0;

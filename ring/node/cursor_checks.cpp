@@ -37,8 +37,8 @@ Reject unchecked(const HelloRequest& hello, const ReadError& error) {
 /// @param reader  must contain every round that was decided before the hello arrived
 std::optional<Reject> refusal_of_cursor(const HelloRequest& hello, FolderReader& reader) {
     const auto& cursor = hello.cursor;
-    // A ledger does not record its successors. However, any ledger related to a ring's first ledger must be a
-    // successor.
+    // This is the ring's original ledger, and the cursor is from a related one. The cursor's ledger must therefore be
+    // newer, even though this ledger has no record of it.
     if (const auto& own = reader.identity(); cursor.ledger != own.id && own.ancestors.front().id == LedgerId{}) {
         return Reject{hello.client_id,
                       {},
@@ -47,7 +47,8 @@ std::optional<Reject> refusal_of_cursor(const HelloRequest& hello, FolderReader&
                                   "client {:016x}",
                                   own.id.value, cursor.ledger.value)};
     }
-    // A snapshot that was restored before the adoption may have lost earlier messages, too.
+    // The message says "at least" because earlier messages may also be lost, if a snapshot was restored before the
+    // adoption.
     if (const auto left = reader.identity().left(cursor.ledger); left && *left < cursor.sequence) {
         return Reject{hello.client_id, ClientSequence{left->value + 1}, RejectCode::other_history,
                       fmt::format("anel repair --adopt has continued the ledger after sequence {}: at least what was "
@@ -55,13 +56,15 @@ std::optional<Reject> refusal_of_cursor(const HelloRequest& hello, FolderReader&
                                   left->value, sequences_text(left->next(), cursor.sequence))};
     }
     if (cursor.sequence <= reader.end()) {
-        // The hash chain continues across an adoption, so the id of a related ledger does not matter.
+        // Compare only the sequence and hash. Adoption changes the ledger id, but continues the hash chain.
         const auto found = reader.read({{}, cursor.sequence, cursor.hash}, 0);
-        // If the index has lost this entry, no node can verify the cursor. The client still checks its session state.
+        // If the index entry is damaged, no node can verify the cursor, so accept it. The client still checks the
+        // session state in the welcome.
         if (found || found.error().fault == ReadFault::damaged) return std::nullopt;
         if (found.error().fault != ReadFault::other_history) return unchecked(hello, found.error());
     }
-    // A cursor without a hash is left over from an earlier loss. The message there may be another client's.
+    // A client sends a cursor without a hash after an earlier data loss. That cursor may point to another client's
+    // message, so we cannot be sure that this client has lost more.
     const auto gone = cursor.hash == 0
                           ? fmt::format(
                                 "the ledger ends before sequence {}, so more of what was acked to this client "
@@ -119,8 +122,8 @@ void CursorChecks::run(const std::stop_token& stop) {
 
 void CursorChecks::judge(FolderReader& reader, std::vector<Shown> hellos) {
     const auto is_beyond = [&](const Shown& one) { return one.hello.cursor.sequence > reader.end(); };
-    // Wait first, since the round usually reaches the replica soon. Querying the log needs a barrier, which delays the
-    // holder.
+    // Wait briefly before querying the log, since the round usually reaches the replica soon. A query appends a
+    // barrier, which delays the token holder.
     const auto has_all = [&] { return std::ranges::none_of(hellos, is_beyond); };
     const bool may_be_behind =
         remote_ != nullptr && !refresh_until(reader, has_all, std::chrono::steady_clock::now() + catch_up_timeout / 2);
@@ -130,7 +133,7 @@ void CursorChecks::judge(FolderReader& reader, std::vector<Shown> hellos) {
         if (const auto refreshed = reader.refresh(one.hello.cursor.sequence); !refreshed) {
             refusal = unchecked(one.hello, refreshed.error());
         } else if (reader.identity().id != ledger_) {
-            // The reader opens the folder by its path. This node exits as soon as it checks that path itself.
+            // The path now leads to a different ledger. This node will exit at its next folder check.
             refusal = Reject{one.hello.client_id, {}, RejectCode::no_ring, "the folder of this node was replaced"};
         } else if (is_behind && is_beyond(one)) {
             refusal = Reject{one.hello.client_id,

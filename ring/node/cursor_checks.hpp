@@ -50,7 +50,7 @@ private:
     std::filesystem::path folder_;
     LedgerId ledger_;
     LedgerQueue* remote_;
-    /// We hold the promise too, so that a request that the ledger drops times out instead of throwing.
+    /// Keeps the promise alive, so that the future times out instead of throwing if the ledger drops the request.
     std::shared_ptr<std::promise<Round>> asked_;
     std::future<Round> last_round_;  ///< valid while a query to the remote ledger is pending
     Mailbox<Verdict> verdicts_;

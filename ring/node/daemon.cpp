@@ -32,7 +32,7 @@ ExitStatus Daemon::run() {
     step(Ticked{});
     while (!exit_) run_cycle();
     if (exit_->exit_code == 0) {
-        read_register();  // avoids lingering on messages to nodes that have exited
+        read_register();  // so that we do not wait to deliver messages to nodes that have exited
         parts_.transport.finish(close_linger);
     }
     return *exit_;
@@ -51,7 +51,8 @@ void Daemon::run_cycle() {
                                                  {parts_.backend.keys_descriptor(), &ready_.keys},
                                                  {parts_.transport.refusals().descriptor(), &ready_.refusals}});
     observer_.awake(steady_now());
-    if (check_folder_at_ <= steady_now()) check_folder();  // first, because the node may have been suspended
+    // Check the folder first, because it may have been replaced while this node was suspended.
+    if (check_folder_at_ <= steady_now()) check_folder();
     if (exit_) return;
     if (ready_.keys || (reload_keys_at_ && *reload_keys_at_ <= steady_now())) reload_keys();
     if (const auto signal = ready_.signals ? parts_.signals.take() : ""; !signal.empty()) stop_asked(signal);
@@ -146,7 +147,8 @@ LivingNodes Daemon::register_and_read() {
 bool Daemon::is_from_stranger(const Input& input) {
     const auto* arrived = std::get_if<ControlArrived>(&input);
     if (arrived == nullptr) return false;
-    // A leaving node has already deregistered. The core checks that it was a member.
+    // Accept a leave message from any sender, because a leaving node has already deregistered. The core checks that the
+    // sender was a member.
     const auto* suspect = std::get_if<Suspect>(&arrived->message);
     if (suspect != nullptr && suspect->reason == SuspectReason::leave) return false;
     const auto is_known = [&] {
@@ -317,7 +319,7 @@ void Daemon::perform(SendLink& action) {
     if (action.spill_bid) spill_bid(std::get<Token>(action.message), self_, parts_.bids);
     parts_.transport.perform(action);
 }
-/// The holder hint refers to the node list, so only clients that subscribe to that list receive it.
+/// Sends the holder hint only to clients that subscribe to the node list, because they need that list to use the hint.
 void Daemon::perform(ReplyClient& action) {
     auto* ack = std::get_if<Ack>(&action.reply);
     const auto holder = ack != nullptr ? parts_.node.holder_hint() : std::nullopt;

@@ -106,7 +106,7 @@ private:
     void perform(const BindLink& action);
     void perform(SendLink& action);
     void perform(ReplyClient& action);
-    /// Extends a disk-full message with the slow reader that may be the cause.
+    /// If a slow reader is preventing retention from freeing space, appends that to the disk-full message.
     [[nodiscard]] std::string with_slow_reader(std::string text) const;
     void perform(const auto& action) { parts_.transport.perform(action); }
     /// Starts the sync that MakeDurable asked for. BecameDurable comes back through `Parts::answers`.
@@ -130,7 +130,7 @@ private:
     std::optional<Instant> reload_keys_at_;  ///< when to read the keys again, after an error or without a watch
     std::string keys_error_;                 ///< why the client port is closed; empty if it is open
     bool serves_keys_ = true;                ///< the client port is open, and at least one client may use it
-    bool was_open_ = false;                  ///< as of the last key reload
+    bool was_open_ = false;                  ///< Transport::is_open() at the last key reload
     std::vector<std::string> mismatches_;    ///< a warning for each live node with a different protocol
     Instant check_folder_at_{};
     std::vector<Connection> status_asked_;

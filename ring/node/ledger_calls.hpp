@@ -12,17 +12,17 @@
 
 namespace anel {
 
-/// Ledger::sync.
+/// A request to call Ledger::sync.
 struct SyncRounds {
     SegmentNumber segment;
     Round round;
     bool is_idle = false;
 };
-/// Ledger::check_contains.
+/// A request to call Ledger::check_contains.
 struct CheckContains {
     Tip known;
 };
-/// Ledger::refresh.
+/// A request to call Ledger::refresh.
 struct RefreshLedger {};
 /// Queries a remote ledger for its last round, on behalf of another thread.
 struct FindLastRound {
@@ -32,7 +32,7 @@ struct FindLastRound {
 using LedgerAction = std::variant<AskGrant, CatchUp, DecideRound, RotateSegment, ReadSegmentState, CheckFreeSpace,
                                   SyncRounds, CheckContains, RefreshLedger, FindLastRound, Snapshot>;
 
-/// Whether this action of the core may take several syncs, or read much of the journal.
+/// Returns true if the action may need several syncs or read a large part of the journal.
 [[nodiscard]] bool is_slow_call(const auto& action) { return is_one_of<AskGrant, CatchUp, RotateSegment>(action); }
 
 class LedgerCalls {

@@ -20,7 +20,8 @@ public:
 
     /// Returns the result if the call ran immediately, and otherwise delivers it later. Call only from the main loop.
     [[nodiscard]] LedgerCalls::Outcome call(LedgerAction action);
-    /// Call this just before passing a delivered input to the core. Until then, later results must not overtake it.
+    /// Call this just before passing a delivered result to the core. Until then, new calls are queued so that results
+    /// stay in order.
     void taken(const Input& input) { unanswered_ -= is_ledger_answer(input) ? 1 : 0; }
     /// Queues a call that has no result for the core. Thread-safe if the ledger's may_block() is always true.
     void submit(LedgerAction action);

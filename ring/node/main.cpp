@@ -173,7 +173,7 @@ private:
         return {};
     }
 
-    /// Also starts retention, which the status page reports on.
+    /// Opens the ports. Also starts retention, because the status page shows its state.
     Result<void> open_ports() {
         ANEL_TRY(fit_connections(settings_));
         const auto address = ANEL_TRY(find_own_address(settings_, signals_));
@@ -194,7 +194,7 @@ private:
         return settings_.http_port != 0 ? page_->start(transport_->refusals()) : Result<void>{};
     }
 
-    /// Null if the data folder is the ledger itself, and so is never behind.
+    /// Returns null unless the data folder is a replica of a remote ledger.
     LedgerQueue* remote_ledger() { return settings_.node.remote_ledger ? &*ledger_queue_ : nullptr; }
 
     FeedOptions feed_options() {
@@ -258,7 +258,7 @@ private:
     }
 
     Settings settings_;
-    Signals signals_;  ///< must run before any thread starts
+    Signals signals_;  ///< must be constructed before any thread starts
     SharedHistogram sync_us_;
     Mailbox<Result<Input>> answers_;
     TimedFiles files_{[this](Duration took) { answers_.put(Input{SyncEnded{took}}); }};

@@ -60,7 +60,8 @@ void Observer::find_leavers() {
     }
 }
 
-/// Leaving and pausing also close links, so these causes take priority over reported link failures.
+/// Describes why the last view ended. If a node left or was paused, reports that rather than the link failures that it
+/// caused.
 std::string Observer::why_ended(Instant now) const {
     for (const auto& [node, reason] : reported_) {
         if (reason == SuspectReason::leave) return text_of(node, {{}, reason, node});

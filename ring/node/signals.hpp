@@ -1,5 +1,5 @@
-// Turns SIGTERM, SIGINT and SIGHUP into a descriptor that the main loop can poll. This also works for process 1 of a
-// container: the kernel drops a signal for which process 1 has no handler, but keeps one that is blocked.
+// Turns SIGTERM, SIGINT and SIGHUP into a descriptor that the main loop can poll. This also works as PID 1 in a
+// container, where the kernel discards unhandled signals unless they are blocked.
 #pragma once
 
 #include <poll.h>
@@ -30,7 +30,8 @@ public:
         sigemptyset(&wanted);
         sigaddset(&wanted, SIGTERM);
         sigaddset(&wanted, SIGINT);
-        // Under nohup the signal is ignored. Blocking it would undo that.
+        // Leave SIGHUP alone if it is ignored, as under nohup. If we blocked it, it would be delivered to the
+        // descriptor.
         struct sigaction hangup{};
         sigaction(SIGHUP, nullptr, &hangup);
         if (hangup.sa_handler != SIG_IGN) sigaddset(&wanted, SIGHUP);
@@ -54,7 +55,8 @@ private:
     Descriptor descriptor_;
 };
 
-/// Exits on a signal while the main loop is not yet running. A node that has not joined a ring has nothing to finish.
+/// Exits on a signal while the main loop is not yet running. This is safe because the node has not accepted any
+/// requests yet.
 class ExitOnSignal {
 public:
     explicit ExitOnSignal(Signals& signals)

@@ -47,7 +47,7 @@ Result<GivenValues> split_arguments(std::span<const Option> options, std::span<c
             after_dashes = true;
         } else if (word == "-h" || word == "--help") {
             given["--help"];
-        } else if (std::all_of(word.begin() + 1, word.end(), is_short_flag)) {  // -iw
+        } else if (std::all_of(word.begin() + 1, word.end(), is_short_flag)) {  // combined short flags, such as -iw
             for (const char letter : word.substr(1)) given[{'-', letter}] = {""};
         } else {
             const bool is_long = word[1] == '-';

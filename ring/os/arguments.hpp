@@ -2,7 +2,8 @@
 // table.
 //
 // We do not use a library, because any argument may be a message: CLI11 interprets values such as "[1,2]" and "++", and
-// getopt_long mistakes "-5" for an option and accepts abbreviations, which a new option would then break.
+// getopt_long mistakes "-5" for an option and accepts abbreviations, which can become ambiguous when an option is
+// added.
 #pragma once
 
 #include <cstdint>
@@ -17,8 +18,8 @@
 
 namespace anel {
 
-/// Where the value of an option goes. A bool makes it a flag, and a vector lets it repeat. A std::optional stays empty
-/// if the option is not given.
+/// The variable that receives an option's value. Use a bool for a flag, and a vector for a repeatable option. A
+/// std::optional stays empty if the option is not given.
 using Destination =
     std::variant<bool*, std::string*, std::vector<std::string>*, int*, double*, std::uint64_t*,
                  std::optional<std::uint64_t>*, std::optional<std::int64_t>*, std::function<void(const std::string&)>>;

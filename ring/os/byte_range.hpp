@@ -1,4 +1,4 @@
-// A part of output.txt.
+// A range of bytes in the output.
 #pragma once
 
 #include <cstdint>

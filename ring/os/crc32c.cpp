@@ -33,7 +33,7 @@ std::uint64_t load64(const std::byte* at) {
 }
 
 #if defined(__x86_64__)
-/// Product of two polynomials modulo the CRC's; zlib's crc32_combine works the same way.
+/// Multiplies two polynomials modulo the CRC polynomial, as in zlib's crc32_combine.
 std::uint32_t multiply(std::uint32_t left, std::uint32_t right) {
     std::uint32_t product = 0;
     for (std::uint32_t bit = 0x80000000U; bit != 0; bit >>= 1U) {

@@ -72,7 +72,7 @@ Result<NewFile> NewFile::create(FileSystem& files, int folder, Options options) 
 Result<NewFile> NewFile::create_like(int original, FileSystem& files, int folder, Options options) {
     struct stat status{};
     if (::fstat(original, &status) != 0) return io_failure("make " + options.what, errno);
-    options.mode = S_IRUSR | S_IWUSR;  // a descriptor opened before the chmod would keep its access
+    options.mode = S_IRUSR | S_IWUSR;  // start private, because chmod does not affect descriptors that are already open
     auto file = ANEL_TRY(create(files, folder, options));
     constexpr auto same_owner = static_cast<uid_t>(-1);
     const bool has_group =

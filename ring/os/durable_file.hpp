@@ -19,7 +19,7 @@ namespace anel {
 class NewFile {
 public:
     struct Options {
-        std::string kind;  ///< also names the fail points KIND.write and KIND.before_link
+        std::string kind;  ///< the KIND in the hidden name, and in the fail points KIND.write and KIND.before_link
         std::string what;  ///< describes the file in error messages
         mode_t mode = 0666;
         bool is_folder_new = false;  ///< skips the scan for abandoned files
@@ -70,7 +70,7 @@ private:
 [[nodiscard]] Result<Descriptor> replace_file(FileSystem& files, const std::filesystem::path& path,
                                               std::string_view text);
 
-/// Creates a file in a new folder from up to `end` bytes of `read`, replacing the leading bytes with `first`.
+/// Copies up to `end` bytes from `read` to a file in a new folder. The start of the file is replaced with `first`.
 /// @param permissions  the original's mode; as with cp, other users get no more access than this and the umask allow
 [[nodiscard]] Result<void> copy_bytes(FileSystem& files, const ReadAt& read, std::uint64_t end, BytesView first,
                                       int folder, const std::string& name, mode_t permissions);

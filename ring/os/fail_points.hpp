@@ -8,7 +8,7 @@
 namespace anel::fail_points {
 
 struct Effect {
-    int error = 0;         ///< the errno to fail with; 0: none
+    int error = 0;         ///< the errno to inject, or 0 for no error
     bool shorten = false;  ///< simulate a short write
 };
 

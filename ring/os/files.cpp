@@ -89,7 +89,7 @@ int FileSystem::fsync(int fd) {
     return file_call({.kind = FileCall::sync, .fd = fd}, [&] { return ::fsync(fd); });
 }
 void FileSystem::start_write_back(int fd, off_t offset, off_t bytes) {
-    // If this fails, the next sync just has more to do.
+    // Ignore errors, because the next sync writes these pages anyway.
     static_cast<void>(::sync_file_range(fd, offset, bytes, SYNC_FILE_RANGE_WRITE));
 }
 int FileSystem::link(int fd, int folder, const char* name) {
@@ -216,7 +216,7 @@ Result<std::size_t> read_from_disk(int fd, std::span<std::byte> into, std::uint6
         const int flags = ::fcntl(fd, F_GETFL);
         ::fcntl(fd, F_SETFL, flags | O_DIRECT);
         ssize_t direct = ::pread(fd, whole.data(), whole.size(), at);
-        // The first direct read after a failed write-back reports that old error.
+        // Retry once, because the first direct read after a failed write-back returns the write-back's error.
         if (direct < 0) direct = ::pread(fd, whole.data(), whole.size(), at);
         const int error = errno;
         ::fcntl(fd, F_SETFL, flags);

@@ -24,10 +24,10 @@
 
 namespace anel {
 
-/// The maximum number of attempts when a running ring changes the files under a reader.
+/// How many times a read is attempted if a running ring keeps changing the files.
 inline constexpr int attempts_max = 100;
 
-/// Lets a unique_ptr own what mmap returned.
+/// A unique_ptr deleter that calls munmap().
 struct Unmap {
     std::size_t bytes = 0;
     void operator()(void* at) const;
@@ -103,9 +103,9 @@ public:
 [[nodiscard]] Result<std::size_t> read_at(int fd, std::span<std::byte> into, std::uint64_t offset,
                                           std::string_view what);
 
-/// Like read_at(), but bypasses the page cache. The two can differ because Linux marks a page clean even if its
-/// writeback failed. Falls back to a normal read if direct I/O is unsupported. No other thread may use `fd` during the
-/// call.
+/// Like read_at(), but bypasses the page cache. The disk and the cache can differ because Linux marks a page clean even
+/// if its writeback failed. Falls back to a normal read if direct I/O is unsupported. No other thread may use `fd`
+/// during the call.
 [[nodiscard]] Result<std::size_t> read_from_disk(int fd, std::span<std::byte> into, std::uint64_t offset,
                                                  std::string_view what);
 
@@ -146,8 +146,9 @@ private:
     std::size_t filled_ = 0;
 };
 
-/// What `fstat` returns, without the timestamps. Since Linux 6.13, asking for them makes the very next write update
-/// them, and a sync may then have to write them, too. That slowed the sync of a small round from 76 us to 112 us.
+/// The result of `fstat`, without the timestamps. Since Linux 6.13, querying a file's timestamps makes the next write
+/// update them, which adds work to the next sync. In our measurements, that slowed the sync of a small round from 76 us
+/// to 112 us.
 struct FileStatus {
     std::uint64_t bytes = 0;
     std::uint32_t names = 0;  ///< the hard link count; 0 if the file was deleted

@@ -166,7 +166,7 @@ Result<Descriptor> make_folder(FileSystem& files, const Folders& folders, int pa
     if (!made && errno != EEXIST) {
         const int error = errno;
         auto failed = io_failure(fmt::format("make the folder {}", name), error);
-        // A running ring creates folders, too, and must be able to wait for free space.
+        // Return `disk_full` unchanged, so that a running ring can wait for free space instead of exiting.
         if (failed.value().code == ErrorCode::disk_full) return failed;
         return tl::unexpected<Error>{explain(folders, failed.value(), error)};
     }
@@ -237,7 +237,7 @@ Result<void> try_file_system(FileSystem& files, const Folders& folders) {
     if (!left || !right) return lacks("map a file that others map too (MAP_SHARED)", ENODEV);
     const std::uint64_t pattern = env().random();
     if (auto stored = left->store(0, pattern); !stored) {
-        return {};  // the disk is full, as above
+        return {};  // a full disk makes the test inconclusive
     }
     std::array<std::byte, sizeof pattern> read{};
     auto got = read_at(again.get(), read, 0, "a trial file");

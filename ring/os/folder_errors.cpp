@@ -45,7 +45,7 @@ struct Part {
 /// Returns the first part of the ledger that this process lacks permission to write, starting with the folder itself.
 std::optional<Part> closed_part(const std::filesystem::path& folder) {
     std::vector<std::filesystem::path> paths{folder, folder / "output.txt", folder / ".anel"};
-    std::error_code ignored;  // a folder that cannot be listed is reported itself
+    std::error_code ignored;  // if a folder cannot be listed, the check below reports that folder
     const auto skip = std::filesystem::directory_options::skip_permission_denied;
     const auto anel = reachable(folder / ".anel");
     for (std::filesystem::recursive_directory_iterator entry{anel, skip, ignored}, end; entry != end;

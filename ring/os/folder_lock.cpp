@@ -48,7 +48,7 @@ Result<void> share_folder_lock(int fd, const Folders& folders) {
             fmt::format("anel repair or migrate is running in {} ({})", folders.path.string(), describe_holders(fd)),
             "start again when it has finished; if another program has locked the folder, stop it");
     }
-    return {};  // on a file system without locks, a repair refuses to run
+    return {};  // a file system without locks is safe too, because repairs refuse to run on it
 }
 
 Result<void> take_folder_lock_alone(int fd, const Folders& folders) {

@@ -44,7 +44,8 @@ void start_log(const std::string& level);
 /// Adds the node's id to every log line. Safe to call while other threads are logging.
 void name_in_log(std::optional<NodeId> id);
 
-/// Call this before the program exits. Writes the queued lines and then this text, but waits only for a few seconds.
+/// Call this before the program exits. Writes the queued lines followed by `last_line`, and gives up after a few
+/// seconds.
 void finish_log(const std::string& last_line = {});
 
 /// Prints why the node is exiting, and returns the exit code. Works without start_log().

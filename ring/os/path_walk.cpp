@@ -48,7 +48,7 @@ Account Account::of(uid_t uid, gid_t gid) {
 }
 
 bool is_writable_by_others(const struct stat& folder) {
-    // With an ACL, the group bits are the mask for all entries, so check them regardless of the group.
+    // If the folder has an ACL, its group bits limit all ACL entries. Check them even if the owning group is trusted.
     return is_other_user(folder.st_uid) || (folder.st_mode & (S_IWGRP | S_IWOTH)) != 0;
 }
 

@@ -37,8 +37,8 @@ public:
     /// Opened with O_PATH. After an error it is the last folder that was reached.
     [[nodiscard]] int file() const { return file_.get(); }
     [[nodiscard]] const struct stat& status() const { return status_; }
-    /// The owners of the links that were followed, except for root and this process's user. A hard link has no owner
-    /// of its own, and counts as a link of its folder's owner.
+    /// The owners of the links that were followed, except for root and this process's user. For a hard link, the owner
+    /// of the containing folder is used.
     [[nodiscard]] const std::vector<Account>& link_owners() const { return link_owners_; }
     /// Whether every link owner could follow their link and read file(), judging only by owner, group and mode.
     [[nodiscard]] bool may_link_owners_read() const;

@@ -76,7 +76,7 @@ std::string power_cut_risk(const std::filesystem::path& folder) {
     std::string word;
     std::ifstream{fmt::format("/sys/fs/ext4/{}/journal_task", device)} >> word;
     if (word == "<none>") return risk("without a journal", "-O has_journal");
-    // The list of mounts leaves out an option that is this file system's default (tune2fs -o).
+    // The mount table omits options that were set as defaults with `tune2fs -o`, so check ext4's own list too.
     if (!line_that_begins(fmt::format("/proc/fs/ext4/{}/options", device), "nobarrier").empty()) {
         return risk("with nobarrier as its default", "-o ^nobarrier");
     }

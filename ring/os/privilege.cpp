@@ -78,13 +78,14 @@ int take(Credentials wanted) {
 
 // --- the folders of this process -----------------------------------------------------------------
 
-/// The data folder, or a target.
+/// A registered folder: either the data folder or a folder from add_target_folder().
 struct Place {
     std::string name;  ///< as given by the caller, without a trailing slash
     bool is_target = false;
     bool is_guarded = false;  ///< another user can modify the folder or its path
     uid_t user = 0;           ///< the owner of the data folder
-    Descriptor pinned{};      ///< keeps its number if the folder is replaced; invalid until the folder exists
+    /// The open folder, or invalid until it exists. If the folder is replaced, the same descriptor number is reused.
+    Descriptor pinned{};
 };
 
 struct Guard {
@@ -138,7 +139,8 @@ struct stat owner_of(const PathWalk& folder) {
     }
     const Descriptor anel{::openat(folder.file(), ledger_folder, O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)};
     if (::fstat(anel.get(), &status) != 0) return folder.status();
-    // Without a ledger, `.anel` could be any renamed folder. Even so, its owner has fewer permissions than root.
+    // If `.anel` contains no ledger, it could be an unrelated folder that was renamed, so its owner is not trusted. The
+    // exception is a data folder that root owns, where switching to any other user only drops privileges.
     const bool is_user_below_root = folder.status().st_uid == 0 && status.st_uid != 0;
     return ledger_owner(anel.get()) || is_user_below_root ? status : folder.status();
 }
@@ -186,13 +188,14 @@ int pin(Place& place) {
 void add_place(const PathWalk& walk, Place place) {
     place.is_guarded = place.is_guarded || walk.is_redirectable() || is_writable_by_others(walk.status());
     if (walk.error() == 0) place.pinned = Descriptor{::fcntl(walk.file(), F_DUPFD_CLOEXEC, 0)};
-    // The first entry for a name wins, so passing the data folder as a target does not turn it into one.
+    // Lookups use the first match. Put the data folder first, so that it is never treated as a target even if it is
+    // also registered as one.
     guard->places.insert(place.is_target ? guard->places.end() : guard->places.begin(), std::move(place));
 }
 
 /// Returns nullopt if the process can neither switch to these ids nor write that user's files.
 Result<std::optional<Credentials>> credentials_for(const struct stat& owned, const fs::path& folder) {
-    // A folder often keeps the root group after a chown.
+    // Do not switch to the root group, which a folder often keeps after `chown USER`.
     Credentials owner{Account::of(owned.st_uid, owned.st_gid == 0 ? no_group : owned.st_gid),
                       guard->caller.capabilities};
     // These capabilities grant no file access. They let a node bind ports below 1024, and let commands use ext4's
@@ -200,7 +203,7 @@ Result<std::optional<Credentials>> credentials_for(const struct stat& owned, con
     owner.capabilities[0].effective &= CAP_TO_MASK(CAP_NET_BIND_SERVICE) | CAP_TO_MASK(CAP_SYS_RESOURCE);
     owner.capabilities[1].effective = 0;
     const int error = take(owner);
-    static_cast<void>(take(guard->caller));  // any step that fails here also failed above
+    static_cast<void>(take(guard->caller));  // restore our ids; a step can only fail here if it also failed above
     if (error == 0) return owner;
     // EINVAL means that the user is not mapped in this namespace, so our capabilities do not apply to their files.
     if (error == EINVAL || !guard->caller.has(CAP_DAC_OVERRIDE)) return std::nullopt;
@@ -246,7 +249,7 @@ Result<void> enter_data_folder(const fs::path& folder) {
     const auto owned = owner_of(walk);
     ANEL_TRY(check_links(walk, folder, walk.error() == 0 ? std::optional{owned.st_uid} : std::nullopt));
     const bool is_of_other = owned.st_uid != guard->caller.account.uid;
-    // A program with capabilities does not become root by entering root's folder.
+    // Never switch to root, even if root owns the folder and our capabilities would allow it.
     if (is_of_other && owned.st_uid != 0) guard->owner = ANEL_TRY(credentials_for(owned, folder));
     add_place(walk, {.name = name_of_place(folder),
                      .is_guarded = is_of_other || is_writable_by_others(owned),
@@ -311,7 +314,7 @@ PermissionsFor::PermissionsFor(const fs::path& folder)
 fs::path reachable(const fs::path& path) {
     auto* place = place_of(path.native());
     if (place == nullptr || !place->is_guarded) return path;
-    // Fails to resolve if pin() returns -1.
+    // If pin() fails and returns -1, the resulting path does not exist, so any use of it fails.
     return fmt::format("/proc/self/fd/{}/{}", pin(*place), below(*place, path.native()));
 }
 

@@ -69,7 +69,7 @@ struct AsOwner : PermissionScope {
 struct PermissionsFor : PermissionScope {
     explicit PermissionsFor(const std::filesystem::path& folder);
 };
-/// Calls `work` in such a scope.
+/// Calls `work` inside a PermissionsFor scope.
 [[nodiscard]] auto with_permissions_for(const std::filesystem::path& folder, const auto& work) {
     const PermissionsFor permissions{folder};
     return work();
@@ -88,11 +88,11 @@ struct PermissionsFor : PermissionScope {
 /// unchanged. open_at() and status_at() do this automatically.
 [[nodiscard]] std::filesystem::path reachable(const std::filesystem::path& path);
 
-/// The openat() wrapper behind open_at(). Once a guarded folder is registered, it neither follows links inside a folder
-/// nor blocks on pipes.
+/// The openat() wrapper behind open_at(). If other users can modify a registered folder, this function neither follows
+/// links inside a folder nor blocks on pipes.
 [[nodiscard]] int open_guarded(int folder, const char* name, int flags, mode_t mode);
-/// Wraps mkdir(). Once a guarded folder is registered, another user's link in the path may point only to that user's
-/// files.
+/// Wraps mkdir(). If other users can modify a registered folder, another user's link in the path may point only to that
+/// user's files.
 [[nodiscard]] int mkdir_guarded(const std::filesystem::path& path, mode_t mode);
 /// Whether open_guarded() refuses links.
 [[nodiscard]] bool refuses_links();

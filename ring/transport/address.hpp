@@ -29,7 +29,7 @@ inline constexpr auto unknown_address = "-";
 [[nodiscard]] bool is_any_host(const std::string& host);
 /// Whether only this machine can reach this numeric host.
 [[nodiscard]] bool is_loopback(const std::string& numeric_host);
-/// Whether other machines can reach a port with this setting: a numeric host, `*` or `localhost`.
+/// Returns true if other machines can reach a port bound to `bind`, which is a numeric host, `*` or `localhost`.
 [[nodiscard]] bool listens_on_network(const std::string& bind);
 
 /// Expands a bind setting, which is a numeric host, `*` or `localhost`. `localhost` expands to 127.0.0.1 and, if

@@ -27,7 +27,8 @@ struct ClientKeys {
     bool complete = true;  ///< if false, some files were unreadable, so an unknown key may be valid
     /// The public status keys, which let anyone with read access to a node's folder query the status.
     std::set<std::string> status_keys{};
-    /// When these keys expire in a replicated ring. After that, they may be stale, so no client is served.
+    /// The time at which these keys expire in a replicated ring. The node then rejects all clients, because the keys
+    /// may be stale.
     std::optional<std::chrono::steady_clock::time_point> until{};
     std::map<std::uint64_t, std::string> warnings{};  ///< why a replicated node rejects all clients, by node id
 

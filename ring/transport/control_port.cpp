@@ -6,7 +6,8 @@ namespace anel {
 namespace {
 
 constexpr int messages_per_cycle = 256;
-/// Each node has one connection for its messages and one for its status page. The rest are for handshakes.
+/// Allow two connections per node, one for control messages and one for its status page, plus 32 for handshakes in
+/// progress.
 constexpr std::size_t connections_max = 2 * limits::nodes_max + 32;
 
 }  // namespace
@@ -35,7 +36,7 @@ void ControlPort::receive(std::vector<Input>& inputs) {
         }
         ++counters_.received;
         if (auto* envelope = std::get_if<ControlEnvelope>(&*frame)) {
-            // A message to another incarnation was meant for the node that had this address before.
+            // Drop messages for another incarnation, which were meant for a node that previously had this address.
             if (envelope->to != incarnation_ || envelope->from == self_) continue;
             inputs.push_back(ControlArrived{envelope->from, envelope->incarnation, std::move(envelope->message)});
         } else if (const auto* ask = std::get_if<AskMetrics>(&*frame)) {

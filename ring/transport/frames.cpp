@@ -58,7 +58,7 @@ std::optional<Received> receive_frames(Socket& socket, std::size_t frames_max, s
         // Read the metadata from the last frame, which always comes from the peer. On a ROUTER, the first frame is the
         // routing id. libzmq 4.3.4 omits that frame's metadata if the socket's events were just queried.
         if (!more) {
-            // ZMQ_SRCFD is read by name, because the function that gets it as a number is marked deprecated.
+            // Read ZMQ_SRCFD as the string property "__fd", because the numeric accessor is deprecated.
             received.descriptor = parse_number<int>(property_of(message, "__fd")).value_or(-1);
             if (lookup != Lookup::nothing) received.address = property_of(message, "Peer-Address", unknown_address);
             // The ZAP handler has attached the key under this name.

@@ -9,7 +9,7 @@ namespace {
 
 /// The maximum number of messages to read from one link before serving other sockets.
 constexpr int link_messages_per_cycle = 64;
-/// One connection for the peer, and the rest for handshakes.
+/// Allows one connection for the peer, plus 16 for handshakes in progress.
 constexpr std::size_t link_connections_max = 17;
 
 }  // namespace
@@ -30,7 +30,8 @@ struct Links::Link {
 
     Socket socket;
     std::optional<Monitor> monitor;  ///< only for outgoing links
-    /// Only for bound links. Anyone can connect, so the link belongs to the connection that delivers the first message.
+    /// Set only for incoming links. Several peers may connect, so the link uses the first connection that delivers a
+    /// message.
     std::optional<GuardedPort> port;
     bool has_peer = false;
     bool peer_left = false;

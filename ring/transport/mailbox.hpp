@@ -24,7 +24,7 @@ public:
             const std::lock_guard lock{mutex_};
             values_.push_back(std::move(value));
         }
-        // This fails only if the counter is full, and then the reader has been woken already.
+        // Ignore errors. The write fails only if the counter is full, in which case the descriptor is already readable.
         static_cast<void>(eventfd_write(descriptor_.get(), 1));
     }
     /// Returns all values queued since the last call, in order. Call only from the receiving thread.

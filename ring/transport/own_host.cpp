@@ -32,7 +32,7 @@ void OwnHost::look_up(Instant now) {
         }}.detach();
         under_way_ = true;
     } catch (const std::system_error&) {
-        // No thread is available now. The next link tries again.
+        // The thread could not be started. Retry when the next link is opened.
     }
 }
 

@@ -15,7 +15,8 @@ class OwnHost {
 public:
     /// @param name  the advertised name, or empty to use the machine's address
     /// @param numeric  the address at the time when the ports were bound
-    /// @param landmark  a numeric host whose route selects the machine's address; if empty, the first address is used
+    /// @param landmark  a numeric host. The local address on the route to this host is used, or the machine's first
+    ///     address if this is empty
     OwnHost(std::string name, std::string numeric, std::string landmark = {})
         : name_{std::move(name)}, numeric_{std::move(numeric)}, landmark_{std::move(landmark)} {}
 

@@ -62,7 +62,7 @@ void Peers::receive() {
         if (!peer.line || !peer.line->has_events) continue;
         const auto timeout = read_events(*peer.line, peer.handshake_timeout);
         if (std::exchange(peer.handshake_timeout, timeout) == timeout) continue;
-        // libzmq keeps the options with which a socket connected, so a new timeout needs a new socket.
+        // Reopen the socket, because libzmq does not apply a new timeout to a socket that is already connecting.
         auto queued = std::move(peer.line->queued);
         peer.line.reset();
         for (auto& bytes : queued) send(peer, std::move(bytes));
@@ -81,7 +81,7 @@ std::chrono::milliseconds Peers::read_events(Line& line, std::chrono::millisecon
         const auto took = Clock::now() - std::exchange(line.tries_since, Clock::now());
         if (std::exchange(line.is_up, false)) next = handshake_timeout_min;
         else if (happened->event == ConnectionEvent::closed &&
-                 took > timeout / 2)  // the peer did not simply reject the connection
+                 took > timeout / 2)  // a late close indicates a timeout rather than a rejection
             next = std::min(2 * timeout, handshake_timeout_max);
     }
     return next;

@@ -19,9 +19,9 @@ namespace anel {
                                                     const KeyPair& own, std::chrono::milliseconds handshake_timeout,
                                                     Heartbeat heartbeat = {});
 
-/// A node whose key is not known yet gets no answer to its handshake, so it has to time out and try again soon. But on
-/// a slow link or an overloaded machine a handshake can be slow. The timeout therefore starts at one second, and
-/// doubles each time that it expires.
+/// The handshake timeout starts at one second and doubles each time it expires. It starts short because a peer that
+/// does not know our key yet does not respond, and we need to retry soon. It grows because handshakes take longer on
+/// slow links and overloaded machines.
 class Peers {
 public:
     Peers(zmq::context_t& context, NodeId self, Incarnation incarnation, KeyPair key, Heartbeat heartbeat)

@@ -14,7 +14,7 @@ std::optional<std::string> address_towards(const std::string& numeric_host) {
     hints.ai_flags = AI_NUMERICHOST | AI_NUMERICSERV;
     addrinfo* there = nullptr;
     if (getaddrinfo(numeric_host.c_str(), "9", &hints, &there) != 0) return std::nullopt;
-    // Connecting a datagram socket only chooses its route.
+    // Connecting a UDP socket selects a route without sending anything.
     const Descriptor trial{::socket(there->ai_family, SOCK_DGRAM | SOCK_CLOEXEC, 0)};
     const bool has_route = ::connect(trial.get(), there->ai_addr, there->ai_addrlen) == 0;
     freeaddrinfo(there);

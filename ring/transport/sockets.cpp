@@ -37,7 +37,8 @@ constexpr int client_backlog = 4096;
 constexpr int keepalive_idle_s = 60;
 constexpr int keepalive_interval_s = 15;
 constexpr int keepalive_probes = 4;
-// Feed responses can be large, and a reader repeats its request after reconnecting.
+// Keep the feed's queues short, because responses can be large. Nothing is lost, since a reader resends its request
+// after reconnecting.
 constexpr int feed_requests_waiting_max = 16;
 constexpr int feed_answers_waiting_max = 2;
 /// A reader that stalls for this long is disconnected, and its response is dropped.
@@ -85,8 +86,8 @@ void show_key(zmq::socket_t& socket, const NodeKeys& keys) {
 void set_heartbeat(zmq::socket_t& socket, Heartbeat heartbeat) {
     socket.set(zmq::sockopt::heartbeat_ivl, as_int(heartbeat.every));
     socket.set(zmq::sockopt::heartbeat_timeout, as_int(heartbeat.timeout));
-    // The peer's libzmq (4.3.4 and 4.3.5, zmtp_engine.cpp) converts this to milliseconds in 16 bits. So 66 s would
-    // become half a second there, and a healthy link would drop repeatedly.
+    // The peer's libzmq (4.3.4 and 4.3.5, zmtp_engine.cpp) stores the TTL as a 16-bit number of milliseconds. A TTL of
+    // 66 s would overflow to half a second, and a healthy link would drop repeatedly.
     constexpr std::chrono::milliseconds ttl_max{65'500};
     socket.set(zmq::sockopt::heartbeat_ttl, heartbeat.timeout <= ttl_max ? as_int(heartbeat.timeout) : 0);
 }
@@ -108,7 +109,7 @@ void make_public_port(zmq::socket_t& socket, const KeyPair& own, const char* who
 }
 
 bool belongs_to(int descriptor, std::uint16_t port) {
-    sockaddr_in6 at{};  // an IPv4 address has its port in the same place
+    sockaddr_in6 at{};  // also works for IPv4, whose port field is at the same offset
     socklen_t length = sizeof at;
     if (getsockname(descriptor, reinterpret_cast<sockaddr*>(&at), &length) != 0) return false;
     return (at.sin6_family == AF_INET || at.sin6_family == AF_INET6) && ntohs(at.sin6_port) == port;

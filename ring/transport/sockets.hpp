@@ -48,7 +48,7 @@ class Socket {
 public:
     explicit Socket(zmq::socket_t socket) : socket_{std::move(socket)}, descriptor_{socket_.get(zmq::sockopt::fd)} {}
 
-    /// For options, bind() and connect().
+    /// Returns the underlying socket, for setting options, binding and connecting.
     [[nodiscard]] zmq::socket_t& raw() {
         drained_ = false;
         return socket_;
@@ -85,9 +85,9 @@ private:
     bool in_message_ = false;
 };
 
-/// Closes connections to unresponsive peers. Detection can be slow, because the token timeouts already catch failed
-/// nodes. Only the connecting side sends heartbeats, which carry the timeout for the other side. Enabling them on a
-/// bound socket can crash libzmq.
+/// Closes connections to unresponsive peers. Detection does not need to be fast, because the token timeouts already
+/// catch failed nodes. Only the connecting side sends heartbeats, which carry the timeout for the other side. Enabling
+/// them on a bound socket can crash libzmq.
 struct Heartbeat {
     std::chrono::milliseconds every{1000};
     std::chrono::milliseconds timeout{3000};

@@ -50,7 +50,7 @@ public:
         peers_.nodes_are(nodes);
     }
     /// Whether a peer with an unknown key is trying to connect as a node. It may have started since the registry was
-    /// read, so the decision waits for the next nodes_are().
+    /// read, so it is not accepted or rejected until the next nodes_are().
     [[nodiscard]] bool newcomer_waits() const { return admission_.waits_for_register(); }
 
     /// Updates the client keys. After an error, the client port stays closed until a later call succeeds.
@@ -76,7 +76,7 @@ public:
     [[nodiscard]] LinkBound perform(const BindLink& action, Instant now);
     void perform(const ConnectLink& action) { links_.connect(action.link, action.address); }
     void perform(const CloseLink& action) { links_.close(action.link); }
-    /// To the neighbours this looks as if the node had exited.
+    /// Closes all links, so that the neighbors react as if this node had exited.
     void close_links() { links_.close_all(); }
     void perform(const SendLink& action) { links_.send(action.link, action.message); }
     /// Returns false if the client has disconnected or is not reading.

@@ -51,8 +51,8 @@ void ZapHandler::answer_about_client(const Question& question) {
 }
 
 void ZapHandler::answer(const Question& question) {
-    // A node retries after 300 ("temporary error"), but gives up permanently after 400. Use 300, because its
-    // registration may merely have expired during a long pause.
+    // Reject unknown keys with status 300 ("temporary error"), because the peer may be a node whose registration
+    // expired during a long pause. After status 400, it would never retry.
     const bool known = !question.key.empty() && keys_.contains(question.key);
     if (known) return send(question, "200", "OK");
     refusals_.add(&RefusalCounters::no_node, question.address, "only nodes of this ring may connect to a cluster port");

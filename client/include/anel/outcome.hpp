@@ -20,8 +20,8 @@ struct Durable {
     friend bool operator==(const Durable&, const Durable&) = default;
 };
 
-/// The message was not stored, and will not be unless you push it again. If the client gave up, the code is the last
-/// one received from a node, or `closed`.
+/// The message was not stored, and will not be unless you push it again. If the client gave up, `code` is the last
+/// error code received from a node, or `closed` if there was none.
 struct Refused : ClientError {};
 
 /// The message may or may not be stored: it was sent, but no node has reported its outcome.
@@ -34,7 +34,8 @@ using Outcome = std::variant<Durable, Refused, Unknown>;
 /// Their sequence numbers will be reused for other messages.
 struct Lost {
     std::optional<Sequence> first;  ///< the first sequence that is known to be lost, if the ring can determine it
-    Sequence last;     ///< the sequence of the last acked message; only an upper bound after an earlier loss
+    /// The sequence of the last acked message. If there was an earlier loss, this is only an upper bound.
+    Sequence last;
     std::string text;  ///< a one-line, human-readable description
     friend bool operator==(const Lost&, const Lost&) = default;
 };

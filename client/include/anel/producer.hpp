@@ -23,8 +23,9 @@ struct ProducerOptions {
     /// error message. resume() calls this function up to twice, on the caller's thread.
     std::function<tl::expected<void, std::string>(const std::string& state)> save_state{};
     /// The highest message number that earlier runs could have posted, if known. If the ring has more messages than
-    /// this, resume() fails with `state_stale` without disturbing the producer that has the newer data. The failure is
-    /// recorded in the saved state, so later runs also fail until you save a state from state_at().
+    /// this, resume() fails with `state_stale` and does not take over the session, so a producer with newer data can
+    /// keep running. The failure is recorded in the saved state, so later runs also fail until you save a state from
+    /// state_at().
     std::optional<std::uint64_t> max_count{};
 };
 
@@ -33,8 +34,8 @@ struct Progress {
     std::uint64_t count = 0;  ///< messages 1 through `count` are durable
     Sequence last_sequence;   ///< the ledger sequence of the last acked message, or 0 if unknown
     /// Save this periodically, so that the next run can detect whether a restore has lost these messages. If your
-    /// program deletes messages after sending them, it must save a state that covers them, either first or in the same
-    /// transaction.
+    /// program deletes messages after sending them, it must save a state that includes them before deleting them, or in
+    /// the same transaction.
     std::string state;
 };
 
@@ -61,8 +62,9 @@ public:
     Producer(const Producer&) = delete;
     Producer& operator=(const Producer&) = delete;
 
-    /// Returns a state that makes resume() skip its checks, take over the client id in the first ring that responds,
-    /// and return `count`. Save it once to recover manually from a resume() error, after deciding where to continue.
+    /// Returns a state for recovering manually from a resume() error. Decide how many messages to treat as already
+    /// sent, pass that number as `count`, and save the result once. The next resume() then skips its checks, takes over
+    /// the client id in the first ring that responds, and returns `count`.
     [[nodiscard]] static std::string state_at(std::uint64_t count);
 
     /// Takes over the session from the previous run, which can no longer write afterwards.

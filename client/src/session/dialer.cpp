@@ -43,15 +43,17 @@ void Dialer::dial(Instant now, Actions& actions) {
     actions.emplace_back(OpenLink{current_, node()});
 }
 
-/// We keep opening new connections, because TCP's own retransmissions soon back off to minutes. After the first pass,
-/// each node gets at most about one connection per answer timeout.
+/// Returns how long to wait before trying the next node. We keep opening new connections, because TCP's own
+/// retransmissions soon back off to minutes. After the first pass, each node gets at most about one connection per
+/// answer timeout.
 Duration Dialer::length_of_turn() {
     if (failed_turns_ < nodes_.size()) return timing_.connect_timeout();
     const auto per_mille = 750 + static_cast<int>(random_() % 501);
     return timing_.answer_timeout / (nodes_.size() == 1 ? 1 : 2) * per_mille / 1000;
 }
 
-/// Normally closes the second oldest attempt, so that the oldest has time to complete on even the slowest network.
+/// Closes an attempt to make room for a new one. This is normally the second oldest, so that the oldest has time to
+/// complete on even the slowest network.
 void Dialer::make_room(Instant now, Actions& actions) {
     const auto is_spare = [&](const Attempt& attempt) { return attempt.link != chosen_; };
     auto victim = std::ranges::find_if(attempts_, is_spare);

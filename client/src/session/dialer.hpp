@@ -42,7 +42,7 @@ public:
     void dial(Instant now, Actions& actions);
     /// When dial() will open the next link.
     [[nodiscard]] Instant due() const { return due_; }
-    /// The attempt that would lose its turn if dial() were called now, or null.
+    /// Returns the current attempt if it has timed out, or null otherwise.
     [[nodiscard]] const Attempt* overdue(Instant now) { return now >= due_ ? find(current_) : nullptr; }
 
     /// Selects this link, and closes the previously chosen link and all newer attempts. Older attempts stay open, so

@@ -33,8 +33,9 @@ void HolderRedirect::acked(const std::string& holder, const std::string& present
     if (target_ && (*target_ == present || unreachable_.contains(*target_))) target_.reset();
 }
 
-/// The user may know a node by a name, or by a port that is published on another host. If no other node has the
-/// holder's port, we match by port. For example, 172.18.0.5:5002 is localhost:5002.
+/// Returns the address to use for the holder. The configured address may differ from the advertised one, for example if
+/// it is a host name or a published container port. We match them by port if the port is unique, so 172.18.0.5:5002
+/// maps to localhost:5002.
 std::optional<std::string> HolderRedirect::address_of(const std::string& holder) const {
     if (std::ranges::find(living_, holder) == living_.end()) return std::nullopt;
     const auto has_its_port = [&](const std::string& address) { return port_text_of(address) == port_text_of(holder); };

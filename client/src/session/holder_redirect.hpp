@@ -1,4 +1,5 @@
-// Decides when a client moves to the token holder that its acks name, and which address it uses (docs/decisions/0041).
+// Decides when a client reconnects to the token holder reported in its acks, and which address it uses
+// (docs/decisions/0041).
 #pragma once
 
 #include <chrono>
@@ -13,13 +14,14 @@
 
 namespace anel::client {
 
-/// For example, a client at node 2 gets eight acks that name node 0, so node 0 becomes its target(). Before its next
-/// message, the client calls begin_move() and connects there. It then calls arrived(), or abort_move() if that fails.
+/// For example, a client at node 2 gets eight acks that report node 0 as the holder, so node 0 becomes its target().
+/// Before its next message, the client calls begin_move() and connects there. It then calls arrived(), or abort_move()
+/// if that fails.
 class HolderRedirect {
 public:
-    /// A client redirects after this many acks have named the same holder, however far apart they are.
+    /// A client redirects after this many acks report the same holder, regardless of the time between them.
     static constexpr std::size_t same_holder_acks_min = 8;
-    /// The minimum time between two moves starts at `backoff_min`, and doubles up to `backoff_max`.
+    /// The minimum time between redirects starts at `backoff_min`, and doubles up to `backoff_max`.
     static constexpr Duration backoff_min = std::chrono::milliseconds{200};
     static constexpr Duration backoff_max = std::chrono::minutes{1};
 
@@ -30,10 +32,11 @@ public:
     void set_living_nodes(const std::vector<std::string>& living);
     /// Forgets the acks counted so far.
     void start_over();
-    /// Counts an ack from the node at `present`. @param holder  the ack's field, which may be empty
+    /// Counts an ack from the node at `present`. @param holder  the holder's address as reported in the ack, or an
+    /// empty string
     void acked(const std::string& holder, const std::string& present, Instant now);
 
-    /// The address to move to once nothing is in flight, if any.
+    /// Returns the address to reconnect to once no messages are in flight, or nullopt to stay.
     [[nodiscard]] const std::optional<std::string>& target() const { return target_; }
     /// Records that the client is leaving `present` for the target.
     void begin_move(const std::string& present, Instant now);
@@ -46,12 +49,12 @@ private:
 
     std::vector<std::string> named_;
     std::vector<std::string> living_;
-    std::set<std::string> unreachable_;  ///< moves there have failed since `living_` last changed
-    std::string holder_;                 ///< the most recently named holder
-    std::size_t hints_ = 0;              ///< how many acks have named it
+    std::set<std::string> unreachable_;  ///< addresses to which a redirect has failed since `living_` last changed
+    std::string holder_;                 ///< the most recently reported holder
+    std::size_t hints_ = 0;              ///< the number of acks that reported `holder_`
     std::optional<std::string> target_;
     std::optional<std::string> came_from_;
-    Duration backoff_{};  ///< after the last move
+    Duration backoff_{};  ///< the minimum delay between the last redirect and the next
     Instant backs_off_until_{};
 };
 

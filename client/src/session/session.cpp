@@ -41,7 +41,7 @@ Session::Session(Options options, std::function<Instance()> fresh_instance, cons
       open_{options_.client_id} {
     ANEL_ASSERT(options_.batch_messages > 0);
     ANEL_ASSERT(options_.batch_messages <= limits::batch_messages_max);
-    node_limits_.message_bytes = options_.message_bytes;  // until a welcome reports the limit of the node
+    node_limits_.message_bytes = options_.message_bytes;  // assumed until a welcome reports the node's limit
     if (!claim) return;
     claim_ = claim->purpose;
     cursor_ = claim->cursor;

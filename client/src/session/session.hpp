@@ -207,7 +207,7 @@ private:
 
     std::deque<Entry> backlog_;
     std::size_t next_ = 0;     ///< index of the next batch to send over this link
-    std::size_t skipped_ = 0;  ///< the batches before this index are written, and only wait for an ack
+    std::size_t skipped_ = 0;  ///< batches before this index are already written, but not yet acked
     Batch open_;               ///< the batch that is being filled, which follows everything in `backlog_`
     Ordinal last_ordinal_{0};
     ClientSequence sent_{0};  ///< the highest client sequence that may have been pushed

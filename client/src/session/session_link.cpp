@@ -54,8 +54,8 @@ void Session::step(const Input& input, LinkNumber link, Instant now, Actions& ac
                input);
 }
 
-/// New messages are held back while a redirect is pending, because the ack for a resent message may not include its
-/// ledger sequence.
+/// Holds back new messages while a redirect is pending. Otherwise, they would have to be resent to the new node, and
+/// their acks might not include ledger sequences.
 bool Session::may_send(const Entry& entry) const {
     if (!entry.numbered() && redirect_.target() && next_ > 0) return false;
     return in_flight_bytes_ == 0 || in_flight_bytes_ + entry.batch.frame_bytes() <= node_limits_.window_bytes;
@@ -108,7 +108,7 @@ void Session::dial(Instant now, Actions& actions) {
     dialer_.dial(now, actions);
 }
 
-/// The first link that answers wins the race. Only that one gets a hello.
+/// Handles a reply. While connecting, chooses the first link that responds and sends the hello only on that link.
 void Session::take_reply(LinkNumber link, const ClientReply& reply, Instant now, Actions& actions) {
     if (link == dialer_.link()) {
         heard_from_node(now, actions);
@@ -128,7 +128,8 @@ void Session::heard_from_node(Instant now, Actions& actions) {
     const auto took = now - std::exchange(probed_at_, std::nullopt).value_or(now);
     slowest_probe_ = std::max(slowest_probe_, took);
     if (std::exchange(is_silent_, false)) {
-        if (took <= timing.answer_timeout) probe_timeout_.grow();  // anything longer was an outage
+        // A longer delay indicates an outage, not a slow link.
+        if (took <= timing.answer_timeout) probe_timeout_.grow();
         progress_deadline_ += took;
         dialer_.choose(link(), actions);
         if (last_error_ && last_error_->code == Code::unreachable) last_error_.reset();
@@ -230,7 +231,8 @@ void Session::send_next(Actions& actions) {
 
 void Session::send_pending(Instant now, Actions& actions) {
     if (state_ != LinkState::pushing || redirect_to_holder(now, actions)) return;
-    // Resending is not progress, so the progress timeout restarts here only if no message was sent before.
+    // Restart the progress timeout only if no sent message is still unacked, because resending does not count as
+    // progress.
     if (!has_numbered()) expect_progress(now);
     if (next_ == 0) expect_answer(now);
     while (true) {

@@ -93,7 +93,8 @@ void Session::on_reply(const NodesReply& ring, Instant now, Actions& actions) {
     } else {
         ledger_ = ring.ledger;
         living_ = ring.nodes;
-        // An adopted backup that runs alongside the original ring must not replace our list of that ring's nodes.
+        // Accept the node list only from our own ledger. This node may be running on an adopted backup while the
+        // original ring still exists.
         if (ledger_ == cursor_.ledger) learn_nodes(living_);
     }
 }
@@ -111,7 +112,7 @@ void Session::pass_over(const ClientError& error, Instant now, Actions& actions)
     fail_over(error, now, actions);
 }
 
-/// Called when a node may have our cursor after all, which overrides earlier reports of data loss.
+/// Discards earlier reports of data loss. Called when we find a node whose ledger may still contain our cursor.
 void Session::forget_suspected_loss() {
     suspected_loss_.reset();
     lacking_.clear();
@@ -137,7 +138,8 @@ void Session::on_reply(const Welcome& welcome, Instant now, Actions& actions) {
         end({Code::conflict, "another process is pushing under this client id and instance"}, actions);
         return;
     } else if (welcome.last < acked_) {
-        // The node did not detect the loss from our cursor, because that part of its index is damaged.
+        // Acked messages are missing. The node normally detects this from our cursor, but cannot if its index is
+        // damaged.
         const auto text = fmt::format("the ledger no longer has the last {} acked to this client",
                                       plural(acked_.value - welcome.last.value, "message"));
         lose_history({std::nullopt, cursor_.sequence, text}, now, actions);
@@ -211,7 +213,7 @@ void Session::on_reply(const Busy& busy, Instant now, Actions& actions) {
 /// have already arrived, and messages from `sequence` onward will never be written. They can safely be resent by a new
 /// instance.
 void Session::lose_session(const Reject& reject, Instant now, Actions& actions) {
-    // Another instance sent its first hello in the same round and won. Retry, since that process may have exited.
+    // Another instance claimed this client id in the same round. Retry, since its process may have exited by now.
     if (sent_.value == 0 && reject.code == RejectCode::conflict) {
         fail_over(error_of(reject), now, actions);
         return;
@@ -290,8 +292,8 @@ void Session::on_reply(const Reject& reject, Instant now, Actions& actions) {
         }
         case RejectCode::gap:
         case RejectCode::hello_first:
-            // With a sequence, this rejects a batch from before our hello, so keep waiting for the welcome. Without
-            // one, it rejects the hello itself, because the session changed while the hello was queued.
+            // If the rejection has a sequence, it refers to a batch that we sent before our hello, so keep waiting for
+            // the welcome. Otherwise, the hello itself was rejected, because the session changed while it was queued.
             if (state_ == LinkState::greeting && reject.sequence.value != 0) return;
             if (hellos_in_row_ >= hellos_in_row_max) fail_over(error_of(reject), now, actions);
             else greet(now, actions);

@@ -55,7 +55,7 @@ public:
         return stalled_since_ && context_.durable < context_.tip.round && context_.now.steady >= *stalled_since_ + time;
     }
 
-    /// When to poll the segment's state if clients are still waiting. This covers for a lost DurableNotice.
+    /// Returns when to poll the segment's state for waiting clients, in case a DurableNotice was lost.
     [[nodiscard]] std::optional<Instant> recheck_at() const { return recheck_at_; }
     void recheck_after(Duration time) { recheck_at_ = context_.now.steady + time; }
     void cancel_recheck() { recheck_at_.reset(); }

@@ -33,7 +33,8 @@ void Clients::handle_request(const ClientArrived& arrived) {
                    [&](const HelloRequest& hello) { hellos_.arrived(arrived, hello, refusal_); },
                    [&](const PushRequest& push) { pushes_.arrived(arrived, push, refusal_); },
                    [&](const ByeRequest& bye) { pushes_.arrived(connection, bye); },
-                   [&](const StatusRequest&) {},  // Daemon::answer_question() answers these two
+                   // Daemon::answer_question() handles `status` and `nodes` requests.
+                   [&](const StatusRequest&) {},
                    [&](const NodesRequest&) {},
                },
                *request);
@@ -60,8 +61,8 @@ void Clients::judge_by_round(bool was_decided) {
 
 void Clients::add_copies(Wake& wake) const {
     queue_.add_copies(wake);
-    // A waiting hello also needs the token, because our session table lags behind for as long as another node keeps the
-    // token and decides rounds.
+    // If a hello is waiting, request the token itself. The hello needs an up-to-date session table, and ours falls
+    // behind while another node keeps the token and decides rounds.
     if (hellos_.any_waits()) wake.all = false;
 }
 
@@ -100,7 +101,8 @@ void Clients::apply_round(RoundResult& result) {
     own_client_.record_sequences(result);
     pushes_.round_applied(result);
     hellos_.round_applied(result);
-    // Drop pushes that have already been written through a wake message or another node.
+    // Drop pushes that are already written, because we forwarded them in a wake message or the client resent them to
+    // another node.
     queue_.drop_front_while([this](const Pending& pending) {
         return pending.kind == Pending::Kind::push && pushes_.answer_if_decided(pending);
     });

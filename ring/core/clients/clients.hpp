@@ -68,10 +68,10 @@ public:
     /// Called after the round with this node's bid has been closed and applied. If `disk_full` is set, nothing was
     /// written.
     void bid_round_closed(bool disk_full);
-    /// Evaluates waiting hellos after bid_round_closed(). With a remote ledger, we use a round instead of a poll,
-    /// because a poll's barrier would make the servers reject the holder's append. The round was appended after the bid
-    /// was built, so the session table is up to date for all hellos that arrived before the bid. A node that has only
-    /// hellos submits an empty bid.
+    /// Evaluates waiting hellos after bid_round_closed(). With a remote ledger, we use a round to confirm that the
+    /// session table is current. Polling would append a barrier to the log, which would make the holder's next append
+    /// fail. The round was appended after the bid was built, so the session table is up to date for all hellos that
+    /// arrived before the bid. A node that has only hellos submits an empty bid.
     void judge_by_round(bool was_decided);
     /// Abandons the current bid when the epoch ends. The ledger will show later whether that bid was decided.
     void epoch_left() {
@@ -92,9 +92,9 @@ public:
     void durable_raised();
 
     /// Returns true if this node should poll the segment for its last decided and durable rounds. Hellos need a poll to
-    /// confirm that the session table is up to date. Acks need one if a DurableNotice is overdue.
+    /// confirm that the session table is up to date. Acks need a poll if a DurableNotice is overdue.
     [[nodiscard]] bool wants_segment_state() const;
-    /// Schedules a poll even if no client needs one. This never postpones a poll that a client is waiting for.
+    /// Schedules a poll even if no client is waiting. A poll that is already scheduled for a client is not postponed.
     void poll_soon() {
         if (any_client_waits() && answers_.recheck_at()) return;
         answers_.recheck_after(context_.config.timing.durable_recheck);

@@ -36,8 +36,8 @@ void Hellos::arrived(const ClientArrived& arrived, const HelloRequest& hello,
         answers_.reply(connection, Busy{hello.client_id, {}, 1000});
         return;
     }
-    // A repeated hello on an established connection resumes the same session, even without a session epoch. It may be
-    // followed by pushes that the client sent in response to the earlier welcome.
+    // If the client repeats its hello on an established connection, resume the same session even if the hello has no
+    // session epoch. The client may already have received the first welcome and started pushing.
     const bool said_again = !own && (client->connection.same_socket(connection) ||
                                      (client->rival && client->rival->same_socket(connection)));
     const auto continues = hello.session_epoch.value == 0 && said_again ? client->session_epoch : hello.session_epoch;
@@ -48,15 +48,17 @@ void Hellos::arrived(const ClientArrived& arrived, const HelloRequest& hello,
     client->sent = hello.sent;
     client->dropping = false;
     client->has_moved = false;
-    client->poll = polls_ + 1;  // even for a repeated hello: the client may have written through another node
+    // A repeated hello also needs a new poll, because the client may have written through another node.
+    client->poll = polls_ + 1;
     if (client->greeting == NodeClient::Greeting::none || client->greeting == NodeClient::Greeting::welcomed) {
         judge_later(*client, NodeClient::Greeting::asking);
     }
 }
 
-/// After a stall, a client may have hellos waiting on several connections, only one of which is still open. libzmq does
-/// not deliver them in arrival order, so every displaced connection must get a reply. The newest one (routing ids
-/// increase) shares the reply if its hello was identical. The others are asked to send a new hello.
+/// Handles the connections that a new hello replaces. After a stall, a client may have hellos waiting on several
+/// connections. Only one is still open, but we cannot tell which, because libzmq does not deliver the hellos in arrival
+/// order. We therefore reply on all of them. The newest replaced connection (highest routing id) gets the same reply as
+/// the new hello if both hellos are identical. The others are asked to send a new hello.
 void Hellos::displace_connections(NodeClient& client, const Connection& by, bool is_same_hello) {
     auto rival = std::exchange(client.rival, std::nullopt);
     if (client.references == 0 || client.greeting == NodeClient::Greeting::none) return;  // nobody is waiting
@@ -237,9 +239,10 @@ void Hellos::drop_hellos(const std::function<bool(const std::string&)>& changed)
     });
 }
 
-/// Rejects a hello whose session changed while it was waiting. Returns false if the hello is safe to keep.
+/// Rejects a hello whose session changed while it was waiting. Returns false if the hello can safely keep waiting.
 bool Hellos::refuse_overtaken(NodeClient& client) {
-    // The internal client never uses another node, and never pushes before its welcome.
+    // The internal client's hello cannot be stale, because that client never uses another node or pushes before it is
+    // welcomed.
     if (client.connection == own_connection()) return false;
     const auto* session = context_.sessions.find(client.client_id);
     if (session && session->instance == client.instance) return false;

@@ -33,7 +33,7 @@ NodeClient* KnownClients::find_or_make(const HelloRequest& hello) {
     return &client;
 }
 
-/// The sender does not change while the client has queued requests, because that could reorder them.
+/// Keeps the old sender while the client has queued requests, because changing the sender could reorder them.
 void KnownClients::set_sender(NodeClient& client, const Sender& sender) {
     if (client.pending_bytes > 0 || (client.share && client.share->sender == sender)) return;
     leave_share(client);
@@ -49,7 +49,7 @@ void KnownClients::leave_share(NodeClient& client) {
 void KnownClients::check_invariants() const {
     // Every client is in the name index.
     ANEL_ASSERT(clients_.size() == by_name_.size());
-    // No share outlives its clients.
+    // Every SenderShare belongs to at least one client.
     ANEL_ASSERT(shares_.size() <= clients_.size());
 }
 

@@ -17,7 +17,7 @@ struct SenderShare {
     Sender sender;
     std::size_t clients = 0;
     std::size_t bytes = 0;
-    std::uint64_t turn = 0;  ///< the turn of the sender's most recent request
+    std::uint64_t turn = 0;  ///< Pending::turn of the sender's most recent request
 };
 
 /// One instance of a client id at this node.
@@ -33,7 +33,8 @@ struct NodeClient {
     std::string client_id;
     Instance instance;
     Connection connection;  ///< the connection of the latest hello, with the envelope of the latest request
-    /// A second connection that sent an identical hello. Both get the reply, and the first one to push wins.
+    /// A second connection that sent an identical hello. We reply on both connections, and keep the one on which the
+    /// client pushes first.
     std::optional<Connection> rival;
     Greeting greeting = Greeting::none;
     ClientSequence sent;                ///< the highest client sequence ever pushed, according to the hello

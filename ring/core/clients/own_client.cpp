@@ -88,7 +88,8 @@ std::vector<Blob> OwnClient::replied(const ClientReply& reply) {
                        if (busy.first.value == 0) greeting_ = Greeting::none;
                    },
                    [&](const Reject& reject) {
-                       // A rejection with a client sequence refers to a push. Otherwise, it refers to the hello.
+                       // If the rejection has a client sequence, a push was rejected. Otherwise, the hello was
+                       // rejected.
                        const bool push_only = reject.code == RejectCode::disk_full || reject.code == RejectCode::gap ||
                                               reject.code == RejectCode::too_large;
                        const bool goes_on = push_only && reject.sequence.value != 0;
@@ -126,8 +127,8 @@ void OwnClient::give_up(std::optional<ClientSequence> first_unbid, RejectCode co
         context_.act(ReplyClient{waiting.connection, is_unbid ? refused : unknown});
         release(waiting);
     }
-    // An earlier bid may still be decided, so we must not reuse its numbers. The next welcome provides a new starting
-    // point.
+    // An earlier bid may still be decided, so we must not reuse its client sequences. The next welcome will tell us
+    // where to resume numbering.
     greeting_ = Greeting::none;
 }
 
@@ -147,8 +148,8 @@ void OwnClient::release(const Waiting& waiting) {
     if (of_sender->second == 0) bytes_of_.erase(of_sender);
 }
 
-/// Rejects the unwritten messages starting at `first`. Reusing their numbers is safe: either they are not in any bid,
-/// or the next welcome resets the numbering.
+/// Rejects the unwritten messages starting at `first`. Their client sequences are reused, which is safe if the messages
+/// are not in any bid. Otherwise, the next welcome resets the numbering.
 void OwnClient::refuse_from(ClientSequence first, RejectCode code, const std::string& why) {
     while (!waiting_.empty() && waiting_.back().written.value == 0 && waiting_.back().sequence >= first) {
         const auto& refused = waiting_.back();

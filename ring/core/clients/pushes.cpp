@@ -80,9 +80,9 @@ NodeClient* Pushes::find_welcomed(const Connection& connection, std::string_view
 bool Pushes::refuse_by_session(NodeClient& client, ClientSequence first) {
     const auto* session = client.session(context_.sessions);
     if (!session) {
-        // The session ended during rounds that this node skipped, so its last message is unknown. A regular client
-        // finds out more from its next hello. A plain text sender cannot, and must not be told that nothing was
-        // written.
+        // The session ended during rounds that this node skipped, so its last message is unknown. A regular client can
+        // find out what was written by sending a new hello. A plain text sender cannot, so we must tell it that the
+        // outcome is unknown.
         const bool own = client.connection == own_connection();
         answers_.reject(client, first, own ? RejectCode::unknown : RejectCode::hello_first,
                         "the session of this client id ended, and this node does not know what it wrote last");
@@ -110,7 +110,7 @@ void Pushes::refuse_after_end(NodeClient& client, const SessionEntry& ended) {
     client.accepted = ended.last;
     if (client.end_owed_for > context_.durable) return;  // do not pile up replies to retries while the disk is slow
     client.end_owed_for = context_.tip.round;
-    if (ended.last > ended.inherited) {  // an ack that was sent before may have gone to an older connection
+    if (ended.last > ended.inherited) {  // resend the ack, which may have gone to an older connection
         answers_.owe(client, context_.tip.round, ack_of(client.client_id, ended));
     }
     answers_.owe(
@@ -143,8 +143,8 @@ void Pushes::round_applied(RoundResult& result) {
         if (client->pending_bytes > 0) {
             answers_.owe_ack(*client, *change.session, std::exchange(change.runs, {}));
         } else if (client->greeting == NodeClient::Greeting::welcomed && !client->has_moved) {
-            // The client may have failed over to us after pushing these messages. If it has moved away instead, stop
-            // after this ack.
+            // Ack these messages in case the client pushed them to another node and then failed over to us. If the
+            // messages are newer than any that it told us about, it has moved to another node, so this is our last ack.
             answers_.owe_ack(*client, *change.session, change.runs);
             client->has_moved = change.session->last > std::max(client->sent, client->accepted);
         }

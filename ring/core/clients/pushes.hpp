@@ -9,8 +9,9 @@
 
 namespace anel {
 
-/// All decisions are based on the session table alone. After a round is applied, a batch has been written if and only
-/// if its session covers it. It therefore does not matter which node submitted the batch, or in which epoch.
+/// This class relies only on the session table. A batch has been written if and only if the session's last client
+/// sequence has reached the end of the batch. It therefore does not matter which node submitted the batch, or in which
+/// epoch.
 class Pushes {
 public:
     Pushes(Context& context, KnownClients& known, RequestQueue& queue, Answers& answers, Rates& rates)

@@ -83,14 +83,15 @@ std::optional<Bid> RequestQueue::make_bid(std::size_t capacity, bool token_is_em
     std::size_t messages = 0;
     while (has_work()) {
         auto& pending = queue_[in_bid_];
-        turn_ = std::max(turn_, pending.turn);  // even if it does not fit, so that small requests cannot starve it
+        // Advance even if the request does not fit, so that small requests cannot starve it.
+        turn_ = std::max(turn_, pending.turn);
         const std::size_t after = bytes + pending.frame.size();
         if (in_bid_ > 0 && after > limit) break;
         messages += pending.messages();
         if (in_bid_ > 0 && messages > limits::bid_messages_max) break;
         if (after > capacity && !(token_is_empty && in_bid_ == 0)) break;
-        // Keep a bye out of the round that contains the client's push. Otherwise, we could not tell whether the push
-        // was written.
+        // Do not put a client's bye in the same round as its push. The bye deletes the session, so we could not tell
+        // afterwards whether the push was written.
         if (pending.kind == Pending::Kind::bye && has_request_in_bid(*pending.client)) break;
         packer.add(pending.frame, pending.session_epoch);
         pending.was_bid = true;

@@ -60,8 +60,8 @@ void Calling::go_on() {
 /// Returns when it is this node's turn to call. For example, if node 0 is killed and the token timeout is 300 ms, node
 /// 1 calls immediately, node 2 after 20 ms and node 3 after 40 ms, unless they receive a call first.
 ///
-/// A node whose grant failed on a full disk goes last, because another node may have space. If it always went first,
-/// the others would keep answering it and no ring would ever form.
+/// A node whose grant failed on a full disk goes last, because another node may have space. Otherwise, that node would
+/// become the candidate every time, and no ring would ever form.
 Instant Calling::calls_at() const {
     if (first_) return not_before_;
     std::int64_t rank = context_.now.steady < others_first_until_ ? std::ssize(living_) : 0;
@@ -247,7 +247,7 @@ void Calling::repeat_call(const Waiting& waiting) {
         context_.send(node, waiting);
         context_.send(node, Call{call_, granting_after_, disk_full_});
     }
-    if (!all_answered()) context_.act(SendHeartbeat{});  // for nodes that our messages cannot reach
+    if (!all_answered()) context_.act(SendHeartbeat{});  // nodes that we cannot reach can still see the register
     context_.act(ReadRegister{});
 }
 

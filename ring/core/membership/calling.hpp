@@ -57,7 +57,7 @@ public:
     void answer_arrived(NodeId from, Incarnation incarnation, const Answer& answer);
     void link_bound(LinkId link, const std::string& address);
     void grant_refused(const GrantRefused& refused);
-    /// During a slow grant, tells all live nodes to keep waiting, and checks that they still respond.
+    /// During a slow grant, tells all live nodes to keep waiting, and checks that they are still responsive.
     void repeat_call(const Waiting& waiting);
     /// Waits for another candidate's slow grant. For one token timeout, this node sends no calls and answers only that
     /// candidate.
@@ -133,12 +133,12 @@ private:
     };
     std::map<NodeId, Answered> answers_;
     Instant granting_since_;
-    /// The highest known epoch when the grant was requested. Repeated calls use this value, because sending a newer
-    /// epoch would make its members abandon it.
+    /// The highest known epoch when the grant was requested. Repeated calls use this value, because a call that
+    /// mentions a newer epoch would make the members of that epoch leave it.
     Epoch granting_after_;
     NodeId awaited_;  ///< another candidate, whose grant is in progress
     Instant awaited_until_;
-    std::set<NodeId> late_;  ///< nodes that answered too late since a majority last answered in time
+    std::set<NodeId> late_;  ///< nodes that answered late; reset when a majority answers in time
     Instant answers_until_;
     std::deque<Offer> offers_;  ///< oldest first; older offers are kept because their candidates may still win
 };

@@ -32,8 +32,9 @@ public:
     }
     void link_works(NodeId node) { nodes_.erase(node); }
 
-    /// Returns the node to exclude when the link to our successor never came up. We blame the successor, unless we have
-    /// already blamed a different node since we were last in a ring. In that case, the fault is probably ours.
+    /// Returns the node to exclude when the link to our successor never came up. The first time, this is the successor.
+    /// If the link to a different successor also fails before we join a ring, the fault is probably ours, so we exclude
+    /// ourselves.
     ///
     /// For example, node 1 cannot reach node 2 and excludes it. In the next view, node 1 cannot reach node 3 either, so
     /// it excludes itself.

@@ -134,18 +134,17 @@ void Membership::view_arrived(NodeId from, const View& view) {
     context_.act(CatchUp{context_.tip.round, view.epoch});
 }
 
-/// Returns true if the immediately following epoch contains every previous member with the same incarnation, which
-/// means that the suspected node was only slow. A node that rejoins in a later epoch does not count, since it really
-/// was unresponsive.
+/// Returns true if `now` directly follows `before` and no member has left or restarted. This means that the suspected
+/// node was only slow. If a node missed a whole epoch, it really was unresponsive.
 bool Membership::nobody_is_gone(const View& before, const View& now) {
     if (now.epoch != before.epoch.next()) return false;
     return std::ranges::all_of(before.members,
                                [&](const Member& known) { return now.has(known.id, known.incarnation); });
 }
 
-/// Increases the timeouts if the last epoch ended by mistake. On a very slow machine, some members always miss the next
-/// view, so nobody_is_gone() is not enough. We also look for a series of epochs that time out quickly, ignoring those
-/// with a failed link.
+/// Increases the timeouts if the last epoch ended because a healthy node was suspected. nobody_is_gone() cannot detect
+/// this on a very slow machine, where some members always miss the next view. We therefore also increase the timeouts
+/// if several epochs in a row time out quickly without a link failure.
 void Membership::learn_from_ending(const View& next) {
     const auto ending = std::exchange(ending_, {});
     if (!ending.was_brief || (ending.had_token && !ending.was_silent)) brief_epochs_ = 0;
@@ -263,8 +262,8 @@ void Membership::token_came() {
 }
 
 /// Handles live nodes that are outside this ring. They may be unable to reach us, so the coordinator writes heartbeats
-/// to the register to keep them from forming their own ring. They may also be idle in an epoch that has ended, so it
-/// periodically sends them RingWorks.
+/// to the register to keep them from forming their own ring. They may also be idle and unaware that their epoch has
+/// ended, so the coordinator periodically sends them RingWorks.
 void Membership::check_missing() {
     const auto now = context_.now.steady;
     const bool is_notice_due = now >= notify_missing_at_;
@@ -339,8 +338,8 @@ bool Membership::waiting_arrived(NodeId from, Incarnation incarnation, const Wai
     return true;
 }
 
-/// Restarts the timeout for the first token. Also postpones rejecting clients, since no other node could serve them
-/// sooner, unless the ledger is unreachable or the disk is full.
+/// Restarts the timeout for the first token. Also keeps clients waiting instead of rejecting them, since no other node
+/// could serve them sooner. Clients are still rejected if the ledger is unreachable or the disk is full.
 void Membership::extend_view_change(const Waiting& waiting) {
     const auto now = context_.now.steady;
     if (stage_ == Stage::entering) since_ = now;
@@ -377,7 +376,7 @@ void Membership::suspect_arrived(NodeId from, Incarnation incarnation, const Sus
     }
 }
 
-/// Records what a suspicion implies for the next epoch.
+/// Remembers why the epoch ended, so that the next epoch can adjust its timeouts or exclude a node.
 void Membership::record(const Suspect& suspect) {
     if (suspect.reason == SuspectReason::bid_lost) context_.bid_was_lost();
     // A link that does not come up in time also counts as a timeout.
@@ -432,8 +431,8 @@ void Membership::answer_callers() {
     for (const auto caller : std::exchange(callers_, {})) send_ring_works(caller);
 }
 
-/// Timeouts that expired while this process was paused say nothing about the other nodes. Restart them, and ask the
-/// members whether there is a newer epoch.
+/// A timeout that expired while this process was paused does not mean that another node has failed. Restart the
+/// timeouts, and ask the members whether there is a newer epoch.
 void Membership::was_asleep() {
     if (in_epoch()) {
         since_ = context_.now.steady;

@@ -146,7 +146,7 @@ private:
         bool was_silent = false;  ///< a member was silent for too long
         bool link_failed = false;
         bool had_token = false;
-        bool was_brief = false;  ///< it lasted for a few timeouts at most
+        bool was_brief = false;  ///< the epoch lasted no longer than a few timeouts
     } ending_;
     int brief_epochs_ = 0;  ///< short epochs that have timed out since the last healthy one
     std::optional<LinkId> inbound_;

@@ -27,7 +27,8 @@ public:
 
     /// Doubles the factor after a timeout has turned out to be too short.
     void was_mistaken(Instant now, Duration token_timeout) {
-        if (now < since_ + token_timeout * (times_ - 1) / 2) return;  // that wait began before the last doubling
+        // The expired timeout started before the factor was last doubled.
+        if (now < since_ + token_timeout * (times_ - 1) / 2) return;
         times_ = std::min(times(now, token_timeout) * 2, times_max);
         since_ = now;
     }

@@ -18,10 +18,10 @@ class Gathering {
 public:
     /// The maximum wait after the first request. This is roughly the duration of a fast sync.
     static constexpr Duration wait_max = std::chrono::microseconds{200};
-    /// With a replicated log, the wait is limited to the duration of an append, or to this value if that is longer.
-    /// Waiting only pays off if the clients respond within the limit, so we only wait if they did so last time.
+    /// With a replicated log, the holder waits at most this long or the duration of one append, whichever is longer.
+    /// See wait_limit() for when the wait is shortened or skipped.
     static constexpr Duration remote_wait_min = std::chrono::milliseconds{2};
-    /// Stop expecting the clients if none of them has pushed again within this time after the acks.
+    /// If no client pushes within this time after the acks, the holder no longer waits for that group of clients.
     static constexpr Duration expected_for = std::chrono::milliseconds{3};
     /// A round of this size is large enough to sync without waiting for more.
     static constexpr std::size_t enough_bytes = 64 * 1024;
@@ -50,7 +50,7 @@ private:
     std::optional<Duration> append_;  ///< the approximate latency of the last append; unset for a local ledger
     bool is_log_near_ = false;        ///< an append took less than `remote_wait_min`, so we may always wait that long
     bool are_clients_near_ = false;   ///< all clients in the last acked group pushed again within `append_`
-    std::size_t returning_ = 0;       ///< clients in that group that have not pushed again, even if we are not waiting
+    std::size_t returning_ = 0;       ///< clients in the last acked group that have not pushed again yet
     std::size_t expected_ = 0;
     Instant acked_at_;
     std::optional<Instant> until_;

@@ -30,8 +30,8 @@ public:
         writer_ = writer;
         if (now >= since_ + settled_after) named_ = writer;
     }
-    /// Returns nullopt if clients should stay, because this node is the recommended one or may have just received the
-    /// token.
+    /// Returns the node to redirect clients to. Returns nullopt if `self` is the recommended node or may have just
+    /// received the token.
     [[nodiscard]] std::optional<NodeId> for_clients_of(NodeId self) const {
         if (!writer_ || writer_ == self || named_ == self) return std::nullopt;
         return named_;

@@ -8,7 +8,7 @@
 namespace anel {
 namespace {
 
-/// Returns true if no session starts or ends in this result. Only then can later changes replace its changes.
+/// Returns true if no session starts or ends in this result, which is required for merging it with another result.
 bool only_advances_sessions(const RoundResult& result) {
     return std::ranges::all_of(result.changes, [](const SessionChange& change) {
         return change.session && change.session->session_epoch < change.session->round;
@@ -33,7 +33,8 @@ bool merge(RoundResult& result, const RoundResult& next) {
         const auto change = std::ranges::lower_bound(newer, old.client_id, {}, &SessionChange::client_id);
         if (change == newer.end() || change->client_id != old.client_id) continue;
         old.session.reset();  // marks it as replaced
-        // Runs are counted back from the last message, so the older runs are unusable if the newer ones were removed.
+        // Runs are matched to messages by counting back from the last message. If the newer runs were removed, the
+        // older runs can no longer be matched.
         if (change->runs.empty()) continue;
         for (const auto& run : change->runs) append_run(old.runs, run);
         change->runs = std::move(old.runs);

@@ -260,7 +260,7 @@ private:
         const auto limit = context_.config.sessions;
         const auto of_family = size_of(family);
         if (!may_add_session(sessions_after_, of_family, limit)) {
-            // If the family would exceed its quota even with the table to itself, it may only evict its own sessions.
+            // If evicting other families' sessions cannot bring this family within its quota, evict one of its own.
             if (!retire_idlest(may_add_session(of_family, of_family, limit) ? "" : family)) return false;
         }
         ++sessions_after_;
@@ -269,8 +269,8 @@ private:
         return true;
     }
 
-    /// Returns an upper bound on when a session was last used. A wrong clock may have put its timestamp in the future.
-    /// Since the list is ordered by last use, the next plausible timestamp serves as the bound.
+    /// Returns an upper bound on when a session was last used. If an incorrect clock dated the session in the future,
+    /// uses the next plausible timestamp in the list, which is ordered by last use.
     [[nodiscard]] WallTime last_use(std::list<SessionTable::Entry>::const_iterator session) const {
         const auto end = context_.sessions.by_idleness().end();
         const auto known = std::find_if(

@@ -7,14 +7,15 @@
 namespace anel {
 namespace {
 
-/// The token moves to another member after this many consecutive rounds with only that member's messages. The libraries
-/// wait for more acks than this before they redirect, so a lone client attracts the token and never has to reconnect.
+/// The holder hands the token over after this many consecutive rounds whose messages all came from the same other
+/// member. Client libraries wait longer than this before they switch nodes. With a single client, the token therefore
+/// moves to that client's node, and the client does not have to reconnect.
 constexpr unsigned hand_over_after = 6;
 /// The maximum total weight_of() of the results in a DurableNotice. A result of weight 1 takes at most 189 bytes plus
 /// its client id.
 constexpr std::size_t notice_weight_max = 256;
 static_assert(notice_weight_max * (limits::client_id_bytes_max + 189) < limits::control_bytes_max);
-/// A held token must start a lap when its results reach this weight.
+/// The holder must forward the token once the total weight_of() of its undelivered results reaches this limit.
 constexpr std::size_t held_weight_max = 4096;
 
 RoundResult result_of(const RoundRecord& record, SegmentNumber segment) {
@@ -56,7 +57,8 @@ void TokenHandler::start() {
     ANEL_ASSERT(view_.coordinator == context_.config.self);
     held_ = Token{view_.epoch, Hop{1}, std::nullopt, {}};
     last_hop_ = held_->hop;
-    // The first round may be empty: its lap shows every member that the ring works.
+    // Open the first round even without any work, so that every member receives the token and knows that the ring is
+    // working.
     held_->open = OpenRound{held_->hop, context_.config.self, 0, false, {}};
     forward();
 }
@@ -125,7 +127,8 @@ void TokenHandler::serve(bool handed_over) {
     } else if (held_->open) {
         wait_.holder_is(held_->open->opener);
         watch_holder();
-        reported_.forget_copies();  // another member closes this round, and the senders will bid in it themselves
+        // Drop the forwarded pushes, because their senders will bid in this round themselves.
+        reported_.forget_copies();
         const std::size_t bytes = bid_bytes();
         vote(context_.config.token_bytes - std::min(bytes, context_.config.token_bytes), bytes == 0);
         forward();
@@ -150,7 +153,7 @@ void TokenHandler::watch_holder() {
 /// with the round still open, and the other members' "none" votes remain valid.
 ///
 /// For example, node 0 parks the token, and receives a push a minute later. It already has all the other votes, so it
-/// closes the round immediately, without another lap. The same applies to a push that arrives in a wake from node 1.
+/// closes the round immediately, without another lap. The same applies if node 1 forwards the push in a wake message.
 void TokenHandler::serve_own_round() {
     if (has_bids_here() || !held_->open->bids.empty()) {
         close_round();
@@ -179,7 +182,7 @@ std::size_t TokenHandler::bid_bytes() const {
 }
 
 /// Adds this node's vote to the open round, with a bid if its clients have work. If the bid does not fit on the token,
-/// the vote is "none", and `full` lets another member open the next round.
+/// the vote is "none", and `full` is set to let another member open the next round.
 void TokenHandler::vote(std::size_t capacity, bool token_is_empty) {
     auto& open = *held_->open;
     if ((open.votes & bit_of(context_.config.self)) != 0) return;
@@ -363,8 +366,8 @@ void TokenHandler::finish_round(ClosedRound closed) {
 }
 
 /// Returns true if we can keep the token even though it carries undelivered results. We must forward it if a member has
-/// work that did not fit in a wake. We must also forward it after a round of only duplicates, because their sender has
-/// missed a result.
+/// work that did not fit in a wake. We must also forward it if a round contained only duplicates, because the member
+/// that sent them has missed a result.
 bool TokenHandler::may_hold(const OpenRound& open) const {
     if (solo()) return held_->closed.back().result.has_value();
     if (open.full || others_bid_ || reported_.wants_token() || !held_->closed.back().result) return false;
@@ -375,7 +378,7 @@ bool TokenHandler::may_hold(const OpenRound& open) const {
     return weight < held_weight_max && context_.now.steady < hold_until_;
 }
 
-/// Keeps the token here after a round, and leaves the round open, so that the other members' votes count again.
+/// Keeps the token here after a round, and leaves the round open, so that the other members' votes can be reused.
 ///
 /// For example, clients at node 0 push 50 messages a second. Node 0 decides each message in a round of its own without
 /// forwarding the token. One second after the first round, a single lap delivers all results and collects new votes.
@@ -518,7 +521,8 @@ void TokenHandler::results_arrived(NodeId holder, std::vector<RoundResult> resul
     if (held_ || results.empty() || results.back().round <= context_.tip.round) return;
     for (auto& result : results) {
         if (result.round <= context_.tip.round) continue;
-        // We missed an earlier notice. We keep sending wakes, so the token will bring all the results.
+        // We missed an earlier DurableNotice, so this result cannot be applied. Our next wake will request the token,
+        // which carries all the results.
         if (!result.continues(context_.tip.round)) return;
         enter(result.segment);
         apply_round(result, holder);

@@ -75,8 +75,8 @@ public:
     /// Handles a sealed segment, which means that either the holder has rotated it or the epoch has ended.
     void found_sealed();
 
-    // Outcomes of ledger calls. Those that arrive after their epoch has ended are ignored, because the node catches up
-    // with the ledger in the next epoch.
+    // Handle the outcomes of ledger calls. An outcome that arrives after its epoch has ended is ignored, because the
+    // node rereads the ledger in the next epoch.
     void round_written(std::uint64_t hash = 0);
     void round_refused(DecideRefusal why);
     /// Rotates the output file, and then retries the round.

@@ -44,7 +44,7 @@ void TokenWait::wake_acked() {
 }
 
 void TokenWait::served() {
-    // Estimate the servers' latency from this wait, so that we have a value before our own first append.
+    // Use the time spent waiting as an estimate of the servers' latency, since we may not have measured an append yet.
     if (since_ && context_.config.remote_ledger)
         context_.ledger_wait.step_took(context_.now.steady - *since_ - context_.config.linger, context_.now.steady);
     last_heard_at_ = context_.now.steady;

@@ -81,8 +81,8 @@ public:
     void forget_members() { members_ = 0; }
 
     [[nodiscard]] bool has_copies() const { return !copies_.empty(); }
-    /// Adds each copy as its member's bid. A member that has a bid in the round already is skipped: that bid holds
-    /// the same messages, or the member's next one will.
+    /// Adds the pushes from each member's wake to `bids`. Skips members that already have a bid in the round, because
+    /// their current or next bid contains the same messages.
     void move_copies_to(std::vector<Bid>& bids);
     void forget_copies() { copies_.clear(); }
 

@@ -48,7 +48,7 @@ std::optional<Snapshot> decode_body(const CheckpointHeader& header, BytesView bo
     return snapshot;
 }
 
-/// With `mark`, the sessions are not read, and the snapshot stays empty.
+/// Selects how much of a checkpoint to read. `mark` skips the sessions and leaves the snapshot empty.
 enum class Want { mark, sessions };
 
 /// Returns nullopt if the file is invalid or has just been deleted.

@@ -71,8 +71,8 @@ void LedgerFile::raise_named_segment(SegmentNumber number) {
 
 void LedgerFile::wake_readers() const {
     char ignored = 0;
-    // The byte is in the mapped page, so the read needs no disk access. If it fails, readers fall back on their
-    // timeout.
+    // Reading one byte triggers the inotify event that readers wait for. The byte is cached, so this needs no disk
+    // access. If the read fails, readers wake up when their timeout expires.
     file_call({.kind = FileCall::wake, .fd = fd()}, [&] { return ::pread(fd(), &ignored, 1, 0); });
 }
 

@@ -14,7 +14,7 @@ namespace anel {
 /// An earlier ledger that `anel repair --adopt` replaced.
 struct Ancestor {
     LedgerId id;    ///< 0 marks an unused entry
-    Sequence left;  ///< the last message that its successor inherited
+    Sequence left;  ///< the last message that was carried over into the replacement ledger
 };
 
 /// The on-disk layout matches this struct.
@@ -22,11 +22,12 @@ struct LedgerIdentity {
     LedgerId id;
     OutputFormat format = OutputFormat::classic;
     std::uint32_t unused = 0;
-    FileIdentity output;                   ///< identifies output.txt at the time the ledger was created
-    FileIdentity file;                     ///< identifies `.anel/ledger` itself, so that a copy can be detected
-    std::uint64_t adopted_bytes = 0;       ///< the size of output.txt when the ledger was created
-    std::uint64_t base_offset = 0;         ///< where the first round starts, after any adopted text and its line feed
-    std::uint64_t unnumbered_bytes = 0;    ///< adopted bytes that no round wrote, and that therefore have no sequences
+    FileIdentity output;              ///< identifies output.txt at the time the ledger was created
+    FileIdentity file;                ///< identifies `.anel/ledger` itself, so that a copy can be detected
+    std::uint64_t adopted_bytes = 0;  ///< the size of output.txt when the ledger was created
+    std::uint64_t base_offset = 0;    ///< where the first round starts, after any adopted text and its line feed
+    /// The size of the adopted text that Anel did not write, which has no sequences.
+    std::uint64_t unnumbered_bytes = 0;
     std::array<Ancestor, 16> ancestors{};  ///< the most recent ancestors, starting with the parent
 
     /// Returns the last message inherited from `ancestor`, or nullopt if it is not a known ancestor.

@@ -120,7 +120,8 @@ Result<void> Segment::seal() {
 
 Result<std::uint64_t> Segment::complete(FileSystem& files) {
     const auto name = fmt::format(".anel/journal/{}", header_.number);
-    // Once the page is dirty, losing it makes the sync below fail. The seal may already have been lost, though.
+    // Dirty the counter page, so that the sync below fails if the page is lost from now on. This does not detect an
+    // earlier loss of the seal.
     ANEL_TRY(touch_counters());
     if (!sealed()) return epoch_must_end("{} has lost its seal", name);
     // A holder that pins its slot after this point will see the seal and will not write its text.
@@ -140,13 +141,15 @@ Result<std::uint64_t> Segment::complete(FileSystem& files) {
     }
     const std::uint64_t synced = durable();
     const auto records = ANEL_TRY(write_again(files, synced + 1, slots));
-    // If this process dies after dropping the cached pages, only unacked records are lost, just as in an eviction.
+    // It is safe for this process to die after dropping the cached pages. Only unacked records would be lost, which
+    // could also happen if the kernel evicted the pages.
     const auto end = ANEL_TRY(position_at(slots)).file_offset;
     ANEL_TRY(ensure_stored(files, fd(), records, end - records.size(), name));
     const auto effect = fail_points::pass(synced < slots ? "segment.sync" : "seal.sync");
     errno = effect.error;
     if (effect.error != 0 || files.fdatasync(fd()) != 0) return sync_failure(name, errno);
-    static_cast<void>(counters_.raise(stored_bytes_counter, end));  // a failure only costs time later
+    // Ignore errors, because this counter is only an optimization.
+    static_cast<void>(counters_.raise(stored_bytes_counter, end));
     return slots;
 }
 

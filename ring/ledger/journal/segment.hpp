@@ -44,8 +44,8 @@ struct SegmentHeader {
     std::uint64_t base_offset = 0;  ///< where this segment's text starts; any gap holds blanks and a line feed
     std::uint64_t base_hash = 0;    ///< the hash of the last record before this segment
     OutputFile output;              ///< the output file that receives this segment's text
-    /// 0 for a new file. A reused file still contains old data after its last record, so it gets a random value here,
-    /// and all its new records are tagged with that value (see toggle_tag).
+    /// A random value if the file is reused, or 0 if it is new. Records are tagged with this value to distinguish them
+    /// from old data in the file (see toggle_tag).
     std::uint64_t life = 0;
 };
 
@@ -120,9 +120,9 @@ public:
     [[nodiscard]] Result<std::uint64_t> count_records(std::uint64_t known = 0);
     /// Counts how many of the first `slots` records are on disk, bypassing the page cache.
     [[nodiscard]] Result<std::uint64_t> count_stored(std::uint64_t known, std::uint64_t slots);
-    /// Returns the final slot count if it is known, and otherwise the count that the next grant will keep. This
-    /// includes a complete but undecided last record, which is indistinguishable from one whose counter update was
-    /// lost.
+    /// Returns the final slot count if it is known, and otherwise the count that the next grant will keep. A complete
+    /// last record is included even if the counter does not show it as decided, because the counter update may have
+    /// been lost.
     [[nodiscard]] Result<std::uint64_t> slots() { return final_slots_ ? *final_slots_ : count_records(); }
 
     /// Returns the position after `slots` records, reading headers as needed. May fail with `ledger_damaged`.

@@ -33,8 +33,9 @@ Descriptor open_without_waiting(FileSystem& files, int folder, const std::string
     return Descriptor{files.open(folder, name.c_str(), O_RDWR | O_NONBLOCK | O_NOFOLLOW | O_CLOEXEC, 0)};
 }
 
-/// A second link would belong to a segment or a hard-linked backup. Read the link count before checking our name: in
-/// the opposite order, our link could disappear in between, and the one remaining link would be someone else's.
+/// Returns true if `name` is the file's only link, so the file is not also a segment or part of a hard-linked backup.
+/// The link count must be read before the name is checked. Otherwise, `name` could be deleted in between, and we would
+/// mistake another link for ours.
 bool has_only_this_name(int fd, int folder, const std::string& name) {
     const auto status = status_at(fd, "");
     return status && status->names == 1 && status_if_same(folder, name.c_str(), status->inode);
@@ -47,7 +48,8 @@ bool is_still_segment(int fd, std::uint64_t number) {
     return header && header->number == number;
 }
 
-/// A write after the last valid record may have failed, and new records must not be written into such a page.
+/// Drops the cached pages after the last valid record. Their write-back may have failed, so they are not safe to use
+/// for new records.
 void drop_unchecked_pages(int fd) {
     std::uint64_t stored = 0;
     const auto into = std::as_writable_bytes(std::span{&stored, 1});

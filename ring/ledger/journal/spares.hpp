@@ -13,8 +13,8 @@
 
 namespace anel {
 
-/// A busy ring needs two spares, because its writers keep the last trimmed segment open. The rest allow for late
-/// checkpoints and for mostly idle nodes, each of which keeps its last known segment open.
+/// A busy ring needs two spares, because its writers keep the last trimmed segment open. The other four are needed when
+/// checkpoints are late, or when idle nodes keep old segments open.
 inline constexpr std::size_t spares_max = 6;
 /// Reused files never shrink, and a short segment overwrites only the start of its file. Without an age limit, a large
 /// file would keep its size and its old messages forever.

@@ -127,8 +127,9 @@ void SyncThread::answer(std::unique_lock<Mutex>& lock) {
     });
     const auto found = watched_.find(number);
     const auto watched = found == watched_.end() ? nullptr : found->second;
-    // For a segment that is no longer watched, only its successor's header shows which rounds survived. Any later
-    // header is enough for a checkpoint, which verifies its round against the journal, but not for an ack.
+    // If the segment is no longer watched, only the next segment's header shows which of its rounds survived. An ack
+    // requires exactly that header. A checkpoint can use any later header, because its round is also verified against
+    // the journal.
     const Round survived = number <= previous_.first ? previous_.second : Round{};
     if (!watched && number != previous_.first) to_report.reset();
     lock.unlock();
@@ -157,13 +158,14 @@ Result<Round> SyncThread::sync(Watched& watched, Round decided) {
     const auto older = std::min(slots, watched.slots_to_write_again);
     if (durable < older) {
         ANEL_TRY(segment.write_again(files_, durable + 1, older));
-        // The page cache may have lost a record between our read and our write, so a candidate may have missed it. A
-        // candidate that seals the segment after this check will see the record.
+        // If the segment is now sealed, do not report the rewritten records as durable. The candidate that sealed it
+        // may have missed a record that the page cache lost before we rewrote it. A candidate that seals it after this
+        // check will see every record.
         if (segment.sealed()) return Round{segment.base_round().value + durable};
     }
     if (slots >= watched.slots_to_write_again) watched.slots_to_write_again = 0;
     const auto name = fmt::format(".anel/journal/{}", segment.number().value);
-    // The records of all these slots are before the current end of the file.
+    // Syncing up to the current end of the file covers all these slots.
     const auto end = static_cast<off_t>(ANEL_TRY(status_of(segment.fd(), name)).bytes);
     if (!watched.records || watched.records->end() < end) {
         watched.records = ANEL_TRY(MappedTail::map(segment.fd(), Segment::records_begin, 2 * end, name));
@@ -175,7 +177,7 @@ Result<Round> SyncThread::sync(Watched& watched, Round decided) {
     if (effect.error != 0 || files_.sync_tail(segment.fd(), *watched.records) != 0) {
         return sync_failure(name, errno);
     }
-    // Check this after the sync, so that a disk failure is reported as such.
+    // Check for missing rounds only after the sync, so that a disk failure is not mistaken for a restore.
     if (last < decided) {
         return modified_externally(
             fmt::format("{} was put back to an earlier state while this node ran, and has lost round {}", name,

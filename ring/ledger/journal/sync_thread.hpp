@@ -41,7 +41,8 @@ public:
     void watch(std::unique_ptr<Segment> segment, std::uint64_t slots_to_write_again);
     /// Stops watching the segments before `next`. Their rounds up to its base round are durable, and any later ones are
     /// lost.
-    /// @return the owners of their descriptors. Closing a deleted file can be slow, so the caller chooses the thread.
+    /// @return objects that keep the segments open. Closing a deleted file can be slow, so the caller decides which
+    ///     thread destroys them.
     [[nodiscard]] std::vector<std::shared_ptr<void>> forget_before(const Segment& next);
 
     /// Invokes the callback once `round` is durable.
@@ -62,7 +63,8 @@ private:
     struct Watched {
         std::unique_ptr<Segment> segment;
         std::uint64_t slots_to_write_again = 0;
-        std::optional<MappedTail> records;           ///< maps the segment's records, with as much room again for growth
+        /// Maps the segment's records; twice their size, to allow for growth.
+        std::optional<MappedTail> records;
         std::optional<std::uint64_t> quick_slots{};  ///< the slot count covered by our last sync, if it was fast
     };
     struct Request {
@@ -93,7 +95,7 @@ private:
     std::map<SegmentNumber, std::shared_ptr<Watched>> watched_;
     std::pair<SegmentNumber, Round> previous_;  ///< the segment before the newest one, and its last round
     std::optional<Error> error_;
-    Thread thread_;  ///< last, so that it starts after all other members are ready
+    Thread thread_;  ///< declared last because it uses the other members
 };
 
 }  // namespace anel

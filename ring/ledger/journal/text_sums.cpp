@@ -38,7 +38,8 @@ Result<void> walk_index(IndexReader& index, const OutputFile& file, const TextEn
     while (at.round < end.round) {
         at.round = at.round.next();
         const auto entry = ANEL_TRY(index.first_intact(at.round, at.round));
-        // If two entries claimed the same sequence, the text that a reader gets would depend on where it started.
+        // Reject overlapping entries. Otherwise, readers could get different text for the same sequence, depending on
+        // where they started reading.
         const bool is_in_order = entry && entry->output_offset >= at.offset && entry->output_end() <= end.offset &&
                                  (entry->count == 0 || (entry->first > at.sequence && entry->last() <= end.sequence));
         if (!is_in_order) {

@@ -18,9 +18,9 @@ Result<bool> LedgerView::is_trimmed(SegmentNumber number) const {
 Result<std::unique_ptr<Segment>> LedgerView::open_segment(SegmentNumber number, Access access) const {
     auto segment = Segment::open(files, folders.journal.get(), number, id(), boot, access);
     if (segment && !*segment) return nullptr;
-    // Open the file first, then read the checkpoint. A segment's number or file can be reused only after a checkpoint
-    // covers it. Errors from a trimmed segment are therefore ignored, since we may have read the header of a reused
-    // file. If the segment is not trimmed yet, our descriptor prevents its reuse.
+    // Check the checkpoint only after opening the file. If the segment is not trimmed by now, we opened the right file,
+    // and our descriptor prevents its reuse. If it is trimmed, the file may already have been reused, so ignore any
+    // error from opening it.
     if (ANEL_TRY(is_trimmed(number))) return nullptr;
     return segment;
 }
@@ -42,7 +42,8 @@ tl::unexpected<Error> missing_segment(const Folders& folders, SegmentNumber numb
 Result<UntrimmedJournal> find_untrimmed_journal(const LedgerView& view) {
     const Folders& folders = view.folders;
     for (int attempt = 0; attempt < attempts_max; ++attempt) {
-        const auto named = view.file.named_segment();  // read first, so the listing must reach at least this number
+        // Read this before listing the folder, so that the listing must contain this segment or a later one.
+        const auto named = view.file.named_segment();
         const auto mark = ANEL_TRY(view.newest_mark());
         const auto numbers = ANEL_TRY(list_numbers(folders.journal.get(), ".anel/journal"));
         UntrimmedJournal untrimmed{.mark = mark, .lowest = {}, .newest = {}};

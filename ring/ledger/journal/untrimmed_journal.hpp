@@ -25,8 +25,8 @@ struct LedgerView {
     /// name is free again. The checkpoint tells every node, including node 1, to ignore that file.
     [[nodiscard]] Result<std::unique_ptr<Segment>> open_segment(SegmentNumber number, Access access) const;
 
-    /// Returns `check`, the result of checking output.txt, unless it is `modified_externally` and the ring has moved past
-    /// `segment`. In that case this node was paused and the file is merely newer, so the error is `epoch_must_end`.
+    /// Returns the result of checking output.txt, but replaces `modified_externally` with `epoch_must_end` if the ring
+    /// has moved past `segment`. In that case, the ring itself changed the file while this node was paused.
     [[nodiscard]] Result<void> unless_superseded(const Segment& segment, Result<void> check) const;
 };
 

@@ -85,7 +85,8 @@ Result<Manifest> read_chunks(FileSystem& files, int anel, const Chunks& chunks) 
             ++next;
         }
     }
-    // A marker is created only for a deleted file, so that file's successor must have an entry.
+    // Chunks are trimmed only up to the one that lists a deleted file. The first remaining chunk must therefore have at
+    // least two entries: that file and its successor.
     if (chunks.first > first_chunk && next < chunks.first + 2) return damaged();
     return manifest;
 }

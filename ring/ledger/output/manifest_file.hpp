@@ -15,8 +15,8 @@
 
 namespace anel {
 
-/// Lists the output files, oldest first, including deleted ones. The list always starts with file 1. If entries have
-/// been trimmed, file 1 represents all the trimmed files and is treated as deleted.
+/// Lists the output files, oldest first, including deleted ones. The list always starts with file 1. If old entries
+/// have been trimmed, file 1 is a placeholder for all of them and is treated as deleted.
 class Manifest {
 public:
     [[nodiscard]] auto begin() const { return files_.begin(); }

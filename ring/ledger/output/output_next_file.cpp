@@ -78,10 +78,10 @@ Result<void> OutputWriter::rename_next(const OutputFile& next) {
         }
         fail_points::pass("output.renamed");
     }
-    // Sync last, because the delay gives programs that tail the output time to open the new file while it is still
-    // empty. Sync even if another node did the rename, since that node may not have synced yet.
+    // Sync after the rename. The delay also gives programs that tail the output time to open the new file while it is
+    // still empty. Sync even if another node did the rename, since that node may not have synced yet.
     ANEL_TRY(open_up_to(next));
-    static_cast<void>(show_move());  // the next write tries again and reports the error
+    static_cast<void>(show_move());  // on failure, the next write retries and reports the error
     ANEL_TRY(fsync_folder(*files_, data_, "the data folder"));
     if (newest().number < next.number) {
         return modified_externally("the new output.txt was removed before it could be renamed", hints::adopt(path_));
@@ -98,13 +98,13 @@ Result<void> OutputWriter::show_move() {
     const bool is_empty = ANEL_TRY(size()) == newest().base;
     const auto rotated = is_empty ? ANEL_TRY(open_rotated(rotated_name(newest().number - 1), O_RDWR)) : Descriptor{};
     if (rotated.valid()) {
-        // Use the next file's number. If a crash leaves the link behind, a checkpoint in that file will delete it, but
-        // no earlier checkpoint will.
+        // Name the temporary link with the next file's number. If a crash leaves the link behind, it is then deleted by
+        // a checkpoint for the next file, and not before.
         const auto hidden = [&] { return waiting_name({.number = newest().number + 1, .tag = env().random()}); };
         const auto first = hidden();
         const auto second = hidden();
-        // The link fails if the file was just deleted, but then watchers see the deletion instead. It also fails for a
-        // file that another user restored, which nobody has been tailing.
+        // Two link failures are harmless. If the file was just deleted, watchers see the deletion instead. If another
+        // user restored the file, no program has been tailing it.
         if ((files_->link(rotated.get(), data_, first.c_str()) != 0 ||
              files_->rename(data_, first.c_str(), second.c_str()) != 0) &&
             errno != ENOENT && errno != EPERM) {

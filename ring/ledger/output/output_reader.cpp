@@ -42,14 +42,15 @@ Result<std::uint64_t> OutputReader::size() const {
 
 Result<OutputFile> OutputReader::oldest() const {
     if (!ANEL_TRY(is_removed(manifest_.file(1)))) return manifest_.file(1);
-    // Manually deleted files stay in the manifest, so the folder listing may be much shorter to search.
+    // Search the folder rather than the manifest, which may be much longer because it still lists manually deleted
+    // files.
     std::uint64_t lowest = newest().number;
     const auto names = ANEL_TRY(list_names(data_, "the data folder"));
     for (const auto& one : names) {
         const auto number = rotated_number(one).value_or(0);
         if (number > 0 && number < lowest && !ANEL_TRY(is_removed(manifest_.file(number)))) lowest = number;
     }
-    // A listing may miss both names of a file that is being compressed.
+    // The listing may have missed a file that was being replaced by its archive, so check the earlier numbers too.
     while (lowest > 1 && !ANEL_TRY(is_removed(manifest_.file(lowest - 1)))) --lowest;
     return manifest_.file(lowest);
 }
@@ -146,7 +147,7 @@ Result<void> OutputReader::open_up_to(const OutputFile& file) {
     if (file.number > newest().number && !ANEL_TRY(open_newest())) {
         return modified_externally("output.txt was removed while the ring ran");
     }
-    // Each file is added to the manifest before the next one can be started.
+    // At most one file can be missing from the manifest, because each file is added before the next one is started.
     return file.number > newest().number + 1 ? manifest_is_cut(path_) : Result<void>{};
 }
 

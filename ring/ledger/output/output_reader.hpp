@@ -88,7 +88,7 @@ protected:
         Reservation reservation;
         Round opened_after{std::numeric_limits<std::uint64_t>::max()};  ///< see OutputWriter::opened_after()
         std::uint64_t suspect_bytes = UINT64_MAX;                       ///< see OutputWriter::is_suspect()
-        /// The file must stay open, because its next sync will report whether earlier writes reached the disk.
+        /// If set, the file must stay open so that its next sync can report errors from earlier writes.
         bool vouches = false;
         std::optional<WhichArchive> archive{};  ///< unset for an uncompressed file
     };

@@ -30,7 +30,8 @@ Result<OutputReader::OpenFile> OutputReader::open_text(std::uint64_t number) con
     if (ANEL_TRY(is_expired(number))) return plain;
     plain.fd = ANEL_TRY(open_rotated(rotated_name(number), O_RDWR));
     if (plain.fd.valid()) {
-        // A short file may still be being written by `unzstd`, and an unlinked file is about to be freed.
+        // Prefer the archive if the plain file was deleted or is too short, for example because `unzstd` is still
+        // writing it.
         const auto status = ANEL_TRY(status_of(plain.fd.get(), rotated_name(number)));
         if (status.names > 0 && status.bytes >= bytes_of_file(number)) return plain;
     }
@@ -91,8 +92,8 @@ std::string OutputReader::name_of(const OutputFile& file) const {
 Result<bool> OutputReader::is_expired(std::uint64_t file) const {
     if (manifest_.is_trimmed(file)) return true;
     if (file >= newest().number || status_at(data_, index_name(file).c_str())) return false;
-    // A file also has no index before its first checkpoint. Retention deletes files in order and leaves a `.last` file,
-    // which distinguishes the two cases.
+    // A missing index means either that retention deleted the file or that the file has no checkpoint yet. To tell
+    // which, look for the `.last` file that retention leaves. Retention always deletes files in order.
     const auto folder = ANEL_TRY(open_existing(*files_, anel_, index_folder, O_RDONLY | O_DIRECTORY));
     if (!folder.valid()) return false;
     const auto names = ANEL_TRY(list_names(folder.get(), ".anel/index"));

@@ -92,7 +92,7 @@ Result<void> OutputWriter::write_filler(std::uint64_t begin, std::uint64_t end) 
     if (begin == end) return {};
     ANEL_TRY(reserve(begin, std::min(end, end_of(manifest_.with_offset(begin).number))));
     return for_each_filler(begin, end, [this](std::string_view part, std::uint64_t offset) -> Result<void> {
-        // A gap spans several files only during a repair.
+        // Split the filler at file boundaries, which it crosses only during a repair.
         while (!part.empty()) {
             const auto& one = manifest_.with_offset(offset);
             const auto here = part.substr(0, std::min<std::uint64_t>(part.size(), end_of(one.number) - offset));

@@ -26,7 +26,7 @@ public:
     /// Reserves space, so that a full disk is detected before a round is decided. Fails with `disk_full` or
     /// `io_failed`.
     [[nodiscard]] Result<void> reserve(std::uint64_t from, std::uint64_t end);
-    /// Discards text that belongs in a deleted or compressed file.
+    /// Writes text at an offset. Any part that belongs in a deleted or compressed file is discarded.
     [[nodiscard]] Result<void> write(std::string_view text, std::uint64_t offset);
     /// Writes only if the existing bytes differ, because backup tools and log shippers treat a modified rotated file as
     /// new.
@@ -38,9 +38,10 @@ public:
     /// Makes all text after `from` durable.
     [[nodiscard]] Result<void> make_durable(std::uint64_t from);
     /// Call this when [begin, end) becomes durable, to evict the same amount of old text from the page cache. Otherwise
-    /// the cache would fill memory with text that nobody reads, and every write would need cold pages.
+    /// the cache would fill memory with text that nobody reads, and writes would be slower because they could not reuse
+    /// recently freed pages.
     void evict_old_text(std::uint64_t begin, std::uint64_t end) const;
-    /// Records that the current descriptors were opened before any round after `round` wrote its text. Linux reports a
+    /// Records that the current descriptors will report write errors for all rounds after `round`. Linux reports a
     /// failed write-back only to descriptors that were open at the time.
     void opened_before(Round round);
     /// Returns the last round whose text may have been written before this writer opened output.txt.

@@ -26,7 +26,7 @@ public:
     Result<void> check_path() override { return ledger_->check_path(); }
     OutputRotation reload_rotation() override {
         FileSystem files;
-        // The retention thread reports settings that cannot be read.
+        // Ignore unreadable settings here, because the retention thread reports them.
         if (const auto stored = read_settings(files, ledger_->folders())) ledger_->set_rotation(rotation_for(*stored));
         return ledger_->rotation();
     }

@@ -19,7 +19,8 @@
 namespace anel {
 namespace {
 
-/// Falls back to the folder's rotation policy if the servers do not respond. No guarantee depends on file boundaries.
+/// Falls back to the folder's rotation policy if the servers do not respond. This is safe, because the policy only
+/// affects where the output is split into files.
 Result<OutputRotation> rotation_of_ring(SharedValue& value, const Folders& folders) {
     constexpr int attempts = 3;
     auto shared = share_rotation(value, folders);
@@ -79,7 +80,8 @@ public:
     OutputRotation reload_rotation() override { return rotation_; }
     OutputRotation rotation_for(const OutputSettings&) const override { return rotation_; }
 
-    /// Also records the key warnings of other nodes, because a node that rejects all clients cannot report its own.
+    /// Also collects other nodes' warnings about their keys. A node that rejects all clients cannot report its warning
+    /// itself.
     ClientKeys read_keys() override {
         auto keys = key_sync_->read();
         for (NodeId node{0}; node.value < limits::nodes_max; node = node.next()) {

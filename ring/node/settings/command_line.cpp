@@ -25,7 +25,8 @@ Exit codes: 0 clean shutdown, 2 invalid settings, 10 sync failed, 11 ledger dama
 13 port in use, 14 another node with this id is running, 15 ledger servers unreachable.
 )";
 
-/// A higher limit does not raise the default: other processes may share the cgroup.
+/// Returns the defaults, with the memory limit lowered to the cgroup's limit if necessary. It is never raised, because
+/// other processes may share the cgroup.
 Settings defaults_here() {
     Settings settings;
     if (const auto limit = cgroup_memory_limit(); limit && *limit < settings.memory_bytes) {

@@ -9,14 +9,15 @@
 namespace anel {
 namespace {
 
-// These were measured and rounded up.
+// Measured memory usage, rounded up.
 constexpr std::uint64_t idle_bytes = std::uint64_t{24} << 20U;
 constexpr std::uint64_t session_bytes = 512;
 /// A client may reconnect, so a node remembers more clients than it has connections.
 constexpr std::size_t clients_per_connection = 4;
 constexpr std::uint64_t connection_bytes = (64 + clients_per_connection) * 1024;
 constexpr std::uint64_t for_clients_least = std::uint64_t{64} << 20U;
-/// Covers the received token, the sent token, and the round's text, which can be six times the size of the payloads.
+/// A round needs this multiple of its size in memory: once for the received token, once for the sent token, and up to
+/// six times for the escaped text.
 constexpr std::uint64_t times_round = 8;
 /// A remote ledger also buffers unread entries, rounds queued for the replica, and the round being appended.
 constexpr std::uint64_t replicated_bytes = std::uint64_t{256 + 16 + 48} << 20U;

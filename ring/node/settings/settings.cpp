@@ -79,7 +79,7 @@ std::string to_show(const Setting& setting, std::string_view value) {
 
 constexpr auto lines_allowed = "allowed: lines of the form key = 123 or key = \"text\"";
 
-/// No setting is a table or a list. toml++ 3.3 aborts on some malformed ones, so we refuse them all before parsing.
+/// Rejects tables and arrays before parsing. No setting uses them, and toml++ 3.3 aborts on some malformed ones.
 Result<toml::table> parse_flat_toml(std::string_view text, const std::string& name) try {
     auto rest = text;
     for (std::size_t number = 1; !rest.empty(); ++number) {

@@ -32,7 +32,7 @@ struct Settings {
     std::size_t nodes_expected = 0;       ///< a ring with fewer members is degraded; 0 disables the check
     std::uint16_t port = 0;               ///< 0 selects the first free port from 5000 up
     std::uint16_t cluster_port = 0;       ///< 0 selects any free port
-    std::uint16_t http_port = 0;          ///< 0 disables the feed
+    std::uint16_t http_port = 0;          ///< 0 disables the status page
     std::string http_bind = "localhost";  ///< separate from `bind`, because the page exposes the output
     std::uint16_t feed_port = 0;          ///< 0 disables the feed
     ReadAccess read_access = ReadAccess::open;
@@ -40,7 +40,7 @@ struct Settings {
     std::string ledger;  ///< the address of a replicated ledger (engine_address.hpp); empty for a local ledger
     std::string bind;    ///< defaults to localhost, or to all interfaces if `advertise` is not local
     PortRange link_ports;
-    /// These two only initialize a new ledger. An existing ledger's values take precedence.
+    /// The next two settings apply only to a new ledger. An existing ledger keeps its stored values.
     OutputFormat format = OutputFormat::classic;
     OutputSettings output;
     std::string log_level = "info";

@@ -12,7 +12,7 @@
 namespace anel {
 namespace {
 
-/// Kubernetes tells each pod where the Services of its namespace are. For example, a Service named anel-http becomes
+/// Detects the variables that Kubernetes sets for each Service. For example, a Service named anel-http produces
 /// ANEL_HTTP_PORT=tcp://10.96.0.8:8080, ANEL_HTTP_SERVICE_HOST, ANEL_HTTP_PORT_8080_TCP_ADDR, and more.
 bool names_a_service(std::string_view name, std::string_view value) {
     const auto has = [&](std::string_view part) { return name.find(part) != name.npos; };
@@ -40,7 +40,7 @@ std::vector<std::string> unknown_variables(const Variables& variables, bool near
     std::vector<std::string> lines;
     for (const auto& [name, value] : variables) {
         if (!name.starts_with("ANEL_") || std::ranges::find(known, name) != known.end()) continue;
-        // Suggest PORT for ANEL_PORT.
+        // If the name is valid without its ANEL_ prefix, suggest that form, such as PORT for ANEL_PORT.
         const auto distance = [&, &wrong = name](const std::string& right) {
             return wrong == "ANEL_" + right ? 0 : edit_distance(wrong, right);
         };

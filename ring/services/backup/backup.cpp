@@ -92,7 +92,8 @@ Result<BackupReport> report_on(const LedgerSnapshot& snapshot, const LedgerView&
 Result<BackupReport> copy_snapshot(const LedgerSnapshot& snapshot, const LedgerView& from, OutputReader& output,
                                    const std::filesystem::path& target, const Progress& progress) {
     FileSystem& files = from.files;
-    // If the source is a backup, check it against its list now. The copy gets a new list, which would hide any losses.
+    // If the source is itself a backup, check its list of contents now. The copy gets a new list, which would not
+    // reveal that files were missing.
     AuditReport source;
     source.last_round = snapshot.end.round;
     source.last_sequence = snapshot.end.sequence;

@@ -42,9 +42,10 @@ struct BackupReport {
                                                  const std::filesystem::path& target,
                                                  const Progress& progress = no_progress, bool verifies = false);
 
-// The two steps of backup().
-/// Creates `target` with permissions no wider than those of `original`. Fails with `bad_configuration` if it is not
-/// empty.
+// backup() consists of this function and the next one.
+//
+// Creates `target` with permissions no wider than those of `original`. Fails with `bad_configuration` if it is not
+// empty.
 [[nodiscard]] Result<void> make_empty_folder(FileSystem& files, const std::filesystem::path& target,
                                              const std::filesystem::path& original);
 [[nodiscard]] Result<BackupReport> copy_ledger(const std::filesystem::path& folder, const std::filesystem::path& target,

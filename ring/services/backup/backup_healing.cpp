@@ -42,7 +42,8 @@ public:
     }
 
 private:
-    /// Omits missing files, which the size check detects, and problems with files that the update replaces anyway.
+    /// Audits the backup's existing text. The result omits missing files, which the size check detects, and problems
+    /// with files that the update replaces anyway.
     Result<std::vector<AuditFinding>> audit_old_text() {
         auto report = ANEL_TRY(audit(folders_.path, AuditScope::all_of_any_copy, progress_));
         std::erase_if(report.findings, [](const AuditFinding& finding) {
@@ -95,7 +96,8 @@ private:
         return {};
     }
 
-    /// Whether the source's text matches the backup's checksums. A damaged file must not be replaced by a worse one.
+    /// Whether the source's text matches the backup's checksums. This check avoids replacing a damaged file with one
+    /// that is even more damaged.
     Result<bool> has_original(const OutputFile& file, const TextEnd& end) {
         ReadAhead ahead;
         const auto read = original_from(0);

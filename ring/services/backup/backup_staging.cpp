@@ -19,7 +19,7 @@
 namespace anel {
 namespace {
 
-/// Runs with the permissions for the backup, and switches to those for the source whenever it reads from there.
+/// Runs with the permissions needed to write the backup, and switches permissions temporarily to read the source.
 class Staging {
 public:
     Staging(const LedgerSnapshot& snapshot, const LedgerView& from, OutputReader& output, DurableRounds& old,
@@ -208,7 +208,7 @@ private:
     Folders to_;
     const Progress& progress_;
     OutputFile old_file_ = backup_.output.newest();
-    Manifest manifest_ = backup_.output.manifest();  ///< the backup's files, and then the new ones
+    Manifest manifest_ = backup_.output.manifest();  ///< lists the backup's existing files, followed by the new files
     TextEnd checked_from_;
 };
 

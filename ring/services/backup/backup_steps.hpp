@@ -16,7 +16,7 @@ namespace anel {
 [[nodiscard]] Result<void> finish_backup(FileSystem& files, const Folders& original,
                                          const std::filesystem::path& target, const BackupReport& report);
 
-/// Starts a list of contents from the report. The files are added later.
+/// Creates the backup's list of contents from the report, without any file entries yet.
 [[nodiscard]] BackupContents contents_for(const BackupReport& report);
 
 struct Healed {

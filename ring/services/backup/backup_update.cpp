@@ -102,7 +102,7 @@ Result<BackupReport> fill_target(FileSystem& files, Original& original, const Fo
     ANEL_TRY(check_sound(report, source.path, target.path));
     ANEL_TRY(put_verified_marker(files, anel.get()));
     ANEL_TRY(finish_backup(files, source, target.path, report));
-    files.unlink(anel.get(), first_run);  // a leftover is harmless once the `backup` marker exists
+    files.unlink(anel.get(), first_run);  // if this fails, the `backup` marker takes precedence
     return report;
 }
 
@@ -150,8 +150,8 @@ Result<void> check_no_gap(const Original& original, const DurableRounds& old) {
         new_target);
 }
 
-/// Returns the source's index entry for `round`. If that round ended an expired file, returns the entry for the file's
-/// last message instead, since no other remains.
+/// Returns the source's index entry for `round`. If it was the last round of a file that retention has deleted, only
+/// the entry for the file's last message remains, and is returned instead.
 Result<std::optional<IndexEntry>> entry_of_original(FileSystem& files, Original& original, Round round) {
     const PermissionsFor reading{original.opened.folders.path};
     if (const auto entry = ANEL_TRY(original.rounds->first_intact(round, round))) return entry;
@@ -163,7 +163,8 @@ Result<std::optional<IndexEntry>> entry_of_original(FileSystem& files, Original&
     return index.first_intact({file.base_round + 1}, round);
 }
 
-/// Whether the source is a replica that is merely behind the backup, as far as the backup's index can confirm.
+/// Whether the source is a replica that has not caught up with the backup yet. Uses the backup's index to check that
+/// their histories match.
 Result<bool> is_lagging_replica(const Original& original, DurableRounds& old) {
     const auto& source = original.opened.folders;
     const auto& end = original.snapshot.end;
@@ -233,7 +234,8 @@ Result<void> commit(FileSystem& files, const fs::path& target, const BackupRepor
     if (healed.is_verified) ANEL_TRY(put_verified_marker(files, staged.anel.get()));
     auto contents = contents_for(report);
     contents.text = healed.text;
-    // A damaged backup starts a new series, so that its off-site snapshots do not displace older, intact ones.
+    // Give a damaged backup a new series id, so that its off-site snapshots do not cause older, intact snapshots to
+    // expire.
     if (healed.damage.empty()) contents.series = healed.series;
     return write_contents(files, staged, staged.anel.get(), std::move(contents));
 }
@@ -245,7 +247,7 @@ Result<BackupReport> update(FileSystem& files, const fs::path& folder, const Fol
     auto& source = original.opened;
     auto old = ANEL_TRY(open_rounds(files, target.path));
     ANEL_TRY(check_continues(files, original, *old));
-    narrow_permissions(source.folders, target);  // before any new text is copied
+    narrow_permissions(source.folders, target);  // must happen before new text is copied
     const auto end = ANEL_TRY(end_of_last_round(files, old->ledger()));
     // The update appends to output.txt, and must not destroy text that another program added there.
     const auto wrong_end = modified_externally(

@@ -1,6 +1,6 @@
 // A consistent snapshot of a ledger, and the copy steps that full and incremental backups share.
 //
-// Each step reads with the permissions for the source folder, and writes with the permissions for `to`.
+// Each step switches between the permissions needed to read the source and those needed to write to `to`.
 #pragma once
 
 #include "ring/services/inspect/progress.hpp"

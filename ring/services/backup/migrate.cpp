@@ -75,8 +75,8 @@ Result<std::string> names_of_copies(FileSystem& files, const std::vector<std::fi
     return names;
 }
 
-/// Clears the `unfinished` markers of the targets that `source` was moved to. Returns false if these are different
-/// targets, or if none was unfinished.
+/// Clears the `unfinished` markers of the targets that `source` was moved to. Returns false if `source` was moved
+/// elsewhere, or if no target had the marker.
 Result<bool> open_copies(FileSystem& files, const Folders& source, const std::vector<std::filesystem::path>& targets) {
     const auto names = names_of_copies(files, targets);
     if (!names || !ANEL_TRY(marker_says(files, source, Marker::moved, *names))) return false;

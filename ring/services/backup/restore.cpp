@@ -86,7 +86,7 @@ private:
         return clear_folder();
     }
 
-    /// Removes whatever a restore creates, except the marker.
+    /// Deletes everything that a restore creates, except the `unfinished` marker.
     Result<void> clear_folder() {
         const auto names = ANEL_TRY(list_names(folder_.data.get(), "the data folder"));
         for (const auto& name : names) {
@@ -131,7 +131,7 @@ private:
         ANEL_TRY(copy_bytes(files_, read, static_cast<std::uint64_t>(status.st_size), {}, to, name, permissions));
         const std::array times{status.st_atim, status.st_mtim};
         static_cast<void>(
-            // The timestamps record the backup's age.
+            // Preserve the timestamps, because they are used to determine the backup's age.
             ::utimensat(to, name.c_str(), times.data(), AT_SYMLINK_NOFOLLOW));
         return {};
     }

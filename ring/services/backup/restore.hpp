@@ -1,8 +1,9 @@
-// `anel restore` creates a data folder from a backup, either completely or not at all.
+// `anel restore` creates a data folder from a backup. The folder is unusable until the restore has completed.
 //
 // The backup is never modified. It is copied file by file, and the remaining steps work on the copy: finishing or
-// rolling back an interrupted update, verifying all text, and adopting the ledger. The `unfinished` marker keeps nodes
-// out until then. It remains after a failure, because a node would start a new log in an empty folder.
+// rolling back an interrupted update, verifying all text, and adopting the ledger. The `unfinished` marker prevents
+// nodes from starting until these steps are done. The marker remains after a failure, because a node would start a new
+// log in an empty folder.
 #pragma once
 
 #include "ring/services/inspect/repair.hpp"

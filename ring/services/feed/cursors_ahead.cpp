@@ -16,7 +16,7 @@ bool has_come(const std::shared_future<Round>& answer) {
 }  // namespace
 
 bool CursorsAhead::is_lost(const Cursor& cursor, Round last, Instant now) {
-    if (!ask_ || cursor.hash == 0) return false;  // a reader without a hash waits for a future sequence
+    if (!ask_ || cursor.hash == 0) return false;  // a cursor without a hash may refer to a future message
     if (shown_.size() >= cursors_ahead_max) shown_.clear();
     const auto& known = shown_[{cursor.sequence, cursor.hash}];
     if (known.valid()) return has_come(known) && last >= known.get();

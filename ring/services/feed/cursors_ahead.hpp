@@ -19,19 +19,21 @@ namespace anel {
 
 class CursorsAhead {
 public:
-    /// Asks the log for its last round, and does not wait.
+    /// Asynchronously queries the replicated log for its last round.
     using AskLog = std::function<void(std::shared_ptr<std::promise<Round>>)>;
     explicit CursorsAhead(AskLog ask) : ask_{std::move(ask)} {}
 
-    /// @param cursor  lies beyond the end of the folder   @param last  the last round of the folder
-    /// @return false until the loss is certain
+    /// Whether the message at `cursor` is known to be lost. Returns false while the outcome is uncertain.
+    /// @param cursor  a position past the end of the folder
+    /// @param last  the folder's last round
     [[nodiscard]] bool is_lost(const Cursor& cursor, Round last, Instant now);
 
 private:
     AskLog ask_;
-    /// For each sequence and hash, the log's first answer since a reader sent that cursor. Invalid until requested.
+    /// Maps each cursor (sequence and hash) to the result of the first log query made after that cursor was received.
+    /// The future is invalid until the query is sent.
     std::map<std::pair<Sequence, std::uint64_t>, std::shared_future<Round>> shown_;
-    std::shared_ptr<std::promise<Round>> asked_;  ///< kept so that a dropped request does not throw
+    std::shared_ptr<std::promise<Round>> asked_;  ///< kept alive to avoid a broken_promise exception
     std::shared_future<Round> answer_;
     Instant ask_at_{};
 };

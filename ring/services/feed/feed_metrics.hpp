@@ -12,11 +12,11 @@ struct FeedMetrics {
     Metric connections{0};  ///< open reader connections
     Metric waiting{0};      ///< requests currently waiting for messages
     Metric round{0};        ///< the last round that is available to readers
-    Metric answers{0};      ///< answers that contained messages
-    Metric bytes{0};        ///< bytes of output in those answers
+    Metric answers{0};      ///< responses that contained messages
+    Metric bytes{0};        ///< total bytes of output sent to readers
     Metric refused{0};      ///< requests that were refused for any reason
-    Metric malformed{0};    ///< messages that are not requests: too many frames, or an envelope without an end
-    Metric dropped{0};      ///< answers whose reader was gone or did not read
+    Metric malformed{0};    ///< invalid requests (too many frames, or no envelope delimiter)
+    Metric dropped{0};      ///< responses dropped because the reader had disconnected or stalled
 };
 
 }  // namespace anel

@@ -19,14 +19,14 @@ namespace {
 
 using std::chrono::milliseconds;
 
-/// A folder that could not be read is retried after this delay.
+/// How long to wait before retrying after a failure to read the folder.
 constexpr milliseconds refresh_again_after{80};
 constexpr milliseconds close_linger{200};
 constexpr std::chrono::seconds open_again_after{1};
 /// An idle feed closes the folder. Otherwise, deleted files would keep using disk space.
 constexpr std::chrono::seconds close_folder_after{1};
 
-/// Truncates a batch after the message that reaches `bytes` of text.
+/// Truncates a batch to the fewest messages that contain at least `bytes` of text.
 void shorten(ReadBatch& batch, std::size_t bytes) {
     for (auto round = batch.rounds.begin(); round != batch.rounds.end(); ++round) {
         if (round->text.size() >= bytes) {
@@ -39,7 +39,8 @@ void shorten(ReadBatch& batch, std::size_t bytes) {
     }
 }
 
-/// The number of bytes that libzmq still has to send to one sender. The blobs may outlive the feed.
+/// The number of bytes queued in libzmq for one sender (see sender.hpp). The counter is shared because queued responses
+/// may outlive the feed.
 using BytesInFlight = std::shared_ptr<std::atomic<std::uint64_t>>;
 
 Blob counted(Bytes bytes, BytesInFlight& in_flight) {
@@ -92,8 +93,8 @@ private:
         reader_.close();
     }
 
-    /// Waits until there is something to do. If no reader waits for output, only a request wakes this thread.
-    /// @return false if the feed has to stop
+    /// Waits until there is something to do. New output wakes this thread only while a reader is waiting.
+    /// @return false if the feed must stop
     bool wait() {
         bool stop = false;
         bool woken = false;
@@ -106,7 +107,8 @@ private:
         if (wakeup && options_.now() < refresh_at_) {
             wakeup = std::min(*wakeup, refresh_at_);
         } else if (wakeup && (watch_.descriptor() < 0 || readers_.lacks_capacity())) {
-            wakeup = std::min(*wakeup, options_.now() + RoundWatch::poll_interval);  // nothing would wake this thread
+            // No event signals free capacity, or new output if inotify is unavailable, so poll..
+            wakeup = std::min(*wakeup, options_.now() + RoundWatch::poll_interval);
         } else if (wakeup) {
             polled_.add(watch_.descriptor(), woken);
         }
@@ -163,7 +165,8 @@ private:
                                   [this](const auto& one) { return serve(one); }));
     }
 
-    /// An empty answer implies that the ledger ends here, so a node that may be stale returns an error instead.
+    /// Fails if this node may be stale, because an empty response would wrongly tell the reader that there are no more
+    /// messages.
     ReadResult<void> check_end_is_known() const {
         const auto why_stale = options_.why_stale();
         if (why_stale.empty()) return {};
@@ -221,8 +224,9 @@ private:
         for (const auto& [to, why] : refusals) send(to, encode(FeedAnswer{why}));
     }
 
-    /// Drops the answer if it cannot be queued, because its reader is gone or does not read. Such a reader asks again.
-    /// @return the size of the answer
+    /// Sends a response, or drops it if the reader has disconnected or stopped reading. In that case, the reader must
+    /// repeat its request.
+    /// @return the size of the response
     std::size_t send(const Connection& to, Bytes answer, const Sender& sender = {}) {
         const std::size_t bytes = answer.size();
         if (!port_.send(to, counted(std::move(answer), in_flight_[sender]))) ++options_.metrics.dropped;
@@ -239,7 +243,7 @@ private:
     Mailbox<std::monostate> stop_;
     RoundWatch watch_{options_.folder};
     PollSet polled_;
-    Sequence end_;                     ///< as of the last refresh
+    Sequence end_;                     ///< the last durable message as of the latest refresh
     Instant refresh_at_{};             ///< the earliest time for the next refresh
     std::optional<Instant> close_at_;  ///< empty while the folder is closed
     std::map<Sender, BytesInFlight> in_flight_;

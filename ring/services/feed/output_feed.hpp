@@ -1,4 +1,4 @@
-// Serves the durable messages to readers over ZeroMQ, on a thread of its own.
+// Serves durable messages to readers over ZeroMQ, on a dedicated thread.
 //
 // The feed is independent of its node, and reads the data folder like any other reader (ring/services/reading). Readers
 // therefore do not slow down the main loop, and a node that has dropped out of the ring still serves them.
@@ -23,16 +23,16 @@
 namespace anel {
 
 struct FeedOptions {
-    std::filesystem::path folder;    ///< the folder of output.txt
-    Endpoint at;                     ///< where to listen, as listening_hosts takes it
+    std::filesystem::path folder;    ///< the data folder
+    Endpoint at;                     ///< the address to listen on; see listening_hosts()
     std::function<Instant()> now;    ///< called on the feed's thread
     std::size_t connections;         ///< maximum number of connections
     std::size_t bytes_under_way;     ///< maximum bytes in flight to all readers
-    CursorsAhead::AskLog ask_log{};  ///< empty if the folder is the ledger itself
+    CursorsAhead::AskLog ask_log{};  ///< empty unless the folder is a replica
     ClientKeys keys;                 ///< the initial keys; see clients_are()
     bool needs_key = false;          ///< require a key even if none has been created
     FeedMetrics& metrics;            ///< must outlive the feed
-    Guard& guard;                    ///< must outlive the feed, too
+    Guard& guard;                    ///< must outlive the feed
     /// Returns why the folder may be out of date, or an empty string if it is current. Called on the feed's thread.
     std::function<std::string_view()> why_stale;
     /// Reports that this message could not be served because the folder is damaged. Called on the feed's thread.
@@ -46,9 +46,9 @@ class OutputFeed {
 public:
     /// Returns `address_in_use` if the port is taken.
     [[nodiscard]] static Result<std::unique_ptr<OutputFeed>> start(zmq::context_t& context, const FeedOptions& options);
-    /// Sets the clients that have keys. Called on any thread.
+    /// Updates the set of authorized client keys. Thread-safe.
     virtual void clients_are(const ClientKeys& keys) = 0;
-    /// Refuses the waiting readers, so that they continue at another node at once.
+    /// Rejects all waiting readers, so that they fail over to another node immediately.
     virtual ~OutputFeed() = default;
     OutputFeed(const OutputFeed&) = delete;
     OutputFeed& operator=(const OutputFeed&) = delete;

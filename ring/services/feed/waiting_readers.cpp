@@ -49,7 +49,7 @@ std::vector<Refusal> WaitingReaders::serve_due(Sequence end, std::uint64_t capac
                                 "other readers have not read what was sent to them, and there is no capacity left: "
                                 "read from another node"}});
         } else {
-            read->bytes = 0;  // the answer only says that this node is alive
+            read->bytes = 0;  // send an empty response as a heartbeat
             serve(one);
         }
     }

@@ -1,9 +1,10 @@
 // Tracks the readers that are waiting for messages, and decides which to answer. This class performs no I/O.
 //
-// Only requests are stored; messages are read when the answer is sent. A reader's new request replaces its previous one.
+// Only requests are stored; messages are read when the answer is sent. A reader's new request replaces its previous
+// one.
 //
 // No sender (sender.hpp) can starve another. A sender is served only while the free capacity exceeds its bytes in
-// flight. If too many readers are waiting, the sender with the most readers has one of them rejected.
+// flight. If too many readers are waiting, we reject a reader from the sender that has the most.
 #pragma once
 
 #include <deque>
@@ -38,7 +39,8 @@ public:
 
     explicit WaitingReaders(std::size_t readers_max = limits::feed_readers_max) : readers_max_{readers_max} {}
 
-    /// Adds the request of a reader. @return a refusal of this reader, or of one that it displaces.
+    /// Queues a reader's request.
+    /// @return the refusal to send, if this reader was rejected or another reader was evicted to make room
     [[nodiscard]] std::optional<Refusal> add_request(const Connection& from, const Sender& sender, BytesView frame,
                                                      Instant now);
 
@@ -52,9 +54,9 @@ public:
     [[nodiscard]] std::vector<Refusal> refuse_all(const ReadError& why);
 
     [[nodiscard]] std::size_t waiting() const { return waiting_.size(); }
-    /// Whether a reader waits although there are messages for it, because the last serve_due() ran out of capacity.
+    /// Whether the last serve_due() ran out of capacity before serving all readers that have messages available.
     [[nodiscard]] bool lacks_capacity() const { return lacks_capacity_; }
-    /// When the next reader has to be answered, even if no message has arrived.
+    /// Returns the earliest deadline for responding to a waiting reader.
     [[nodiscard]] std::optional<Instant> next_wakeup() const;
 
 private:

@@ -20,10 +20,11 @@ using Clock = std::chrono::steady_clock;
 
 /// This also limits how far a connection reads ahead of its parser.
 constexpr std::uint32_t header_bytes_max = 32'768;
-/// An upload has stalled if one step takes longer than this. That is half the documented minimum rate.
+/// An upload is considered stalled if it transfers less than this within `upload_step_timeout`. That is half the
+/// documented minimum rate.
 constexpr std::size_t upload_step_bytes = 131'072;
 constexpr std::chrono::seconds upload_step_timeout{4};
-/// During a shutdown, this replaces the timeout for peers.
+/// The shorter timeout that applies to peers during shutdown.
 constexpr std::chrono::seconds drain_timeout{2};
 
 }  // namespace
@@ -106,13 +107,14 @@ public:
     void admit_upload() {
         reserved_bytes_ = upload_bytes();
         all_.reserved_bytes_ += reserved_bytes_;
-        // Time spent in the queue counts toward the timeout if the peer has not even filled our read-ahead buffer.
+        // If the peer did not fill our read-ahead buffer while queued, we were not slowing it down, so keep its
+        // original deadline.
         const auto due = std::max(step_due_, Clock::now() + std::chrono::milliseconds{100});
         enter(Phase::body);
         if (is_reading_) step_due_ = due;
         asio::post(stream_.socket().get_executor(), [self = shared_from_this()] { self->advance(); });
     }
-    /// Unread input means that the server is the slow side.
+    /// An upload with unread input does not count as stalled, because the delay is the server's fault.
     [[nodiscard]] bool is_stalled_upload() {
         error_code ignored;
         return reserved_bytes_ > 0 && Clock::now() > step_due_ && stream_.socket().available(ignored) == 0;
@@ -126,7 +128,7 @@ public:
     [[nodiscard]] const std::string& user() const { return user_; }
 
 private:
-    /// A health check that connects and closes has not attempted a handshake.
+    /// Health checks connect and close without sending data, which does not count as a failed handshake.
     void fail_handshake(error_code error) {
         if (all_.options_.on_failed_handshake && BIO_number_read(SSL_get_rbio(stream_.tls())) > 0)
             all_.options_.on_failed_handshake(address_, error.message());
@@ -279,7 +281,7 @@ private:
     Stream stream_;
     Phase phase_ = Phase::headers;
     List::iterator place_;
-    Clock::time_point since_;  ///< when its timeout started
+    Clock::time_point since_;  ///< when the current timeout started
 
     std::array<char, 16'384> received_{};
     std::string input_;  ///< received, and not parsed yet
@@ -305,7 +307,8 @@ private:
 Connections::Connections(asio::io_context& io, HttpOptions options, HttpRouter router)
     : options_{std::move(options)}, router_{std::move(router)}, timer_{io}, upload_timer_{io} {}
 
-/// If only a few connections are waiting for their peers, even the oldest may not have had time to send its request.
+/// Allow eviction only if enough connections are waiting for their peers. Otherwise, even the oldest may be so new that
+/// it has had no time to send a request.
 bool Connections::can_add() const {
     if (count() < options_.connections_max) return true;
     return waiting_.size() >= options_.connections_max / 5 &&
@@ -317,8 +320,8 @@ void Connections::add(Socket socket, asio::ssl::context* tls) {
     std::make_shared<Connection>(*this, std::move(socket), tls)->start();
 }
 
-/// A request reaches its body only after the router has accepted it. Prefer to close other connections, so that
-/// unauthenticated peers cannot evict such a request by flooding the server.
+/// Avoid closing connections that are sending a body, because the router has already accepted their requests.
+/// Otherwise, unauthenticated peers could evict them by flooding the server.
 void Connections::cut_one() {
     const auto is_other = [](const auto& one) { return !one->is_in_body(); };
     const auto others = static_cast<std::size_t>(std::ranges::count_if(waiting_, is_other));

@@ -38,7 +38,7 @@ inline constexpr const char* prometheus_content_type = "text/plain; version=0.0.
     return {.status = status, .body = std::string{line} + "\n", .headers = std::move(headers)};
 }
 
-/// Builds a response that means the request had no effect and can be retried. Most senders retry automatically.
+/// Builds a response indicating that the request had no effect and can be retried. Most senders retry automatically.
 [[nodiscard]] inline HttpResponse retry_later(std::string_view why) {
     return plain_answer(503, why, {{"Retry-After", "1"}});
 }

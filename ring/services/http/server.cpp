@@ -13,7 +13,7 @@
 namespace anel::web {
 namespace {
 
-constexpr std::chrono::milliseconds accept_pause{2};  ///< at `connections_max`, or while no descriptor is free
+constexpr std::chrono::milliseconds accept_pause{2};  ///< the retry delay when out of connections or descriptors
 
 class Server final : public HttpServer {
 public:
@@ -33,11 +33,11 @@ public:
         return error.code();
     }
 
-    /// Asio only records the protocol, so this also works for IPv4.
+    /// Passing tcp::v6() also works for an IPv4 socket, because Asio only stores the value.
     void take_over(int socket) { serve(Acceptor{io_.get_executor(), tcp::v6(), socket}); }
 
     void run() override {
-        // A request may wait for a task from another thread while nothing else is going on.
+        // Keep the event loop running while idle, because a request may be waiting for another thread to post a task.
         const auto keep_running = asio::make_work_guard(io_);
         // A connection that was accepted just before drain() may still be in the queue of handlers.
         while ((connections_.is_drained() ? io_.poll_one() : io_.run_one()) > 0) {

@@ -2,8 +2,8 @@
 //
 // Two rules keep slow clients from starving others. At the connection limit, the server closes the connection that has
 // waited longest for its peer, but never one whose request is being handled. An upload (a body larger than
-// `small_body_bytes`) waits until memory is reserved for all of it, and loses that memory only if it stalls while
-// another upload is waiting.
+// `small_body_bytes`) waits until memory is reserved for all of it. The reservation is revoked only if the upload
+// stalls while another upload is waiting.
 #pragma once
 
 #include <chrono>

@@ -118,7 +118,7 @@ private:
     }
 
     Result<void> begin_with(Segment& lowest) {
-        // Without a checkpoint of this round or a later one, the sessions are unknown.
+        // The sessions can be reconstructed only from a checkpoint at or after the start of the journal.
         if (lowest.base_round() > report_.checkpoint.value_or(Round{})) return checkpoint_is_damaged(view_.folders);
         at_ = ANEL_TRY(lowest.position_at(0));
         at_.output_end = lowest.header().gap_begin;
@@ -205,8 +205,8 @@ private:
         return {};
     }
 
-    /// Whether a record is part of the ledger. An undecided last record is excluded if a restored output.txt has
-    /// different text in its place.
+    /// Whether a record is part of the ledger. An undecided last record is excluded if a restored output.txt contains
+    /// different text at that record's offset.
     Result<bool> counts(const Segment& segment, std::uint64_t slot, const Record& record) {
         const bool certain = segment.final_slots() || slot <= segment.decided();
         if (certain || !report_.is_restored() || ANEL_TRY(output_.size()) <= record.header.output_offset) return true;
@@ -227,7 +227,7 @@ private:
         }
         const BytesView actual =
             found ? ANEL_TRY(text_.get(read_, header.output_offset, record.text.size())) : as_bytes(record.text);
-        // Unlike a reader, an audit reports foreign bytes even in the last round.
+        // Report bytes that the ring did not write, even in the last round, where readers tolerate them.
         const bool is_foreign = classify_text(actual, record.text) == TextState::foreign;
         if (!found || at_.output_end <= ANEL_TRY(output_.size())) {
             has_own_text_ = has_own_text_ || !is_foreign;
@@ -288,7 +288,7 @@ private:
         return {};
     }
 
-    /// Only the first fault is reported, because later ones mostly follow from it.
+    /// Only the first fault is reported, because later ones are usually its consequences.
     void report_sessions(std::string text) {
         if (!report_.has(FindingKind::sessions)) report_.add({.kind = FindingKind::sessions, .text = std::move(text)});
     }
@@ -325,7 +325,7 @@ private:
     std::uint64_t retained_from_ = 0;  ///< the output before this offset was removed
     bool has_own_text_ = false;        ///< at least one round's text is at its expected offset
     unsigned foreign_rounds_ = 0;      ///< the number of rounds that were overwritten with other text
-    std::optional<bool> is_torn_;  ///< whether lost unsynced writes explain all differences; unset if there are none
+    std::optional<bool> is_torn_;  ///< whether the loss of unsynced writes explains all differences, if there are any
     ReadAhead records_;
     ReadAhead text_;
     ReadAt read_ = [this](std::span<std::byte> into, std::uint64_t at) { return output_.read(into, at); };

@@ -17,7 +17,7 @@ namespace anel {
 
 enum class FindingKind {
     ledger_copied,    ///< `.anel` is a copy rather than the original
-    output_replaced,  ///< output.txt is not the ledger's own file
+    output_replaced,  ///< output.txt was replaced with a different file
     output_missing,   ///< there is no output.txt
     file_missing,     ///< the sequence of rotated files has a gap
     file_extra,       ///< a rotated file contains more text than the ledger recorded
@@ -58,8 +58,8 @@ struct AuditReport {
 
     std::uint64_t segments = 0;
     std::uint64_t rounds = 0;    ///< the number of rounds read from the journal
-    std::uint64_t messages = 0;  ///< the number of messages in those rounds
-    Round first_round;           ///< the first of those rounds, or 0
+    std::uint64_t messages = 0;  ///< the number of messages read from the journal
+    Round first_round;           ///< the first round read from the journal, or 0
     Round last_round;            ///< the last decided round, or 0
     Sequence last_sequence;
     std::optional<Round> checkpoint;
@@ -69,7 +69,7 @@ struct AuditReport {
     std::uint64_t archives = 0;       ///< the number of compressed files
     std::uint64_t slow_archives = 0;  ///< the number of archives without a seek table
     std::uint64_t removed_files = 0;  ///< the number of files deleted from the start of the output
-    std::uint64_t removed_bytes = 0;  ///< their total size
+    std::uint64_t removed_bytes = 0;  ///< the total size of the deleted files
     std::uint64_t checked_from = 0;   ///< the output was verified from this offset onward
     std::uint64_t exact_from = 0;     ///< from this offset onward, it was compared byte for byte with the journal
     std::uint64_t filler_lines = 0;   ///< blank lines left by power cuts

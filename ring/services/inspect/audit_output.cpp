@@ -177,7 +177,7 @@ Result<void> audit_older_text(const LedgerView& view, const OutputReader& output
 }
 
 void audit_word_indexes(const LedgerView& view, AuditScope scope, const Progress& progress, AuditReport& report) {
-    // If this user cannot list or read an index, it cannot affect their searches either.
+    // Ignore indexes that this user cannot list or read, because the user's searches ignore them too.
     const auto files = list_word_indexes(view.files, view.folders).value_or(std::vector<std::uint64_t>{});
     FolderReader reader{view.folders.path};
     for (std::size_t done = 0; const auto file : files) {
@@ -193,7 +193,8 @@ Result<void> explain_findings(const LedgerView& view, const OutputReader& output
         if (finding.file != 0) explain_finding(finding, output, view.folders.path);
     }
     if (!report.has(index_differs, index_lost)) return {};
-    // Reopen the output, because even our output.txt may since have been rotated and deleted along with its index.
+    // Reopen the output, because the file that we opened as output.txt may since have been rotated and deleted along
+    // with its index.
     const auto now = ANEL_TRY(OutputReader::open(view.files, view.folders));
     std::erase_if(report.findings, [&](const AuditFinding& finding) {
         const bool needs_index =

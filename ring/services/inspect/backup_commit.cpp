@@ -16,7 +16,7 @@
 namespace anel {
 namespace {
 
-/// The old `.anel`, between the swap and its removal.
+/// The temporary name of the old `.anel` after it has been replaced and before it is deleted.
 constexpr const char* replaced_ledger = ".anel.replaced";
 
 enum class CutText { dropped, kept };
@@ -39,8 +39,8 @@ Result<void> rename_durably(FileSystem& files, const Folders& folders, const std
 /// blocks.
 Result<void> remove_ledger(FileSystem& files, const Folders& folders, const char* name) {
     if (!ANEL_TRY(is_named(folders.data.get(), name))) return {};
-    // Retry, because FUSE reports a close to its server asynchronously, and keeps a hidden name for the file until
-    // then.
+    // Retry, because FUSE processes close() asynchronously. Until it finishes, a deleted file remains under a hidden
+    // name.
     auto removed = remove_tree(folders.path, name);
     for (int attempt = 0; !removed && attempt < 10; ++attempt) {
         env().sleep(std::chrono::milliseconds{20});
@@ -103,7 +103,8 @@ Result<void> roll_back(FileSystem& files, const std::filesystem::path& backup, C
 
 // --- after the commit ----------------------------------------------------------------------------
 
-/// Moves a file from staging into the backup folder, unless it has already been moved. It always has at least one name.
+/// Moves a file from staging into the backup folder, unless it has already been moved. The file exists in at least one
+/// of the two places at all times.
 Result<void> move_in(FileSystem& files, const Folders& staged, const std::string& name) {
     auto file = ANEL_TRY(open_existing(files, staged.anel.get(), name, O_RDONLY));
     if (!file.valid()) return {};
@@ -180,7 +181,8 @@ Result<void> roll_forward(FileSystem& files, const std::filesystem::path& backup
 Result<void> settle(FileSystem& files, const std::filesystem::path& backup, CutText text) {
     const auto folders = ANEL_TRY(open_folder_to_read(backup));
     const int data = folders.data.get();
-    // An adopted folder has no backup marker, and leftovers from an update must not affect its ledger.
+    // Require the backup marker. Without it, the folder has been adopted, and leftovers from an update must not affect
+    // its ledger.
     if (ANEL_TRY(is_committed(folders, ledger_folder)) && ANEL_TRY(is_named(data, staging_folder))) {
         const bool is_staged = ANEL_TRY(is_committed(folders, staging_folder));
         ANEL_TRY(is_staged ? roll_forward(files, backup) : roll_back(files, backup, text));

@@ -145,8 +145,8 @@ Result<void> check_restorable(const AuditReport& report) {
     std::vector<std::string> faults;
     for (const auto& finding : report.findings) {
         using enum FindingKind;
-        // These faults can be repaired without loss. A backup with a list was written with all its text, however, so in
-        // that case `differs` indicates damage.
+        // These faults can be repaired without loss. The exception is `differs` in a backup that has a list of
+        // contents. Such a backup was written with all its text, so any difference indicates damage.
         const bool is_repairable = finding.kind == index_differs || finding.kind == word_index ||
                                    (finding.kind == differs && !report.has_contents);
         if (finding.is_fault && !is_repairable) faults.push_back(finding.text);

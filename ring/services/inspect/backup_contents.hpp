@@ -19,7 +19,7 @@ struct BackupContents {
     };
     using Files = std::map<std::string, File>;
 
-    bool is_of_replica = true;  ///< also true if unknown
+    bool is_of_replica = true;  ///< true if the source was a replica, or if that is unknown
     std::uint64_t series = 0;   ///< a random id that survives updates and groups this backup's off-site snapshots
     Sequence first;             ///< 0 if the backup has no list
     TextEnd end;

@@ -16,8 +16,8 @@
 namespace anel {
 namespace {
 
-/// Preserves the time of the last backup, so that the stale-backup alert still fires after a restore or adoption. That
-/// is exactly when updates to the old backup start to fail.
+/// Preserves the time of the last backup, so that the stale-backup alert still fires after a restore or adoption. The
+/// alert matters then, because the old backup can no longer be updated.
 Result<void> copy_backup_time(const LedgerView& from, const Folders& to) {
     auto time = read_last_backup(from.files, from.folders);
     struct statx updated{};
@@ -60,7 +60,8 @@ Result<void> copy_side_files(const LedgerView& from, const Folders& to, CopyPurp
     // Without the keys, the ring would serve every client, even those without a key.
     ANEL_TRY(copy_keys(from.files, from.folders, to));
     if (purpose != CopyPurpose::adoption) ANEL_TRY(copy_shared_keys(from.files, from.folders, to));
-    // A replica's backup is restored on another machine, where its named readers would never commit again.
+    // Omit named readers from a replica's backup. It will be restored on another machine, where their cursors would
+    // never advance.
     if (purpose != CopyPurpose::backup || !ANEL_TRY(is_replica(from.folders))) {
         ANEL_TRY(copy_readers(from.files, from.folders, to, end));
     }

@@ -14,8 +14,8 @@ namespace anel {
 namespace {
 
 /// Updates one file's checksums to match its current text. Rounds with modified or lost text are recorded as empty, so
-/// readers see a gap in the sequences and report an error. A sequence never refers to anything but the bytes that were
-/// acked.
+/// readers see a gap in the sequences and report an error. This ensures that a sequence number always refers to the
+/// bytes that were acked.
 Result<void> accept_text(FileSystem& files, const Folders& fresh, const OutputReader& output, const OutputFile& file,
                          const TextEnd& end, std::vector<TextSum>& gaps) {
     const ReadAt read = [&](std::span<std::byte> into, std::uint64_t at) { return output.read(into, at); };

@@ -78,8 +78,8 @@ private:
         for (JournalWalk walk{view_, untrimmed.lowest}; untrimmed.newest.value != 0 && !walk.at_newest();) {
             Segment& segment = *ANEL_TRY(walk.next());
             const auto& header = segment.header();
-            // The clock may have gone backward before this point. Assuming that it did adds only one step to a time
-            // search.
+            // Conservatively assume that the clock went backward before this point. This costs only one extra step in a
+            // search by time.
             if (segment.number() == untrimmed.lowest) end.entry.rising_from = segment.base_round().next();
             ANEL_TRY(for_each_filler(header.gap_begin, header.base_offset, put));
             const auto slots = std::min(ANEL_TRY(segment.slots()), report_.last_round.value - header.base_round);

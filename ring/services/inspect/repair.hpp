@@ -49,8 +49,8 @@ struct RepairReport : AuditReport {
     [[nodiscard]] bool needs_rewrite() const {
         return has(FindingKind::differs, FindingKind::index_differs, FindingKind::word_index);
     }
-    /// A plain repair writes only to the ledger's original file. It never writes beyond missing text, because that
-    /// would leave a hole that the next check would overlook.
+    /// Whether a repair without adoption may write to the output. Such a repair writes only to the ledger's original
+    /// file. It never writes beyond missing text, because that would leave a hole that the next check would overlook.
     [[nodiscard]] bool may_rewrite() const {
         return !is_restored() && !has(FindingKind::output_missing, FindingKind::lost);
     }

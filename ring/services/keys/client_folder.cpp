@@ -61,7 +61,7 @@ ClientKeys ClientFolder::scan(std::vector<std::string>& problems) {
     watch(anel / status_key_file, IN_CLOSE_WRITE);
     watch(anel / clients_folder, comes_or_goes);
     watch(secret_clients_folder, comes_or_goes);
-    // A watch on a folder gets no events for a file that is mounted in it.
+    // Watch mounted files individually, because a watch on their folder does not report changes to them.
     std::error_code problem;
     std::filesystem::directory_iterator secret{secret_clients_folder, problem};
     for (; secret != std::filesystem::directory_iterator{}; secret.increment(problem))

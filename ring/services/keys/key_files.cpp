@@ -62,8 +62,8 @@ Result<Certificate> read_client(const std::filesystem::path& file, bool is_secre
     if (hard_link_count(reached, ignored) == 0) {
         return failure(ErrorCode::malformed, fmt::format("{} was deleted or replaced on the host", file.string()));
     }
-    // A pipe would block the node, and deleting a symlink's target would go unnoticed. Kubernetes secrets are symlinks,
-    // but are safe because every update also modifies their folder.
+    // Require a regular file. Reading a pipe would block the node, and we would not notice if a symlink's target were
+    // deleted. Kubernetes secrets are symlinks, but are safe because every update also modifies their folder.
     const auto kind = is_secret ? status(reached, ignored) : symlink_status(reached, ignored);
     if (exists(kind) && !is_regular_file(kind)) {
         return failure(ErrorCode::malformed, fmt::format("{} is not a plain file", file.string()));

@@ -37,7 +37,7 @@ inline constexpr const char* nobody_has_a_key =
 /// Creates a file durably. Other users can read it only if its name ends in ".key". Returns false if it already exists.
 [[nodiscard]] Result<bool> write_key_file(FileSystem& files, int folder, const std::string& name,
                                           std::string_view text);
-/// Like write_key_file(), but does not publish the file.
+/// Like write_key_file(), but leaves it to the caller to give the file its final name.
 [[nodiscard]] Result<NewFile> new_key_file(FileSystem& files, int folder, const std::string& name,
                                            std::string_view text);
 /// Returns an empty string if the file does not exist.
@@ -45,17 +45,17 @@ inline constexpr const char* nobody_has_a_key =
 /// Returns an invalid descriptor if the folder does not exist.
 /// @param what  describes the folder in error messages
 [[nodiscard]] Result<Descriptor> open_if_there(int parent, const char* folder, const std::string& what);
-/// The NAME of each file NAME.key in a folder, in order.
+/// Returns the sorted names of a folder's `.key` files, without the extension.
 [[nodiscard]] Result<std::vector<std::string>> key_names_in(int parent, const char* path, const std::string& what);
 
 /// Returns the local path of the ring's key pair, whether or not the file exists.
 [[nodiscard]] std::filesystem::path server_secret_path(const Folders& folders);
-/// The key pair that all nodes of a ring present to clients. If there is none yet, `fresh` is stored. If several
-/// processes create one concurrently, all get the same pair.
+/// Returns the key pair that all nodes of a ring present to clients. If there is none yet, `fresh` is stored. If
+/// several processes create one concurrently, all get the same pair.
 [[nodiscard]] Result<Certificate> server_certificate(FileSystem& files, const Folders& folders,
                                                      const Certificate& fresh);
 
-/// The status key pair. If there is none yet, `fresh` is stored.
+/// Returns the status key pair. If none exists, stores and returns `fresh`.
 [[nodiscard]] Result<Certificate> status_certificate(FileSystem& files, const Folders& folders,
                                                      const Certificate& fresh);
 /// Reads the status key for use by a client, with the ring's public key as `server`. Returns nullopt if there is no
@@ -70,7 +70,7 @@ inline constexpr const char* nobody_has_a_key =
 [[nodiscard]] Result<bool> keys_are_needed(const Folders& folders);
 /// Disables authentication by removing `.anel/clients`, which must be empty.
 [[nodiscard]] Result<void> disable_auth(FileSystem& files, const Folders& folders);
-/// The names of the clients in `.anel/clients`, in order.
+/// Returns the sorted names of the clients in `.anel/clients`.
 [[nodiscard]] Result<std::vector<std::string>> clients_with_keys(const Folders& folders);
 struct ClientFile {
     std::string name;  ///< the client's name

@@ -44,7 +44,7 @@ Result<void> write_shared_keys(FileSystem& files, const Folders& folders, const 
 Result<std::vector<std::string>> show_keys(FileSystem& files, const Folders& folders, const KeySet& set) {
     const int anel = folders.anel.get();
     std::vector<std::string> changed;
-    // If authentication is enabled both before and after, this order keeps it enabled in any backup taken in between.
+    // The order of these steps ensures that a concurrent backup never sees authentication temporarily disabled.
     if (set.is_closed()) {
         ANEL_TRY(replace_key_file(files, anel, server_public, text_of({.public_key = set.server()})));
         if (!ANEL_TRY(is_named(anel, clients_folder))) ANEL_TRY(make_folder(files, folders, anel, clients_folder));

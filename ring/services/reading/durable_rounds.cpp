@@ -28,7 +28,7 @@ bool DurableRounds::is_stale() {
     if (!newest_) return false;
     if (!newest_->status_in(opened_.folders.journal.get())) return true;
     if (last_.round <= newest_->base_round() || recent_.empty()) return false;
-    // An older version may have been restored over the same file.
+    // The file may have been overwritten in place with an older version.
     const auto header = newest_->header_at(last_.round.value - newest_->base_round().value);
     return !header || position_after(*header, {}).hash != last_.hash;
 }
@@ -122,12 +122,13 @@ Result<std::uint64_t> DurableRounds::readable_slots(Evidence evidence) {
     const bool takes_all = reach_ == Reach::decided || ANEL_TRY(is_replica(opened_.folders));
     if (!takes_all && !needs_records) return known;
     std::uint64_t slots = ANEL_TRY(segment.count_records(known));
-    // Check the seal after counting, so that a node that seals later will find all these records. The grant determines
-    // the fate of any record written after the seal.
+    // Check the seal after counting, so that a node that seals later will find all these records. Whether a record
+    // written after the seal is valid is decided when the next epoch is granted.
     if (segment.sealed() && !segment.from_earlier_boot()) slots = std::max(known, std::min(slots, segment.decided()));
     if (takes_all || slots == known) return slots;
-    // A successful sync does not prove that the records were written, so read them back. Read before syncing, because
-    // the read also sees data in the disk's volatile cache. Retry once, since the first sync may report an old error.
+    // A successful sync does not prove that the records were written, so read them back. The read may be served from
+    // the disk's volatile cache, so it must come before the sync. Retry once, since the first sync may report an old
+    // error.
     auto stored = segment.count_stored(known, slots);
     if (sync(segment)) return stored;
     stored = segment.count_stored(known, slots);

@@ -4,8 +4,8 @@
 // A segment's durable counter is only a lower bound. The page cache may have lost a newer value, so later records may
 // also have been acked. The reader accepts those records once it has synced them and read them back from disk.
 //
-// A ring that writes through a shared folder from another kernel has a different boot id, just like a ring from before
-// a reboot. Its counters keep changing, however, and once the reader notices that, it relies on the counters alone.
+// A different boot id means either that the machine has rebooted, or that the ring runs under another kernel and shares
+// the folder with us. If the counters keep changing, the reader assumes the latter and relies on the counters alone.
 //
 // In a replica, all decided rounds are readable, because they are durable in the replicated log. After a power cut, the
 // replica may be behind its readers until its node has caught up.
@@ -51,7 +51,7 @@ public:
     /// nullopt if text may have been lost from the page cache and no node has repaired it yet.
     [[nodiscard]] Result<std::optional<std::uint64_t>> text_end();
     /// Whether other readers may have seen more rounds than the last refresh found. This can happen in a replica, or
-    /// while a grant has yet to fix the record count.
+    /// during an epoch change, before the number of valid records is final.
     [[nodiscard]] Result<bool> may_be_behind();
     /// Ensures that all rounds seen so far survive a power cut in this folder. Only a replica may need a sync for this.
     [[nodiscard]] Result<void> make_durable_here();

@@ -15,7 +15,7 @@ tl::unexpected<ReadError> refuse_name(const std::string& name, std::string_view 
     return read_failure(ReadFault::name_refused, fmt::format("the reader {} {}", name, why));
 }
 
-/// Each name may hold back retention, so clients that cannot write the folder get a lower limit.
+/// Each named reader can delay retention, so clients without write access to the folder may create fewer of them.
 ReadResult<void> check_name_limit(const std::string& name, const std::vector<ReaderName>& all, const NameUser& user) {
     constexpr auto hint = "anel reader list shows them, and anel reader remove deletes one";
     const auto most = user.is_at_feed ? limits::reader_names_feed_max : limits::reader_names_max;
@@ -27,7 +27,8 @@ ReadResult<void> check_name_limit(const std::string& name, const std::vector<Rea
     return refuse_name(name, fmt::format("cannot be created: the key {} has {} names; {}", user.key, own, hint));
 }
 
-/// A node's write failure may be temporary. A program without write access needs a hint instead.
+/// Builds the error for a failed commit. On a node, the failure may be temporary. For a local program that lacks write
+/// access, the error includes a hint.
 tl::unexpected<ReadError> cannot_commit(const std::string& name, const Error& error, const NameUser& user) {
     if (error.code == ErrorCode::modified_externally) return read_failure(ReadFault::name_refused, error.message());
     if (user.is_at_feed || error.code == ErrorCode::disk_full)
@@ -76,8 +77,7 @@ ReadResult<CommittedCursor> FolderReader::commit_cursor(const CommitCursor& requ
                                        "remove {1}",
                                        user.key, name));
     }
-    // A starting reader depends on its name being durable, and the process that created it may have died before
-    // syncing.
+    // Sync the name before the reader starts, because the process that created it may have died before syncing.
     if (found && (!request.done || request.may_make)) {
         if (const auto synced = sync_reader_names(files_, folders); !synced)
             return cannot_commit(name, synced.error(), user);

@@ -82,7 +82,7 @@ Result<std::vector<ReaderName>> read_readers(FileSystem& files, const Folders& f
     for (const auto& name : names) {
         const auto fd = is_client_name(name) ? ANEL_TRY(open_reader(files, folders, name, access)) : Descriptor{};
         if (!fd.valid()) continue;
-        // The sync comes after the read, so the disk has this cursor or a later one.
+        // Read before syncing, so that the cursor on disk is at least as new as the one we return.
         readers.push_back(ANEL_TRY(read_reader(fd.get(), name)));
         if (cursors == Cursors::durable) ANEL_TRY(sync_cursor(files, fd.get(), name));
     }

@@ -15,8 +15,8 @@
 
 namespace anel {
 
-/// The namespace of signers, and the default reader name of `anel sign`. A node warns when a reader with this prefix
-/// falls behind. docs/reference/audit.md documents the convention, and 1.x keeps it.
+/// The prefix of signers' reader names, and the default name for `anel sign`. A node warns when a reader with this
+/// prefix falls behind. docs/reference/audit.md documents the convention, which is stable throughout 1.x.
 inline constexpr std::string_view signer_name_prefix = "signer";
 
 namespace limits {

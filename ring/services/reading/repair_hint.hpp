@@ -1,4 +1,5 @@
-// The hint appended to a reader's error about modified text. Signature audits omit it, because the text is evidence.
+// The hint appended to a reader's error about modified text. Signature audits omit it, because a repair would destroy
+// evidence.
 #pragma once
 
 #include <string_view>

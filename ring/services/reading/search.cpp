@@ -22,9 +22,9 @@ Result<Sequence> sequence_before(DurableRounds& rounds, Round round) {
 }
 
 // Round times go backward only if a clock was off by minutes (see time_of_round). Each ascending run is searched
-// separately, newest first. For example, rounds 1 to 6 have the hours 9, 10, 23, 11, 12 and 13. Round 6 records that
-// its run starts at round 4, and round 3 that its run starts at the beginning. A search from 10 to 12 finds rounds 4
-// and 5, and then round 2.
+// separately, newest first. For example, rounds 1 to 6 were written at 9:00, 10:00, 23:00, 11:00, 12:00 and 13:00.
+// Round 6 records that its run starts at round 4, and round 3 records that its run starts at round 1. A search from
+// 10:00 to 12:00 finds rounds 4 and 5, and then round 2.
 Result<std::optional<SequenceRange>> find_by_time(DurableRounds& rounds, const Search& search) {
     const auto is_not_early = [&](const IndexEntry& entry) { return !search.is_early(entry.wall_us); };
     const auto is_late = [&](const IndexEntry& entry) { return search.is_late(entry.wall_us); };

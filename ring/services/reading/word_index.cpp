@@ -118,7 +118,7 @@ std::string_view without_last_word(std::string_view text) {
 /// Short words are not indexed, because they would double the size of the index.
 void append_word_keys(std::vector<WordKey>& keys, std::string_view text) {
     std::size_t begin = 0;
-    std::uint64_t carry = 0;  // whether the byte before these 64 is a word byte
+    std::uint64_t carry = 0;  // whether the previous 64-byte chunk ended with a word character
     for (std::size_t at = 0; at <= text.size(); at += 64) {
         std::array<char, 64> part{};
         text.copy(part.data(), part.size(), at);
@@ -136,8 +136,9 @@ void append_word_keys(std::vector<WordKey>& keys, std::string_view text) {
     }
 }
 
-/// Calls `each(address, core)` for every dotted quad. The core of `192.0.2.17` is `2.0.2.1`. A search without `-w` can
-/// rely only on the core, because more digits may precede or follow the search text.
+/// Calls `each(address, core)` for every dotted quad. The core omits all but the innermost digit of the first and last
+/// number, so the core of `192.0.2.17` is `2.0.2.1`. A search without `-w` can rely only on the core, because more
+/// digits may precede or follow the search text.
 void for_each_address(std::string_view text, const auto& each) {
     const auto is_digit_at = [&](std::size_t at) { return at < text.size() && text[at] >= '0' && text[at] <= '9'; };
     for (auto dot = text.find('.', 1); dot != text.npos; dot = text.find('.', dot + 1)) {
@@ -232,7 +233,7 @@ void WordQuery::require_text(std::string_view text, bool whole_words) {
         for_each_address(text, [&](std::string_view, std::string_view core) {
             all_of.push_back(key_of(core, KeyKind::address_core));
         });
-        // The words at both ends may be parts of longer ones.
+        // Ignore the first and last word, because each may match only part of a longer word.
         text = without_last_word(text);
         while (!text.empty() && is_word_byte(text.front())) text.remove_prefix(1);
     }

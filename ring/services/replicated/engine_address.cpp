@@ -69,7 +69,8 @@ std::optional<EngineAddress> parse_engine_address(std::string_view text) {
     const auto at = options_at(text);
     auto address = parse_servers_and_name(text.substr(0, at));
     if (at != text.npos) take_options(text.substr(at + 1), *address);
-    // Otherwise the end of the path in a mistyped option would be mistaken for the ledger name.
+    // Reject server names that contain an option. Otherwise, the file path in a mistyped option could be parsed as the
+    // ledger name.
     const auto has_option = [](std::string_view server) { return without_login(server).find('?') != server.npos; };
     return address && std::ranges::none_of(address->servers, has_option) ? address : std::nullopt;
 }
@@ -86,7 +87,7 @@ std::string hide_passwords(std::string_view text) {
     const auto scheme = text.substr(0, text.find('@')).find(scheme_end);
     std::string shown{text.substr(0, scheme == text.npos ? 0 : scheme + scheme_end.size())};
     text.remove_prefix(shown.size());
-    // Redact an entire item if an @ follows later, because a password may contain an unescaped comma.
+    // If an @ appears later, redact the whole list item, because it may be part of a password that contains a comma.
     while (text.find('@') != text.npos) {
         const auto server = take_until(',', text);
         shown += "***";

@@ -2,9 +2,9 @@
 // answered and must be retried. Distant or overloaded servers need longer, so repeated timeouts increase it, slowly
 // enough that an election has little effect.
 //
-// For example, suppose that the timeout is 0.5 s and responses take 1 s. Eight requests time out after 0.5 s each. Each
-// further request is allowed one eighth of the total time waited, until one succeeds after about 9 s. The next request
-// is allowed 2 s.
+// For example, suppose that the timeout is 0.5 s and responses take 1 s. Eight requests time out after 0.5 s each.
+// After that, the timeout is one eighth of the total time waited so far, so a request succeeds after about 9 s. The
+// timeout then becomes 2 s.
 #pragma once
 
 #include <algorithm>
@@ -18,7 +18,7 @@ class GrowingTimeout {
 public:
     using Time = std::chrono::steady_clock::duration;
 
-    /// @param usual_tries  the number of timeouts before it starts to grow
+    /// @param usual_tries  how many requests must time out before the timeout starts to grow
     explicit GrowingTimeout(std::chrono::milliseconds usual, int usual_tries = 8)
         : usual_{usual}, usual_tries_{usual_tries} {}
 

@@ -30,7 +30,7 @@ Result<std::string> public_key_by(Find find, FileSystem& files, const Folders& f
 }
 
 /// Returns the index of this folder's report. A restarted node replaces its old report, so other nodes do not wait for
-/// it. The index is unique even among nodes with the same id or on clones of the folder or disk.
+/// that report to expire. The index is unique even among nodes with the same id or on clones of the folder or disk.
 Result<std::uint64_t> index_of(const Folders& folders) {
     const auto boot = ANEL_TRY(this_boot());
     const auto status = ANEL_TRY(status_of(folders.data.get(), "the data folder"));
@@ -183,8 +183,9 @@ void KeySync::add_changes(SharedKeys& keys, const std::map<std::string, KeySet>&
         keys.set.entries[fresh->public_key] = {std::string{closing_entry}, *server};
 }
 
-/// Drops the nodes whose lease on the keys has expired. Each renewal reports the newest version, so a node that has
-/// reported an old one for a whole lease has not renewed, and has closed its ports. The extra tenth allows for clock drift.
+/// Drops the nodes whose lease on the keys has expired. A node reports the newest version whenever it renews its lease.
+/// If its report stays outdated for a whole lease period, the node has not renewed and must have closed its ports. We
+/// wait an extra 10% to allow for clock drift.
 void KeySync::drop_silent_nodes(SharedKeys& keys) {
     const auto now = Clock::now();
     std::map<std::uint64_t, Lagging> still;

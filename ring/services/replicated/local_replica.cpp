@@ -42,7 +42,8 @@ Result<std::optional<LedgerId>> LocalReplica::id_of(const std::filesystem::path&
     const bool inner = ANEL_TRY(open_inner_folders(folders));
     const auto file = inner ? ANEL_TRY(LedgerFile::open(files, folders, false)) : std::nullopt;
     if (file) return file->identity().id;
-    // A node with an empty folder may create a log, but a node that was killed while adopting a copied folder must not.
+    // Check for an interrupted adoption. Such a folder must not be treated as empty, because a node with an empty
+    // folder may create a new log.
     ANEL_TRY(check_no_remains(files, folders));
     return std::nullopt;
 }
@@ -109,7 +110,7 @@ Result<void> LocalReplica::start() {
         segment_ = ANEL_TRY(ledger_->grant(history.tip.epoch)).segment;
     }
     end_ = ANEL_TRY(ledger_->end());
-    // The grant decides which records are valid, and the disk may have lost one since we read them.
+    // Reread the history if the grant changed the last round. The disk may have lost a record since the first read.
     if (history.tip.round != round()) history = ANEL_TRY(ledger_->read(Round{}));
     if (history.snapshot) sessions_.reset(*history.snapshot);
     for (const auto& round : history.rounds) {
@@ -147,7 +148,7 @@ Result<void> LocalReplica::write(LoggedRound next) {
     segment_bytes_ += next.header.length;
     backlog_.add(next.header.length, 1);
     end_ = ANEL_TRY(ledger_->end());
-    // The sessions include this round, so they must not go into the checkpoint of an earlier one.
+    // The session table already includes this round, so it must not be saved in an earlier round's checkpoint.
     if (round().value != next.header.round) return round_was_lost({next.header.round});
     if (backlog_.is_due(options_, begins_file)) checkpoint();
     return {};

@@ -31,7 +31,8 @@ struct LogEntry {
     /// For a grant, a random number that identifies the writer. For a part, the hash of its record.
     std::uint64_t writer = 0;
     Round round;  ///< for a part, its round; otherwise the last round that the writer had read
-    /// The record hash (record.hpp) of the previous round for a part, and otherwise of `round`.
+    /// For a part, the hash of the previous round's record (record.hpp). For other entries, the hash of the record of
+    /// `round`.
     std::uint64_t hash = 0;
     bool begins_file = false;  ///< the round starts a new output file
     bool exact = false;        ///< the barrier's writer had read all earlier entries, and no round was incomplete
@@ -44,7 +45,7 @@ struct LogEntry {
     /// replacement log. It would be invalid there, but links to it would appear to match.
     std::uint64_t nonce = 0;
 
-    /// An inexact barrier may land anywhere, so it is never part of the chain of valid entries.
+    /// A barrier without `exact` may be appended at any position, so it is never part of the chain of valid entries.
     [[nodiscard]] bool may_count() const { return kind != Kind::barrier || exact; }
     /// Whether this entry is valid, given that `last` is the last valid entry before it.
     [[nodiscard]] bool continues(const LogLink& last) const { return may_count() && after == last; }

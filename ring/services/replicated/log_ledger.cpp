@@ -26,7 +26,7 @@ constexpr unsigned tries_before_barrier = 20;
 constexpr std::chrono::milliseconds barriers_apart{10};
 /// A barrier can be lost if the log is truncated, so append another after this long without progress.
 constexpr std::chrono::seconds barrier_timeout{1};
-/// How long to wait for the delivery of an entry that another node has mentioned.
+/// How long to wait for the delivery of an entry that another node has already seen.
 constexpr std::chrono::seconds delivery_timeout{2};
 /// After this many empty polls, check whether the log was truncated.
 constexpr unsigned quiet_polls_max = 10;
@@ -34,8 +34,8 @@ constexpr unsigned quiet_polls_max = 10;
 constexpr auto start_again = "start this node again, and it compares its folder with the log";
 
 /// Only the token holder appends rounds, so a conflicting round means that this process was rolled back to an earlier
-/// state. The node must exit. In a new epoch, it would mistake the plain text messages in that round for the ones now
-/// pending.
+/// state. The node must exit, because if it continued in a new epoch, it would mistake the plain text messages in that
+/// round for the ones now pending.
 Error decided_twice(Round round) {
     return {ErrorCode::unreachable,
             fmt::format("the replicated log already has a different round {}, so this process was probably restored "
@@ -311,8 +311,9 @@ Result<void> LogLedger::commit(SegmentNumber segment, RoundRecord&& record) {
             // the new parts.
             return failure(ErrorCode::cancelled, "the servers now take only smaller entries than those of this round");
         } else {
-            // If a barrier takes the position of part 1, part 2 is still appended but is invalid. It would then
-            // displace the next pipelined attempt in the same way. Append the missing parts one at a time instead.
+            // Append the missing parts one at a time, because a pipelined retry could fail forever. If a barrier takes
+            // the position intended for part 1, part 2 is still appended, but is invalid. That entry would then take
+            // the position intended for the retry of part 1, and so on.
             went_on = ANEL_TRY(try_append(lock, parts->entry(next_part_, link_)));
         }
         if (!went_on) read_on(lock, before, failed_attempts);

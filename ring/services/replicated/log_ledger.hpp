@@ -85,8 +85,8 @@ private:
     std::optional<std::uint64_t> append_barrier(Lock& lock);
     /// Reads everything that was in the log when this was called.
     [[nodiscard]] Result<void> catch_up(Lock& lock);
-    /// Waits for an entry that another node has mentioned. If it does not arrive, appends a barrier to find the end of
-    /// the log.
+    /// Waits for an entry that another node has already seen. If it does not arrive, appends a barrier to find the end
+    /// of the log.
     [[nodiscard]] Result<void> await_entry(Lock& lock, const std::function<bool()>& has_come);
     [[nodiscard]] Result<History> history_after(Round applied);
     /// Waits until this position has been read or the ledger fails. Returns false if entries stop arriving.

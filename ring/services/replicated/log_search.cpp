@@ -9,8 +9,8 @@ namespace anel {
 namespace {
 
 constexpr std::chrono::milliseconds search_again_after{20};
-/// Retry for a minute if the engine claims to have the entry. During a metadata leader election, NATS may report its
-/// range but return no entries (seen with nats-server 2.15.1).
+/// Retry for a minute if the engine claims to have the entry. During a metadata leader election, NATS may report the
+/// stream's range but return no entries (seen with nats-server 2.15.1).
 constexpr int read_tries = 3000;
 /// Retry for only a second if the entry is past the end, since the log was probably rolled back.
 constexpr int read_tries_after_end = 50;

@@ -26,8 +26,9 @@ struct FoundEntry {
 };
 using MaybeFound = Result<std::optional<FoundEntry>>;
 
-/// Fails with `folder_unusable` if the entry is misplaced, in which case no node may use the log again. Rounds acked
-/// after that entry are invalid on its server, so a node that continued there would reuse their sequences.
+/// Fails with `folder_unusable` if the entry was stored at a position that its append did not allow. The log is then
+/// permanently unusable. On the affected server, rounds acked after that entry appear invalid, so a node that resumed
+/// there would reuse their sequence numbers.
 [[nodiscard]] Result<void> check_placed(const ReplicatedLog::Entry& entry);
 
 /// Calls fail with `unreachable` if an entry cannot be read now, `ledger_damaged` if it cannot be decoded, or an error
@@ -35,8 +36,8 @@ using MaybeFound = Result<std::optional<FoundEntry>>;
 class LogSearch {
 public:
     enum class Node {
-        starts,  ///< waits for the engine, and may use subscribe_from() and next()
-        runs,    ///< fails fast, and leaves the subscription to the consumer thread
+        starts,  ///< the node is starting; calls wait for the engine and may subscribe
+        runs,    ///< the node is running; calls fail fast and must not subscribe
     };
     LogSearch(ReplicatedLog& log, Node node) : log_{log}, node_{node} {}
 

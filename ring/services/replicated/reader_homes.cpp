@@ -69,7 +69,7 @@ Result<std::optional<NodeId>> ReaderHomes::update(const std::string& name, bool 
     FileSystem files;
     const auto readers = ANEL_TRY(list_readers(files, folders_));
     const auto identity = ANEL_TRY(identity_of(folders_.anel.get(), ledger_folder));
-    // New volumes all use the same inode number here, so fall back to the node id if there is no birth time.
+    // `.anel` gets the same inode number on every new volume, so fall back to the node id if there is no birth time.
     const auto created = identity.created_ns != 0 ? identity.created_ns : self_.value;
     const ReaderHome own{fmt::format("{:x}.{:x}", identity.inode, created), self_};
     for (int attempt = 0; attempt < attempts_max; ++attempt) {
@@ -77,7 +77,8 @@ Result<std::optional<NodeId>> ReaderHomes::update(const std::string& name, bool 
         auto homes = parse_homes(seen.text);
         std::erase_if(homes, [&](const auto& one) { return one.second.folder == own.folder; });
         for (const auto& reader : readers) {
-            // A folder that was moved has a new identity. If two nodes have the name, the first one stays its home.
+            // A folder that was moved has a new identity. If a reader name exists on two nodes, the node that
+            // registered it first remains its home.
             auto& home = homes.try_emplace(reader.name, own).first->second;
             if (home.node == self_) home = own;
         }

@@ -1,8 +1,9 @@
 // Tracks which machine's folder stores each named reader.
 //
 // A reader that connects through a single address, such as a Kubernetes Service, may get a different node each time.
-// That node would not know its name, so the reader would start over and leave a second cursor that blocks retention. To
-// prevent this, the servers record each name's home folder. A node creates a name only if no other folder is its home.
+// That node would not know the reader's name, so the reader would start over and leave a second cursor that blocks
+// retention. To prevent this, the servers record each name's home folder. A node creates a name only if no other folder
+// is its home.
 #pragma once
 
 #include <condition_variable>

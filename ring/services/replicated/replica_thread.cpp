@@ -5,7 +5,8 @@ namespace {
 
 /// How often the replica is synced. It may share its disk with an engine server, which syncs every append.
 constexpr std::chrono::milliseconds sync_every{100};
-/// Sync immediately once this much is pending. The server leaves the disk idle while the token makes its next lap.
+/// Sync immediately once this much is pending. This is a good time, because the engine server does not use the disk
+/// during the token's next lap.
 constexpr std::uint64_t sync_from_bytes = 1024 * 1024;
 /// How long the thread sleeps when idle, which is also the maximum delay for readers. Waking it for every small round
 /// would slow down acks.

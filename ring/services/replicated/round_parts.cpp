@@ -17,7 +17,7 @@ constexpr std::size_t piece_bytes_min = 1024;
 static_assert(piece_bytes_min >= record_header_bytes);
 /// An upper bound on the size of an entry's other fields.
 constexpr std::size_t field_bytes_max = 256;
-/// Smaller pieces fit in one disk block anyway.
+/// Smaller pieces are not worth compressing, because they already fit in one disk block.
 constexpr std::size_t compress_from = 4096;
 
 /// The engine sends and writes each byte about ten times, so compression pays off. Returns nullopt if the piece would
@@ -86,7 +86,7 @@ Result<void> add_piece(const LogEntry& part, Bytes& record) {
         record.insert(record.end(), part.bytes.begin(), part.bytes.end());
         return {};
     }
-    // Errors are returned as huge values.
+    // Zstandard reports errors as very large sizes, which the size check rejects.
     const auto size = ZSTD_getFrameContentSize(part.bytes.data(), part.bytes.size());
     if (size == 0 || size > piece_bytes_max) return damaged_round(part.round, "a part has a wrong size");
     const auto before = record.size();

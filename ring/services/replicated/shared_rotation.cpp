@@ -32,7 +32,7 @@ Result<void> share_rotation(SharedValue& value, const Folders& folders) {
         const auto of_ring = parse_rotation(seen.text);
         auto agreed = own;
         if (of_ring && !is_new && of_ring != own.rotation_in_force()) agreed.rotation = *of_ring;
-        // This folder's retention limits may require a rotation size or interval that the ring does not use yet.
+        // This folder's retention limits may require a different rotation size or interval from the ring's.
         const auto wanted = agreed.rotation_in_force();
         if (wanted != of_ring && !ANEL_TRY(value.replace(seen.position, rotation_text(wanted)))) continue;
         if (agreed != own) ANEL_TRY(replace_settings(files, folders, agreed));

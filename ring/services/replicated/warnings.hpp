@@ -17,7 +17,8 @@ namespace anel {
 class Warnings {
 public:
     using Clock = std::chrono::steady_clock;
-    /// Every rejected request is retried well within this time.
+    /// How long a reported warning lasts. Rejected requests are retried much sooner, so an ongoing problem keeps its
+    /// warning active.
     static constexpr std::chrono::seconds lasts_for{5};
 
     using Say = std::function<void(const std::string&)>;

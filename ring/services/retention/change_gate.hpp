@@ -1,4 +1,4 @@
-// Lets the retention thread skip a scan of all files if nothing that it depends on has changed.
+// Lets the retention thread skip a full scan if the scan's inputs have not changed.
 #pragma once
 
 #include <chrono>
@@ -6,7 +6,7 @@
 
 namespace anel {
 
-/// @tparam State  those inputs of a scan that are cheap to obtain
+/// @tparam State  the subset of the scan's inputs that is cheap to read
 template <class State>
 class ChangeGate {
 public:
@@ -18,13 +18,14 @@ public:
         open_at_ = now + (has_changed ? confirm_after : rescan_after);
         return true;
     }
-    /// Forces another scan, after one that failed or left work undone.
+    /// Forces another scan. Call this if the last scan failed or was incomplete.
     void reopen() { state_.reset(); }
 
 private:
-    /// File timestamps are coarse, so a second change within the same tick does not update them.
+    /// Scan again after this delay, because file timestamps are too coarse to reveal a second change within the same
+    /// clock tick.
     static constexpr std::chrono::seconds confirm_after{1};
-    /// Catches changes that State misses, such as a rotated file that grows while it is being restored.
+    /// Periodic rescans catch changes that State misses, such as a rotated file that grows while it is being restored.
     static constexpr std::chrono::minutes rescan_after{5};
 
     std::optional<State> state_;

@@ -84,7 +84,8 @@ private:
         const auto plain_created = ANEL_TRY(identity_of(plain_.get(), plain_name_)).created_ns;
         if (plain_created > ANEL_TRY(identity_of(other.get(), archive_name_)).created_ns)
             return cancelled("the file was unpacked from its archive");
-        // An interrupted `zstd` deletes its output by name, so we must not put our archive there.
+        // Another `zstd` process may be writing this file. Do not replace it, because if that process is interrupted,
+        // it deletes whichever file has this name.
         auto reader = ANEL_TRY(ArchiveReader::open(other.get(), archive_name_, bytes_));
         if (ANEL_TRY(reader.is_complete(other.get()))) return {};
         return modified_externally(fmt::format("{} is in the way, and is not complete", path_of(archive_name_)),
@@ -108,7 +109,7 @@ private:
     }
 
     Result<void> append(BytesView bytes) {
-        // The ring needs the disk more than we do.
+        // Give up if disk space is low, to leave the remaining space for the ring.
         if (written_ + 2 * bytes.size() > disk_space_at(data_).available) {
             return failure(ErrorCode::disk_full, "its archive would take more than half of the free space",
                            "free some space");
@@ -210,8 +211,8 @@ private:
     std::uint64_t written_back_ = 0;
 };
 
-/// Returns the numbers of the uncompressed rotated files, newest first. Also deletes the temporary archives of all
-/// other files, so that a frozen node cannot resurrect a file that was deleted with `rm`.
+/// Returns the numbers of the uncompressed rotated files, newest first. Also deletes temporary archives whose source
+/// file no longer exists, so that a frozen node cannot resurrect a file that was deleted with `rm`.
 Result<std::set<std::uint64_t, std::greater<>>> list_plain_files(FileSystem& files, int data) {
     const auto names = ANEL_TRY(list_names(data, "the data folder"));
     std::set<std::uint64_t, std::greater<>> plain;

@@ -21,7 +21,7 @@ public:
     /// @param damaged  a sequence that could not be read since the last call, or 0
     void run(const std::vector<ReaderName>& readers, Sequence damaged);
 
-    /// Returns the warnings, each with a hint.
+    /// Returns the warnings, each with a suggested fix.
     /// @param readers  the current named readers
     [[nodiscard]] std::vector<std::string> warnings(const std::vector<ReaderName>& readers) const;
 

@@ -129,7 +129,8 @@ private:
         }
         const auto& begin = manifest_.file(number);
         const auto& next = manifest_.after(number);
-        // The operator may have chosen files of this size. But a replica's rotation may come from another machine's limit.
+        // A file within the configured rotation size is not oversized. This does not apply to a replica, whose rotation
+        // size may derive from another machine's limit.
         const bool is_as_chosen = next.base - begin.base <= stored_.rotation_in_force().bytes;
         if (is_as_chosen && !ANEL_TRY(has_marker(folders_, Marker::replica))) return false;
         // Rounds are never split, so a file with a single round can exceed any rotation size.
@@ -150,7 +151,8 @@ private:
 
     Result<Rotated> measure(std::uint64_t number) const {
         const auto index = bytes_of_file(index_name(number)).value_or(0);
-        // The archive is published before the plain file is deleted, so we see at least one. Count only one of them.
+        // Compression creates the archive before deleting the plain file, so checking in this order finds at least one
+        // of them. If both exist, count only one.
         const auto plain = bytes_of_file(rotated_name(number));
         const auto archive = bytes_of_file(archive_name(number));
         // Ignore files that the operator restored after retention deleted them.
@@ -186,8 +188,8 @@ private:
         return rotated;
     }
 
-    /// Deletes the text durably before the index, so that a reader that opens the index and then finds the text has
-    /// both. Returns false if the text was already deleted.
+    /// Deletes the text durably before the index. Readers open the index first, so any reader that finds the text also
+    /// has its index. Returns false if the text was already deleted.
     Result<bool> remove(std::uint64_t number) {
         const int data = folders_.data.get();
         std::vector<Descriptor> removed;
@@ -207,7 +209,7 @@ private:
         auto dropped = drop_index(files_, folders_, gone, manifest_.after(number));
         if (dropped) free_gradually(std::move(index));
         if (dropped) dropped = trim_manifest(files_, folders_.anel.get(), number);
-        // On a full disk, deleting the next file may free the space that this step needs. The next call retries it.
+        // Ignore a full disk. Deleting the next file may free enough space, and the next call retries this step.
         if (!dropped && dropped.error().code != ErrorCode::disk_full) return forward_error(dropped);
         return !removed.empty();
     }
@@ -226,7 +228,7 @@ private:
 
     FileSystem& files_;
     const Folders& folders_;
-    /// In a backup, no reader will catch up and no file will be compressed.
+    /// Backups have no active readers or compression, so pruning must not wait for either.
     bool is_backup_ = has_marker(folders_, Marker::backup).value_or(false);
     const OutputReader& output_;
     const Manifest& manifest_;

@@ -38,7 +38,7 @@ struct PruneReport {
     enum class Obstacle {
         none,
         reader,       ///< `slowest` has not read the next file to delete
-        checkpoint,   ///< no checkpoint covers that file yet
+        checkpoint,   ///< no checkpoint covers the next file to delete
         compression,  ///< the files may fit once they are compressed
         oversized,    ///< the next file to delete also contains messages within the limit; see prune()
         not_rotated,  ///< output.txt alone is too large
@@ -47,7 +47,8 @@ struct PruneReport {
     std::uint64_t retained_bytes = 0;
     Obstacle obstacle = Obstacle::none;
     std::uint64_t oldest = 0;  ///< the number of the oldest remaining rotated file, or 0
-    /// The slowest reader, if it still needs that file, even if the file is not due for deletion.
+    /// The slowest reader, if it still needs the oldest remaining file. This is set even if the file is not due for
+    /// deletion.
     std::optional<ReaderName> slowest;
 
     /// Returns a warning about the slowest reader. `slowest` must be set.
@@ -82,15 +83,16 @@ struct DueText {
 [[nodiscard]] Result<DueText> count_due(FileSystem& files, const std::filesystem::path& folder, RetentionLimits limits,
                                         WallTime now_us);
 
-/// Durably records that this size limit may delete this file even if it is oversized. Only the newest file to delete
-/// needs this, because the files after any older one already exceed the limit. The caller must hold lock_settings().
+/// Durably records that this size limit may delete this file even if it is oversized. This is needed only for the
+/// newest file being deleted. Each older file is already followed by more data than the limit allows. The caller must
+/// hold lock_settings().
 [[nodiscard]] Result<void> allow_removal(FileSystem& files, const Folders& folders, std::uint64_t file,
                                          std::uint64_t limit);
 
-/// Counts the leading files that were rotated at least `days` ago. A clock may be wrong by years, so a file's age is
-/// summed along a path from its end, through the start times of later files, to now. Each step must go forward in time
-/// and counts for at most one day. The path with the largest sum is used. One wrong clock therefore adds at most one
-/// day, however often it is used.
+/// Counts the leading files that were rotated at least `days` ago. A clock may be wrong by years, so we cannot simply
+/// subtract timestamps. Instead, we add up the intervals along a path from the file's end time, through the start times
+/// of later files, to now. Each interval must be positive and is capped at one day. The age is the largest such sum.
+/// One wrong clock therefore adds at most one day, no matter how many files carry its timestamps.
 ///
 /// For example, file 1 ends on Monday, and new files start on Tuesday and Wednesday. A node whose clock is a year ahead
 /// also starts a file each day. The path is Monday, Tuesday, Wednesday, and Wednesday next year, so the age is 3 days.

@@ -1,4 +1,5 @@
-// A deleted file uses disk space while any process has it open, so a reader can defeat retention.
+// Tracks deleted files that are still open. They continue to use disk space, so a reader can prevent retention from
+// freeing it.
 #pragma once
 
 #include <map>
@@ -9,11 +10,11 @@
 
 namespace anel {
 
-/// The real file system, which also keeps track of the rotated files that it removes.
+/// A FileSystem that keeps track of the rotated files it deletes.
 class RemovedFiles final : public FileSystem {
 public:
     int unlink(int folder, const char* name) override;
-    /// The size of the files that were removed before this time, and that are still open somewhere.
+    /// Returns the total size of the files that were deleted before this time but are still open in some process.
     [[nodiscard]] std::uint64_t bytes_held(Env::Time removed_before);
 
 private:

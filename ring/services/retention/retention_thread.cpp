@@ -73,7 +73,7 @@ bool RetentionThread::rest(std::chrono::milliseconds time, const std::stop_token
 }
 
 void RetentionThread::tend(const std::stop_token& stop) {
-    // A ring can write hundreds of megabytes between two regular scans.
+    // Check the output's size between regular scans, because it can grow by hundreds of megabytes in that time.
     const auto output = status_at(AT_FDCWD, (folder_ / "output.txt").c_str()).value_or(FileStatus{});
     const auto limit = settings_.retention.bytes;
     const bool has_grown =
@@ -87,7 +87,7 @@ void RetentionThread::tend(const std::stop_token& stop) {
         seen.warnings.push_back("retention does not work: " + report.error().message());
         prune_gate_.reopen();
     }
-    // Obstacles are usually short-lived, so retry soon.
+    // Whatever prevents pruning is usually temporary, so retry soon.
     poll_after_ = has_grown ? rest_min : std::min<Clock::duration>(2 * poll_after_, rest_max);
     if (report && report->obstacle == PruneReport::Obstacle::none) poll_after_ = rest_max;
     poll_at_ = begun + poll_after_;
@@ -117,7 +117,7 @@ Result<void> RetentionThread::inspect(Seen& seen) {
     std::ranges::move(checks_.warnings(seen.readers), std::back_inserter(seen.warnings));
     if (compresses && !compress_error_.empty()) seen.warnings.push_back(compress_error_);
     if (!not_compressed_.empty()) seen.warnings.push_back(not_compressed_.begin()->second);
-    // A well-behaved reader keeps one file open, which is one eighth of the limit.
+    // Allow for one open file, which is normal for a reader. A file is about one eighth of the size limit.
     const auto held = files_.bytes_held(Clock::now() - closed_within);
     if (settings_.retention.bytes != 0 && held > settings_.retention.bytes / 2) {
         seen.warnings.push_back(fmt::format(

@@ -35,7 +35,7 @@ public:
         std::vector<ReaderName> readers;
         std::optional<std::chrono::seconds> backup_age;  ///< the time since the last `anel backup --update`, if any
         std::string held;                   ///< describes the reader or oversized file that blocks retention, if any
-        std::vector<std::string> warnings;  ///< each with a hint
+        std::vector<std::string> warnings;  ///< each warning includes a suggested fix
     };
     /// Returns the node's warnings about the ledger's settings. It is also called from the retention thread.
     using CheckSettings = std::function<std::vector<std::string>(const OutputSettings&)>;
@@ -111,7 +111,7 @@ private:
     OldFiles old_files_;
     PruneReport pruned_;               ///< the result of the last prune()
     Manifest manifest_;                ///< as of the last prune()
-    std::uint64_t pruned_output_ = 0;  ///< the size of output.txt at that time
+    std::uint64_t pruned_output_ = 0;  ///< the size of output.txt at the last prune()
     FileStatus output_;                ///< output.txt at the last scan
     Clock::time_point poll_at_{};
     Clock::duration poll_after_{};

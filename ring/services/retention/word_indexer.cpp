@@ -72,7 +72,7 @@ Result<bool> WordIndexer::index_all(const std::function<bool()>& go_on) {
 ReadResult<bool> WordIndexer::index_one(FolderReader& reader, std::uint64_t file, const std::function<bool()>& go_on) {
     ANEL_TRY(reader.refresh());
     const auto& output = reader.output();
-    // Not managed by the ledger.
+    // Skip files that the ledger does not manage.
     if (file == 0 || file >= output.newest().number || ANEL_TRY(output.is_expired(file))) return true;
     if (output.end_of(file) - output.manifest().file(file).base > indexed_text_bytes_max) return true;
     if (WordIndex::load(reader, file)) return true;

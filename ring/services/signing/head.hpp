@@ -15,8 +15,8 @@ namespace anel::signing {
 /// Identifies a tree. It appears on the first line of each head.
 struct Origin {
     LedgerId ledger;         ///< the ledger in which the tree was started
-    std::uint64_t tree = 0;  ///< random, because a new tree needs a new origin even if a restored ledger keeps its id
-    Sequence first;          ///< the message of leaf 0
+    std::uint64_t tree = 0;  ///< a random id that distinguishes trees with the same ledger id
+    Sequence first;          ///< the sequence number of the first leaf
     friend bool operator==(const Origin&, const Origin&) = default;
 
     [[nodiscard]] std::string text() const;
@@ -29,7 +29,8 @@ struct Head {
     std::string note;  ///< the serialized head, including its signatures
 
     [[nodiscard]] Sequence last() const { return {origin.first.value + size - 1}; }
-    /// Returns the head's tree if the frontier matches its root. This is why frontiers need no signature.
+    /// Returns the head's tree if the frontier matches its root. This check authenticates the frontier, so frontiers do
+    /// not need to be signed.
     [[nodiscard]] std::optional<Tree> tree_with(std::vector<Hash> frontier) const;
 };
 

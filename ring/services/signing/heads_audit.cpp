@@ -186,7 +186,8 @@ private:
         return taken;
     }
 
-    /// Readers get a round's number and time from `.anel`, so those values must match the signed lines.
+    /// Also checks the round's number and time against the signed lines, because readers take these values from
+    /// unsigned files in `.anel`.
     ReadResult<void> add_leaves(const RoundText& round) {
         const bool is_jsonl = round.text.starts_with('{');
         report_.has_unsigned_times = report_.has_unsigned_times || !is_jsonl;
@@ -203,8 +204,9 @@ private:
                         round.first.value, round.round.value, time));
     }
 
-    /// Checks that the files contain `text_` at this offset, and only spaces since the previous text. The reader relies
-    /// on the index and the journal, so a forger could give it the signed messages while `cat` shows different text.
+    /// Checks that the files contain `text_` at this offset, with only spaces between it and the previous text. The
+    /// reader relies on the index and the journal, so a forger could give it the signed messages while `cat` shows
+    /// different text.
     ReadResult<void> account_for(std::uint64_t offset, Sequence first) {
         if (!accounted_ && first == bounds_.oldest) report_.bytes_before = offset - std::min(offset, text_begin_);
         const std::uint64_t at = accounted_.value_or(offset);
@@ -249,8 +251,8 @@ private:
     HeadsReport& report_;
     const Progress& progress_;
     Sequence judged_;                         ///< the report covers all messages up to this one
-    std::optional<Tree> tree_;                ///< the signed tree of those messages, if known
-    std::optional<std::uint64_t> accounted_;  ///< the offset at which their text ends, if known
+    std::optional<Tree> tree_;                ///< the signed tree up to `judged_`, if known
+    std::optional<std::uint64_t> accounted_;  ///< the output offset after message `judged_`, if known
     std::uint64_t text_begin_ = 0;            ///< the offset of the oldest file
     std::string text_;
     Bytes bytes_;

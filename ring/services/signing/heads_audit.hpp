@@ -14,7 +14,7 @@
 
 namespace anel::signing {
 
-/// Consecutive messages, and the reason why they are reported.
+/// A range of messages to report, with an explanation.
 struct SequenceRange {
     Sequence first;
     Sequence last;
@@ -27,8 +27,8 @@ struct HeadsReport {
     std::uint64_t heads = 0;           ///< the number of heads signed by the key
     std::optional<Head> newest;        ///< the newest of those heads
     std::vector<std::string> refused;  ///< an error for each invalid file and each head of another tree
-    /// Heads that cannot be checked because all of their messages were deleted. This is not an error. The signer's own
-    /// files are omitted, since every deleted output file leaves some behind.
+    /// Heads that cannot be checked because all of their messages were deleted. This is not an error. Heads that the
+    /// signer stored itself are not listed, because retention routinely deletes their messages.
     std::vector<std::string> unchecked;
     std::vector<SequenceRange> vouched;    ///< messages that match their signatures
     std::vector<SequenceRange> unvouched;  ///< messages outside the verifiable range; not an error
@@ -36,7 +36,7 @@ struct HeadsReport {
     /// An error for each file whose text differs from what readers get, and for a misleading index.
     std::vector<std::string> strays;
     /// The size of unsequenced text before the first message and after the last. This is not an error. It is measured
-    /// only if the heads cover the adjacent message. Otherwise, that end appears in `unvouched`.
+    /// only if the heads cover the adjacent message. Otherwise, that end of the output appears in `unvouched`.
     std::uint64_t bytes_before = 0;
     std::uint64_t bytes_after = 0;
     bool has_unsigned_times = false;  ///< some messages use the `classic` format; not an error

@@ -20,14 +20,15 @@ namespace {
 
 constexpr TextFormat state_format{"signer", 1};
 
-/// Ignore backward jumps. Otherwise two nodes with skewed clocks would end a range whenever the token passes between
-/// them.
+/// Ignores backward clock jumps. Otherwise two nodes with skewed clocks would end a range whenever the token passes
+/// between them.
 bool is_an_hour_after(WallTime later_us, WallTime begun_us) {
     constexpr WallTime second_us = 1'000'000;
     return later_us / second_us - begun_us / second_us >= 3600;
 }
 
-/// Replaces a timestamp far in the future with the current time. Otherwise no later round would be an hour after it.
+/// Replaces a timestamp far in the future with the current time. Otherwise, the one-hour limit on the current range
+/// would never be reached.
 WallTime believable(WallTime round_us) {
     const auto now = std::chrono::floor<std::chrono::microseconds>(std::chrono::system_clock::now().time_since_epoch());
     return std::chrono::microseconds{round_us} > now + std::chrono::hours{2} ? now.count() : round_us;
@@ -144,7 +145,8 @@ Result<void> Signer::sign() {
     return {};
 }
 
-// The stored state still contains the old range, so after a crash here, the next round ends the range again.
+// A crash here is safe. The saved state still contains the old range, so the restarted signer ends that range when it
+// reads the next round.
 Result<void> Signer::end_range() {
     const AsCaller caller;
     ANEL_TRY(sign());

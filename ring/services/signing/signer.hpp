@@ -6,8 +6,8 @@
 //
 // Each head replaces the one before. Only the last head of each range is permanent. It is stored with its frontier, so
 // that an audit or a proof can begin there. A range ends at the end of each output file, because retention removes
-// whole files. It also ends after an hour by the ring's clock, and after 16 MiB, so that a difference can be located
-// and a proof is quick.
+// whole files. It also ends after an hour by the ring's clock, and after 16 MiB, so that audits can narrow down a
+// mismatch and proofs are quick to build.
 #pragma once
 
 #include <filesystem>
@@ -23,9 +23,9 @@ inline constexpr std::uint64_t range_bytes_max = 16 * 1024 * 1024;
 struct SignerState {
     Origin origin;
     Tree tree;
-    Cursor cursor;                  ///< after the tree's last message
+    Cursor cursor;                  ///< the position after the tree's last message
     WallTime wall_us = 0;           ///< the time of the first message since the last permanent head
-    std::uint64_t range_bytes = 0;  ///< bytes of text since that head
+    std::uint64_t range_bytes = 0;  ///< bytes of text since the last permanent head
 };
 
 class Signer {
@@ -40,7 +40,7 @@ public:
     [[nodiscard]] bool is_empty() const { return state_.tree.size() == 0; }
     void begin(LedgerId ledger, Sequence first);
     /// Switches to a ledger that `anel repair --adopt` derived from ours, and ignores any other ledger. The cursor's
-    /// hash will show whether it contains everything that was signed.
+    /// hash will show whether the new ledger contains everything that was signed.
     void accept_adoption(LedgerId ledger);
 
     /// Adds the messages that follow cursor(). An error never leaves a round partially added.

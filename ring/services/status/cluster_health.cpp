@@ -8,7 +8,7 @@
 namespace anel {
 namespace {
 
-/// Under load, the slowest replica is always a few entries behind.
+/// Tolerate this much lag, because the slowest replica is always a few entries behind under load.
 constexpr std::uint64_t lag_under_load = 100;
 /// Re-forming the ring can take several seconds on a busy machine.
 constexpr unsigned polls_to_blame_links = 3 * ClusterHealth::polls_before_warning;

@@ -62,7 +62,7 @@ std::optional<Report> HealthMonitor::ask_loop(const std::stop_token& stop) const
 
 void HealthMonitor::ask_outsiders(const Report& report) {
     const auto own = report.living.find(parts_.self);
-    // Peers do not recognize a node that has deregistered.
+    // Skip the probes if this node has deregistered, because its peers no longer recognize it.
     if (own == report.living.end()) return health_.saw({}, {}, false);
     const auto& view = report.node.view;
     auto others = report.living;

@@ -138,8 +138,8 @@ Json RingPicture::point_of(std::uint64_t pending, Moment now) const {
 }
 
 Json RingPicture::last_round(Sequence own_last) const {
-    // This node's report predates the others, so the writer of `own_last` has already counted that message. Other
-    // nodes' sequences are ignored, because they may include rounds that were written after the writer responded.
+    // Choose the newest message whose writer we can identify. This node reported first, so the writer's report already
+    // includes `own_last`. Ignore the other nodes' last sequences, which may be newer than their writer's report.
     auto newest = own_last;
     for (const auto& [id, range] : written_) newest = std::max(newest, Sequence{range.second});
     auto round = read_round_ ? read_round_(newest) : Json{};

@@ -61,7 +61,8 @@ private:
     NodeId self_;
     std::size_t nodes_expected_;
     ReadRound read_round_;
-    /// The first and last sequence of the range that each node wrote most recently. Entries outlive their nodes.
+    /// The first and last sequence of the range that each node wrote most recently. Entries are kept after a node
+    /// exits.
     std::map<NodeId, std::pair<std::uint64_t, std::uint64_t>> written_;
     std::deque<Sample> recent_;            ///< oldest first
     std::map<std::uint64_t, Json> views_;  ///< by epoch

@@ -12,13 +12,14 @@ namespace anel::command {
 struct Command {
     std::string name;
     std::string summary;
-    std::function<int()> run;  ///< returns the exit code; it owns the destinations of the options
+    std::function<int()> run;  ///< returns the exit code, and owns the variables that the options are parsed into
     std::vector<Option> options{};
     std::string footer{};  ///< the end of --help: exit codes and examples
     std::string group{};   ///< `anel --help` lists it under "GROUP commands:"
-    /// What to use instead of options that similar programs have. Each row lists such options, separated by spaces.
+    /// Hints for users who try an option from a similar program. Each entry pairs a space-separated list of such
+    /// options with our alternative.
     std::vector<std::pair<std::string_view, std::string_view>> hints{};
-    std::vector<std::string_view> synonyms{};  ///< names that people may try for this command
+    std::vector<std::string_view> synonyms{};  ///< other names that users may guess for this command
 
     /// @return the new option, valid until the next call
     Option& add(const std::string& option, const Destination& destination, const std::string& help,

@@ -61,7 +61,7 @@ void add_timeout_option(Command& command, double& seconds, const std::string& he
 [[nodiscard]] std::string variable(const char* name);
 /// Whether standard output is a terminal that understands escape sequences.
 [[nodiscard]] bool output_is_terminal();
-/// Whether standard output is such a terminal, and NO_COLOR is not set.
+/// Whether output_is_terminal() is true and NO_COLOR is not set.
 [[nodiscard]] bool output_has_colors();
 
 /// Escapes unprintable characters, since a message may contain untrusted file names.
@@ -74,12 +74,13 @@ int fail(const char* command, const Error& error);
 
 /// Whether SIGINT or SIGTERM has been received since catch_signals().
 [[nodiscard]] bool signalled();
-/// A signal also interrupts a blocked call with EINTR, such as a write to a pipe that nobody reads.
+/// Installs handlers for SIGINT and SIGTERM. These signals then interrupt a blocked call with EINTR, such as a write to
+/// a pipe that nobody reads.
 void catch_signals();
 /// Makes signalled() report SIGHUP too, unless the signal is ignored, as under nohup.
 void catch_hangup();
-/// Use this in a command that prints until Ctrl-C. If its output is a terminal, interrupted calls are restarted: a
-/// write to a terminal fails on a signal even if it would not block.
+/// Use this in a command that prints until Ctrl-C. If its output is a terminal, interrupted calls are restarted,
+/// because a signal can interrupt even a terminal write that would not have blocked.
 void catch_signals_while_printing();
 /// Sleeps for this long, or until signalled() is true.
 void sleep_for(std::chrono::duration<double> time);

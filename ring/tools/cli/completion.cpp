@@ -12,7 +12,7 @@ namespace {
 bool is_positional(const Option& option) { return !option.name.starts_with('-'); }
 bool is_flag(const Option& option) { return std::holds_alternative<bool*>(option.destination); }
 
-/// What a shell can offer as the value of an option.
+/// The completions for an option's value.
 struct Offer {
     std::vector<std::string> words;
     bool paths = false;
@@ -51,7 +51,7 @@ std::string zsh_quoted(const std::string& text) {
     return quoted;
 }
 
-/// The arguments of _arguments for these options, and for the help flags that every command has.
+/// Builds the zsh `_arguments` specs for these options and the standard help flags.
 std::string zsh_arguments(const std::vector<Option>& options) {
     std::string text = "'-h[Print help]' '--help[Print help]'";
     for (const auto& option : options) {
@@ -66,7 +66,7 @@ std::string zsh_arguments(const std::vector<Option>& options) {
     return text;
 }
 
-/// For bash: `source <(anel completion bash)`.
+/// Generates the bash script, which users load with `source <(anel completion bash)`.
 std::string bash_completion(const std::vector<Command>& commands) {
     std::vector<std::string> names;
     std::string values;  // the cases for option values
@@ -111,7 +111,7 @@ complete -F _anel anel
                        fmt::join(names, " | "), values, words, fmt::join(names, " "));
 }
 
-/// For zsh: as the file `_anel` in a folder of $fpath, or `source <(anel completion zsh)`.
+/// Generates the zsh script. Users either save it as `_anel` in their $fpath, or run `source <(anel completion zsh)`.
 std::string zsh_completion(const std::vector<Command>& commands) {
     std::string summaries;
     std::string cases;

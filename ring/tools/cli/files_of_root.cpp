@@ -25,7 +25,8 @@ bool is_closed_to_others(const struct stat& folder) {
     return folder.st_uid == 0 && (folder.st_mode & (folder.st_gid == 0 ? S_IWOTH : S_IWOTH | S_IWGRP)) == 0;
 }
 
-/// Without this setting, anybody can link to /etc/passwd, and remove that link just before we count the file's links.
+/// Whether fs.protected_hardlinks is enabled. Without it, link counts cannot be trusted: an attacker could hard-link
+/// /etc/passwd into the folder, and delete the link just before we check the count.
 bool are_hard_links_protected() {
     int value = 1;
     std::ifstream{"/proc/sys/fs/protected_hardlinks"} >> value;

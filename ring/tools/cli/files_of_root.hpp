@@ -13,9 +13,9 @@ struct FilesOfRoot {
 };
 [[nodiscard]] FilesOfRoot count_files_of_root(const std::filesystem::path& folder);
 
-/// When run as root, transfers these files to the folder's owner, or to the package's user for the package's folder.
-/// Skips files that the owner could have moved there to gain access, and folders with a newer format. Call this before
-/// entering the data folder.
+/// When run as root, transfers these files to the folder's owner. In the Debian package's data folder, the new owner is
+/// the package's user. Skips files that the owner could have moved there to gain access, and folders with a newer
+/// format. Call this before entering the data folder.
 /// @return the number of files transferred
 [[nodiscard]] std::size_t give_files_of_root(const std::filesystem::path& folder);
 

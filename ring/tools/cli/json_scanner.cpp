@@ -10,8 +10,8 @@
 namespace anel::command {
 namespace {
 
-/// How many bytes precede the first control character, quotation mark or backslash. It tests eight bytes at a time
-/// (Hacker's Delight, section 6-1).
+/// Returns the number of bytes before the first control character, quotation mark or backslash. It tests eight bytes at
+/// a time (Hacker's Delight, section 6-1).
 inline std::size_t literal_length(std::string_view text) {
     static_assert(std::endian::native == std::endian::little);
     constexpr std::uint64_t each = 0x0101010101010101;
@@ -129,7 +129,7 @@ inline bool JsonScanner::take_scalar() {
 
 /// Uses a loop instead of recursion, because the sender controls the nesting depth.
 [[gnu::flatten]] bool JsonScanner::take_nested() {
-    std::string unclosed;  // the brackets that are still expected
+    std::string unclosed;  // a stack of expected closing brackets
     do {
         if (unclosed.ends_with('}') && !take_key()) return false;
         skip_whitespace();

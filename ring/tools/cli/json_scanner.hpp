@@ -1,5 +1,5 @@
 // Checks JSON (RFC 8259) and finds its values, without decoding them. A parser would change numbers and escapes, and
-// refuse valid numbers that no double can hold.
+// reject valid numbers that do not fit in a double.
 #pragma once
 
 #include <optional>
@@ -25,7 +25,7 @@ public:
     [[nodiscard]] std::optional<std::string_view> take_key();
     /// Whether only whitespace is left.
     [[nodiscard]] bool is_at_end();
-    /// How many bytes were consumed. After a failure, this is where the error is.
+    /// Returns the number of bytes consumed. After a failure, this is the position of the error.
     [[nodiscard]] std::size_t offset() const { return all_.size() - text_.size(); }
 
 private:

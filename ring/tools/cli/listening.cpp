@@ -13,7 +13,7 @@ namespace {
 
 std::string problem_at(const addrinfo& at) {
     const Descriptor socket{::socket(at.ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0)};
-    const int yes = 1;  // like nodes, ignore old connections in TIME_WAIT
+    const int yes = 1;  // ignore connections in TIME_WAIT, as the nodes do
     (void)::setsockopt(socket.get(), SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes);
     const bool bound = ::bind(socket.get(), at.ai_addr, at.ai_addrlen) == 0 && ::listen(socket.get(), 1) == 0;
     return bound ? "" : std::strerror(errno);

@@ -1,4 +1,4 @@
-// Parts of the ledger's reports as JSON.
+// Converts parts of the ledger reports to JSON.
 #pragma once
 
 #include <nlohmann/json.hpp>

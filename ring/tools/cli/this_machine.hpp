@@ -12,7 +12,7 @@
 
 namespace anel::command {
 
-/// For --help.
+/// Describes the default data folder in --help.
 inline constexpr auto default_folder_help = "default: ANEL_DATA, shared_data, the current folder, or /var/lib/anel";
 
 /// Returns the first that applies: ANEL_DATA, ./shared_data, the current folder if it contains output, or the package's

@@ -1,4 +1,4 @@
-// `anel doctor`: checks everything that a node on this machine needs, before it is started or while it runs.
+// `anel doctor` checks the prerequisites for running a node on this machine. It also works while the node is running.
 #include <fmt/format.h>
 #include <unistd.h>
 
@@ -31,7 +31,8 @@ struct DoctorOptions {
     bool json = false;
 };
 
-/// Returns the environments to check: those of the package's nodes on this folder, or otherwise our own.
+/// Returns the environments of the Debian package's nodes that use this folder. If there are none, returns this
+/// process's environment.
 std::vector<Variables> variables_of(const DoctorOptions& options) {
     auto own = own_variables();
     if (options.passed_on.contains("--config") || own.contains("ANEL_CONFIG")) return {own};
@@ -131,7 +132,7 @@ int run(const DoctorOptions& options) {
     for (auto& one : check_package(*settings)) findings.push_back(std::move(one));
     std::set<std::string> unknown;
     for (const auto& node : variables) {
-        // Our own environment may have variables for Compose, too.
+        // This process's environment may also contain variables intended for Docker Compose.
         for (auto& line : unknown_variables(node, !node.contains("ID"))) unknown.insert(std::move(line));
     }
     for (const auto& line : unknown) findings.push_back({doctor::Level::warn, "settings", "variables", line});

@@ -205,7 +205,7 @@ Findings check_network(const std::vector<Settings>& nodes, const std::vector<std
     const auto& settings = nodes.front();
     const auto running = ask_running(settings, timeout_ms);
     const auto& living = running.living;
-    // On several machines, only the node itself knows its id and the other nodes.
+    // In a multi-machine ring, the node's id and its peers are known only if the local node has responded.
     const bool knows_all = settings.ledger.empty() || running.is_from_own_node;
     const auto name = [&](NodeId node) { return knows_all ? fmt::format("node {}", node.value) : "this node"; };
     auto findings = check_ports(settings, running.own ? std::optional{name(*running.own)} : std::nullopt);

@@ -22,7 +22,7 @@ namespace anel::command::doctor {
 namespace {
 
 constexpr std::uint64_t mib = 1024 * 1024;
-/// With less free space than this a node may refuse to start: an epoch needs a few KiB, and a checkpoint a few files.
+/// A node may refuse to start with less free space than this, because it needs room for a new epoch and a checkpoint.
 constexpr std::uint64_t free_bytes_min = 1 * mib;
 constexpr std::uint64_t free_files_min = 16;
 /// Warn if fewer segments than this would fit. A node preallocates space, and deletes a segment only once a checkpoint
@@ -125,7 +125,7 @@ Finding ledger_in(const std::string& folder, FileSystem& files, const Settings& 
     const auto report = audit(opened->view(files), opened->output, AuditScope::journal);
     if (!report) return failed(report.error());
     for (const auto& finding : report->findings) {
-        // The first grant repairs what the page cache has lost.
+        // Writes lost from the page cache are recovered automatically when the next epoch starts.
         const bool is_recovered = report->awaits_recovery && finding.kind == FindingKind::differs;
         if (finding.is_fault && !is_recovered) return failed({ErrorCode::modified_externally, finding.line()});
     }

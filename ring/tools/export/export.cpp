@@ -48,7 +48,8 @@ public:
     ReadResult<void> export_rotated() {
         bounds_ = ANEL_TRY(reader_.find({}));
         manifest_ = reader_.manifest();
-        while (manifest_.back().base_round > reader_.last_round().value) manifest_.pop_back();  // created after find()
+        // Ignore files created after find().
+        while (manifest_.back().base_round > reader_.last_round().value) manifest_.pop_back();
         const std::uint64_t exported = ANEL_TRY(target_.newest());
         if (exported != checked_) ANEL_TRY(check_target(exported));
         checked_ = exported;
@@ -56,7 +57,7 @@ public:
         ANEL_TRY(commit_cursor());
         for (std::uint64_t file = 1; file < manifest_.back().number && !(signalled() && flags_.follow); ++file) {
             if (target_.has(file)) continue;
-            // A removed file is not an error if it was removed before the first export, or after its own export.
+            // A deleted file is an error only if it leaves a gap after the files that were already exported.
             const bool is_due = checked_ > 0 && file > checked_;
             if (!is_due && is_away(file)) continue;
             const auto added = target_.add(file, rows_of(file));
@@ -210,7 +211,7 @@ int run(const ExportFlags& flags) {
     for (Exporter exporter{flags, *target};; arrivals.wait(check_interval)) {
         const auto done = exporter.export_rotated();
         const auto fault = done ? std::nullopt : std::optional{done.error().fault};
-        // The ring may start later than an export with --follow.
+        // With --follow, keep waiting if the ring has not started yet.
         if (flags.follow && (done || fault == ReadFault::no_ledger || fault == ReadFault::shutting_down)) {
             if (signalled()) return exit_success;
             continue;

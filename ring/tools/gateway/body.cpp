@@ -12,8 +12,8 @@
 namespace anel::command {
 namespace {
 
-/// The rules are lenient, so that an audited user cannot craft an event that gets rejected. Go's encoding/json allows
-/// 10,000 levels, JavaScript writes lone surrogates, and Python writes NaN.
+/// Parse leniently, so that a user cannot evade an audit log by crafting an event that we reject. Go's encoding/json
+/// allows 10,000 levels of nesting, JavaScript writes lone surrogates, and Python writes NaN.
 constexpr JsonScanner::Rules element_rules{.depth_max = 10'100, .is_lenient = true};
 
 /// Appends a valid JSON value as a line, without the whitespace between its tokens.
@@ -80,7 +80,8 @@ std::string with_headers(std::string_view headers, std::string_view event) {
 
 Result<Body> Body::parse(std::string body, BodyFormat format, std::size_t bytes_max) {
     if (format.compression && !body.empty()) body = ANEL_TRY(decompress(*format.compression, body, bytes_max));
-    // curl --retry repeats an upload from a pipe with an empty body. A 200 for that would hide the loss.
+    // Reject empty bodies. When `curl --retry` retries an upload from a pipe, it sends no data, and a 200 response
+    // would hide the loss.
     if (body.empty()) return failure(ErrorCode::malformed, "the body is empty");
     Body parsed;
     if (format.split == BodyFormat::Split::array) {
@@ -95,7 +96,8 @@ Result<Body> Body::parse(std::string body, BodyFormat format, std::size_t bytes_
     } else {
         parsed.text_ = std::move(body);
     }
-    // Otherwise one small request could fill the disk with copies of its headers.
+    // Limit the total size of the stored headers. They are repeated for each event, so one small request could
+    // otherwise fill the disk.
     if (format.split != BodyFormat::Split::message && !format.headers.empty() &&
         static_cast<std::size_t>(std::ranges::count(parsed.text_, '\n')) * format.headers.size() > 16 * bytes_max)
         return failure(ErrorCode::too_large, fmt::format("the stored headers may add up to {} bytes", 16 * bytes_max));

@@ -24,16 +24,16 @@ struct BodyFormat {
     std::string headers{};  ///< an optional JSON object to store with each event
 };
 
-/// Returns its messages in batches, so that memory use does not depend on their number.
+/// A request body. Its messages are returned in batches, so that memory use does not grow with the message count.
 class Body {
 public:
     /// How many events could not be stored as one well-formed message each.
     struct Irregular {
         std::uint64_t oversized = 0;     ///< split into pieces by take()
-        std::uint64_t invalid_utf8 = 0;  ///< array elements; they are stored unchanged
+        std::uint64_t invalid_utf8 = 0;  ///< array elements with invalid UTF-8, which are stored unchanged
     };
     struct Batch {
-        std::vector<std::string_view> messages;  ///< they point into the Body, or into `wrapped`
+        std::vector<std::string_view> messages;  ///< views into the Body or `wrapped`
         std::forward_list<std::string> wrapped;  ///< events with their headers
     };
 
@@ -54,7 +54,7 @@ public:
 private:
     BodyFormat format_;
     std::string text_;           ///< decompressed; an array is rewritten as one line per element
-    std::size_t json_hash_ = 0;  ///< the hash of the body before that rewrite
+    std::size_t json_hash_ = 0;  ///< the hash of the original JSON text
     std::size_t taken_ = 0;      ///< the number of bytes consumed from `text_`
     Irregular irregular_;
 };

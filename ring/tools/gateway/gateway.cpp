@@ -32,8 +32,8 @@ constexpr const char* unknown_sender = "(unknown)";
 
 Result<void> Gateway::start(GatewayOptions options) {
     allow_all_descriptors();
-    // Beast reserves a body's declared size. Force fresh pages, which use no memory until written, unlike pages that
-    // glibc recycles.
+    // Beast allocates a body's full declared size up front. Make glibc use mmap for large allocations, so that pages
+    // consume no memory until they are written.
     ::mallopt(M_MMAP_THRESHOLD, 128 * 1024);
     // Leave half of the descriptors for the ring clients, which must be able to reconnect.
     const auto connections = std::min(gateway_connections_max, static_cast<std::size_t>(::sysconf(_SC_OPEN_MAX)) / 2);
@@ -121,7 +121,7 @@ tl::expected<std::string, HttpResponse> Gateway::sender_of(const HttpRequest& re
     if (!tokens_) return anonymous_sender;
     const auto token = token_of(request);
     const auto name = tokens_->name_of(token);
-    // Do not respond to an operator's mistake with 401, because some senders then drop their events.
+    // An unreadable token file is a server problem. Avoid 401, which makes some senders drop their events.
     if (!name) return tl::unexpected{retry_later("the gateway cannot read its tokens")};
     if (*name) return **name;
     const auto* why = token.empty() ? "a token is needed: send Authorization: Bearer TOKEN, or use it as the password"
@@ -131,7 +131,8 @@ tl::expected<std::string, HttpResponse> Gateway::sender_of(const HttpRequest& re
         plain_answer(401, why, {{"WWW-Authenticate", R"(Basic realm="anel")"}, {"WWW-Authenticate", "Bearer"}})};
 }
 
-/// This endpoint is unauthenticated, so the reason, which contains node addresses, is only logged.
+/// Logs the reason for a failure instead of returning it, because it contains node addresses and this endpoint is
+/// unauthenticated.
 HttpResponse Gateway::readiness() {
     return outbox_->probe(anonymous_sender) ? plain_answer(503, "the ring is not reachable")
                                             : plain_answer(200, "ready");

@@ -17,7 +17,7 @@ constexpr std::size_t id_suffix_digits = 8;
 /// The value of Client::max_message_bytes() until a node has responded.
 constexpr std::size_t unknown_limit = SIZE_MAX;
 
-/// Empty for a durable message.
+/// Returns an empty string if the message is durable.
 std::string error_text_of(const client::Outcome& outcome) {
     if (const auto* refused = std::get_if<client::Refused>(&outcome)) return to_text(*refused);
     if (const auto* unknown = std::get_if<client::Unknown>(&outcome)) return to_text(*unknown);
@@ -121,7 +121,7 @@ std::optional<HttpResponse> Outbox::push_batch(client::Client& client, Held& hel
     return std::nullopt;
 }
 
-/// The library has no callback for a node's first answer.
+/// We have to poll, because the client library has no callback for a node's first response.
 void Outbox::poll_later() {
     if (std::exchange(is_poll_due_, true)) return;
     server_.post_after(std::chrono::milliseconds{5}, [this] {

@@ -62,7 +62,7 @@ private:
         std::chrono::steady_clock::time_point since = std::chrono::steady_clock::now();
         client::Ordinal first{};   ///< the ordinal of the first message; the rest are consecutive
         std::uint64_t pushed = 0;  ///< the number of messages pushed
-        Receipt receipt{};         ///< covers the messages that have an outcome
+        Receipt receipt{};         ///< the outcomes received so far
         std::string error{};       ///< set if any message is not known to be durable
     };
     using HeldList = std::list<Held>;

@@ -18,7 +18,7 @@ public:
     [[nodiscard]] HttpResponse answer(const Body::Irregular& irregular, bool lists_all) const;
 
 private:
-    /// Consecutive sequences, or unknown ones if `first` is 0.
+    /// A run of consecutive sequence numbers. If `first` is 0, the numbers are unknown.
     struct Run {
         std::uint64_t first = 0;
         std::uint64_t count = 0;

@@ -26,7 +26,8 @@ std::set<std::string> query_values(const HttpRequest& request, std::string_view 
 }
 
 bool names_credential(std::string_view header) {
-    if (header == "x-event-key" || header.ends_with("idempotency-key")) return false;  // they identify the event
+    // These are event ids, not secrets.
+    if (header == "x-event-key" || header.ends_with("idempotency-key")) return false;
     constexpr std::array words{"auth", "cookie", "token", "secret", "passw", "credential", "jwt", "key"};
     return std::ranges::any_of(words, [&](const char* word) { return header.find(word) != header.npos; });
 }

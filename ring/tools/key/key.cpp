@@ -80,7 +80,7 @@ Result<std::optional<KeySet>> ring_keys_of(const Folders& folders) {
                    "start its node");
 }
 
-/// @param to  where the command prints its result
+/// @param to  the output stream
 void print_holders(std::FILE* to, const SharedKeys& keys) {
     std::set<std::uint64_t> nodes;
     for (const auto& [index, holder] : keys.nodes) {

@@ -18,7 +18,7 @@ namespace anel::command {
 
 /// Lists the clients authorized in this data folder, for commands that restore or adopt a backup.
 [[nodiscard]] std::vector<std::string> clients_in(const std::filesystem::path& data);
-/// Prints those clients and their permissions, with a reminder to review them.
+/// Prints the authorized clients and their permissions, with a reminder to review them.
 void print_restored_keys(const std::filesystem::path& data);
 
 }  // namespace anel::command

@@ -27,8 +27,8 @@ struct PruneFlags {
     [[nodiscard]] bool has_limits() const { return !bytes.empty() || !days.empty(); }
 };
 
-/// The ledger's limits apply only if no flag is given. Otherwise its second limit could delete more than the user asked
-/// for.
+/// The ledger's limits apply only if no flag is given. Combining a flag with a stored limit could delete more than the
+/// user asked for.
 Result<RetentionLimits> retention_limits_of(const PruneFlags& flags) {
     Values given;
     if (!flags.bytes.empty()) given["retention_bytes"] = flags.bytes;

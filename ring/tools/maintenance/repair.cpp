@@ -1,4 +1,4 @@
-// `anel repair`: repairs a data folder that something other than the ring has changed, or accepts it as it is.
+// `anel repair` fixes a data folder that was modified externally, or accepts the folder as it is.
 #include <fmt/format.h>
 
 #include "common/plural.hpp"
@@ -55,8 +55,8 @@ int run(const RepairFlags& flags) {
     if (environment.contains("format")) options.format = settings->format;
     options.settings = settings->output;
     if (FileSystem files; !flags.dry_run) {
-        // Settle an interrupted backup update first, because we never chown its hard-linked files. The repair reports
-        // any error.
+        // Complete or roll back an interrupted backup update first, because we never chown its hard-linked files. The
+        // repair reports any error.
         static_cast<void>(settle_restored_backup(files, options.folder));
         leave_data_folder();
     }

@@ -27,7 +27,8 @@ Result<std::vector<std::string>> names_of_ring(const Folders& folders) {
     return names;
 }
 
-/// Returns false if the folder is unreadable. A new replica stays empty if the log no longer contains the first round.
+/// Whether the folder is readable and contains no messages. A new replica stays empty if the log no longer contains the
+/// first round.
 bool has_no_message(const std::string& folder) {
     FolderReader reader{folder};
     return reader.refresh() && reader.end() == Sequence{};
@@ -53,7 +54,7 @@ Result<int> reset(ResetFlags flags) {
                                 flags.folder),
                     exit_incomplete);
     }
-    Result<void> kept;  // keep going if a folder may not belong to the ring
+    Result<void> kept;  // a failure to delete a non-empty folder, reported at the end
     for (const auto& name : names) {
         const auto removed = remove_tree(folders.path, name);
         if (!removed && removed.error().error_number == ENOTEMPTY) kept = removed;

@@ -29,7 +29,7 @@ struct SettingsChange {
     OutputFormat format = OutputFormat::classic;
     OutputSettings before{};
     OutputSettings after{};  ///< equals `before` if nothing was stored
-    DueText due{};           ///< the most that the new limits can delete; empty unless they are lower
+    DueText due{};           ///< the maximum that the new limits can delete; empty unless a limit was lowered
     bool is_replica = false;
     bool has_old_node = false;  ///< a 1.0 node is running on the folder
     std::string needs_yes{};    ///< set if the change was not stored because it requires --yes
@@ -40,7 +40,7 @@ struct SettingsChange {
 
 bool is_lower(std::uint64_t limit, std::uint64_t before) { return limit != 0 && (before == 0 || limit < before); }
 
-/// Whether the new settings may remove what the old ones retain.
+/// Whether the new settings could delete files that the old settings would keep.
 bool retains_less(const OutputSettings& wanted, const OutputSettings& old) {
     const bool stops_compressing = old.compress != Compress::off && wanted.compress == Compress::off;
     return is_lower(wanted.retention.bytes, old.retention.bytes) ||

@@ -1,4 +1,4 @@
-// `anel verify`: audits the whole ledger against the output, and both against signed heads; or checks a proof.
+// `anel verify` checks the output against the ledger and, optionally, against signed heads. It also verifies proofs.
 #include <fmt/format.h>
 
 #include <filesystem>
@@ -18,7 +18,8 @@ constexpr int exit_differs = 1;
 
 struct VerifyFlags {
     std::string folder;
-    std::optional<std::string> public_key;  ///< optional, so that an empty shell variable cannot skip the check
+    /// Distinguishes empty from unset, so that an empty shell variable cannot disable the check.
+    std::optional<std::string> public_key;
     std::string heads;
     std::string proof;
     std::optional<std::string> from;
@@ -55,7 +56,7 @@ nlohmann::json report_as_json(const AuditReport& report) {
             {"last_round_pending", report.last_round_pending}};
 }
 
-/// Hints assume accidental damage, and following them could destroy evidence of tampering.
+/// Removes the repair hints. They assume accidental damage, and following them could destroy evidence of tampering.
 void drop_hints(AuditReport& report) {
     for (auto& finding : report.findings) finding.hint.clear();
     const auto fault = std::ranges::find_if(report.findings, &AuditFinding::is_fault);

@@ -8,7 +8,7 @@ namespace anel::command {
 namespace {
 
 constexpr std::chrono::milliseconds mirror_interval{100};
-/// The ring may start a little later than its mirror. We do not warn about that at first.
+/// Suppress warnings for this many initial updates, because the ring may start shortly after the mirror.
 constexpr int quiet_updates_max = 100;
 
 struct MirrorFlags {

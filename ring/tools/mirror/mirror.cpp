@@ -22,7 +22,7 @@ namespace {
 constexpr TextFormat state_format{"mirror", 1};
 constexpr std::uint64_t chunk_bytes = 1024 * 1024;
 constexpr std::uint64_t update_bytes_max = 64 * chunk_bytes;
-/// Roughly the most that has to be compared again after a restart.
+/// Save the state after about this many bytes, to limit how much must be compared again after a restart.
 constexpr std::uint64_t unsaved_bytes_max = 4 * chunk_bytes;
 
 tl::unexpected<Error> refuse_target(const std::filesystem::path& target, std::string_view why) {
@@ -163,13 +163,14 @@ Result<Mirror::Copied> Mirror::copy_files(std::uint64_t end) {
     }
     while (true) {
         const bool is_rotated = reader_.output().end_of(state_->file) <= end;
-        // The last mirror may have been killed after the rename and before saving its state.
+        // The previous mirror process may have been killed after the rename and before saving its state.
         if (!is_rotated || !ANEL_TRY(as_caller([&] { return is_named(target_.get(), rotated_name(state_->file)); }))) {
             const auto copied = ANEL_TRY(copy_file(state_->file, output_name, end, state_->bytes));
             if (copied != Copied::all || !is_rotated) return copied;
             ANEL_TRY(rotate());
         }
-        // A rotated file may be removed at any time, so only the state records the file number of output.txt.
+        // Save the new file number of output.txt. It cannot be derived from the rotated files, which may be deleted at
+        // any time.
         const auto before = *state_;
         state_ = {before.cursor, std::max(before.file + 1, oldest_), 0};
         ANEL_TRY(save().map_error([&](Error error) { return state_ = before, error; }));
@@ -190,7 +191,7 @@ Result<Mirror::Copied> Mirror::copy_file(std::uint64_t number, const std::string
     const std::uint64_t size = ANEL_TRY(status_of(copy.get(), path)).bytes;
     if (size > wanted) return Copied::differs;
     if (size < std::min(right, wanted)) {
-        right = 0;                               // the file was modified, possibly not only at the end
+        right = 0;                               // the file was modified, so verify it from the start
         if (name == output_name) complete_ = 0;  // other files may have been modified too
     }
     Bytes text;

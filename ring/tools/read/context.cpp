@@ -28,7 +28,7 @@ ReadResult<void> MatchContext::print_up_to(Sequence last, const Print& print) {
             sleep_for(std::chrono::milliseconds{50});
             continue;
         }
-        // Context may reach back beyond the start of the log. The search itself reports gaps in its range.
+        // Skip context that retention has deleted. Gaps within the search range are reported by the search itself.
         if (!read && read.error().fault == ReadFault::removed && read.error().resume > printed_.sequence.next()) {
             printed_ = {printed_.ledger, std::min(last, Sequence{read.error().resume.value - 1})};
             continue;

@@ -1,4 +1,5 @@
-// `-A`, `-B` and `-C`: fetches the messages around matches. It has its own source, so the search can still use the index.
+// `-A`, `-B` and `-C`: fetches the messages around matches. It reads from a separate source, so the search can still
+// use the index.
 #pragma once
 
 #include <functional>
@@ -30,7 +31,7 @@ private:
     std::uint64_t before_;
     std::uint64_t after_;
     bool waits_;
-    Cursor printed_;  ///< after the last message that was printed
+    Cursor printed_;  ///< the position after the last printed message
     Sequence owed_;   ///< the end of the previous match's context
 };
 

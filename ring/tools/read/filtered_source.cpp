@@ -6,7 +6,7 @@
 namespace anel::command {
 namespace {
 
-/// A trade-off: frames at chunk boundaries are decompressed twice, but a task may hold its whole chunk in memory.
+/// Smaller chunks waste time, because frames at chunk boundaries are decompressed twice. Larger chunks use more memory.
 constexpr std::uint64_t chunk_bytes = 4 << 20;
 constexpr std::size_t scan_bytes = 256 * 1024;
 constexpr unsigned scan_threads_max = 16;

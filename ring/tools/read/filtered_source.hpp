@@ -68,12 +68,12 @@ private:
     std::optional<FolderReader> planner_;  ///< used on the caller's thread
     Sequence planner_end_;                 ///< the last durable message known to `planner_`
     std::uint64_t indexed_file_ = 0;
-    std::optional<WordIndex> index_;  ///< that file's word index
+    std::optional<WordIndex> index_;  ///< the current file's word index
     Cursor planned_;                  ///< where the last task ends
     Answers answers_;
     std::deque<FolderReader> readers_;  ///< assigned to tasks round-robin
     std::size_t started_ = 0;
-    std::deque<Task> tasks_;  ///< after `readers_`, because destroying a task waits for its thread
+    std::deque<Task> tasks_;  ///< declared after `readers_`, because destroying a task waits for its thread
 };
 
 }  // namespace anel::command

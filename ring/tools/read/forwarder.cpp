@@ -87,7 +87,7 @@ std::optional<int> wait_for_shell(pid_t shell) {
 void terminate_group(pid_t group) {
     using namespace std::chrono_literals;
     for (const int number : {SIGTERM, SIGCONT}) ::kill(-group, number);
-    const auto kill_at = steady_now() + 8s;  // before `docker stop` kills us
+    const auto kill_at = steady_now() + 8s;  // finish before `docker stop` sends SIGKILL
     while (::kill(-group, steady_now() < kill_at ? 0 : SIGKILL) == 0 || errno != ESRCH) {
         std::this_thread::sleep_for(5ms);
         reap_children(group);
@@ -159,7 +159,8 @@ Result<int> Forwarder::run_command(const Batch& batch) const {
                           fmt::format("ANEL_BATCH_COUNT={}", batch.rows.size())};
     const pid_t child = ANEL_TRY(start_shell(options_.command, std::move(variables), input.get()));
     const auto status = wait_for_shell(child);
-    // kcat 1.7.1, for example, exits with 0 on SIGTERM although its messages are unsent.
+    // Do not trust the exit status after a signal. For example, kcat 1.7.1 exits with 0 on SIGTERM even if it has
+    // unsent messages.
     const bool is_stopped = signalled();
     if (is_stopped || status != 0) terminate_group(child);
     if (is_stopped || !status) return failure(ErrorCode::io_failed, "the command was stopped");

@@ -16,7 +16,7 @@ struct ForwardOptions {
     std::string command{};  ///< run by /bin/sh; if empty, rows go to standard output
     std::uint64_t messages_max = 1000;
     std::uint64_t bytes_max = 1 << 20;  ///< a larger row gets its own batch
-    std::uint64_t delay_ms = 200;       ///< how long the first row of a batch waits for more
+    std::uint64_t delay_ms = 200;       ///< how long to wait for more rows after a batch's first row
     std::vector<Cursor> skipped{};      ///< the cursors after the --skip messages, without a ledger id
 };
 

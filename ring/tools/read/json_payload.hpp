@@ -10,8 +10,8 @@ namespace anel::command {
 /// surrogate, and has at most 100 levels. A single row that jq or DuckDB rejects would abort the whole query.
 [[nodiscard]] bool is_json_object(std::string_view payload);
 
-/// Appends such an object on one line: line breaks between its tokens become spaces. Control characters and line
-/// separators in its strings are escaped, as in the output.
+/// Appends an object that passed is_json_object(), on one line. Line breaks between its tokens become spaces. Control
+/// characters and line separators in its strings are escaped, as in the output.
 void append_json_object(std::string& row, std::string_view object);
 
 }  // namespace anel::command

@@ -34,7 +34,8 @@ public:
     void mark(std::string_view payload, std::vector<bool>& is_match) const;
 
 private:
-    /// Calls `stops(begin, end)` for each match. @return whether it returned true
+    /// Calls `stops(begin, end)` for each match until it returns true.
+    /// @return whether any call returned true
     bool any_match(std::string_view text, const auto& stops) const;
 
     bool whole_words_;
@@ -64,7 +65,7 @@ private:
     FilterOptions options_;
     std::vector<TextPattern> texts_;
     std::vector<TextPattern> excluded_;
-    std::optional<std::string> last_id_;  ///< most messages come from the same client as the one before
+    std::optional<std::string> last_id_;  ///< cached, because consecutive messages usually share a client
     bool last_passed_ = false;
 };
 

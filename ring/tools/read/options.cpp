@@ -108,7 +108,7 @@ Result<void> choose_output(const ReadFlags& flags, ReadOptions& options) {
     if (flags.parse_json) options.format = RowFormat::parsed_json;
     if (options.show_cursor && !flags.json && !flags.parse_json)
         return misuse("--show-cursor requires --json or --parse-json");
-    // The shell exits with 0 for a blank command, which would commit messages that went nowhere.
+    // Reject a blank command. The shell would exit with 0, and we would commit messages that were never delivered.
     if (flags.exec && flags.exec->find_first_not_of(" \t\r\n") == std::string::npos)
         return misuse("--exec '': allowed: a shell command");
     auto& forward = options.forward;

@@ -28,7 +28,7 @@ constexpr auto read_slice = 200ms;
 constexpr auto replica_timeout = 3s;
 /// Syncing after every batch would be slow, so a crash may repeat the messages from one such interval.
 constexpr auto save_cursor_every = 200ms;
-/// The backoff of a watch whose command fails.
+/// The delay before `anel watch` retries a failed --exec command.
 constexpr auto command_backoff_min = 100ms;
 constexpr std::chrono::milliseconds command_backoff_max = 30s;
 
@@ -43,7 +43,7 @@ public:
 
     int run() {
         catch_signals();
-        if (forwarder_) catch_hangup();  // the command has its own session, so a closed terminal does not reach it
+        if (forwarder_) catch_hangup();  // the command runs in its own session, so it does not receive SIGHUP
         auto read = options_.position ? print_position() : read_all();
         progress_.clear();
         if (options_.only_counts && shown_) {
@@ -200,7 +200,8 @@ private:
         return is_cut_off && !has_all;
     }
 
-    /// Reports deleted messages as an error if the user requested that time range, and otherwise as a note on a search.
+    /// Reports that retention has deleted messages. This is an error if the user requested their time range. For other
+    /// searches, it is only a note.
     void report_removed(Sequence oldest) {
         progress_.clear();
         const auto text = fmt::format("the log starts at sequence {}; older messages were removed", oldest.value);
@@ -275,7 +276,7 @@ private:
             if (took_all) ANEL_TRY(print_context_up_to(writer, examined_.sequence));
             if (is_cut_) return {};
             if (!ANEL_TRY(deliver(took_all ? Batches::due : Batches::all))) return {};
-            // The ledger ends with a whole round, and so does each batch of a folder.
+            // We are at a round boundary at the end of the ledger, and after every batch read from a folder.
             if (!ANEL_TRY(took_all) || tailer.has_caught_up() || options_.folder) is_inside_round_ = false;
             if (steady_now() >= save_at_ && !options_.only_counts) ANEL_TRY(save_cursor());
             if (shows_progress)
@@ -283,7 +284,8 @@ private:
             // The reported end may be stale if a slow consumer blocked us, so read once more.
             if (is_over && tailer.has_caught_up() && std::exchange(was_over, true)) break;
             if (!selection_.follow || !options_.folder || !rounds->empty() || !tailer.has_caught_up()) continue;
-            // The last messages may have arrived just before the marker, so we read once more before we stop.
+            // The last messages may have arrived just before the folder was marked as moved, so we read once more
+            // before we stop.
             if (std::exchange(is_moved, was_moved(*options_.folder))) {
                 exit_code_ = exit_incomplete;
                 break;
@@ -431,7 +433,8 @@ private:
     /// must stop.
     ReadResult<bool> take_name(const Cursor& start, const Bounds& bounds) {
         const bool is_new = !named_->committed();
-        // The folder would clamp a cursor that is past its end. Only a reader coming from another replica may be ahead.
+        // Reject a cursor that is past the end, because committing it would silently move it back. The exception is a
+        // reader that comes from another replica.
         if (start.sequence > bounds.end && !(bounds.is_replica && (start.hash != 0 || !is_new))) {
             return read_failure(ReadFault::malformed,
                                 fmt::format("the reader {} cannot begin with sequence {}: {}", named_->name(),

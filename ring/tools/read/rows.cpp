@@ -34,7 +34,8 @@ void append_cells(std::string& rows, std::string_view bytes) {
     rows += "\",";
 }
 
-/// Appends `message`, `message_text` or `message_base64`, so that each of them has one type in all rows.
+/// Appends `message`, `message_text` or `message_base64`, depending on the payload, so that each field has the same
+/// type in every row.
 void append_parsed(std::string& rows, std::string_view payload) {
     if (!is_json_object(payload))
         return append_json_member(rows, is_utf8(payload) ? "message_text" : "message", payload);

@@ -1,4 +1,4 @@
-// Writes messages for other programs. `anel read` and `anel export` use the same rows.
+// Formats messages as machine-readable rows for `anel read` and `anel export`.
 #pragma once
 
 #include <string>
@@ -23,14 +23,14 @@ enum class RowFormat {
 /// Returns the prefix of a message's JSON or CSV row. It includes the timestamp, so it is unique to this history.
 [[nodiscard]] std::string row_begin(RowFormat format, Sequence sequence, Round round, WallTime wall_us);
 
-/// `sequence:hash`, with the hash of the message's round. A restore can reuse sequences, but never reuses or changes a
-/// key.
+/// Returns `sequence:hash`, where `hash` is the hash of the message's round. A restore can reuse sequences, but never
+/// reuses or changes a key.
 [[nodiscard]] std::string message_key(Sequence sequence, std::uint64_t round_hash);
 
 class RowWriter {
 public:
-    /// @param cursors_of  only for JSON: each object gets the cursor after its message, in this ledger
-    /// @param has_keys  only for JSON: each object gets its message_key(), as it does with `cursors_of`
+    /// @param cursors_of  if set, each JSON object includes the cursor after its message, with this ledger id
+    /// @param has_keys  if true, each JSON object includes its message_key(); implied by `cursors_of`
     explicit RowWriter(RowFormat format, std::optional<LedgerId> cursors_of = std::nullopt, bool has_keys = false)
         : format_{format}, cursors_of_{cursors_of}, has_keys_{has_keys || cursors_of} {}
 

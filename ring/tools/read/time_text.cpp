@@ -13,7 +13,7 @@ namespace {
 
 constexpr WallTime second_us = 1'000'000;
 
-/// -10m, 10m, 10min or "10 minutes ago".
+/// Parses a relative time, such as "-10m", "10m", "10min" or "10 minutes ago".
 std::optional<WallTime> parse_ago(std::string_view text, WallTime now) {
     if (text.starts_with('-')) text.remove_prefix(1);
     else if (text.ends_with(" ago")) text.remove_suffix(4);
@@ -48,7 +48,7 @@ std::string_view take_any(std::string_view& text, std::initializer_list<std::str
     }
     return {};
 }
-/// 0 if the part is missing.
+/// Parses digits from `part`, or returns 0 if the part is missing.
 int digits_at(std::string_view part, std::size_t at, std::size_t count = 2) {
     return at < part.size() ? parse_number<int>(part.substr(at, count)).value_or(0) : 0;
 }

@@ -11,7 +11,7 @@ namespace anel::command {
 inline constexpr std::string_view time_forms =
     R"("2026-12-26 14:00" (local time), 2026-12-26T14:00:05Z (RFC 3339), 14:00, now, today, yesterday, or 10m for ten minutes ago (s, m, h, d, w))";
 
-/// Reads one of `time_forms`. Seconds, their fraction, and the whole time of day may be left out.
+/// Parses any of the formats in `time_forms`. The time of day, seconds and fractional seconds are optional.
 /// @return microseconds since 1970, at least 1, or nullopt if the text is invalid
 [[nodiscard]] std::optional<WallTime> parse_time(std::string_view text, WallTime now);
 

@@ -46,7 +46,7 @@ public:
     /// Skips the part of `file` that is already in the ledger, and returns whether its hash still matches. The reader
     /// must not be past `file.position_bytes()`.
     [[nodiscard]] Result<bool> pass_counted(const FileEntry& file);
-    /// These advance to the given line count or byte offset. They return false if the source is too short.
+    /// These functions advance to the given line count or byte offset. They return false if the source is too short.
     [[nodiscard]] Result<bool> pass_lines(std::uint64_t lines);
     [[nodiscard]] Result<bool> pass_bytes(std::uint64_t bytes);
     /// Like pass_bytes(), but faster because it does not count lines. Call pass_counted() to restore the line count.

@@ -38,7 +38,7 @@ public:
     [[nodiscard]] virtual std::uint64_t possible_losses() const { return 0; }
 };
 
-/// For `--resume`: a file, or standard input. The state must outlive the source.
+/// Opens the input for `--resume`, which is a file or standard input. The state must outlive the source.
 [[nodiscard]] Result<std::unique_ptr<LineSource>> open_one_source(const SendOptions& options, SendState& state);
 
 /// Builds the error for a sender that cannot determine where to resume.

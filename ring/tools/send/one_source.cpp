@@ -1,4 +1,4 @@
-// The source of `anel send --resume`: a file or a stream that begins with the same bytes each time.
+// Reads the input of `anel send --resume`, which must start with the same bytes on every run.
 #include <fcntl.h>
 #include <fmt/format.h>
 

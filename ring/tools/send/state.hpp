@@ -64,10 +64,10 @@ struct FileEntry {
     std::uint64_t begun_messages = 0;  ///< how many messages of `begun` are in the ledger
 
     // The remaining fields are only used by `--follow`.
-    std::string name{};  ///< the file's last path that `--follow` selected, escaped as in output.txt
+    std::string name{};  ///< the most recent path that matched `--follow`, escaped as in output.txt
     FileIdentity identity{};
     Fingerprint fingerprint{};
-    std::uint64_t started_ns = 0;  ///< orders a log's generations; 0 if unread. A copy inherits its original's value
+    std::uint64_t started_ns = 0;  ///< orders a log's files; 0 if unread; copies inherit it
     std::uint64_t seen_bytes = 0;  ///< the last known size, excluding trailing zeros
     std::uint64_t successor = 0;   ///< the key of a complete copy, archive or replacement of this file, or 0
     FileStamp closed{};            ///< there is nothing to send while the file has this stamp

@@ -17,7 +17,7 @@ namespace anel::command {
 namespace {
 
 struct ProveFlags {
-    std::string sequence;  ///< with --from, this is the first argument of `where`
+    std::string sequence;  ///< with --from, this holds the first folder or feed instead
     std::vector<std::string> where;
     std::string from;
     std::string to;
@@ -27,7 +27,7 @@ struct ProveFlags {
     bool json = false;
 };
 
-/// Waits for a head that covers the message, because a signer is always a little behind the ack.
+/// Waits for a head that covers the message, because messages are signed shortly after they are acked.
 Result<signing::Prover> await_head(const ProveFlags& flags, std::uint64_t sequence) {
     const AsCaller caller;
     constexpr double polls_a_second = 10;

@@ -68,7 +68,8 @@ std::optional<std::uint64_t> sequence_of(const std::vector<NodeAnswer>& answers)
     return highest;
 }
 
-/// The frames of --watch. On a terminal each is drawn over the last one; elsewhere an empty line separates them.
+/// Displays the frames of --watch. On a terminal, each frame overwrites the previous one. Otherwise, frames are
+/// separated by an empty line.
 class Screen {
 public:
     void draw(const std::vector<NodeAnswer>& answers, std::time_t time) {
@@ -147,7 +148,7 @@ Result<std::vector<NodeAnswer>> ask_ring(const StatusOptions& options, const Sta
     }
     for (auto& one : ask_all(others, timeout_ms, access)) {
         if (one.cause != NodeAnswer::Cause::key)
-            answers.push_back(std::move(one));  // each machine has its own status key
+            answers.push_back(std::move(one));  // skip machines that reject our status key
     }
     std::ranges::stable_sort(answers, {}, [](const NodeAnswer& one) {
         return one.status ? one.status->value("node", limits::nodes_max) : limits::nodes_max;

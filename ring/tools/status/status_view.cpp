@@ -117,7 +117,7 @@ Health health_of(const std::vector<NodeAnswer>& answers) {
         if (is_operational(*answer.status)) ring = true;
         if (misses_nodes(*answer.status)) complete = false;
         if (!warnings_of(answer).empty()) complete = false;
-        // If the nodes agree with each other, the wrong clock may be ours.
+        // If the nodes agree with each other, this machine's clock may be wrong.
         for (const auto& other : answers) {
             if (other.status && are_far_apart(answer.clock_ahead_s, other.clock_ahead_s)) complete = false;
         }
@@ -181,7 +181,8 @@ std::string versions_of(const std::vector<NodeAnswer>& answers) {
     return fmt::to_string(fmt::join(parts, "; "));
 }
 
-/// Returns a single line if all nodes have the same settings. On several machines each folder may have its own.
+/// Returns a single line if all nodes have the same settings. In a multi-machine ring, the settings can differ between
+/// folders.
 static std::vector<std::string> settings_lines(const std::vector<NodeAnswer>& answers) {
     std::set<std::string> summaries;
     std::vector<std::string> lines;
@@ -194,7 +195,7 @@ static std::vector<std::string> settings_lines(const std::vector<NodeAnswer>& an
     return summaries.size() == 1 ? std::vector{"output: " + *summaries.begin()} : lines;
 }
 
-/// The newest backup of any node's folder; empty if there is none.
+/// Describes the most recent backup across all nodes. Returns an empty string if there is none.
 static std::string backup_line(const std::vector<NodeAnswer>& answers) {
     std::optional<std::uint64_t> newest;
     for (const auto& answer : answers) {
@@ -208,7 +209,7 @@ static std::string backup_line(const std::vector<NodeAnswer>& answers) {
     return fmt::format("last backup: {} s ago", *newest);
 }
 
-/// The nodes of one folder have the same readers, which are listed once. On several machines each has its own.
+/// Lists the named readers once per data folder. In a multi-machine ring, each node has its own readers.
 static std::vector<std::string> reader_lines(const std::vector<NodeAnswer>& answers) {
     std::set<std::string> said;
     std::vector<std::string> lines;

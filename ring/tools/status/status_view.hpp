@@ -31,7 +31,7 @@ enum class Health {
 [[nodiscard]] std::string field_of(const nlohmann::json& status, const char* key);
 /// Whether the node is in a view and accepts pushes.
 [[nodiscard]] bool is_serving(const NodeAnswer& answer);
-/// Whether the view of this node has fewer members than it expects.
+/// Whether this node's view has fewer members than expected.
 [[nodiscard]] bool misses_nodes(const nlohmann::json& status);
 /// Returns the node's warnings, each with a hint. A node with warnings may still accept messages.
 [[nodiscard]] std::vector<std::string> warnings_of(const NodeAnswer& answer);

@@ -53,7 +53,7 @@ std::vector<std::string> as_numbers(std::vector<std::string> nodes) {
     return nodes;
 }
 
-/// Waits until the nodes know `wanted` clients and have decided all their hellos.
+/// Waits until the nodes have `wanted` clients and have committed all of their `hello` messages.
 /// @return the last round at that point, or nullopt after 15 seconds.
 std::optional<Round> wait_for_others(const std::vector<std::string>& nodes, const StatusAccess& access,
                                      std::uint64_t wanted) {
@@ -87,7 +87,7 @@ int run(const DemoOptions& options) {
     wanted.stay = true;         // so that the output shows each client on a different node
     wanted.batch_messages = 1;  // otherwise a second message would wait for the first one's ack
     catch_signals_while_printing();
-    // Resolve before sending the hello that the other clients wait for.
+    // Resolve the addresses first, because the other clients may start as soon as we send `hello`.
     const auto asked = options.together > 0 ? as_numbers(*nodes) : *nodes;
     auto started = client::Client::start(std::move(wanted));
     if (!started) return fail("demo", started.error().text, exit_usage);
@@ -101,14 +101,15 @@ int run(const DemoOptions& options) {
         const auto access = status_access({}, options.key_file);
         if (!access) return fail("demo", access.error());
         step.emplace(wait_for_others(asked, *access, options.together));
-        sleep_for(interval / 2);  // so that the others see an idle ring, too
+        sleep_for(interval / 2);  // give the other clients time to see that the ring is idle
     }
     const auto end = options.count == 0 ? UINT64_MAX : options.count;
     for (std::uint64_t next = 0, due = 1; !signalled() && next < end;) {
         if (step) {
             sleep_for(DemoStep::pause(interval, random));
         } else if (interval.count() > 0) {
-            sleep_for(interval - wall() % interval + microseconds{within(random)});  // some time in the next interval
+            // Wake at a random time in the next interval.
+            sleep_for(interval - wall() % interval + microseconds{within(random)});
         }
         if (signalled()) break;
         const auto time = wall().count() % 1'000'000;

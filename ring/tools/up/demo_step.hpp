@@ -13,7 +13,7 @@ namespace anel::command {
 /// ring lingers for longer than that, so one round collects them all, about one interval after the previous round.
 ///
 /// A client can still miss a round, for example if its node is killed. Suppose that the other clients' message 4 is in
-/// round 7, but its own is in round 8. It then catches up by sending messages 5 and 6 for round 9.
+/// round 7, but this client's message 4 is in round 8. It then catches up by sending messages 5 and 6 for round 9.
 class DemoStep {
 public:
     using Time = std::chrono::microseconds;

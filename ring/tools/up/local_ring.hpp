@@ -17,7 +17,7 @@ class LocalRing {
 public:
     struct Options {
         std::uint64_t nodes = 5;
-        std::uint64_t base_port = 5000;    ///< the client port of node 0; node N adds N
+        std::uint64_t base_port = 5000;    ///< the client port of node 0; node N uses base_port + N
         std::uint64_t http_base_port = 0;  ///< the status page port of node 0; 0 disables the pages
         std::uint64_t feed_base_port = 0;  ///< the feed port of node 0; 0 disables the feeds
         std::string format{};              ///< the format of a new ledger; if empty, taken from the environment

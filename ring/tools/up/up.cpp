@@ -100,7 +100,8 @@ public:
         const Sequence first = before && *before ? (*before)->end.next() : Sequence{1};
         tailer_.emplace(source_, Selection{.start = first, .follow = true});
         if (const auto problem = ring_.start(); !problem.empty()) return fail("up", problem, exit_incomplete);
-        // Wait for the nodes, so that each client finds its own node. If a node is late, the ring works without it.
+        // Wait for the nodes, so that each client connects to its assigned node. If a node is late, the ring works
+        // without it.
         (void)ring_.wait_serving(form_timeout, report_end);
         if (const auto problem = start_clients(); !problem.empty()) return fail("up", problem, exit_incomplete);
         while (!signalled() && (options_.seconds <= 0 || seconds() < options_.seconds) &&
@@ -205,7 +206,7 @@ private:
     LocalRing ring_{options_.ring, children_};
     FolderSource source_{options_.ring.data};
     std::optional<Tailer> tailer_;
-    std::string last_error_;  ///< the last reason why the output could not be read
+    std::string last_error_;  ///< the most recent error from reading the output
     std::uint64_t rounds_ = 0;
     std::uint64_t messages_ = 0;
 };

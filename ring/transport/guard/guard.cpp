@@ -20,7 +20,7 @@ using std::chrono::milliseconds;
 constexpr std::size_t own_descriptors_max = 4096;
 /// The total number of connections on all ports stays below this multiple of the client limit.
 constexpr std::size_t ports_worth = 2;
-/// An upper bound on the rate of local clients, used to schedule the next check before memory can reach its limit.
+/// The fastest rate at which local clients can send. Used to schedule the next check before memory can reach its limit.
 constexpr std::uint64_t bytes_per_millisecond = 2'000'000;
 constexpr milliseconds check_soonest{10};
 constexpr milliseconds check_latest{1000};
@@ -52,7 +52,7 @@ Guard::~Guard() {
     thread_.join();
 }
 
-/// All descriptors beyond the table share its last entry.
+/// Descriptors that are too high for the table all share its last entry.
 std::atomic<bool>& Guard::has_spoken(int descriptor) {
     return spoken_[std::min(static_cast<std::size_t>(descriptor), spoken_.size() - 1)];
 }
@@ -76,8 +76,8 @@ void Guard::run() {
         set.clear();
         set.add(wake_.descriptor(), woken);
         for (auto* port : ports_) port->watch(set);
-        // Memory cannot grow without clients or readers. However, keep checking until the memory of closed connections
-        // is released.
+        // Memory checks are needed only while clients or readers are connected, or until the memory of closed
+        // connections has been released.
         const auto checks = [this] {
             return has_too_much_ || std::ranges::any_of(ports_, &GuardedPort::may_take_memory);
         };

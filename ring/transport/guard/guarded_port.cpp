@@ -51,7 +51,7 @@ void GuardedPort::read_events() {
             case ConnectionEvent::opened: opened(event->descriptor); break;
             case ConnectionEvent::closed: closed(event->descriptor); break;
             case ConnectionEvent::bad_handshake: refusal_ = why_refused(); break;
-            case ConnectionEvent::left_handshake:  // a keyless client does this if it detects the mismatch first
+            case ConnectionEvent::left_handshake:  // a client without a key may disconnect before we reject it
                 if (is_public() && encrypted_)
                     refusal_ = "this ring needs a key, and the peer disconnected without presenting one";
                 break;
@@ -91,7 +91,8 @@ void GuardedPort::closed(int descriptor) {
     const auto address = gone.mapped().serial <= confirmed_serial_ ? gone.mapped().address : unknown_address;
     if (refusal != nullptr && !gone.mapped().cut)
         guard_.refusals().add(&RefusalCounters::bad_handshakes, address, refusal);
-    // libzmq reports neither which connection finished its handshake nor a socket type mismatch.
+    // A peer with the wrong socket type disconnects during the handshake, but libzmq reports neither that mismatch nor
+    // which handshakes have finished. Assume a mismatch if a handshake is pending and this peer never sent a message.
     if (ungreeted_ > 0 && !guard_.has_spoken(descriptor)) {
         --ungreeted_;
         if (is_public() && refusal == nullptr && !gone.mapped().cut)

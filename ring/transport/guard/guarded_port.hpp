@@ -68,14 +68,14 @@ private:
     std::size_t uncut_ = 0;
     std::size_t ungreeted_ = 0;  ///< how many connections have not finished their handshake
     std::uint64_t last_serial_ = 0;
-    /// Connections up to this serial were still open after we read their address, because libzmq reports a disconnect
-    /// before closing the descriptor. For later connections, the descriptor may have been reused, so the address may be
-    /// wrong.
+    /// The recorded peer address is known to be correct for connections up to this serial. They were still open when we
+    /// read it, because libzmq reports a disconnect before closing the descriptor. For later connections, the
+    /// descriptor may have been reused.
     std::uint64_t confirmed_serial_ = 0;
     std::map<std::uint64_t, int> silent_;  ///< open connections that may not have sent anything yet, by serial
     /// Open connections on an encrypted port that are not known to have completed their handshake.
     std::set<int> unauthenticated_;
-    const char* refusal_ = nullptr;  ///< why the connection that closes next failed its handshake
+    const char* refusal_ = nullptr;  ///< why the last handshake failed; applies to the next `closed` event
     int watched_ = -1;
     std::function<void()> watched_ended_;
     bool has_events_ = false;

@@ -8,7 +8,8 @@
 namespace anel {
 namespace {
 
-/// Rejected and dropped messages count too, so that no peer can monopolize the thread.
+/// The maximum number of messages to read per cycle. This includes rejected and dropped messages, so that no peer can
+/// monopolize the thread.
 constexpr int reads_per_turn = 256;
 /// libzmq closes sockets asynchronously, usually within a millisecond. The address is in use until then.
 constexpr std::chrono::seconds closing_max{1};
@@ -86,7 +87,8 @@ std::optional<PublicPort::Message> PublicPort::receive() {
             cut_connection(descriptor, port());
             continue;
         }
-        // Replies are routed by id and not by key, so we refuse routing ids that another client could guess.
+        // Reject routing ids that the client chose itself. Replies are routed by id, so another client could intercept
+        // them by guessing the id.
         if (keys_.needed && has_chosen_routing_id(*received)) {
             refusals().add(&RefusalCounters::wrong_name, address, "a client with a key must not set a routing id");
             cut_connection(descriptor, port());

@@ -25,7 +25,7 @@ public:
     using Clock = std::chrono::steady_clock;
     using Reason = std::uint64_t RefusalCounters::*;
 
-    /// Counts a rejection, and logs it unless this address or ten others were logged in the last minute.
+    /// Counts and logs a rejection. In any minute, logs at most one line per address and ten addresses in total.
     /// @param address  numeric, without a port
     /// @param why  the reason to log, which must not contain data from the peer
     void add(Reason reason, std::string_view address, std::string_view why, Clock::time_point now = Clock::now());
@@ -43,7 +43,7 @@ private:
     RefusalCounters counters_;
     std::map<std::string, Clock::time_point> logged_;  ///< when each address was logged in the last minute
     std::set<std::string> hinted_;
-    std::uint64_t left_out_ = 0;  ///< refusals since the last line
+    std::uint64_t left_out_ = 0;  ///< rejections that were not logged since the last log line
 };
 
 }  // namespace anel

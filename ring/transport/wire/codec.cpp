@@ -11,7 +11,8 @@ using wire::Writer;
 
 tl::unexpected<Error> malformed(const char* text) { return failure(ErrorCode::malformed, text); }
 
-/// Writes [version, kind, address..., fields...]. Only messages of the core on a control port have an address.
+/// Writes [version, kind, address..., fields...]. The address identifies the sender and recipient, and is present only
+/// in the core's control messages.
 template <class Message>
 Bytes encode_message(const Message& message, const auto&... address) {
     Writer writer;

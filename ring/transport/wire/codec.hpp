@@ -46,9 +46,9 @@ using ControlFrame = std::variant<ControlEnvelope, AskMetrics, Metrics>;
 // libzmq 4.3 aborts if a socket is closed in the middle of a multipart message (its issue 3442), and links are closed
 // while large tokens are in flight.
 
-/// Joins the chunks of each bid.
+/// Encodes a link message as one frame, concatenating the chunks of each bid.
 [[nodiscard]] Bytes encode_link(const LinkMessage& message);
-/// The bids refer to the bytes of `frame` and are not copied.
+/// Decodes a link message. Its bids point into `frame` instead of copying it.
 [[nodiscard]] Result<LinkMessage> decode_link(const Blob& frame);
 
 }  // namespace anel

@@ -47,7 +47,7 @@ public:
         fields(*this, message);
     }
     void put(const Bid& bid);
-    /// Runs are packed, because interleaved clients produce one run per message, which adds to the cost of every hop.
+    /// Uses a compact encoding, because the token can carry one run per message when clients are interleaved.
     void put(const SequenceRuns& runs);
 
     [[nodiscard]] Bytes take() { return std::move(sink_.bytes); }

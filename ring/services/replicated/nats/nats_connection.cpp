@@ -112,7 +112,8 @@ void NatsConnection::keep_open(const std::stop_token& stop) {
 }
 
 Result<NatsConnection::Socket> NatsConnection::open(const std::string& silent, const std::stop_token& stop) {
-    // Before the first connection, the caller decides when to report these errors: the servers may be starting, too.
+    // Until the first connection succeeds, leave error reporting to the caller, because the servers may still be
+    // starting.
     const auto fails = [&](const Error& error) {
         if (openings_ > 0 && !stop.stop_requested()) warnings_->report(error);
         return tl::unexpected{error};
@@ -122,7 +123,7 @@ Result<NatsConnection::Socket> NatsConnection::open(const std::string& silent, c
         if (!options) return fails(options.error());
         options_ = std::move(*options);
     }
-    auto servers = address_.servers;  // the first server may be local
+    auto servers = address_.servers;  // keep the order, because the first server may be local
     std::stable_partition(servers.begin(), servers.end(), [&](const auto& server) { return server != silent; });
     std::optional<Error> refused;
     for (const auto& server : servers) {
@@ -152,7 +153,8 @@ Result<NatsHandle> NatsConnection::try_server(const std::string& server) {
         }
         login_timeout_.answered(Clock::now() - began);
         request_timeout_.answered(Clock::now() - began);
-        // A timeout that has grown during an outage would make this connection slow to notice the next one.
+        // If the timeout is now much too long, log in again with a shorter one. The connection keeps its timeout, and
+        // would be slow to detect the next outage.
         if (timeout <= 2 * login_timeout_.get()) return handle;
     }
 }

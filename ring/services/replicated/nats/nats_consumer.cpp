@@ -28,8 +28,8 @@ std::string header_of(natsMsg* message, const char* name) {
 NatsConsumer::NatsConsumer(NatsConnection& connection, std::string stream)
     : connection_{connection}, stream_{std::move(stream)} {}
 
-/// Keep `there_`. If requests are so slow that the caller resubscribes after each one, no consumer survives long enough
-/// to deliver anything, and only single reads make progress.
+/// Preserves `there_`, so that single reads can continue. If requests are so slow that the caller resubscribes after
+/// each one, no consumer survives long enough to deliver anything, and only single reads make progress.
 void NatsConsumer::subscribe_from(std::uint64_t position) {
     next_ = position;
     const bool is_usable = discard_buffered();
@@ -41,7 +41,7 @@ bool NatsConsumer::discard_buffered() {
     const auto is_near = [this, wanted = next_] {
         return delivered_ < wanted + single_reads_max && wanted < delivered_ + single_reads_max;
     };
-    // After a round trip, no older messages are still in flight.
+    // Make a round trip to the server, to ensure that all earlier messages have arrived.
     if (!consumer_ || !is_near() || !connection_.try_subjects({}, {})) return false;
     while (is_near() && opening_ == connection_.openings()) {
         auto message = consumer_->next({});

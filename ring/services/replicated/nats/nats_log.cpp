@@ -56,7 +56,7 @@ std::optional<std::uint64_t> NatsLog::wait_for_ack(const ReplyTo& reply_to) {
         const std::string_view subject = natsMsg_GetSubject(came.get());
         if (subject == *reply_to) {
             const auto position = position_of(answer);
-            // Rejections skip the sync, so do not time them.
+            // Measure only successful appends. Rejections involve no sync, so they would skew the timeout.
             if (position) append_timeout_.answered(Clock::now() - began);
             return position;
         }
@@ -99,7 +99,8 @@ std::optional<ReplicatedLog::Entry> NatsLog::read(std::uint64_t position) {
         return connection_->ask("STREAM.MSG.GET." + name_, {{"seq", position}}, timeout);
     };
     auto answer = get(NatsConnection::usual_timeout);
-    // Waiting longer helps only if there is a leader. Otherwise it would make the pause outlast the election.
+    // Retry with a longer timeout only if the stream has a leader. Otherwise, we could still be waiting long after the
+    // election has ended.
     if (!answer && range()) answer = get(read_timeout);
     auto entry = answer ? entry_of(*answer) : std::nullopt;
     return entry && entry->position == position ? entry : std::nullopt;

@@ -99,7 +99,7 @@ Result<NatsOptions> nats_options_for(const EngineAddress& address) {
     natsOptions_SetName(made, "anel");
     natsOptions_SetAllowReconnect(made, false);
     natsOptions_SetSendAsap(made, true);
-    // The library does not look at the scheme. Without this, it uses TLS only if the server demands it.
+    // libnats ignores the URL scheme, so enable TLS explicitly. Otherwise, it is used only if the server requires it.
     if (address.scheme == "tls" || !address.ca.empty() || !address.cert.empty()) {
         ANEL_TRY(check_loaded(natsOptions_SetSecure(made, true)));
     }

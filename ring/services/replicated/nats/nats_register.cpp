@@ -51,7 +51,7 @@ void NatsRegister::run(const std::stop_token& stop) {
         lock.lock();
         if (came) take(text_of(came.get()));
     }
-    own_.incarnation = {};  // the leave is graceful only after deregister()
+    own_.incarnation = {};  // only deregister() announces a graceful exit
     lock.unlock();
     announce("leaves");
 }

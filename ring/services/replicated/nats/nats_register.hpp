@@ -17,15 +17,15 @@ class NatsRegister final : public NodeRegister {
 public:
     NatsRegister(std::shared_ptr<NatsConnection> connection, std::string subject);
 
-    /// Whether a node of any ledger is alive. The first call on a connection listens for 0.7 s, which saves take_id()
-    /// that wait.
+    /// Whether a node of any ledger is alive. The first call on a connection listens for 0.7 s, so take_id() does not
+    /// have to wait again.
     [[nodiscard]] bool hears_any_node();
     /// Ignores nodes of other ledgers from now on. Call this before take_id().
     void belong_to(LedgerId ledger);
 
-    /// Claims an id, and succeeds once this node has received its own claim and no better one. In a conflict, the node
-    /// with the lower random number wins. A node with a configured id always has a lower number than a node without
-    /// one.
+    /// Claims an id, and succeeds once this node has received its own claim and no competing claim has won. In a
+    /// conflict, the node with the lower random number wins. A node with a configured id always has a lower number than
+    /// a node without one.
     [[nodiscard]] Result<NodeId> take_id(std::optional<NodeId> wanted) override;
     /// Fails with `id_taken` if a node with a lower number has the same id, which can happen after a long pause.
     [[nodiscard]] Result<void> register_node(const Registration& own) override;
@@ -57,7 +57,7 @@ private:
     std::shared_ptr<NatsConnection> connection_;
     NatsSubscriber subscriber_;
     Mailbox<std::monostate> changes_;  ///< another node has registered, come back, or left
-    mutable std::mutex mutex_;         ///< guards all but known_
+    mutable std::mutex mutex_;         ///< guards all members except `known_`
     std::condition_variable heard_something_;
     std::map<NodeId, Heard> heard_;       ///< announcements from other nodes
     std::map<NodeId, Incarnation> left_;  ///< the last incarnation of each id to deregister

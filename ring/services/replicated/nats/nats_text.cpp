@@ -198,7 +198,8 @@ std::optional<std::uint64_t> free_space_of_account(const JetStreamAnswer& info, 
 }
 
 std::optional<Delivery> parse_delivery(std::string_view reply_to) {
-    // $JS.ACK.stream.consumer.tries.position.number.time.left; a longer form has two more tokens before the stream.
+    // The format is $JS.ACK.stream.consumer.tries.position.number.time.left. A longer variant has two extra tokens
+    // before the stream name.
     if (!reply_to.starts_with("$JS.ACK.")) return std::nullopt;
     const int words_before = std::ranges::count(reply_to, '.') > 8 ? 7 : 5;
     for (int word = 0; word < words_before; ++word) take_until('.', reply_to);

@@ -76,8 +76,8 @@ struct StreamFacts {
 /// The header that specifies which position an append must follow. The servers store it with the entry.
 inline constexpr auto expected_header = "Nats-Expected-Last-Sequence";
 /// Whether the entry was stored at a different position than its append required. In nats-server 2.10, each replica
-/// checks the condition after replication. In 2.15, only the leader checks, before replication. A new replica therefore
-/// stores entries that an old leader rejects.
+/// checks the condition after replication. In 2.15, only the leader checks, before replication. A 2.15 replica
+/// therefore stores entries that a 2.10 leader rejects.
 /// @param expected  the value of `expected_header`, or empty if the entry has none
 [[nodiscard]] bool is_misplaced(std::uint64_t position, std::string_view expected);
 

@@ -64,7 +64,7 @@ bool Endings::check(bool is_stopping) {
 // --- existing files ------------------------------------------------------------------------------
 
 void Endings::find_newest() {
-    // A non-empty plain file that we have not started to read is about to become the newest.
+    // Rank an unread, non-empty plain file as the newest, because we are about to start reading it.
     const auto started_ns = [&](const FollowedFile& file) {
         const auto& known = entry(file.key);
         const bool is_next = known.started_ns == 0 && files_.is_new(file) && !known.is_archive && !known.finished;
@@ -95,7 +95,8 @@ bool Endings::is_rotated(const FollowedFile& file) {
     if (newer == nullptr || entry(newer->key).is_archive) return false;
     const auto name = file.file.path.filename().native();
     const auto log = log_name_of(newer->file.path.filename().native());
-    // If `app.log.1` starts like `app.log`, it may be a copy, and the writer may still be using `app.log`.
+    // If `app.log.1` starts with the same lines as `app.log`, it may be a copy, and the writer may still be using
+    // `app.log`.
     const auto& own = entry(file.key).fingerprint;
     if (name == log && !own.marks.empty() && own.agrees_with(entry(newer->key).fingerprint)) return false;
     return newer->file.stamp.written_ns >= file.file.stamp.written_ns && log == log_name_of(name);
@@ -131,13 +132,14 @@ bool Endings::is_sent(const FollowedFile& file) const {
 void Endings::check_listed(FollowedFile& file, bool is_stopping) {
     const auto key = file.key;
     if (!is_sent(file)) return;
-    // A file that ends in zeros may be memory-mapped, in which case writes do not update its stamp.
+    // A file that ends in zeros may be memory-mapped, in which case writes do not update its size or mtime.
     if (file.descriptor && file.text_bytes == file.file.stamp.bytes)
         state_.files.set(key, &FileEntry::closed, file.file.stamp);
     if (entry(key).is_archive && entry(key).closed == file.file.stamp) file.reader.reset();
     if (file.reader && files_.is_quiet(file, 10 * quiet_time)) file.reader->release_tail();
 
-    // Never mark the newest file as finished, so that we report a loss if log retention overtakes the sender.
+    // Never mark the newest file as finished, so that we report a loss if files are deleted faster than we can send
+    // them.
     const auto* newer = newer_than(file);
     if (file.file.role == Role::live || (newer == nullptr && newest_.contains(file.series)))
         return state_.files.set(key, &FileEntry::finished, false);

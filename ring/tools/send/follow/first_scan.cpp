@@ -41,7 +41,7 @@ void change_names(const LogListing& listing, SendState& state) {
         const auto key = next->first;
         const auto& known = next++->second;
         LogFile saved{path_of(known)};
-        // If a listing error hides the file, assume that it is selected.
+        // If an error may have kept the file out of the listing, assume that the file is still selected.
         if (named.contains(key) || listing.may_hide(saved.path)) {
             if (known.is_skipped && known.seen_bytes == 0) state.files.erase(key);
         } else if (saved.stat().value_or(false) && saved.identity == known.identity && !listed.contains(saved.id())) {

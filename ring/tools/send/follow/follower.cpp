@@ -19,11 +19,11 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// A waiting file is retried in every pass, and triggers a new pass after this delay.
+/// If a file is waiting, start another pass after this delay to retry it.
 constexpr auto retry_time = 20ms;
 /// Files are polled once a second, or less often if there are many of them.
 constexpr auto poll_time_per_file = 3ms;
-/// While we skip zeros in a file with more than this many bytes left, newer files do not wait for it.
+/// If we are skipping zeros in a file and more than this many bytes remain, read newer files in the meantime.
 constexpr std::uint64_t huge_bytes = 4ULL * 1024 * 1024 * 1024;
 
 /// Reads the files in round-robin passes. In each pass, every file with pending work gets one turn, which sends one
@@ -185,7 +185,7 @@ private:
         return read(file, piece_bytes, lines);
     }
 
-    /// Does one turn's work toward the reading phase.
+    /// Performs one step of the phases that precede reading.
     Result<Turn> advance_phase(FollowedFile& file, std::size_t piece_bytes) {
         switch (files_.phase_of(file)) {
             case FilePhase::closed: return Turn::wait;

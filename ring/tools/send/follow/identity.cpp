@@ -7,7 +7,8 @@
 namespace anel::command {
 namespace {
 
-/// Pairings are ranked by the number of leading path components in common. These two outrank any such number.
+/// Pairings are ranked by the number of leading path components in common. These two special ranks always take
+/// precedence.
 constexpr std::size_t rank_of_open_file = SIZE_MAX;
 constexpr std::size_t rank_of_unmoved_file = SIZE_MAX - 1;
 
@@ -40,7 +41,8 @@ std::map<FileId, std::uint64_t> identify_files(const LogListing& listing, const 
         }
         for (auto next = first; next != last; ++next) {
             const auto& path = next->second->path;
-            // After an error, the file may still be at its saved path, and a match in another folder may be a clone.
+            // If the saved path could not be checked, accept matches only in the same folder. The file may still be
+            // there, and a match elsewhere may be a clone.
             if (is_found.has_value() || path.parent_path() == saved.path.parent_path())
                 pairings.emplace_back(common_components(path, saved.path), key, next->first);
         }

@@ -1,8 +1,9 @@
 // Pairs the files in a listing with their entries in the state.
 //
 // An entry stores a file's inode number and birth time, but not its device number, which can change on every mount.
-// Files on cloned volumes share both values, so several files may fit the same entry. Their paths then decide. A wrong
-// pairing is caught later, when the verifying phase compares the file with the hash of the data that was sent.
+// Files on cloned volumes share both values, so several files may fit the same entry. In that case, the path breaks the
+// tie. A wrong pairing is caught later, when the verifying phase compares the file with the hash of the data that was
+// sent.
 #pragma once
 
 #include "ring/tools/send/follow/log_files.hpp"

@@ -31,8 +31,8 @@ void sync_folder_of(const std::filesystem::path& log) {
     if (folder.valid()) ::fsync(folder.get());
 }
 
-/// Detects writes to a memory-mapped file, which do not update its stamp. Also returns true after a read error, so that
-/// the caller reads the file and reports the error.
+/// Detects writes to a memory-mapped file, which do not update its size or mtime. Also returns true after a read error,
+/// so that the caller reads the file and reports the error.
 bool has_text_after(int file, std::uint64_t bytes) {
     std::array<char, hole_bytes_min> next{};
     return ::pread(file, next.data(), next.size(), static_cast<off_t>(bytes)) < 0 || next != decltype(next){};
@@ -122,7 +122,8 @@ void LogFiles::apply_listing() {
     }
     for (auto& [key, file] : files_) {
         if (listed.contains(key) || !file.is_listed) continue;
-        // An open file that a listing error hides has not been rotated or deleted, as far as we know.
+        // If an open file is missing from the listing because of an error, assume that it has not been rotated or
+        // deleted.
         if (file.descriptor && !file.is_removed() && listing_.may_hide(file.file.path)) continue;
         file.is_listed = false;
         file.file.role = Role::other;
@@ -421,7 +422,8 @@ bool LogFiles::is_read_earlier(const FollowedFile& one, const FollowedFile& othe
     return rank(one) != rank(other) ? rank(one) < rank(other) : is_older(one.file, other.file);
 }
 
-/// Accepts either our own clock or the file's mtime, which another machine may have set.
+/// Measures the idle time both by our own clock and by the file's mtime, which another machine may have set. Either is
+/// sufficient.
 bool LogFiles::is_quiet(const FollowedFile& file, std::chrono::milliseconds time) const {
     const std::chrono::nanoseconds written{file.file.stamp.written_ns};
     const bool may_be_mapped = file.text_bytes < file.file.stamp.bytes;

@@ -150,8 +150,9 @@ public:
     [[nodiscard]] FilePhase phase_of(const FollowedFile& file) const;
     /// Returns whether the file's starting position is undecided. That includes duplicates, which may still grow.
     [[nodiscard]] bool is_new(const FollowedFile& file) const;
-    /// Defines the order of turns. Files that we have started to read come first, beginning with deleted ones. When in
-    /// doubt, archives precede plain files, because writers compress their oldest files and may not preserve the mtime.
+    /// Defines the order in which files are read. Files that we have started to read come first, beginning with deleted
+    /// ones. When in doubt, archives precede plain files, because writers compress their oldest files and may not
+    /// preserve the mtime.
     [[nodiscard]] bool is_read_earlier(const FollowedFile& one, const FollowedFile& other) const;
     /// Returns whether the file has been unchanged for at least `time`.
     [[nodiscard]] bool is_quiet(const FollowedFile& file, std::chrono::milliseconds time) const;

@@ -12,7 +12,7 @@
 namespace anel::command {
 namespace {
 
-/// Newer files wait for an incomplete archive until it has not grown for this long.
+/// An incomplete archive delays newer files until it has stopped growing for this long.
 constexpr std::chrono::seconds partial_archive_timeout{10};
 /// Unrelated files may share this many lines, such as a header or the entire output of a short job.
 constexpr std::uint64_t header_lines_max = 8;
@@ -58,7 +58,7 @@ bool Origins::may_come_from(const FollowedFile& file, std::uint64_t key) {
     const auto& other = entry(key);
     const bool is_present = files_.is_present(key);
     const bool is_free = other.successor == 0 || other.successor == file.key;
-    if (own.successor == key) return true;  // the file's archive was sent before the file had its turn
+    if (own.successor == key) return true;                      // the file's archive was sent first
     if (own.name == other.name) return is_free && !is_present;  // replaced, for example by rsync
     const auto path = path_of(other);
     const auto name = path_of(own).filename().string();
@@ -74,7 +74,7 @@ bool Origins::may_come_from(const FollowedFile& file, std::uint64_t key) {
     if (is_named_after(name, earlier)) return (is_free || is_present) && is_in_series();
     if (!is_free || !own.is_archive) return false;
     if (looks_related(name, earlier) && keeps_numbers_of(name, earlier)) return is_in_series();
-    // Under a pattern, `job.1.log` and `job.2.log.gz` may be two logs.
+    // If they were matched by a pattern, `job.1.log` and `job.2.log.gz` may be separate logs.
     const bool may_shift = file.file.role != Role::matched || rotation_number(name, log_name_of(name));
     if (may_shift && !is_present && is_shifted_from(name, earlier)) return is_in_series();
     // If only one log was given by name, any archive that matches a pattern may belong to it.
@@ -256,8 +256,8 @@ Result<Turn> Origins::apply_verdict(FollowedFile& file, const MatchFacts& facts,
     if (rule == MatchRule::no_original) return start_whole(file);
     const auto key = file.search.original;
     const auto turn = reject(file);
-    // A replacement that is sent from the start can still show that nothing was lost. However, a shared header is not
-    // enough evidence if the original disappeared while the sender was down.
+    // Even if a replacement is sent from the start, it counts as evidence that the original's data was not lost.
+    // However, a shared header is not enough evidence if the original disappeared while the sender was down.
     if (facts.has_same_path && !facts.contents_differ && (files_.was_found(key) || facts.shares_many_lines))
         record_successor(file, key, facts);
     return turn;

@@ -9,9 +9,9 @@ enum class Length { shorter, equal, longer };
 
 /// What is known about a file and one candidate for its original.
 struct MatchFacts {
-    bool has_original = true;  ///< A known file has a suitable name and the same first lines.
+    bool has_original = true;  ///< A known file has a related name and the same first lines.
     Length length = Length::equal;
-    bool contents_differ = false;    ///< The part that both files should share could not be shown to match.
+    bool contents_differ = false;    ///< The overlapping data differs, or could not be compared.
     bool has_same_path = false;      ///< The file has replaced the original.
     bool has_same_mtime = false;     ///< The file has the original's mtime, possibly rounded down to the second.
     bool shares_many_lines = false;  ///< The files share more lines than a header would explain.
@@ -27,7 +27,7 @@ struct MatchFacts {
     bool original_may_have_rest = false;  ///< The original is open, and is at least as long as the file.
     bool original_is_continued = false;   ///< An incomplete copy has already resumed from the original's position.
     bool original_is_finished = false;    ///< The original is finished, or is itself a duplicate.
-    bool original_is_large = false;       ///< More was sent than a repeated job is likely to print.
+    bool original_is_large = false;       ///< Too much was sent for a match to be a job's repeated output.
     bool original_is_from_1_0 = false;    ///< Release 1.0 saved the original's entry, and this run never saw the file.
 };
 
