@@ -64,7 +64,7 @@ std::string read_entry(std::string_view section, std::string_view line, Certific
     }
     auto& key = name == "public-key" ? certificate.public_key : certificate.secret_key;
     if (!key.empty()) return fmt::format("{} appears twice", name);
-    if (!is_key(*value)) return fmt::format("{} must be a key of {} characters in Z85", name, key_characters);
+    if (!is_key(*value)) return fmt::format("{} must be a Z85 key of {} characters", name, key_characters);
     key = *value;
     return {};
 }
@@ -143,8 +143,8 @@ Result<ClientRights> rights_of(const Certificate& certificate, std::string_view 
         for (const auto& id : rights.ids) {
             if (!id.empty() && id.size() <= limits::client_id_bytes_max && id.find('*') >= id.size() - 1) continue;
             return malformed(fmt::format(
-                "ids '{}': it must be client ids of 1 to {} bytes, separated by commas; a * is allowed only at "
-                "the end of one",
+                "ids '{}': expected client ids of 1 to {} bytes, separated by commas; a * is allowed only at the end "
+                "of an id",
                 ids->second, limits::client_id_bytes_max));
         }
     }
@@ -153,7 +153,7 @@ Result<ClientRights> rights_of(const Certificate& certificate, std::string_view 
         for (const auto& right : split(wanted->second)) {
             if (right != "push" && right != "read") {
                 return malformed(
-                    fmt::format("rights '{}': it must be push, read, or both, separated by a comma", wanted->second));
+                    fmt::format("rights '{}': must be push, read, or both, separated by a comma", wanted->second));
             }
             (right == "push" ? rights.push : rights.read) = true;
         }
@@ -167,7 +167,7 @@ Result<ClientRights> rights_of(const Certificate& certificate, std::string_view 
         if (family.empty() && slash != std::string::npos) family = id.substr(0, slash + 1);
         if (!family.empty() && id.starts_with(family)) continue;
         return malformed(fmt::format(
-            "ids '{}': they could take all sessions of the ring; a * is allowed only after a /, as in '{}/*', and "
+            "ids '{}': these could use up all sessions of the ring. A * is allowed only after a /, as in '{}/*', and "
             "all ids with a * must be the same up to their first /",
             id, name));
     }
@@ -176,7 +176,7 @@ Result<ClientRights> rights_of(const Certificate& certificate, std::string_view 
         rights.rate = parse_number(text).value_or(0);
         if (rights.rate < rate_min) {
             return malformed(
-                fmt::format("rate '{}': it must be a whole number of bytes per second, at least {}", text, rate_min));
+                fmt::format("rate '{}': must be a whole number of bytes per second, at least {}", text, rate_min));
         }
     }
     return rights;

@@ -79,14 +79,14 @@ public:
     }
 
 private:
-    static tl::unexpected<Error> trailing() { return bad("there are bytes after the request"); }
+    static tl::unexpected<Error> trailing() { return bad("unexpected bytes after the request"); }
 
     Result<void> read_sender() {
         const auto client_id = reader_.text(1, limits::client_id_bytes_max);
         if (!client_id) return reader_.wrong("the client id", "a string of 1 to 64 bytes");
         client_id_ = *client_id;
         const auto instance = reader_.random_bits();
-        if (!instance) return reader_.wrong("the instance", "an integer that is not 0");
+        if (!instance) return reader_.wrong("the instance", "a nonzero integer");
         instance_ = Instance{*instance};
         return {};
     }
@@ -159,7 +159,7 @@ private:
             const auto of_message = [&](std::string_view part) { return fmt::format("{} of message {}", part, index); };
             if (!reader_.array(2, 2))
                 return reader_.wrong(fmt::format("message {}", index), "an array [timestamp, payload]");
-            if (!reader_.timestamp()) return reader_.wrong(of_message("timestamp"), "a number of 64 bits");
+            if (!reader_.timestamp()) return reader_.wrong(of_message("timestamp"), "a 64-bit number");
             const auto payload = reader_.payload();
             if (!payload) return reader_.wrong(of_message("payload"), "str or bin");
             if (payload->size() > limits_->message_bytes) return too_large(*payload, index);

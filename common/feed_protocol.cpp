@@ -93,7 +93,7 @@ std::optional<FeedAnswer> read_bounds(FieldReader& reader) {
     bounds.ledger = {*id};
     bounds.format = format == name_of(OutputFormat::jsonl) ? OutputFormat::jsonl : OutputFormat::classic;
     if (format != name_of(bounds.format))
-        return ReadError{ReadFault::unreadable, "its output has a format that is newer than this reader", {}};
+        return ReadError{ReadFault::unreadable, "the output format is newer than this reader supports", {}};
     bounds.is_replica = is_replica != 0;
     return bounds;
 }
@@ -252,11 +252,11 @@ Result<FeedRequest> decode_feed_request(BytesView frame) {
             fmt::format("the request has {} bytes; the limit is {}", frame.size(), limits::feed_request_bytes_max));
     }
     FieldReader reader{frame};
-    const auto [kind, fields] = ANEL_TRY(reader.head(feed_protocol_version, "a message of the feed"));
+    const auto [kind, fields] = ANEL_TRY(reader.head(feed_protocol_version, "a feed message"));
     if (kind == "hello" || kind == "push" || kind == "bye" || kind == "nodes" || kind == "status")
         return bad_frame(is_a_feed_port);
     if (kind != "find" && kind != "fetch" && kind != "read" && kind != "commit")
-        return bad_frame("unknown kind; the requests of the feed are find, fetch, read and commit");
+        return bad_frame("unknown kind; the feed accepts find, fetch, read and commit");
     if (kind == "fetch" && fields != 2) {
         return bad_frame(fmt::format("fetch has 2 fields: cursor, bytes; this one has {}", fields));
     }
@@ -272,12 +272,12 @@ Result<FeedRequest> decode_feed_request(BytesView frame) {
     auto request = kind == "find"     ? read_find(reader)
                    : kind == "commit" ? read_commit(reader)
                                       : read_read(reader, kind, fields);
-    return request && !reader.done() ? bad_frame("there are bytes after the request") : request;
+    return request && !reader.done() ? bad_frame("unexpected bytes after the request") : request;
 }
 
 Result<FeedAnswer> decode_feed_answer(BytesView frame) {
     FieldReader reader{frame};
-    const auto [kind, fields] = ANEL_TRY(reader.head(feed_protocol_version, "a message of the feed"));
+    const auto [kind, fields] = ANEL_TRY(reader.head(feed_protocol_version, "a feed message"));
     if (kind == "reject" && is_reject_of_client_port(reader)) return bad_frame(is_a_client_port);
     std::optional<FeedAnswer> answer;
     std::uint32_t later = 0;

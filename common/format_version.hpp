@@ -21,7 +21,7 @@ namespace anel {
     return failure(ErrorCode::unsupported,
                    fmt::format("{} is newer than this program (it has format version {}, and this one reads up to {})",
                                what, found, known),
-                   "leave it as it is, and upgrade Anel");
+                   "do not modify it; upgrade Anel");
 }
 
 /// A text format that is identified by its first line, such as "anel signer 1".

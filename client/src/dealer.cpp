@@ -103,8 +103,7 @@ Dealer::Gone Dealer::why_gone(int event, int value) const {
     if (no_detail && key_)
         return {"the node ended the handshake: it has too many connections, or the key is for another ring",
                 Gone::handshake};
-    return {"the handshake failed: the node has too many connections, or this is not its port for clients",
-            Gone::handshake};
+    return {"the handshake failed: the node has too many connections, or this is not its client port", Gone::handshake};
 }
 
 }  // namespace anel::client

@@ -50,7 +50,7 @@ bool fits(const FeedAnswer& answer, const FeedRequest& request) {
 Result<std::unique_ptr<FeedSource>> FeedSource::open(const std::vector<std::string>& feeds,
                                                      const std::optional<std::filesystem::path>& key_file) {
     if (feeds.empty())
-        return failure(ErrorCode::bad_configuration, "no feeds were specified", "give at least one host:port");
+        return failure(ErrorCode::bad_configuration, "no feeds were specified", "provide at least one host:port");
     for (const auto& feed : feeds) {
         ANEL_TRY(parse_address(feed));
     }
@@ -96,7 +96,7 @@ ReadResult<std::optional<CommittedCursor>> FeedSource::commit_cursor(const Commi
     }
     auto answer = committer_->ask(request, wait);
     if (!answer && !is_final(answer.error().fault) && committer_->feeds_.size() < feeds_.size()) {
-        answer.error().text += "; on several machines the first feed stores the name";
+        answer.error().text += "; in a replicated ring, the reader name is stored on the first feed";
     }
     if (!answer) return tl::unexpected{std::move(answer.error())};
     if (!*answer) return std::nullopt;
@@ -204,7 +204,7 @@ Instant FeedSource::tick(const FeedRequest& request) {
     }
     std::erase_if(awaited_, [&](const auto& entry) {
         const auto deadline = links_.deadline(entry.first, entry.second, unreachable_after);
-        if (deadline <= time) record_failure(entry.first, {ReadFault::unreachable, "it does not answer"});
+        if (deadline <= time) record_failure(entry.first, {ReadFault::unreachable, "no response"});
         else due = std::min(due, deadline);
         return deadline <= time;
     });
@@ -225,7 +225,7 @@ void FeedSource::record_failure(LinkNumber link, const ReadError& error) {
 
 ReadError FeedSource::end_lap() {
     failed_.clear();
-    if (!refusal_) return {ReadFault::unreachable, "no node answers; last error: " + last_failure_};
+    if (!refusal_) return {ReadFault::unreachable, "no node is responding; last error: " + last_failure_};
     disconnect();  // the caller's next request should not be delayed by backoff
     dialer_.reset_backoff();
     return *std::exchange(refusal_, std::nullopt);

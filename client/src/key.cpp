@@ -19,13 +19,13 @@ tl::unexpected<Error> unusable(std::string cause, Hint hint = {}) {
 }  // namespace
 
 Result<Key> read_key(const std::filesystem::path& file) {
-    if (zmq_has("curve") == 0) return unusable("keys need a libzmq with CURVE, that is, one built with libsodium");
+    if (zmq_has("curve") == 0) return unusable("keys require a libzmq with CURVE support (built with libsodium)");
     auto certificate = read_certificate(file);
     if (!certificate) return unusable(certificate.error().message());
     const auto server = certificate->metadata["server"];
     if (certificate->secret_key.empty() || !is_key(server)) {
         return unusable(fmt::format("{} is incomplete", file.string()),
-                        "use the file that anel key new made for this client");
+                        "use the file that anel key new created for this client");
     }
     const auto rights = rights_of(*certificate, file.stem().string());
     if (!rights) return unusable(fmt::format("{}: {}", file.string(), rights.error().message()));

@@ -49,7 +49,8 @@ static Result<std::vector<std::string>> nodes_in(const std::string& text) {
         for (unsigned port = address.port; port <= *last; ++port) nodes.push_back(fmt::format("{}:{}", host, port));
     }
     if (nodes.empty())
-        return bad(fmt::format("'{}' contains no node address", text), "give host:port, separated by commas");
+        return bad(fmt::format("'{}' contains no node address", text),
+                   "provide a comma-separated list of host:port addresses");
     return nodes;
 }
 
@@ -58,7 +59,7 @@ Expected<std::vector<std::string>> parse_nodes(const std::string& text) {
 }
 
 Result<void> check(const Options& options) {
-    if (options.nodes.empty()) return bad("no nodes were specified", "give at least one host:port");
+    if (options.nodes.empty()) return bad("no nodes were specified", "provide at least one host:port");
     for (const auto& node : options.nodes) {
         ANEL_TRY(parse_address(node));
     }
@@ -67,14 +68,14 @@ Result<void> check(const Options& options) {
                                limits::client_id_bytes_max));
     }
     if (options.client_id.starts_with(anonymous_prefix)) {
-        return bad(fmt::format("client id '{}': ids that begin with '{}' belong to the nodes", options.client_id,
+        return bad(fmt::format("client id '{}': ids that begin with '{}' are reserved for the nodes", options.client_id,
                                anonymous_prefix));
     }
     if (options.batch_messages == 0 || options.batch_messages > limits::batch_messages_max) {
         return bad(fmt::format("the batch size is {} messages; it must be 1 to {}", options.batch_messages,
                                limits::batch_messages_max));
     }
-    if (options.message_bytes == 0) return bad("the limit on the size of a message must be above 0");
+    if (options.message_bytes == 0) return bad("the message size limit must be above 0");
     if (options.window_messages == 0 || options.window_bytes == 0) return bad("the window must be above 0");
     if (options.timing.answer_timeout.count() <= 0) return bad("the answer timeout must be above 0");
     return {};

@@ -139,7 +139,7 @@ private:
             if (session.durable < state_.last) {
                 return producer_error(
                     Code::other_history,
-                    fmt::format("the ledger lacks the last {} acked to client id '{}'",
+                    fmt::format("the ledger is missing the last {} acked to client id '{}'",
                                 plural(state_.last.value - session.durable.value, "message"), options_.client_id));
             }
             if (is_first_run() && session.durable.value > 0)
@@ -167,16 +167,17 @@ private:
     }
 
     [[nodiscard]] tl::unexpected<ClientError> stale_error() const {
-        return producer_error(Code::state_stale,
-                              fmt::format("the ring has acked {} of client id '{}', more than the program's data had: "
-                                          "it was an old copy. To continue, store Producer::state_at(count)",
-                                          plural(state_.count, "message"), options_.client_id));
+        return producer_error(
+            Code::state_stale,
+            fmt::format("the ring has acked {} of client id '{}', more than the program's data contains, so that data "
+                        "is an old copy. To continue, store Producer::state_at(count)",
+                        plural(state_.count, "message"), options_.client_id));
     }
 
     Done save() {
         given_.state = to_text(state_);
         // Set the failure first, so that the producer cannot continue if the callback throws.
-        failure = {Code::state_not_saved, "save_state has thrown an exception"};
+        failure = {Code::state_not_saved, "save_state threw an exception"};
         const auto saved = given_.save_state(given_.state);
         failure.reset();
         return saved ? Done{} : producer_error(Code::state_not_saved, saved.error());

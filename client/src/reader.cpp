@@ -27,7 +27,7 @@ Result<Selection> selection_of(const ReaderOptions& options) {
         const auto cursor = parse_cursor(given->text);
         if (!cursor) {
             return failure(ErrorCode::bad_configuration,
-                           fmt::format("'{}' is not the cursor of a message", given->text));
+                           fmt::format("'{}' is not a valid message cursor", given->text));
         }
         selection.start = *cursor;
     }

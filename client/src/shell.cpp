@@ -89,7 +89,7 @@ Result<std::unique_ptr<Shell>> Shell::start(Options options, const std::optional
     try {
         return std::make_unique<Shell>(std::move(options), std::move(key), claim);
     } catch (const std::exception& error) {  // the system or libzmq has run out of threads or descriptors
-        return failure(ErrorCode::io_failed, std::string{"a client cannot start: "} + error.what());
+        return failure(ErrorCode::io_failed, std::string{"cannot start the client: "} + error.what());
     }
 }
 

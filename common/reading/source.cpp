@@ -31,8 +31,8 @@ std::string sequences_text(Sequence first, Sequence last) {
 
 ReadError not_messages(const RoundText& round) {
     return {ReadFault::damaged,
-            fmt::format("{} cannot be read: the text of round {} is not what a ring writes",
-                        sequences_text(round.first, round.last()), round.round.value),
+            fmt::format("{} cannot be read: the text of round {} is corrupt", sequences_text(round.first, round.last()),
+                        round.round.value),
             round.last().next()};
 }
 

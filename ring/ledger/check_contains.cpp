@@ -65,19 +65,17 @@ Result<void> FileLedger::check_path() const {
     if (!named && errno != ENOENT && errno != ENOTDIR) return {};           // cannot be checked now
     if (named && named->inode == own.inode && named->device == own.device) return file_.check_name(folders_);
     return modified_externally(
-        fmt::format("{} was moved, removed or replaced while this node ran", folders_.path.string()),
-        "keep the old folder, which contains the messages this node acked, and start this node again to continue with "
-        "what is "
-        "there now");
+        fmt::format("{} was moved, removed or replaced while this node was running", folders_.path.string()),
+        "keep the old folder, which contains the messages this node acked, and restart this node to continue with the "
+        "current folder");
 }
 
 tl::unexpected<Error> FileLedger::was_put_back(std::string_view known) const {
     return modified_externally(
-        fmt::format("{} was put back to an earlier state while this node ran, although the node had already seen {}: "
-                    "acked messages "
-                    "may be lost",
+        fmt::format("{} was rolled back to an earlier state while this node was running and had already seen {}, so "
+                    "acked messages may be lost",
                     folders_.path.string(), known),
-        fmt::format("run anel verify {}, and start this node again to continue with what is there",
+        fmt::format("run anel verify {}, and restart this node to continue from the folder's current state",
                     folders_.path.string()));
 }
 

@@ -19,7 +19,7 @@ Result<void> check_output(const Folders& folders, const LedgerIdentity& identity
     const std::uint64_t certain = mark ? mark->output_end : identity.adopted_bytes;
     auto size = ANEL_TRY(output.size());
     if (size < certain) {
-        return modified_externally(fmt::format("{} has {}, the ring wrote at least {}: it was shortened", where,
+        return modified_externally(fmt::format("{} has {}, but the ring wrote at least {}: it was shortened", where,
                                                plural(size, "byte"), certain),
                                    hints::repair(folders.path));
     }
@@ -44,7 +44,7 @@ Result<void> check_files(const Folders& folders, const LedgerFile& file, const O
         if (ANEL_TRY(is_bound_to_log(folders))) {
             return modified_externally(
                 fmt::format("{}/.anel was copied or restored", where),
-                fmt::format("a node with ANEL_LEDGER takes it over if it is complete; otherwise {}",
+                fmt::format("a node with ANEL_LEDGER can use the folder if it is complete; otherwise {}",
                             hints::start_on_backup));
         }
         return modified_externally(
@@ -56,7 +56,7 @@ Result<void> check_files(const Folders& folders, const LedgerFile& file, const O
     if (!same_file(output.identity(), output_of(file.identity(), output.newest()))) {
         if (rotated) return manifest_is_cut(folders.path);
         return modified_externally(fmt::format("{}/output.txt was replaced by another file", where),
-                                   hint_for(folders, hints::adopt(folders.path, "put the old file back, or ")));
+                                   hint_for(folders, hints::adopt(folders.path, "restore the original file, or ")));
     }
     return {};
 }
@@ -82,7 +82,7 @@ Result<void> check_no_remains(FileSystem& files, const Folders& folders) {
                 "--adopt {})",
                 folders.path.string());
             return ledger_damaged(
-                fmt::format("{}/.anel/ledger is missing, but .anel/{} is there", folders.path.string(), name),
+                fmt::format("{}/.anel/ledger is missing, but .anel/{} exists", folders.path.string(), name),
                 std::move(hint));
         }
     }
@@ -129,11 +129,12 @@ Result<void> check_is_no_replica(const Folders& folders) {
     ANEL_TRY(check_not_closed(folders));
     return unusable(
         fmt::format("{} belongs to a ring on several machines", folders.path.string()),
-        "set ANEL_LEDGER. For a standalone ring, make a copy with anel backup, and run anel repair --adopt on that");
+        "set ANEL_LEDGER. For a standalone ring, make a copy with anel backup, and run anel repair --adopt on the "
+        "copy");
 }
 
 tl::unexpected<Error> output_is_missing(const Folders& folders) {
-    auto hint = hints::adopt(folders.path, "put it back, or ");
+    auto hint = hints::adopt(folders.path, "restore it, or ");
     hint.text +=
         fmt::format("; to start over, delete the hidden .anel folder too: anel reset {}", folders.path.string());
     return modified_externally(

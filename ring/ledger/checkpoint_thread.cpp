@@ -191,7 +191,7 @@ Result<void> CheckpointThread::store_text(const Walk& walk, const std::optional<
 Result<void> CheckpointThread::check_folder() const {
     auto open = ANEL_TRY(status_of(view_.folders.checkpoint.get(), ".anel/checkpoint"));
     if (!status_if_same(view_.folders.anel.get(), "checkpoint", open.inode)) {
-        return modified_externally(".anel/checkpoint was removed or replaced while the ring ran",
+        return modified_externally(".anel/checkpoint was removed or replaced while the ring was running",
                                    hints::put_back(view_.folders.path));
     }
     return {};
@@ -205,8 +205,8 @@ Result<void> CheckpointThread::check_tail(const Walk& walk, const std::optional<
     constexpr std::uint64_t checked_bytes = 2 * 1024 * 1024;
     const auto changed = [this](std::uint64_t bytes, std::uint64_t end) {
         return modified_externally(
-            fmt::format("output.txt was changed while the ring ran, somewhere in the {} bytes before byte {}", bytes,
-                        end),
+            fmt::format("output.txt was changed while the ring was running, somewhere in the {} bytes before byte {}",
+                        bytes, end),
             hints::repair(view_.folders.path));
     };
     ahead_.forget();

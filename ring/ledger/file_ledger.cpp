@@ -42,12 +42,12 @@ Result<void> FileLedger::check_names(const Segment& segment, std::uint64_t bytes
             return epoch_must_end("the segment is sealed and trimmed");  // this node was paused
         }
         if (find_untrimmed_journal(view())) return was_put_back(name);  // the journal was replaced
-        return modified_externally(fmt::format("{} was removed while the ring ran", name),
+        return modified_externally(fmt::format("{} was removed while the ring was running", name),
                                    hints::put_back(folders_.path));
     }
     if (status->bytes < bytes) {
         return modified_externally(
-            fmt::format("{} was shortened to {}, {} were written", name, plural(status->bytes, "byte"), bytes),
+            fmt::format("{} was shortened to {}, but {} were written", name, plural(status->bytes, "byte"), bytes),
             hints::put_back(folders_.path));
     }
     return file_.check_name(folders_);
@@ -206,9 +206,9 @@ Result<SegmentState> FileLedger::segment_state(SegmentNumber number) {
     if (entry == segments_.end()) {
         if (newest() == nullptr || number > newest()->number()) {
             return modified_externally(
-                fmt::format("{} was put back to an earlier state while this node ran, and lacks segment {}",
+                fmt::format("{} was rolled back to an earlier state while this node was running, and lacks segment {}",
                             folders_.path.string(), number.value),
-                "run anel verify, and start this node again");
+                "run anel verify, and restart this node");
         }
         // The segment was trimmed, so it must have been sealed. Report no rounds, because we cannot tell whether it
         // contained all the rounds that this node applied.

@@ -27,8 +27,9 @@ Result<Grant> FileLedger::grant(Epoch highest_named) {
     ANEL_TRY(sync_->check());
     ANEL_TRY(go_to_newest());
     if (newest() != nullptr && newest()->epoch() > highest_named) {
-        return failure(ErrorCode::newer_epoch, fmt::format("the ledger has epoch {}, the highest named was {}",
-                                                           newest()->epoch().value, highest_named.value));
+        return failure(ErrorCode::newer_epoch,
+                       fmt::format("the ledger has epoch {}, but the highest reported epoch was {}",
+                                   newest()->epoch().value, highest_named.value));
     }
     // Do not extend the journal if its newest segment has been deleted.
     if (newest() != nullptr) {

@@ -80,16 +80,16 @@ Hint hint_for(const Folders& folders, Hint hint) {
 
 Result<void> check_not_closed(const Folders& folders) {
     if (ANEL_TRY(has_marker(folders, Marker::unfinished))) {
-        return unusable(
-            fmt::format("{} is a copy that anel restore or anel migrate has not finished", folders.path.string()),
-            "run it again");
+        return unusable(fmt::format("{} is an incomplete copy because anel restore or anel migrate has not finished",
+                                    folders.path.string()),
+                        "run that command again");
     }
     if (ANEL_TRY(has_marker(folders, Marker::moved))) {
         return unusable(
             fmt::format("the ledger in {} was moved by anel migrate, and continues in its copies",
                         folders.path.string()),
-            fmt::format("start the nodes there. To undo the migration and discard everything acked since, stop "
-                        "those and run anel repair --adopt {}",
+            fmt::format("start the nodes on the copies. To undo the migration and discard everything acked since, "
+                        "stop those nodes and run anel repair --adopt {}",
                         folders.path.string()));
     }
     return {};

@@ -21,8 +21,8 @@ Result<void> inspect_output(FileSystem& files, const Folders& folders, bool adop
     if (!adopt) {
         return unusable(fmt::format("{} is not empty ({}), and there is no ledger beside it",
                                     (folders.path / output_name).string(), plural(size, "byte")),
-                        fmt::format("if its .anel was removed, put that back; otherwise move the file away, or "
-                                    "continue after it with anel repair --adopt {}",
+                        fmt::format("if its .anel was removed, restore it; otherwise move the file away, or keep its "
+                                    "text with anel repair --adopt {}",
                                     folders.path.string()));
     }
     auto whole = ANEL_TRY(output->ends_with_line_feed());
@@ -40,7 +40,7 @@ Result<LedgerFile> open_or_make_ledger(FileSystem& files, Folders& folders, cons
         ANEL_TRY(FileLedger::make(files, folders, options));
         file = ANEL_TRY(LedgerFile::open(files, folders, true));
     }
-    if (!file) return modified_externally(".anel/ledger was removed while it was opened");
+    if (!file) return modified_externally(".anel/ledger was removed while it was being opened");
     return std::move(*file);
 }
 

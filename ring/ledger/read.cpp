@@ -82,7 +82,8 @@ Result<bool> FileLedger::read_rounds(Round applied, SegmentNumber from, History&
     }
     if (history.tip.round < applied) {
         return modified_externally(fmt::format(
-            "the ledger ends with round {}, but round {} was seen: it was replaced or restored while the ring ran",
+            "the ledger ends with round {}, but round {} was seen: it was replaced or restored while the ring was "
+            "running",
             history.tip.round.value, applied.value));
     }
     return true;

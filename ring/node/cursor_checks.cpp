@@ -43,16 +43,16 @@ std::optional<Reject> refusal_of_cursor(const HelloRequest& hello, FolderReader&
         return Reject{hello.client_id,
                       {},
                       RejectCode::other_ledger,
-                      fmt::format("this node runs on a folder from before a restore: it has ledger {:016x}, and the "
-                                  "client {:016x}",
+                      fmt::format("this node runs on a folder from before a restore: it has ledger {:016x}, but the "
+                                  "client has {:016x}",
                                   own.id.value, cursor.ledger.value)};
     }
     // The message says "at least" because earlier messages may also be lost, if a snapshot was restored before the
     // adoption.
     if (const auto left = reader.identity().left(cursor.ledger); left && *left < cursor.sequence) {
         return Reject{hello.client_id, ClientSequence{left->value + 1}, RejectCode::other_history,
-                      fmt::format("anel repair --adopt has continued the ledger after sequence {}: at least what was "
-                                  "acked to this client with {} is no longer in it",
+                      fmt::format("anel repair --adopt has continued the ledger after sequence {}: the data acked to "
+                                  "this client with {} is no longer in the ledger, and more may be lost",
                                   left->value, sequences_text(left->next(), cursor.sequence))};
     }
     if (cursor.sequence <= reader.end()) {
@@ -67,8 +67,8 @@ std::optional<Reject> refusal_of_cursor(const HelloRequest& hello, FolderReader&
     // message, so we cannot be sure that this client has lost more.
     const auto gone = cursor.hash == 0
                           ? fmt::format(
-                                "the ledger ends before sequence {}, so more of what was acked to this client "
-                                "may be gone",
+                                "the ledger ends before sequence {}, so more messages acked to this client may be "
+                                "gone",
                                 cursor.sequence.value)
                           : fmt::format(
                                 "the message that was acked to this client with sequence {} is no longer in "
@@ -89,7 +89,7 @@ bool CursorChecks::takes(const ClientArrived& arrived) {
     auto hello = decode_hello_with_cursor(arrived.frame.bytes());
     if (!hello) return false;
     if (!are_related(hello->cursor.ledger, ledger_)) {
-        auto text = fmt::format("this node belongs to another ring: it has ledger {:016x}, and the client {:016x}",
+        auto text = fmt::format("this node belongs to another ring: it has ledger {:016x}, but the client has {:016x}",
                                 ledger_.value, hello->cursor.ledger.value);
         verdicts_.put(
             ReplyClient{arrived.connection, Reject{hello->client_id, {}, RejectCode::other_ledger, std::move(text)}});

@@ -88,8 +88,8 @@ Result<void> fit_connections(Settings& settings) {
     if (settings.feed_port != 0) *most = *most / (readers_part + 1) * readers_part;
     if (settings.connections > *most) {
         log_warning(
-            "the limit of open files allows {} client connections, and memory_bytes would allow {}; raise the limit "
-            "with ulimit -n or LimitNOFILE",
+            "the open file limit allows {} client connections, but memory_bytes would allow {}; raise the limit with "
+            "ulimit -n or LimitNOFILE",
             *most, settings.connections);
         settings.connections = *most;
     }
@@ -213,7 +213,7 @@ private:
                 .guard = transport_->guard(),
                 .why_stale = [this]() -> std::string_view {
                     if (is_paused_) return "its disk is full";
-                    return health_.now().reaches_quorum() ? "" : "it reaches no majority of the servers";
+                    return health_.now().reaches_quorum() ? "" : "it cannot reach a majority of the servers";
                 },
                 .found_damage = [this](Sequence first) { retention_->check_again(first); },
                 .admit_reader = [this](const CommitCursor& request) { return backend_->admit_reader(request); }};

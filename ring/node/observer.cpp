@@ -188,7 +188,7 @@ void Observer::client_refused(RejectCode code, const std::string& text, Instant 
     if (code != RejectCode::malformed && code != RejectCode::too_large) return;
     ++counters_.unusable;
     if (const auto others = refused_log_.may_log(now)) {
-        log_warning("a client's request was refused, {}: {}; {} since the last such line", name_of(code), text,
+        log_warning("a client's request was refused, {}: {}; {} since this was last logged", name_of(code), text,
                     plural(*others, "other"));
     }
 }
@@ -217,13 +217,13 @@ void Observer::saw(const TransportCounters& counters, Instant now) {
     const auto cut = guard.cut - logged_.guard.cut;
     if (refused + cut > 0 && guard_log_.may_log(now)) {
         if (refused > 0)
-            log_warning("too many connections at a port: closed {}; {} connected", refused,
+            log_warning("too many connections on a port: closed {}; {} connected", refused,
                         plural(connections, "client"));
-        if (cut > 0) log_warning("too much memory: closed all connections of clients and readers ({})", cut);
+        if (cut > 0) log_warning("memory limit reached: closed all client and reader connections ({})", cut);
         logged_.guard = guard;
     }
     if (clients.malformed != logged_.clients.malformed && dropped_log_.may_log(now)) {
-        log_warning("dropped {} from clients: a request is one frame, or one after an empty frame",
+        log_warning("dropped {} from clients: a request must be one frame, optionally preceded by an empty frame",
                     plural(clients.malformed - std::exchange(logged_.clients.malformed, clients.malformed), "message"));
     }
 }
@@ -280,7 +280,7 @@ void Observer::after(const NodeStatus& status, Moment now) {
     if (status.phase != phase_) log_debug("{}", name_of(status.phase));
     const bool without_ring = status.refuses_all && !status.leaving;
     if (without_ring && !without_ring_ && status.readiness == Readiness::no_ledger) {
-        log_warning("the servers that store the ledger (ANEL_LEDGER) do not answer, so clients are told to wait");
+        log_warning("the servers that store the ledger (ANEL_LEDGER) are not responding, so clients are told to wait");
     } else if (without_ring && !without_ring_) {
         log_warning("this node is in no ring, so clients are told to try another node; anel doctor shows why");
     }

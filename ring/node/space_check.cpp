@@ -32,8 +32,8 @@ bool SpaceCheck::is_free() const {
 
 std::string SpaceCheck::warning(const Error& cause) const {
     return fmt::format(
-        "paused, because {} has no free space ({}): free {} MiB there, and this node catches up by itself", folder_,
-        cause.message(), (bytes_ + (1U << 20U) - 1) >> 20U);
+        "paused, because {} has no free space ({}): free {} MiB there, and this node will catch up automatically",
+        folder_, cause.message(), (bytes_ + (1U << 20U) - 1) >> 20U);
 }
 
 }  // namespace anel

@@ -79,7 +79,7 @@ Result<NewFile> NewFile::create_like(int original, FileSystem& files, int folder
         ::fchown(file.fd(), status.st_uid, status.st_gid) == 0 || ::fchown(file.fd(), same_owner, status.st_gid) == 0;
     mode_t mode = status.st_mode & ACCESSPERMS;
     if (!has_group) mode &= S_IRWXU | S_IRWXO | (mode & S_IRWXO) << 3;
-    if (::fchmod(file.fd(), mode) != 0) return io_failure("set the rights of " + options.what, errno);
+    if (::fchmod(file.fd(), mode) != 0) return io_failure("set the permissions of " + options.what, errno);
     return file;
 }
 

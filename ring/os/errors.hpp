@@ -40,21 +40,22 @@ inline Hint adopt(const std::filesystem::path& folder, std::string_view before =
 }
 /// The hint for text at the end of output.txt that the ring did not write.
 inline std::string cut_off(const std::filesystem::path& folder, std::uint64_t bytes) {
-    return fmt::format("stop all nodes, keep a copy of it elsewhere if it matters, and run truncate -s {} {}", bytes,
-                       (folder / "output.txt").string());
+    return fmt::format("stop all nodes, save the appended text elsewhere if you need it, and run truncate -s {} {}",
+                       bytes, (folder / "output.txt").string());
 }
 /// The hint for a lost part of the ledger that is not stored anywhere else.
 inline Hint put_back(const std::filesystem::path& folder) {
     return {
-        fmt::format("stop all nodes and put it back, or restore a backup; only without either, begin a new ledger in "
-                    "{}, which numbers its messages from 1 again (reference/restoring.md says how to keep the keys)",
+        fmt::format("stop all nodes and restore it, or restore a full backup. As a last resort, start a new ledger in "
+                    "{}, which numbers its messages from 1 again (reference/restoring.md explains how to keep the "
+                    "keys)",
                     folder.string()),
         start_on_backup};
 }
 
 /// The hint for an unreadable file. The error's cause already contains the file name.
 inline constexpr const char* good_copy =
-    "stop all nodes and put a good copy of that file back, or begin a new ledger (reference/restoring.md)";
+    "stop all nodes and restore an intact copy of that file, or start a new ledger (reference/restoring.md)";
 
 }  // namespace hints
 }  // namespace anel

@@ -140,7 +140,7 @@ tl::unexpected<Error> creation_failure(int folder, std::string_view what, int er
     auto failed = io_failure(fmt::format("make {}", what), error);
     // The system says "No space left on device", which is confusing, because df shows free space.
     if (error == ENOSPC && no_inodes_left(folder)) {
-        failed.value().cause = fmt::format("cannot make {}: no inodes are left (df -i)", what);
+        failed.value().cause = fmt::format("cannot create {}: no inodes are left (df -i)", what);
     }
     errno = error;
     return failed;
@@ -256,8 +256,8 @@ Result<void> ensure_stored(FileSystem& files, int fd, BytesView bytes, std::uint
 
 tl::unexpected<Error> not_stored(std::string_view what) {
     return failure(ErrorCode::sync_failed,
-                   fmt::format("the disk lacks a part of {}, although its sync succeeded", what),
-                   "check the disk and start again; if this repeats, unmount and remount the volume first");
+                   fmt::format("part of {} is missing from the disk, although its sync succeeded", what),
+                   "check the disk and restart; if the error recurs, unmount and remount the volume first");
 }
 
 Result<void> write_durably(FileSystem& files, int fd, BytesView bytes, std::uint64_t offset, std::string_view point,

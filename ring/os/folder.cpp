@@ -61,7 +61,7 @@ Result<void> check_part(const Folders& folders, const std::filesystem::path& par
     std::error_code problem;  // a missing or unreadable part is reported when it is needed
     const auto status = std::filesystem::symlink_status(reached, problem);
     if (!std::filesystem::exists(status) || is_regular_file(status) || is_directory(status)) return {};
-    return unusable(fmt::format("{} is {}, and a ledger has only plain files and folders", part.string(),
+    return unusable(fmt::format("{} is {}, but a ledger may contain only regular files and folders", part.string(),
                                 is_symlink(status) ? "a symbolic link" : "a special file"),
                     "move it away");
 }
@@ -123,8 +123,10 @@ Result<Folders> open_data_folder(const std::filesystem::path& path, std::optiona
     const int fd = open_at(AT_FDCWD, path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (fd < 0) {
         switch (errno) {
-            case ENOENT: return unusable(fmt::format("data folder {} is missing: create it, or name another", name));
-            case ENOTDIR: return unusable(fmt::format("data folder {} is not a folder", name), "name a folder instead");
+            case ENOENT:
+                return unusable(fmt::format("data folder {} is missing: create it, or specify another folder", name));
+            case ENOTDIR:
+                return unusable(fmt::format("data folder {} is not a folder", name), "specify a folder instead");
             case EACCES: return tl::unexpected<Error>{explain(folders, {}, EACCES)};
             default: return unusable(fmt::format("cannot open data folder {}: {}", name, std::strerror(errno)));
         }
@@ -137,13 +139,15 @@ Result<Folders> open_data_folder(const std::filesystem::path& path, std::optiona
     }
     if (const char* kind = unfit_name(magic.value_or(static_cast<long>(system.f_type)))) {
         return unusable(
-            fmt::format("data folder {} is on {}, where shared maps and fsync cannot be relied on", name, kind),
-            "put it on a file system of this machine (with Docker: a named volume)");
+            fmt::format("data folder {} is on {}, where shared memory mappings and fsync cannot be relied on", name,
+                        kind),
+            "move it to a local file system (with Docker: a named volume)");
     }
     ANEL_TRY(check_not_newer(folders));
     if (status_at(fd, mirror_state_name)) {
-        return unusable(fmt::format("{} is the target of anel mirror, not a data folder", name),
-                        fmt::format("name another, or stop the mirror and remove {}/{}", name, mirror_state_name));
+        return unusable(
+            fmt::format("{} is the target of anel mirror, not a data folder", name),
+            fmt::format("specify another folder, or stop the mirror and remove {}/{}", name, mirror_state_name));
     }
     if ((mount.f_flag & ST_RDONLY) != 0) return tl::unexpected<Error>{explain(folders, {}, EROFS)};
     if (::faccessat(fd, ".", W_OK | X_OK, AT_EACCESS) != 0) return tl::unexpected<Error>{explain(folders, {}, errno)};
@@ -165,7 +169,7 @@ Result<Descriptor> make_folder(FileSystem& files, const Folders& folders, int pa
     const bool made = files.make_folder(parent, name, 0777) == 0;
     if (!made && errno != EEXIST) {
         const int error = errno;
-        auto failed = io_failure(fmt::format("make the folder {}", name), error);
+        auto failed = io_failure(fmt::format("create the folder {}", name), error);
         // Return `disk_full` unchanged, so that a running ring can wait for free space instead of exiting.
         if (failed.value().code == ErrorCode::disk_full) return failed;
         return tl::unexpected<Error>{explain(folders, failed.value(), error)};
@@ -174,7 +178,7 @@ Result<Descriptor> make_folder(FileSystem& files, const Folders& folders, int pa
     ANEL_TRY(fsync_folder(files, parent, name));
     auto fd = open_folder(parent, name);
     if (fd && !fd->valid()) {
-        return modified_externally(fmt::format("the folder {} was removed while it was opened", name));
+        return modified_externally(fmt::format("the folder {} was removed while it was being opened", name));
     }
     return fd;
 }
@@ -210,7 +214,7 @@ Result<void> try_file_system(FileSystem& files, const Folders& folders) {
         if (error == ENOSPC || error == EDQUOT) return {};
         return unusable(fmt::format("the file system of {} cannot {} ({}), which the ledger needs",
                                     folders.path.string(), what, std::strerror(error)),
-                        "use ext4, xfs, btrfs or f2fs of this machine (with Docker: a named volume)");
+                        "use a local ext4, xfs, btrfs or f2fs file system (with Docker: a named volume)");
     };
     auto trial = NewFile::create(files, folders.anel.get(), {.kind = "probe", .what = "a trial file"});
     if (!trial) {
@@ -234,7 +238,7 @@ Result<void> try_file_system(FileSystem& files, const Folders& folders) {
     files.unlink(folders.anel.get(), name.c_str());
     auto left = MappedPage::map(fd, true, "a trial file");
     auto right = MappedPage::map(again.get(), false, "a trial file");
-    if (!left || !right) return lacks("map a file that others map too (MAP_SHARED)", ENODEV);
+    if (!left || !right) return lacks("create a shared file mapping (MAP_SHARED)", ENODEV);
     const std::uint64_t pattern = env().random();
     if (auto stored = left->store(0, pattern); !stored) {
         return {};  // a full disk makes the test inconclusive
@@ -247,7 +251,7 @@ Result<void> try_file_system(FileSystem& files, const Folders& folders) {
         return lacks("identify hard links to the same file", ENOTSUP);
     }
     if (right->load(0) != pattern || !got || std::memcmp(read.data(), &pattern, sizeof pattern) != 0) {
-        return lacks("show every process the same bytes at once (shared maps)", ENOTSUP);
+        return lacks("keep shared mappings consistent between processes", ENOTSUP);
     }
     return {};
 }

@@ -80,8 +80,8 @@ Error not_allowed(const std::filesystem::path& folder) {
     if (::stat(reachable(folder).c_str(), &status) != 0) {
         return unusable_folder(
             fmt::format("data folder {} cannot be reached by uid {}", name, ::geteuid()),
-            "a parent folder is not accessible to that user (chmod o+x), or SELinux refuses it (give the "
-            "volume the suffix :z)");
+            "a parent folder is not accessible to that user (chmod o+x), or SELinux denies access (give the volume "
+            "the suffix :z)");
     }
     const auto closed = closed_part(folder);
     if (!closed) {
@@ -104,8 +104,8 @@ Error explain(const Folders& folders, Error error, int error_number) {
         case EACCES:
         case EPERM: return not_allowed(folders.path);
         case EROFS:
-            return unusable_folder(name + " is mounted read-only", "mount it writable (only readers may have :ro)");
-        case EDQUOT: return unusable_folder(name + " has used up its disk quota", "raise it, or remove files");
+            return unusable_folder(name + " is mounted read-only", "mount it writable (only readers can use :ro)");
+        case EDQUOT: return unusable_folder(name + " has used up its disk quota", "raise the quota, or remove files");
         case ENOSPC:
             return no_inodes_left(folders.data.get())
                        ? unusable_folder(name + " is on a disk without free inodes", "remove files")

@@ -46,7 +46,7 @@ Result<void> share_folder_lock(int fd, const Folders& folders) {
     if (lock_file(fd, LockKind::shared) == Lock::busy) {
         return unusable(
             fmt::format("anel repair or migrate is running in {} ({})", folders.path.string(), describe_holders(fd)),
-            "start again when it has finished; if another program has locked the folder, stop it");
+            "try again when it has finished; if another program has locked the folder, stop that program");
     }
     return {};  // a file system without locks is safe too, because repairs refuse to run on it
 }

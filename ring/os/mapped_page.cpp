@@ -23,8 +23,8 @@ extern "C" void on_sigbus(int) {
         ::siglongjmp(*refused, 1);
     }
     constexpr std::string_view text =
-        "anel: a file of .anel was shortened, or its disk failed, while it was mapped (SIGBUS): stop all "
-        "nodes and run anel verify\n";
+        "anel: a file in .anel was shortened, or its disk failed, while it was mapped (SIGBUS): stop all nodes and "
+        "run anel verify\n";
     [[maybe_unused]] const auto written = ::write(STDERR_FILENO, text.data(), text.size());
     ::_exit(exit_code_of(ErrorCode::modified_externally));
 }

@@ -44,7 +44,7 @@ bool disables_syncs(std::string_view option) {
 std::string option_risk(const std::filesystem::path& folder, std::string_view option) {
     return fmt::format(
         "{} is on a file system with the option {}, so a power cut can lose acked messages: move it to another file "
-        "system, such as a container's volume, or mount that one without the option",
+        "system, such as a container's volume, or remount the current one without the option",
         folder.string(), option);
 }
 
@@ -56,8 +56,7 @@ std::string power_cut_risk(const std::filesystem::path& folder) {
     const auto path = reachable(folder);
     if (::statfs(path.c_str(), &system) != 0 || ::stat(path.c_str(), &status) != 0) return {};
     if (system.f_type == TMPFS_MAGIC) {
-        return fmt::format("{} is in memory, so acked messages are lost at a reboot: put it on a disk",
-                           folder.string());
+        return fmt::format("{} is in memory, so acked messages are lost on reboot: move it to a disk", folder.string());
     }
     const auto options = mount_options(folder);
     for (std::string_view rest = options; !rest.empty();) {
@@ -69,8 +68,8 @@ std::string power_cut_risk(const std::filesystem::path& folder) {
     const auto device = std::filesystem::read_symlink(number, unknown).filename().string();
     const auto risk = [&](std::string_view kind, std::string_view change) {
         return fmt::format(
-            "{} is on ext4 {}, so a power cut can lose acked messages: move it to another file system, or unmount that "
-            "one and run tune2fs {} /dev/{}",
+            "{} is on ext4 {}, so a power cut can lose acked messages: move it to another file system, or unmount the "
+            "current one and run tune2fs {} /dev/{}",
             folder.string(), kind, change, device);
     };
     std::string word;

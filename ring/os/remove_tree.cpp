@@ -31,7 +31,7 @@ Result<void> remove_entry(int parent, const std::filesystem::path& path, Removal
         for (const auto& one : names) ANEL_TRY(remove_entry(folder.get(), path / one, removal));
     } else if (removal == Removal::empty_folders) {
         return tl::unexpected{Error{ErrorCode::io_failed, path.string() + " is in a folder that holds no ledger",
-                                    "see what it is, and move or remove it yourself", ENOTEMPTY}};
+                                    "inspect it, then move or remove it yourself", ENOTEMPTY}};
     }
     if (::unlinkat(parent, name.c_str(), folder.valid() ? AT_REMOVEDIR : 0) == 0 || errno == ENOENT) return {};
     return io_failure("remove " + path.string(), errno);

@@ -43,7 +43,7 @@ void notify_ready() {
     const Descriptor socket{::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0)};
     constexpr std::string_view ready = "READY=1";
     if (::sendto(socket.get(), ready.data(), ready.size(), 0, reinterpret_cast<const sockaddr*>(&address), size) < 0)
-        fmt::print(stderr, "cannot report the start to NOTIFY_SOCKET={}: {}\n", path, std::strerror(errno));
+        fmt::print(stderr, "cannot report readiness to NOTIFY_SOCKET={}: {}\n", path, std::strerror(errno));
 }
 
 bool logs_to_journal() {

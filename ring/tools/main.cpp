@@ -34,6 +34,6 @@ int main(int argc, char** argv) {
         if (std::ferror(stdout) == 0 && std::ferror(stderr) == 0) throw;
     }
     if (std::fflush(stdout) == 0 && std::ferror(stdout) == 0) return exit_code;
-    std::fputs("anel: standard output cannot be written\n", stderr);
+    std::fputs("anel: cannot write to standard output\n", stderr);
     return std::max(exit_code, exit_incomplete);
 }

@@ -52,8 +52,8 @@ std::optional<ClientReply> refusal_of_name(const KnownClient& client, BytesView 
     auto reject = addressed_to_sender(decode_taken(request));
     if (reject.client_id.empty() || client.rights.may_use(reject.client_id)) return std::nullopt;
     reject.code = RejectCode::wrong_name;
-    reject.text =
-        fmt::format("the key of {} is for these client ids: {}", client.name, fmt::join(client.rights.ids, ", "));
+    reject.text = fmt::format("the key of {} is limited to these client ids: {}", client.name,
+                              fmt::join(client.rights.ids, ", "));
     return reject;
 }
 

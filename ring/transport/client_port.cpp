@@ -11,7 +11,7 @@ bool ClientPort::admits(const Message& message) {
     const auto refusal = refusal_of_name(*message.client, message.request->frame.bytes());
     if (!refusal) return true;
     refusals().add(&RefusalCounters::wrong_name, message.address,
-                   "the key of " + message.client->name + " is for other client ids");
+                   "the key of " + message.client->name + " does not allow this client id");
     reply(message.request->connection, *refusal);
     return false;
 }

@@ -25,7 +25,7 @@ struct KeyPair {
     if (zmq_curve_keypair(public_key.data(), secret.data()) == 0) return KeyPair{public_key.data(), secret.data()};
     return failure(ErrorCode::bad_configuration,
                    "this libzmq has no CURVE support, which nodes need to authenticate each other",
-                   "install one that was built with libsodium");
+                   "install a libzmq built with libsodium");
 }
 
 }  // namespace anel

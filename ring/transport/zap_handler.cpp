@@ -56,7 +56,7 @@ void ZapHandler::answer(const Question& question) {
     const bool known = !question.key.empty() && keys_.contains(question.key);
     if (known) return send(question, "200", "OK");
     refusals_.add(&RefusalCounters::no_node, question.address, "only nodes of this ring may connect to a cluster port");
-    send(question, "300", "no living node has this key");
+    send(question, "300", "no running node has this key");
 }
 
 void ZapHandler::receive() {

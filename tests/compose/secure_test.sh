@@ -90,8 +90,8 @@ END
 }
 noticed 1 client_unknown_key "the key is unknown"
 noticed 2 bad_handshakes "this ring needs a key"
-noticed 3 bad_handshakes "that of another ring"
-noticed 4 client_wrong_name "the key of client_1 is for other client ids"
+noticed 3 bad_handshakes "a key for another ring"
+noticed 4 client_wrong_name "the key of client_1 does not allow this client id"
 noticed 5 control_refused "only nodes of this ring"
 ! grep -q stranger "$output" || fail "a stranger wrote to the output"
 wait_until 1 "a node is not healthy any more" healthy cluster_sync_{1,2,3,4,5}

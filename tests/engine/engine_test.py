@@ -231,7 +231,7 @@ class EngineTest(unittest.TestCase):
             with Load(ring):
                 wait_until(lambda: not node.running, "the node has ended")
             self.assertEqual(node.exit_code, 12)
-            self.assertIn("was put back to an earlier state", ring.log_tail(0))
+            self.assertIn("was rolled back to an earlier state", ring.log_tail(0))
             node.start()
             ring.wait_healthy()
             ring.wait_same(2)
@@ -286,7 +286,7 @@ class EngineTest(unittest.TestCase):
                 return sorted(answer["node"] for answer in answers if answer and len(answer["members"]) == 3)
             wait_until(lambda: ids() == [0, 1, 2], "one ring of nodes 0, 1 and 2")
             doctor = ask_doctor(ring.nodes[0].environment, ring.data_of(0))
-            self.assertRegex(doctor, r"(?m)^ok +ledger .*sync what they ack$")
+            self.assertRegex(doctor, r"(?m)^ok +ledger .*sync before acknowledging$")
 
     def test_the_doctor_says_of_a_folder_what_a_node_would_do_with_it(self):
         with Ring(BINARIES, nodes=1) as other, EngineRing(BINARIES, nodes=1) as ring:
@@ -299,7 +299,7 @@ class EngineTest(unittest.TestCase):
 
             copy, first, second = (os.path.join(ring.folder, name) for name in ("copy", "first", "second"))
             shutil.copytree(ring.data, copy)
-            self.assertRegex(told := doctor(copy, "orders"), r"(?m)^ok +ledger .*a copy; the node takes it over")
+            self.assertRegex(told := doctor(copy, "orders"), r"(?m)^ok +ledger .*a copy; the node will adopt it")
             self.assertNotRegex(told, r"(?m)^fail")
             with open(os.path.join(copy, "output.txt"), "ab") as output:
                 output.write(b"a line by hand\n")
@@ -312,10 +312,10 @@ class EngineTest(unittest.TestCase):
                 self.assertNotIn("--adopt", told)
             self.assertRegex(doctor(ring.data, "typo"), r"(?m)^fail +ledger .*no ledger typo.*check the name")
             self.assertRegex(doctor(other.data, "orders"), r"(?m)^fail +ledger .*a copy of another ledger")
-            self.assertRegex(doctor(other.data, "new"), r"(?m)^fail +ledger .*has a ring of its own")
+            self.assertRegex(doctor(other.data, "new"), r"(?m)^fail +ledger .*belongs to a standalone ring")
             other.anel("migrate", other.data, first, second).check_returncode()
             self.assertRegex(doctor(first, "new"), r"(?m)^ok +ledger +nats")
-            self.assertRegex(doctor(second, "new"), r"(?m)^warn +ledger .*a node here waits")
+            self.assertRegex(doctor(second, "new"), r"(?m)^warn +ledger .*a node here will wait")
 
     def test_the_status_page_of_one_machine_shows_the_nodes_of_all_and_misses_one_that_is_killed(self):
         ring = EngineRing(BINARIES, settings={"ANEL_NODES_EXPECTED": "3"})
@@ -358,12 +358,12 @@ class EngineTest(unittest.TestCase):
                 return self.refused_start(dict(node.environment, ANEL_LEDGER=address), 2)
 
             one_server = f"nats://{ring.engine.hosts[0]}:4222/small"
-            self.assertIn("name 3 servers at least", refusal(one_server))
+            self.assertIn("specify at least 3 servers", refusal(one_server))
             node.environment["ANEL_LEDGER"] = one_server + "?unchecked"
             node.start()
             ring.wait_healthy()
             node.kill()
-            self.assertIn("has too few replicas, 1", refusal(ring.engine.address + "/small"))
+            self.assertIn("has too few replicas (1)", refusal(ring.engine.address + "/small"))
             ring.engine.servers[2].stop()
             shutil.rmtree(ring.data)
             os.mkdir(ring.data)

@@ -48,18 +48,18 @@ class Keys(unittest.TestCase):
             ring.wait_healthy()
             told = ring.key(0, "new", "alice")
             for node in 1, 2:
-                self.assertIn(f"warning: node {node} serves nobody: it lacks the ring's secret key", told)
+                self.assertIn(f"warning: node {node} rejects all clients: it lacks the ring's secret key", told)
             self.assertFalse(ring.send(1, None, 1))
-            self.assertIn("this node serves nobody: it lacks", ring.log_tail(1, 100))
+            self.assertIn("this node rejects all clients: it lacks", ring.log_tail(1, 100))
             self.assertRegex(ring.anel("doctor", ring.data_of(1)).stdout, r"(?m)^fail +secret key .*it lacks")
             for asker in (ring.data_of(1),), ("--key", os.path.join(ring.folder, "alice.key_secret")):
-                wait_until(lambda: "node 1 serves nobody" in ring.anel("status", *asker).stdout, "the status says why")
+                wait_until(lambda: "node 1 rejects all clients" in ring.anel("status", *asker).stdout, "the status says why")
             for command in ("status", ring.data), ("doctor", ring.data):
-                wait_until(lambda: ring.anel(*command).stdout.count("node 1 serves nobody") == 1, "it is said once")
+                wait_until(lambda: ring.anel(*command).stdout.count("node 1 rejects all clients") == 1, "it is said once")
             ring.give_secret(1, 2)
             ring.wait_healthy()  # by the key for the status of machine 0
 
-            self.assertIn("nodes 0, 1, 2 have it", ring.key(1, "new", "bob"))
+            self.assertIn("nodes 0, 1, 2 have the change", ring.key(1, "new", "bob"))
             self.assertIn("bob already has a key", ring.key(2, "new", "bob", "--out", "second", code=2))
             self.assertNotIn("warning", ring.key(2, "remove", "alice"))
             self.assertRegex(ring.key(0, "list"), r"\ANAME .*\nbob +push,read +no limit +bob, bob/\*\n\Z")
@@ -67,7 +67,7 @@ class Keys(unittest.TestCase):
             ring.wait_serves(0, "bob")
 
             self.assertEqual(ring.nodes[2].stop(), 0)
-            self.assertIn("not done yet: no node runs", ring.key(2, "new", "carol", code=1))
+            self.assertIn("not done yet: no node is running", ring.key(2, "new", "carol", code=1))
             ring.nodes[2].start()
             ring.wait_serves(1, "carol")
 
@@ -114,7 +114,7 @@ class Slow(unittest.TestCase):
             ring.nodes[2].pause()
             told = ring.key(1, "remove", "alice")
             self.assertIn("waiting for node 2", told)
-            self.assertIn("nodes 0, 1 have it", told)
+            self.assertIn("nodes 0, 1 have the change", told)
             ring.nodes[2].resume()
             self.assertFalse(ring.send(2, "alice", 3))
             ring.wait_serves(2, "bob")
@@ -123,7 +123,7 @@ class Slow(unittest.TestCase):
         with Machines(BINARIES) as ring:
             ring.close_with("alice", "bob")
             ring.engine.stop()
-            self.assertIn("not done yet: the node of", ring.key(1, "remove", "alice", code=1))
+            self.assertIn("not done yet: the node on", ring.key(1, "remove", "alice", code=1))
             ring.engine.start()
             wait_until(lambda: "alice" not in ring.key(0, "list"), "the removal reaches another machine")
             ring.wait_serves(0, "bob")

@@ -47,10 +47,10 @@ class Night(unittest.TestCase):
                 status = ring.anel("status", *LONG_TIMEOUT)
                 self.assertEqual(status.returncode, 1)
                 self.assertRegex(status.stdout, "warning: .*: paused, because .* has no free space .*free 16 MiB")
-                wait_until(lambda: "catches up by itself" in findings(full), "the doctor repeats it")
+                wait_until(lambda: "will catch up automatically" in findings(full), "the doctor repeats it")
                 alone = ring.anel("read", feeds[2])
                 self.assertEqual(alone.returncode, 4)
-                self.assertIn("cannot know whether there are more messages, because its disk is full", alone.stderr)
+                self.assertIn("cannot determine whether there are more messages, because its disk is full", alone.stderr)
                 wait_until(lambda: "while it is paused" in ring.anel("read", feeds[2], feeds[0], "--raw").stdout,
                            "a reader goes on to another node")
                 disk.clear()
@@ -83,7 +83,7 @@ class Night(unittest.TestCase):
             self.assertEqual(ring.anel("status", *LONG_TIMEOUT).returncode, 1)
             wait_until(lambda: ring.anel("status", "--healthy", *LONG_TIMEOUT).returncode == 0, "all nodes stay in service")
             second.kill()
-            wait_until(lambda: "reaches no majority of the servers" in ring.anel("read", feeds[leader]).stderr,
+            wait_until(lambda: "it cannot reach a majority of the servers" in ring.anel("read", feeds[leader]).stderr,
                        "the feed cannot know")
             first.start()
             second.start()

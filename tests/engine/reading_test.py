@@ -43,7 +43,7 @@ class Reading(RoundTrip):
             ring.nodes[2].kill()
             send(4, 5)
             self.assertEqual(self.must("watch", feeds[0], *options, "--count", 1), b"message 4\n")
-            self.assert_fails(run("read", ring.data_of(2), *options), 1, "ends with sequence 3 .*others may have more")
+            self.assert_fails(run("read", ring.data_of(2), *options), 1, "ends at sequence 3; .*others may have more")
             watch = self.start("watch", ring.data_of(2), *options)
             ring.nodes[2].start()
             self.assertEqual(watch.stdout.readline(), b"message 5\n")

@@ -92,7 +92,7 @@ class Retention(ReadingTest):
             os.mkdir(ring.data_of(2))
             ring.nodes[2].start()
             ring.wait_healthy()
-            self.assert_reader_is_refused([feeds[2]], "if its folder is lost, use a new name")
+            self.assert_reader_is_refused([feeds[2]], "use a new reader name if the node's folder is lost")
 
     def test_a_replica_without_messages_can_be_reset_and_one_with_messages_cannot(self):
         ring, _ = ring_with_feeds(BINARIES, {})
@@ -132,7 +132,7 @@ class Retention(ReadingTest):
             self.assertEqual(in_force(2), ["jsonl", 2**20, 86400, 0])
 
             said = self.must("settings", ring.data_of(1), "--output-bytes", "2M", "--retention-days", 60)
-            self.assertIn(b"the one of this folder first", said)
+            self.assertIn(b"starting with this folder's node", said)
             for node in 0, 1, 2, 0:  # the first restart comes too early, and must not undo the change
                 restart(node)
             self.assertEqual([in_force(node) for node in range(3)], [["jsonl", 2**21, 86400, days] for days in (30, 60, 0)])

@@ -114,7 +114,7 @@ class ServersTest(unittest.TestCase):
             ring.serve("authorization { user: anel, password: secret }")
             push_text(ring, 0, "after")
             wait_until(lambda: ring.anel("status").returncode == 0, "the warning is gone", 0.5)
-            self.assertRegex(ring.said(), " I node .: no longer true: no connection to ")
+            self.assertRegex(ring.said(), " I node .: resolved: no connection to ")
             self.assertNotIn("secret", ring.said() + status.stdout)
 
     def test_tls_with_a_private_authority_and_a_client_certificate_works_and_what_is_missing_is_named(self):
@@ -124,7 +124,7 @@ class ServersTest(unittest.TestCase):
             client = certificate(ring.folder, "client", authority)
             ring.serve()
             ring.use(scheme="tls")
-            self.assertRegex(ring.doctor(), "^fail: .*demands TLS")
+            self.assertRegex(ring.doctor(), "^fail: .*requires TLS")
             ring.engine.stop()
             ring.serve(f'tls {{ cert_file: "{server}.pem", key_file: "{server}.key", ca_file: "{authority}.pem", '
                        "verify: true }", monitoring="https")
@@ -136,7 +136,7 @@ class ServersTest(unittest.TestCase):
             ring.use(f"ca={authority}.pem", f"cert={client}.pem", f"key={client}.lost", scheme="tls")
             self.assertRegex(ring.doctor(), "^fail: .*client.lost cannot be read")
             ring.use(f"ca={authority}.pem", f"cert={client}.pem", f"key={client}.key", scheme="tls")
-            self.assertRegex(ring.doctor(), "^warn: the ledger would be on one disk[^.]*$")  # and the page has answered
+            self.assertRegex(ring.doctor(), "^warn: the ledger would be stored on only one disk[^.]*$")  # and the page has answered
             ring.node.start()
             self.assertEqual(ring.send_large().returncode, 0)
 
@@ -147,7 +147,7 @@ class ServersTest(unittest.TestCase):
             ring.serve(f'tls {{ cert_file: "{server}.pem", key_file: "{server}.key" }}\nallow_non_tls: true',
                        monitoring="https")
             ring.use()
-            self.assertRegex(ring.doctor(), "no monitoring page says .*unable to get local issuer certificate")
+            self.assertRegex(ring.doctor(), "a monitoring page is needed .*unable to get local issuer certificate")
 
     def test_an_nkey_logs_in(self):
         with OneNode() as ring:
@@ -201,7 +201,7 @@ class ServersTest(unittest.TestCase):
                 ring.serve(**settings)
                 ring.use(login="anel:secret@")
                 self.assert_named(ring, "a ledger reserves 4 GiB")
-                self.assertIn('the servers say "insufficient storage', ring.said())
+                self.assertIn('the servers report "insufficient storage', ring.said())
 
     def test_large_rounds_pass_when_max_payload_is_lowered_while_the_node_runs(self):
         with OneNode() as ring:

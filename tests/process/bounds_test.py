@@ -164,7 +164,7 @@ class Bounds(unittest.TestCase):
                                 waiting.remove(name)
             while left := len(waiting):
                 wait_until(lambda: try_together() or len(waiting) < left, "one more client is acked")
-            self.assertIn("too much memory", ring.log_tail(0, 1000))
+            self.assertIn("memory limit reached", ring.log_tail(0, 1000))
             self.assertEqual(ring.status(0)["sequence"], connections * len(payloads))
 
     def test_more_clients_than_connections_try_again_and_each_message_is_written_once(self):
@@ -247,7 +247,7 @@ class Bounds(unittest.TestCase):
             self.assertEqual(ring.nodes[0].stop(), 0)
             self.with_files(ring, 300)
             self.assertEqual(ring.nodes[0].process.wait(TIMEOUT), 2)
-            self.assertIn("may have 300 files open; a node needs at least", ring.log_tail(0))
+            self.assertIn("is limited to 300 open files, but a node needs at least", ring.log_tail(0))
             self.with_files(ring, 600)
             ring.wait_healthy()
             allowed = ring.status(0)["connections_max"]

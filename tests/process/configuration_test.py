@@ -146,7 +146,7 @@ class Configuration(unittest.TestCase):
         with open(path, "w", encoding="ascii") as file:
             file.write("somebody else's\n")
         self.assert_refused(self.start_in(self.folder.name), 12, "output.txt", "anel repair --adopt")
-        self.assertIn("with --adopt a new one begins", self.repair(expected=2))
+        self.assertIn("use --adopt to start a new ledger", self.repair(expected=2))
         self.assertIn("would be adopted", self.repair("--adopt", "--dry-run"))
         self.assertEqual(os.listdir(self.folder.name), ["output.txt"])
         self.assertIn("adopted: a new ledger with output format classic", self.repair("--adopt"))

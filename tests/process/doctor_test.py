@@ -87,7 +87,7 @@ class Doctor(unittest.TestCase):
 
     def test_doctor_warns_if_fewer_nodes_run_on_this_folder_than_expected(self):
         code, found, _ = self.ask(ANEL_NODES_EXPECTED="2")
-        self.assert_finding(found["nodes"], "warn", "0 of 2 running", "another data folder")
+        self.assert_finding(found["nodes"], "warn", "0 of 2 running", "a different data folder")
         self.assertEqual(code, 1)
 
     def test_doctor_learns_from_the_nodes_how_many_are_expected(self):

@@ -75,7 +75,7 @@ class Editor(SigningTest):
                 self.assertIn(b"pay 90000", self.must("read", ring.data))
                 self.assertEqual(self.assert_only_heads_find(ring, "sequences 1 to 6: a message was changed"),
                                  {"vouched": [(7, 14)], "differing": [(1, 6)]})
-            self.assert_fails(run("prove", 6, ring.data, "--heads", self.heads), 1, "1 to 6, and they are not as")
+            self.assert_fails(run("prove", 6, ring.data, "--heads", self.heads), 1, "1 to 6, but they have changed")
             printed = run("verify", ring.data, "--heads", self.heads, "--public-key", self.public)[1]
             self.assertNotIn(b"clean", printed)
             self.assertRegex(printed, b"as signed: sequences 7 to 14\n(.*classic.*\n)?NOT AS SIGNED: sequences 1 to 6")
@@ -83,7 +83,7 @@ class Editor(SigningTest):
     def test_a_time_in_the_index_that_is_not_the_signed_one_or_that_misleads_a_search_is_found(self):
         ring = self.signed_ring("jsonl")
         index = ring.index(1).read_bytes()
-        for has_messages, why in (True, "readers are told that sequence 1 is of round"), (False, "search by time"):
+        for has_messages, why in (True, "the ledger places sequence 1 in round"), (False, "search by time"):
             def set_back(entry, has_messages=has_messages):
                 entry[TIME] -= 400 * 86400 * 10**6 if bool(entry[COUNT]) == has_messages else 0
             ring.index(1).write_bytes(index)
@@ -208,7 +208,7 @@ class Editor(SigningTest):
             self.assert_only_heads_find(ring, why + " the output has text that is not a signed message")
         ring.index(1).write_bytes(index)
         fix_checksums(ring)
-        self.assert_only_heads_find(ring, "1 to 6: .*not what a ring writes")
+        self.assert_only_heads_find(ring, "1 to 6: .*text of round .* is corrupt")
 
     def test_text_that_readers_take_from_the_journal_is_compared_with_the_file(self):
         ring = self.filled(0)
@@ -236,7 +236,8 @@ class Editor(SigningTest):
                                       stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False)
                 self.assertEqual(done.returncode, 1, done.stdout)
                 self.assertIn("keep this folder unchanged", done.stdout)
-                self.assertNotRegex(done.stdout, "crash|power cut|repair|truncate|start a|put .* back")
+                self.assertNotRegex(done.stdout, "crash|power cut|repair|truncate|start a|put .* back|"
+                                                 "restore (it, |these files|an intact|the original|the correct)")
 
     def test_a_loss_that_repair_has_accepted_and_a_missing_file_or_index_are_found(self):
         ring = self.signed_ring()
@@ -271,7 +272,7 @@ class Editor(SigningTest):
         self.kept(6).unlink()
         self.assert_caught(ring.data, "sequences 1 to 12: a message was changed")
         self.kept(12).write_text(self.kept(12).read_text().replace("\n12\n", "\n11\n"))
-        self.assert_caught(ring.data, "12.head: its signature is wrong")
+        self.assert_caught(ring.data, "12.head: its signature is invalid")
         shutil.rmtree(self.heads)
         self.heads.mkdir()
         self.assert_caught(ring.data, "heads has no head")

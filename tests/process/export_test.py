@@ -31,7 +31,7 @@ class Export(ReadingTest):
 
     def test_export_says_what_it_leaves_in_output_txt(self):
         ring = self.filled(1)
-        self.assert_fails(run("export", ring.data, ring.rows), 0, r"left in output.txt.*anel rotate.*sequences 7 to 8",
+        self.assert_fails(run("export", ring.data, ring.rows), 0, r"not exported until output.txt.*anel rotate.*sequences 7 to 8",
                           [b"output.000001.jsonl: 6 rows"])
 
     def test_a_file_that_was_put_back_after_retention_had_removed_it_is_left_out(self):

@@ -234,7 +234,7 @@ class NoSilence(WithRing):
         self.start()
         self.ring.stop()
         said = self.anel("up", "--format", "jsonl", "--nodes", "1", "--base-port", str(free_ports(1)[0]), ".", code=2)
-        self.assertRegex(said, "has the format classic.*anel reset")
+        self.assertRegex(said, "uses the classic format.*anel reset")
 
     def test_a_push_socket_is_named_in_the_log(self):
         self.start()

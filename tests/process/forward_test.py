@@ -45,7 +45,7 @@ class ParsedJson(ReadingTest):
             for _ in range(2):
                 self.must("export", ring.data, ring.rows, "--parse-json")
             self.assertEqual(exported(ring.rows), rows)
-        self.assert_fails(run("export", ring.data, ring.rows, "--parse-json", "--format", "csv"), 2, "needs the format jsonl")
+        self.assert_fails(run("export", ring.data, ring.rows, "--parse-json", "--format", "csv"), 2, "requires --format jsonl")
 
 
 class Receiver(http.server.ThreadingHTTPServer):

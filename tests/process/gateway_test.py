@@ -351,7 +351,7 @@ class Access(GatewayTest):
             self.assertEqual(gateway.metric(f"refused_requests_total{{{labels}}}", bearer(BOB)), count)
         gateway.post("/message", b"2", {"authorization": f"bearer {BOB}"})
         self.tokens.write_text(f"{BOB}\ncarol {ALICE[::-1]}c\n")
-        self.assert_refused(gateway.request("POST", "/message", b"x", bearer(ALICE)), 401, "not known")
+        self.assert_refused(gateway.request("POST", "/message", b"x", bearer(ALICE)), 401, "unknown token")
         gateway.post("/message", b"3", bearer(ALICE + "c"))
         self.assertEqual(gateway.metric('messages_total{sender="carol"}', bearer(ALICE + "c")), 1)
         self.tokens.unlink()
@@ -389,7 +389,7 @@ class Access(GatewayTest):
                 (["--tls-cert", certificate, "--tls-key", make_certificate(self.ring.folder, "two")[1]], "", 2, "is not the"),
                 (["--tokens", "missing"], "", 2, "cannot read missing"), (["--port", gateway.port], "", 1, "in use"),
                 *((["--tokens", self.tokens], text, 2, pattern) for text, pattern in [
-                    ("# none\n", "has no token"), ("a short\n", "line 1: a token needs"), (f"a/b {ALICE}", "line 1: a name has"),
+                    ("# none\n", "has no token"), ("a short\n", "line 1: a token needs"), (f"a/b {ALICE}", "line 1: a name must"),
                     (f"a {ALICE}\nb {ALICE}\n", "line 2: an earlier line")])]:
             self.tokens.write_text(text)
             done = self.ring.anel("gateway", *map(str, options))

@@ -276,7 +276,7 @@ class Http(unittest.TestCase):
             ring.wait_healthy()
             cookies = b"GET /healthz HTTP/1.1\r\nCookie: a=%s\r\n\r\n"
             self.assertEqual(answer_to(cookies % (b"b" * 20_000)), (200, "operational\n"))
-            self.assertEqual(answer_to(cookies % (b"b" * 40_000)), (431, "the headers of a request may have 32768 bytes\n"))
+            self.assertEqual(answer_to(cookies % (b"b" * 40_000)), (431, "the request headers are too large; the limit is 32768 bytes\n"))
             self.assertEqual(answer_to(b"GET /healthz HTTP/1.1\r\n" + b"Accept: text/plain\r\n" * 2000 + b"\r\n")[0], 431)
             self.assertEqual(answer_to(b"hello, ring\r\n\r\n"), (400, "this is not an HTTP request: bad method\n"))
             self.assertEqual(answer_to(b"HEAD /healthz HTTP/1.1\r\n\r\n"), (200, ""))

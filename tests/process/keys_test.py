@@ -215,7 +215,7 @@ class Keys(unittest.TestCase):
                     attempt(f"127.0.1.{first + 1}")
             wait_until(lambda: "refused 127.0.1.3" in ring.log_tail(0), "the last one is logged")
             self.assertEqual(re.findall(r"refused 127\.0\.1\.(\d): ([^;\n]+)", ring.log_tail(0, 100)),
-                             [("1", "this ring needs a key, and it has none or that of another ring"),
+                             [("1", "this ring needs a key, but the peer has no key or a key for another ring"),
                               ("2", "the status page requires a token"),
                               ("3", "this ring needs a key, and the peer disconnected without presenting one")])
 
@@ -285,8 +285,8 @@ class Keys(unittest.TestCase):
             os.remove(os.path.join(ring.data, ".anel", "clients", "alice.key"))
             wait_until(lambda: "this key is not authorized" in ring.send("--key", ring.key("alice"), "late"), "alice is out")
             ring.wait_needs_keys(0)
-            wait_until(lambda: "none is served" in ring.log_tail(0), "the node says so")
-            self.assertIn("none is served", ring.anel("key", "list", ring.data).stdout)
+            wait_until(lambda: "so all clients are rejected" in ring.log_tail(0), "the node says so")
+            self.assertIn("so all clients are rejected", ring.anel("key", "list", ring.data).stdout)
             ring.anel_key("new", "bob")
             ring.anel_key("remove", "bob", "--open")
             ring.wait_serves_everybody(0)

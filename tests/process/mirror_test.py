@@ -130,7 +130,7 @@ class Mirror(ReadingTest):
     def test_other_text_is_set_aside_and_never_overwritten(self):
         ring, other = self.filled(1), self.filled(2)
         self.copy_once(other, ring.rows)
-        self.assertRegex(self.copy_once(ring), r"\Aanel mirror: .* is not a copy of this ledger; it is in .*earlier.1 now.*\n\Z")
+        self.assertRegex(self.copy_once(ring), r"\Aanel mirror: .* is not a copy of this ledger; it was moved to .*earlier.1, .*\n\Z")
         self.assertEqual(texts(ring.rows / "earlier.1"), texts(other.data))
         change(ring.rows / "output.txt", b"message 7", b"massage 7")
         self.assertIn("differs", self.copy_once(ring))

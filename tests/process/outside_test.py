@@ -160,7 +160,7 @@ class Outside(unittest.TestCase):
             self.assertTrue(ended, "nobody noticed")
             for node in ended:
                 self.assertEqual(node.exit_code, 12, ring.log_tail(node.id))
-                self.assertIn("output.txt was changed while the ring ran", ring.log_tail(node.id).splitlines()[-1])
+                self.assertIn("output.txt was changed while the ring was running", ring.log_tail(node.id).splitlines()[-1])
             for node in ring.nodes:
                 node.kill()
             self.assertIn("rewritten from the journal: the output from byte 0 to ", self.repair(ring))
@@ -170,25 +170,25 @@ class Outside(unittest.TestCase):
             verify(self, ring)
 
     def test_a_node_exits_and_says_why_when_the_newest_segment_is_removed(self):
-        for _ in self.hands_while_it_runs(newest_segment, os.remove, "was removed while the ring ran", "put it back"):
+        for _ in self.hands_while_it_runs(newest_segment, os.remove, "was removed while the ring was running", "restore it"):
             pass
 
     def test_a_node_exits_and_says_why_when_the_newest_segment_is_shortened(self):
-        for _ in self.hands_while_it_runs(newest_segment, cut(8300), "was shortened to 8300 bytes", "put it back"):
+        for _ in self.hands_while_it_runs(newest_segment, cut(8300), "was shortened to 8300 bytes", "restore it"):
             pass
 
     def test_a_node_exits_and_says_why_when_the_ledger_is_removed(self):
-        for _ in self.hands_while_it_runs(".anel/ledger", os.remove, ".anel/ledger was removed", "put it back"):
+        for _ in self.hands_while_it_runs(".anel/ledger", os.remove, ".anel/ledger was removed", "restore it"):
             pass
 
     def test_the_ring_can_start_again_after_the_anel_folder_is_moved_away_and_back(self):
         for ring in self.hands_while_it_runs(".anel", lambda path: os.rename(path, path + ".old"),
-                                             "while the ring ran", "put it back"):
+                                             "while the ring was running", "restore it"):
             os.rename(path_in(ring, ".anel.old"), path_in(ring, ".anel"))
             self.goes_on(ring, 20)
 
     def test_a_node_exits_and_says_why_when_the_anel_folder_is_removed(self):
-        for _ in self.hands_while_it_runs(".anel", remove_folder, "while the ring ran", "put it back"):
+        for _ in self.hands_while_it_runs(".anel", remove_folder, "while the ring was running", "restore it"):
             pass
 
     def test_the_ring_goes_on_after_the_register_of_nodes_is_removed(self):
@@ -214,9 +214,9 @@ class Outside(unittest.TestCase):
             for node in ring.nodes:
                 line = ring.log_tail(node.id).splitlines()[-1]
                 if node.exit_code == 12:
-                    mapped = "anel: a file of .anel was shortened, or its disk failed, while it was mapped (SIGBUS)" in line
+                    mapped = "anel: a file in .anel was shortened, or its disk failed, while it was mapped (SIGBUS)" in line
                     self.assertTrue(mapped or "was shortened to 0 bytes" in line, line)
-                    self.assertIn("run anel verify" if mapped else "put it back", line)
+                    self.assertIn("run anel verify" if mapped else "restore it", line)
                 else:  # killed, or not yet come upon it
                     self.assertIn(node.exit_code, (None, -9), line)
                     node.kill()
@@ -271,7 +271,7 @@ class Outside(unittest.TestCase):
                         break  # the ring has lost the node that missed them
                     acked += 1
             # The others may come upon a consequence.
-            told = ".anel/checkpoint was removed or replaced while the ring ran: stop all nodes and put it back"
+            told = ".anel/checkpoint was removed or replaced while the ring was running: stop all nodes and restore it"
             wait_until(lambda: any(told in ring.log_tail(node.id) and node.exit_code == 12 for node in ring.nodes),
                        "a node misses them")
             self.assertIn(segment, numbers_in(ring, "journal"))
@@ -309,11 +309,11 @@ class Outside(unittest.TestCase):
             ("output.txt", cut(3), 12, "output.txt has 3 bytes", "anel repair /"),
             ("output.txt", edit_start, 12, "output.txt was changed somewhere in the", "anel repair /"),
             ("output.txt", replace, 12, "output.txt was replaced by another file", "--adopt"),
-            (".anel", shutil.rmtree, 12, "there is no ledger beside it", "put that back"),
+            (".anel", shutil.rmtree, 12, "there is no ledger beside it", "was removed, restore it"),
             (".anel/ledger", os.remove, 11, ".anel/ledger is missing", "also use a copy of that file"),
-            (".anel/journal", shutil.rmtree, 11, ".anel/journal is missing", "put it back"),
-            (newest_segment, os.remove, 11, "is missing", "put it back"),
-            (".anel/checkpoint", shutil.rmtree, 11, ".anel/checkpoint is missing", "put it back"),
+            (".anel/journal", shutil.rmtree, 11, ".anel/journal is missing", "restore it"),
+            (newest_segment, os.remove, 11, "is missing", "restore it"),
+            (".anel/checkpoint", shutil.rmtree, 11, ".anel/checkpoint is missing", "restore it"),
             (".anel/ledger", replace, 12, ".anel was copied or restored", "--adopt"),
         ]
         with Ring(BINARIES, nodes=1, settings=SHORT_SEGMENTS) as ring:

@@ -54,7 +54,7 @@ class Files(unittest.TestCase):
             ring.nodes[0].kill()
             done = ring.anel("rotate", "--timeout", "0.2")
             self.assertEqual(done.returncode, 1)
-            self.assertRegex(done.stderr, r"^anel rotate: .*may not be rotated\n$")
+            self.assertRegex(done.stderr, r"^anel rotate: .*may not have been rotated\n$")
 
     def test_where_clients_have_keys_rotate_needs_its_own_and_says_so(self):
         with RingWithKeys(nodes=1) as ring:

@@ -269,7 +269,7 @@ class DataFolder(AsRoot):
                      "sign data --signing-key signing.key --heads out/link", "key new bob data --out out/link/bob",
                      "read data --cursor-file out/link/cursor", "read data --cursor-file out/link", "up out/link/new",
                      "reset out/link --yes", "sign --new-key example.com/test --signing-key out/link/key"):
-            self.assertIn(f"link of uid {OWNER}", self.must(line, 2))
+            self.assertIn(f"link owned by uid {OWNER}", self.must(line, 2))
         self.assertEqual(os.listdir(self.top / "private"), [])
 
     def test_a_cursor_file_above_or_in_the_folder_changes_no_rights(self):

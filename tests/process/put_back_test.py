@@ -50,7 +50,7 @@ class PutBack(unittest.TestCase):
             later = [f"later {number}" for number in range(5)]
             for text in later:
                 push_text(ring, 1, text)
-            self.check_ends_and_starts_again(ring, sleeper, "was put back to an earlier state", ["first", *later])
+            self.check_ends_and_starts_again(ring, sleeper, "was rolled back to an earlier state", ["first", *later])
 
     def test_a_node_ends_if_the_segment_that_it_knows_was_put_back_and_has_other_rounds_after_it(self):
         self.check_sleeper(same_segment=True)
@@ -67,7 +67,7 @@ class PutBack(unittest.TestCase):
             os.rename(ring.data, ring.data + ".old")
             self.assertEqual(ring.anel("backup", ring.data + ".old", ring.data).returncode, 0)
             self.assertEqual(ring.anel("repair", "--adopt", ring.data).returncode, 0)
-            self.check_ends_and_starts_again(ring, node, "was moved, removed or replaced while this node ran", ["first"])
+            self.check_ends_and_starts_again(ring, node, "was moved, removed or replaced while this node was running", ["first"])
 
     def test_the_readers_of_a_folder_that_was_migrated_are_told_and_a_watch_ends(self):
         with Ring(BINARIES, nodes=1) as ring:

@@ -43,7 +43,7 @@ class Options(ReadingTest):
     def test_a_sequence_that_does_not_exist_yet_is_no_success(self):
         for text, shown in ("15", []), ("13..20", numbered(13, 14)), ("17..", []):
             self.assert_fails(self.everywhere(self.classic, "--raw", "--sequence", text), 1,
-                              "ends with sequence 14", shown)
+                              "ends at sequence 14", shown)
 
     def test_json_has_the_sequence_the_round_and_the_time_of_the_ring(self):
         for ring in self.rings:
@@ -139,7 +139,7 @@ class Options(ReadingTest):
         for feeds in ([f"localhost:{port}"], [f"127.0.0.1:{port}..{port}"], [f"127.0.0.1:{nobody},127.0.0.1:{port}"],
                       [f"127.0.0.1:{nobody}", f"127.0.0.1:{port}"]):
             self.assertEqual(self.must("read", *feeds, "--raw", "-n", 1), b"message 14\n")
-        self.assert_fails(run("read", f"127.0.0.1:{nobody}"), 4, "no node answers")
+        self.assert_fails(run("read", f"127.0.0.1:{nobody}"), 4, "no node is responding")
 
     def test_a_folder_that_does_not_exist_is_an_error_for_every_reader(self):
         missing = os.path.join(self.classic.folder, "missing")
@@ -243,7 +243,7 @@ class Scripts(ReadingTest):
             write()
             for words in ["read"], ["watch"], ["watch", "--help"]:
                 code, _, said = run(*words, self.ring.data, "--from", "start", "--cursor-file", self.cursor, stdout=full)
-                self.assert_fails((code, b"", said), 1, ": standard output cannot be written")
+                self.assert_fails((code, b"", said), 1, ": cannot write to standard output")
         self.assertTrue(self.must("read", self.ring.data, "--cursor-file", self.cursor) == read_output(self.ring))
 
     def test_a_cursor_file_serves_one_reader_at_a_time_also_through_a_link(self):
@@ -273,7 +273,7 @@ class Scripts(ReadingTest):
         reader.terminate()
         said = reader.communicate(timeout=TIMEOUT)[1]
         self.assertEqual(reader.returncode, 1)
-        self.assertRegex(said, b"stopped before the end|cannot be written")  # the signal may end a write
+        self.assertRegex(said, b"stopped before the end|cannot write to")  # the signal may end a write
 
 
 if __name__ == "__main__":

@@ -208,7 +208,7 @@ class Resume(Sending):
         os.mkdir(self.ring.data)
         self.ring.start()
         self.write(2)
-        try_until(lambda seconds: "is a node of another ring" in self.send("--timeout", str(seconds), code=1),
+        try_until(lambda seconds: "belongs to another ring" in self.send("--timeout", str(seconds), code=1),
                   "the node has answered", seconds=0.2)
         self.restart_at("acked", self.said())
         self.assert_all()

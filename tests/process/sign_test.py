@@ -78,7 +78,7 @@ class Heads(SigningTest):
         self.assertRegex(self.must("verify", ring.data, "--heads", self.heads, "--public-key", self.public),
                          rb"as signed: sequence 5\n.*\n.*classic.*\nnot checked, because its messages were deleted: .*/held 900\nclean")
         shutil.copy(self.desk / "other" / "checkpoint", self.heads / "held 100")
-        self.assert_caught(ring.data, "two roots for the same 3 messages")
+        self.assert_caught(ring.data, "different roots for the same 3 messages")
 
     def test_a_second_history_has_no_proof_from_a_held_head_and_fails_the_audit_after_its_messages_are_gone(self):
         ring = self.filled(0)
@@ -105,7 +105,7 @@ class Heads(SigningTest):
         self.assertEqual(verify(self.kept(6), self.must(*prove, self.kept(6)))[0], 0)
         self.assert_fails(run(*prove, second), 1, "cannot be read")
         shutil.copy(held, self.heads / "held")
-        self.assert_caught(ring.data, "two roots for the same 4 messages")
+        self.assert_caught(ring.data, "different roots for the same 4 messages")
 
     def test_two_histories_fail_the_audit_by_a_subtree_that_their_frontiers_share(self):
         ring = self.filled(0)
@@ -125,7 +125,7 @@ class Heads(SigningTest):
     def test_a_tree_that_was_begun_late_says_so(self):
         ring = self.filled(2)
         change(ring.file(1), b"message 3", b"massage")
-        self.assert_fails(run(*self.signing(ring.data)), 1, "sequences 3 to 4 cannot be read.*another folder.*--first 5")
+        self.assert_fails(run(*self.signing(ring.data)), 1, "sequences 3 to 4 cannot be read.*different --heads folder.*--first 5")
         shutil.rmtree(self.heads)
         self.assertEqual(self.sign(ring.data, "--first", 5), b"signed: sequences 5 to 14\n")
         change(ring.file(1), b"massage 3", b"message")
@@ -197,7 +197,7 @@ class Heads(SigningTest):
         restore("old")
         ring.write([b"other"] * 6)
         self.assertEqual(signer.wait(TIMEOUT), 1)
-        self.assert_fails(run(*self.signing(ring.data)), 1, "restored.*begin a new tree with another folder")
+        self.assert_fails(run(*self.signing(ring.data)), 1, "restored.*start a new tree in a different --heads folder")
         self.assertEqual((self.heads / "checkpoint").read_bytes(), newest)
         self.assertEqual(self.assert_caught(ring.data, "sequences 7 to 12")["vouched"], [(1, 6)])
         self.sign(ring.data, heads=self.desk / "new")
@@ -209,7 +209,7 @@ class Heads(SigningTest):
         self.assertEqual(os.stat(self.secret).st_mode & 0o777, 0o600)
         self.assertEqual((self.desk / "signing.key.pub").read_text(), self.public + "\n")
         for words, why in ((["sign", "--new-key", "a", "--signing-key", self.secret], "already exists"),
-                           (["sign", "--new-key", "a b", "--signing-key", self.heads], "allowed: .*without blanks"),
+                           (["sign", "--new-key", "a b", "--signing-key", self.heads], "allowed: .*other than spaces"),
                            (["sign", self.desk, "--signing-key", self.secret], "--heads is required"),
                            (["sign", self.desk, "--signing-key", f"{self.secret}.pub", "--heads", self.heads], "not a signing key"),
                            ([*self.signing(self.desk), "--until-end"], "no ledger"),
@@ -227,7 +227,7 @@ class Heads(SigningTest):
             ours.sendall(b"x")
         with theirs:
             self.assert_fails(run("verify", "--proof", "-", "--public-key", self.public, stdin=theirs), 1, "it is not a proof")
-        self.assert_fails(run(*self.signing(f"127.0.0.1:{free_ports(1)[0]}"), "--until-end"), 4, "no node answers")
+        self.assert_fails(run(*self.signing(f"127.0.0.1:{free_ports(1)[0]}"), "--until-end"), 4, "no node is responding")
 
 
 if __name__ == "__main__":

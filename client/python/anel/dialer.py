@@ -24,7 +24,7 @@ class Attempt:
     opened_at: float
     turn: int  # the index that the node had in `nodes`
     failed_turns: int  # the dialer's count when this attempt started
-    timeout_text: str = "no connection in time"  # the error to report if the attempt times out
+    timeout_text: str = "the connection timed out"  # the error to report if the attempt times out
 
 
 class Dialer:

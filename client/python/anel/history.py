@@ -42,8 +42,9 @@ class History:
             if self._ledger == self.known.ledger:
                 self._learn_nodes(self._living)
             return ""
-        what = "runs on a folder from before a restore" if is_former else "is a node of another ring"
-        return f"{self._dialer.node} {what}: it has ledger {ring.ledger:016x}, and this client {self.known.ledger:016x}"
+        what = "runs on a folder from before a restore" if is_former else "belongs to another ring"
+        return (f"{self._dialer.node} {what}: it has ledger {ring.ledger:016x}, "
+                f"but this client expects {self.known.ledger:016x}")
 
     def acked(self, ack: wire.Ack) -> None:
         self.known = wire.ClientCursor(self._ledger, ack.sequence, ack.hash)

@@ -42,7 +42,7 @@ def read_key(file: KeyFile) -> Key:
     """Reads a key file created by `anel key new`. Raises ValueError if it is unreadable or invalid."""
     path = Path(file)
     if not zmq.has("curve"):
-        raise ValueError("keys need a libzmq with CURVE, that is, one built with libsodium")
+        raise ValueError("keys require a libzmq with CURVE support (built with libsodium)")
     try:
         metadata = dict(_METADATA.findall(path.read_text()))
         public, own_secret = zmq.auth.load_certificate(path)
@@ -50,6 +50,6 @@ def read_key(file: KeyFile) -> Key:
         raise ValueError(f"{path} cannot be read as a key file: {error}") from None
     secret, server = own_secret or b"", metadata.get("server", "").encode()
     if not all(map(_IS_KEY, (public, secret, server))):
-        raise ValueError(f"{path} is incomplete: use the file that anel key new made for this client")
+        raise ValueError(f"{path} is incomplete: use the file that anel key new created for this client")
     ids = [one.strip() for one in metadata.get("ids", f"{path.stem}, {path.stem}/*").split(",")]
     return Key(public, secret, server, next((one for one in ids if one.endswith("*")), ids[0]))

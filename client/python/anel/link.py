@@ -186,7 +186,7 @@ def _why_gone(event: list[bytes], key: Key | None, opened_at: float) -> Disconne
         return Disconnected("this ring has no keys: connect without one", True)
     if no_detail and key is not None:
         return Disconnected("the node ended the handshake: it has too many connections, or the key is for another ring")
-    return Disconnected("the handshake failed: the node has too many connections, or this is not its port for clients")
+    return Disconnected("the handshake failed: the node has too many connections, or this is not its client port")
 
 
 def _greets_with_curve(endpoint: str, timeout: float) -> bool | None:

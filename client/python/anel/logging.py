@@ -106,7 +106,7 @@ class _Forwarder(Client):
     def _report_away(self) -> None:
         if not self.is_away:
             self.is_away = True
-            _say(f"the ring is away, and records wait in memory: {self._why_no_ack()}")
+            _say(f"the ring is unavailable, so records are buffered in memory: {self._why_no_ack()}")
 
     def _report_loss(self, error: Error) -> None:
         self._why = str(error)
@@ -172,7 +172,7 @@ class Handler(logging.Handler):
         if not isinstance(wait, bool):
             raise ValueError(f"wait is {wait!r}; it must be True or False")
         if not isinstance(timeout, (int, float)) or not 0 < timeout <= 86_400:
-            raise ValueError(f"timeout is {timeout!r}; it must be a number of seconds above 0, and a day at most")
+            raise ValueError(f"timeout is {timeout!r}; it must be a number of seconds greater than 0 and at most 86400")
         if client_id is not None:
             check_client_id(client_id)
             check_client_id(_id_of_process(client_id))
@@ -196,7 +196,7 @@ class Handler(logging.Handler):
         try:
             text = self.format(record)
             if sys.is_finalizing():
-                _say(f"could not deliver 1 record, which was logged while Python was ending: {text}")
+                _say(f"could not deliver 1 record, which was logged while Python was shutting down: {text}")
                 return
             message = packed(text.encode(errors="backslashreplace"), None)
             forwarder = self._present_forwarder()

@@ -51,7 +51,7 @@ class RoundText(NamedTuple):
             yield from self._parse(ledger)
         except ValueError:
             which = f"sequence {self.last}" if self.first == self.last else f"sequences {self.first} to {self.last}"
-            why = f"the text of round {self.round} is not what a ring writes"
+            why = f"the text of round {self.round} is corrupt"
             raise Unreadable("damaged", f"{which} cannot be read: {why}", self.last + 1) from None
 
     def _parse(self, ledger: str) -> Iterator[Message]:

@@ -51,7 +51,7 @@ class Name(Asker):
                 else:
                     self.has_fetched, self.committed, self.told = True, found, self._committing
                 return True
-        raise ValueError("an answer of another kind")
+        raise ValueError("the response does not match the request")
 
     def refused(self, error: Unreadable) -> None:
         raise error

@@ -124,7 +124,7 @@ def parse_nodes(nodes: str | Iterable[str]) -> list[Address]:
             raise ValueError(f"'{one}' is not a range of ports such as 127.0.0.1:5000..5004")
         addresses += [Address(first.host, port) for port in range(first.port, last + 1)]
     if not addresses:
-        raise ValueError("no nodes were specified; give at least one host:port, separated by commas")
+        raise ValueError("no nodes were specified; provide at least one host:port, separated by commas")
     return addresses
 
 
@@ -150,7 +150,7 @@ def checked_timeout(timeout: float | None) -> float | None:
 def check_process(process: int) -> None:
     """Raises RuntimeError in a forked child, which does not inherit the object's threads."""
     if os.getpid() != process:
-        raise RuntimeError(f"this object was made in process {process}, before a fork; make a new one in this process")
+        raise RuntimeError(f"this object was created in process {process} before a fork; create a new one here")
 
 
 def check_client_id(client_id: str) -> None:
@@ -158,4 +158,4 @@ def check_client_id(client_id: str) -> None:
     if not 1 <= size <= CLIENT_ID_BYTES_MAX:
         raise ValueError(f"the client id has {size} bytes; it must have 1 to {CLIENT_ID_BYTES_MAX}")
     if client_id.startswith("anon:"):
-        raise ValueError(f"client id '{client_id}': ids that begin with 'anon:' belong to the nodes")
+        raise ValueError(f"client id '{client_id}': ids that begin with 'anon:' are reserved for the nodes")

@@ -130,8 +130,8 @@ class Producer:
         """
         client = self._resumed_client()
         if number != self._next:
-            interrupted = "a post was interrupted: make a new producer"
-            due = interrupted if self._next is None else f"message {self._next} is due"
+            interrupted = "a post was interrupted; create a new producer"
+            due = interrupted if self._next is None else f"expected message {self._next}"
             raise Refused("out_of_order", f"{due}, not {number}")
         self._next = None  # if a signal handler raises, we cannot tell whether the message was queued
         try:
@@ -225,7 +225,7 @@ class Producer:
             self._state = _advanced(self._state._replace(last=session.durable), session)
             return
         if (gone := self._state.last - session.durable) > 0:
-            raise ResumeError("other_history", f"the ledger lacks the last {plural(gone, 'acked message')}")
+            raise ResumeError("other_history", f"the ledger is missing the last {plural(gone, 'acked message')}")
         if not self._state.instance and session.durable > 0:
             raise ResumeError("conflict", "another process has pushed under this client id")
         self._state = _advanced(self._state, session)
@@ -251,7 +251,8 @@ class Producer:
 
 
 def _stale_error(state: ProducerState, note: str = "") -> ResumeError:
-    why = f"the ring has acked {plural(state.durable, 'message')}, more than the program's data had: it was an old copy"
+    why = (f"the ring has acked {plural(state.durable, 'message')}, more than the program's data contains, "
+           "so that data is an old copy")
     return ResumeError("state_stale", f"{why}. To continue, store Producer.state_at(count){note}")
 
 

@@ -17,10 +17,10 @@ from .session_link import SessionLink
 HELLOS_IN_ROW_MAX = 3
 BUSY = "the node is temporarily not accepting messages"
 HINTS = {  # advice to append to temporary rejections
-    "disk_full": "free some space on the disk of the data folder",
-    "ledger_away": "check the servers that ANEL_LEDGER names on the nodes",
-    "no_ring": "anel status and anel doctor say why the node cannot reach the others",
-    "other_ledger": "check the addresses, and that your ring runs; only a new client goes to another ring",
+    "disk_full": "free some space on the data folder's disk",
+    "ledger_away": "check the servers in the nodes' ANEL_LEDGER",
+    "no_ring": "anel status and anel doctor show why the node cannot reach the others",
+    "other_ledger": "check the addresses and that your ring is running; to switch to another ring, create a new client",
     "too_many_sessions": "wait, or raise ANEL_SESSIONS on all nodes",
 }
 
@@ -101,7 +101,7 @@ class Session(SessionLink):
             case LookingUp(name):
                 self._dialer.attempts[link].timeout_text = f"the name '{name}' was not resolved in time"
             case LookedUp():
-                self._dialer.attempts[link].timeout_text = "no connection in time"
+                self._dialer.attempts[link].timeout_text = "the connection timed out"
             case Connected():
                 self._dialer.attempts[link].timeout_text = "no answer in time"
                 self._actions.append(Send(link, wire.ask_nodes()))
@@ -170,7 +170,7 @@ class Session(SessionLink):
             # The session is new or was used by an earlier instance. Continue numbering after its last message.
             backlog.acked = backlog.assigned = welcome.last
         elif welcome.last > backlog.assigned:
-            text = f"the session has messages up to {welcome.last}, this client sent no more than {backlog.assigned}"
+            text = f"the session has messages up to {welcome.last}, but this client sent only {backlog.assigned}"
             self._end(Unknown("conflict", text), Refused("conflict", text))
             return
         elif welcome.last < backlog.acked:  # the node missed this loss, because its index is damaged at our cursor

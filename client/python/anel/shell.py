@@ -40,12 +40,12 @@ def packed(text: Text, time: int | None) -> bytes:
         text = text.encode()
     elif not isinstance(text, bytes):
         if not isinstance(text, (bytearray, memoryview)):
-            raise TypeError(f"a message is str or bytes, not {type(text).__name__}")
+            raise TypeError(f"a message must be str or bytes, not {type(text).__name__}")
         text = bytes(text)
     if time is None:
         time = time_ns() // 1000
     elif not isinstance(time, int):
-        raise TypeError(f"a time is an integer (microseconds since 1970), not {type(time).__name__}")
+        raise TypeError(f"time must be an integer (microseconds since 1970), not {type(time).__name__}")
     elif not wire.TIMESTAMP_MIN <= time <= wire.TIMESTAMP_MAX:
         raise ValueError(f"time {time} does not fit into 64 bits")
     return wire.message(time, text)

@@ -50,7 +50,7 @@ class Cursor(NamedTuple):
     def parse(text: str) -> Cursor:
         found = _CURSOR.fullmatch(text.lower())
         if not found:
-            raise ValueError(f"'{text}' is not the cursor of a message")
+            raise ValueError(f"'{text}' is not a valid message cursor")
         return Cursor(found[1].replace("0" * 16, ""), int(found[2]), found[3])
 
     def __str__(self) -> str:
@@ -129,7 +129,7 @@ class Position:
                 sequences = [sequence for one in rounds for sequence in range(one.first, one.last + 1)]
                 parsed = (message for one in rounds for message in one.messages(cursor.ledger))
                 return self._take_messages(cursor, end, sequences, parsed)
-        raise ValueError("an answer of another kind")
+        raise ValueError("the response does not match the request")
 
     def refused(self, error: Unreadable) -> None:
         """Called with a permanent error after all nodes have failed. Raises it unless the reader can recover."""
@@ -156,7 +156,7 @@ class Position:
         expected = range(self._cursor.sequence + 1, after.sequence + 1)
         has_gap = after.sequence - self._cursor.sequence != len(sequences) or sequences != list(expected)
         if has_gap or self._cursor.ledger not in ("", after.ledger):
-            raise ValueError("it does not continue the cursor")
+            raise ValueError("the response does not start at the cursor")
         received: deque[Message] = deque()
         broken = None
         try:
@@ -229,7 +229,7 @@ class Asker:
                 del self._awaited[link]
             elif now >= since + UNREACHABLE_AFTER:
                 del self._awaited[link]
-                self._record_failure(self._dialer.attempts[link].node, "it does not answer")
+                self._record_failure(self._dialer.attempts[link].node, "no response")
         if self._dialer.link and self._asked_at is None:
             self._asked = self._dialer.link, now
             self._send(self._dialer.link, self._questions.request(), now)
@@ -298,7 +298,7 @@ class Asker:
                 case answer:
                     is_current = self._questions.take(answer)
         except NewerFormat:
-            return "its output has a format that is newer than this reader"
+            return "the output format is newer than this reader supports"
         except (ValueError, TypeError, OverflowError, msgpack.UnpackException):
             return "invalid feed response; is this the node's ANEL_FEED_PORT?"
         self._failed, self._refusal, self.error_text = set(), None, ""
@@ -318,7 +318,7 @@ class Asker:
             self._dialer.reset_backoff()
             self._questions.refused(refusal)
         else:
-            self.error_text = f"no node answers; last error: {feed}: {why}"
+            self.error_text = f"no node is responding; last error: {feed}: {why}"
 
 
 class Tailer(Asker):

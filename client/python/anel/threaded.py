@@ -22,7 +22,7 @@ from .shell import Shell
 
 Token = Union["Future[Durable]", "queue.SimpleQueue[Outcome]", None]  # for `push`, `send` and `post`, respectively
 # Only the main thread runs after the `atexit` hooks, so a destructor that waited for the client's thread would hang.
-TOO_LATE = "Python is ending, and the thread of a client cannot run any more"
+TOO_LATE = "Python is shutting down, so the client's thread can no longer run"
 
 
 class Threaded(Shell):
@@ -101,7 +101,7 @@ class Threaded(Shell):
 
     def _refuse_own_thread(self) -> None:
         if self._is_own_thread():
-            raise RuntimeError("a callback of a future cannot wait for the client: it runs on the client's own thread")
+            raise RuntimeError("a future's callback cannot wait for the client, because it runs on the client's thread")
 
     def _wait_for(self, condition: Callable[[], bool], timeout: float | None) -> bool:
         """@return whether the condition became true within `timeout` seconds."""

@@ -152,7 +152,7 @@ def unpack(frame: bytes, unicode_errors: str) -> Any:
             field = frame[begin : unpacker.tell()]
             fields[-1] = msgpack.unpackb(field, unicode_errors=unicode_errors, timestamp=_AS_DATETIME)
     if unpacker.tell() != len(frame):
-        raise ValueError("bytes follow the array")
+        raise ValueError("unexpected bytes after the array")
     return fields
 
 

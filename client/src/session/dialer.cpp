@@ -38,7 +38,7 @@ void Dialer::dial(Instant now, Actions& actions) {
     if (current_ != 0) end_turn();
     if (attempts_.size() == links_max) make_room(now, actions);
     current_ = ++last_opened_;
-    attempts_.push_back({current_, node(), now, turn_, failed_turns_, "no connection in time"});
+    attempts_.push_back({current_, node(), now, turn_, failed_turns_, "the connection timed out"});
     due_ = now + length_of_turn();
     actions.emplace_back(OpenLink{current_, node()});
 }

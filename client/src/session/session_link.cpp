@@ -39,7 +39,7 @@ void Session::step(const Input& input, LinkNumber link, Instant now, Actions& ac
                    [&](const LookingUp& host) {
                        attempt->timeout_text = fmt::format("the name '{}' was not resolved in time", host.name);
                    },
-                   [&](const LookedUp&) { attempt->timeout_text = "no connection in time"; },
+                   [&](const LookedUp&) { attempt->timeout_text = "the connection timed out"; },
                    [&](const Connected&) {
                        attempt->timeout_text = "no answer in time";
                        actions.emplace_back(SendFrame{link, Blob::of(encode(NodesRequest{}))});

@@ -83,11 +83,12 @@ void Session::learn_nodes(const std::vector<std::string>& living) {
 void Session::on_reply(const NodesReply& ring, Instant now, Actions& actions) {
     if (cursor_.ledger == LedgerId{}) cursor_.ledger = ring.ledger;
     const auto other_ledger = [&](std::string_view what) {
-        return ClientError{Code::other_ledger, fmt::format("{} {}: it has ledger {:016x}, and this client {:016x}",
-                                                           node(), what, ring.ledger.value, cursor_.ledger.value)};
+        return ClientError{Code::other_ledger,
+                           fmt::format("{} {}: it has ledger {:016x}, but this client expects {:016x}", node(), what,
+                                       ring.ledger.value, cursor_.ledger.value)};
     };
     if (!are_related(ring.ledger, cursor_.ledger)) {
-        pass_over(other_ledger("is a node of another ring"), now, actions);
+        pass_over(other_ledger("belongs to another ring"), now, actions);
     } else if (former_ledgers_.contains(ring.ledger)) {
         pass_over(other_ledger("runs on a folder from before a restore"), now, actions);
     } else {

@@ -36,7 +36,7 @@ std::vector<Blob> OwnClient::text_arrived(const ClientArrived& arrived) {
     if (!waiting_.empty() && waiting_bytes_ + has + text.size() > limits.window_bytes)
         return refuse(RejectCode::busy, "try again in a moment");
     if (const auto wait = rates_.take(sender, arrived.rate, text.size(), context_.now.steady).count(); wait > 0) {
-        return refuse(RejectCode::busy, fmt::format("{} may push {} bytes a second; try again in {} ms", sender.name,
+        return refuse(RejectCode::busy, fmt::format("{} may push {} bytes per second; try again in {} ms", sender.name,
                                                     arrived.rate, wait));
     }
     const bool numbered = greeting_ == Greeting::welcomed;
@@ -120,8 +120,9 @@ void OwnClient::record_sequences(const RoundResult& result) {
 
 void OwnClient::give_up(std::optional<ClientSequence> first_unbid, RejectCode code, const std::string& why) {
     const TextError refused{code, why};
-    const TextError unknown{RejectCode::unknown, fmt::format("the text may have been written, or may still be ({}: {})",
-                                                             name_of(code), why)};
+    const TextError unknown{
+        RejectCode::unknown,
+        fmt::format("the text may have been written, or may be written later ({}: {})", name_of(code), why)};
     for (const auto& waiting : std::exchange(waiting_, {})) {
         const bool is_unbid = waiting.sequence.value == 0 || (first_unbid && waiting.sequence >= *first_unbid);
         context_.act(ReplyClient{waiting.connection, is_unbid ? refused : unknown});

@@ -85,7 +85,8 @@ bool Pushes::refuse_by_session(NodeClient& client, ClientSequence first) {
         // outcome is unknown.
         const bool own = client.connection == own_connection();
         answers_.reject(client, first, own ? RejectCode::unknown : RejectCode::hello_first,
-                        "the session of this client id ended, and this node does not know what it wrote last");
+                        "the session of this client id ended, and this node does not know the client's last written "
+                        "message");
         return true;
     }
     if (first.value != 0 && first <= session->inherited) {

@@ -57,7 +57,7 @@ Result<bool> LedgerFile::create(FileSystem& files, const Folders& folders, const
 
 Result<void> LedgerFile::check_name(const Folders& folders) const {
     if (!status_if_same(folders.data.get(), ".anel/ledger", present_.inode)) {
-        return modified_externally(".anel/ledger was removed or replaced while the ring ran",
+        return modified_externally(".anel/ledger was removed or replaced while the ring was running",
                                    hints::put_back(folders.path));
     }
     return {};

@@ -286,7 +286,7 @@ tl::unexpected<Error> Segment::damaged(std::uint64_t slot, std::uint64_t offset,
                              header_.base_round + slot, header_.number, slot, offset, why);
     if (slot <= final_slots_.value_or(durable())) return ledger_damaged(std::move(cause), hints::good_copy);
     return failure(ErrorCode::sync_failed, std::move(cause),
-                   "the disk has lost a write that was not synced yet; check the disk, and start again");
+                   "the disk has lost a write that was not synced yet; check the disk, and restart the node");
 }
 
 }  // namespace anel

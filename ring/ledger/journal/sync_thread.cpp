@@ -180,9 +180,9 @@ Result<Round> SyncThread::sync(Watched& watched, Round decided) {
     // Check for missing rounds only after the sync, so that a disk failure is not mistaken for a restore.
     if (last < decided) {
         return modified_externally(
-            fmt::format("{} was put back to an earlier state while this node ran, and has lost round {}", name,
-                        decided.value),
-            "run anel verify, and start this node again");
+            fmt::format("{} was rolled back to an earlier state while this node was running, and has lost round {}",
+                        name, decided.value),
+            "run anel verify, and restart this node");
     }
     const auto took = env().now() - begun;
     // Only a grant may drop the cached pages, because the holder may be appending a record to the last page.

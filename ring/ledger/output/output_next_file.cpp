@@ -23,7 +23,7 @@ Result<void> OutputWriter::check_next() const {
     struct statx status{};
     const bool exists = env().status(data_, rotated.c_str(), AT_SYMLINK_NOFOLLOW, STATX_INO, status) == 0;
     if (exists && status.stx_ino != identity().inode) {
-        return modified_externally(fmt::format("{} is in the way: output.txt gets that name when a new file is started",
+        return modified_externally(fmt::format("{} is in the way: the next rotation renames output.txt to that name",
                                                (path_ / rotated).string()),
                                    "move it away");
     }

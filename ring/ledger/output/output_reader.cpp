@@ -145,7 +145,7 @@ Result<OutputReader> OutputReader::open_without_newest(FileSystem& files, const 
 
 Result<void> OutputReader::open_up_to(const OutputFile& file) {
     if (file.number > newest().number && !ANEL_TRY(open_newest())) {
-        return modified_externally("output.txt was removed while the ring ran");
+        return modified_externally("output.txt was removed while the ring was running");
     }
     // At most one file can be missing from the manifest, because each file is added before the next one is started.
     return file.number > newest().number + 1 ? manifest_is_cut(path_) : Result<void>{};

@@ -20,7 +20,7 @@ Result<std::optional<OutputWriter>> OutputWriter::open(FileSystem& files, const 
 
 Result<OutputWriter> OutputWriter::reopen(FileSystem& files, const Folders& folders) {
     auto output = ANEL_TRY(open(files, folders));
-    if (!output) return modified_externally("output.txt was removed while the ring ran");
+    if (!output) return modified_externally("output.txt was removed while the ring was running");
     return std::move(*output);
 }
 
@@ -196,14 +196,14 @@ Result<void> OutputWriter::drop_cache_from(std::uint64_t offset) const {
 Result<std::uint64_t> OutputWriter::checked_size(std::uint64_t bytes) const {
     const auto status = status_if_same(data_, output_name, identity().inode);
     if (!status) {
-        return modified_externally("output.txt was removed or replaced while the ring ran",
-                                   hints::adopt(path_, "put the old file back, or "));
+        return modified_externally("output.txt was removed or replaced while the ring was running",
+                                   hints::adopt(path_, "restore the original file, or "));
     }
     const std::uint64_t least = bytes - std::min(bytes, newest().base);
     const auto size = status->bytes;
     if (size < least) {
         return modified_externally(
-            fmt::format("output.txt was shortened to {}, {} were written", plural(size, "byte"), least),
+            fmt::format("output.txt was shortened to {}, but {} were written", plural(size, "byte"), least),
             hints::repair(path_));
     }
     return size;
@@ -218,7 +218,8 @@ Result<void> OutputWriter::check_end(std::uint64_t bytes) const {
     const std::uint64_t written = bytes - std::min(bytes, newest().base);
     if (size <= written) return {};
     return modified_externally(
-        fmt::format("output.txt has {} bytes, {} were written; another program appended to the file", size, written),
+        fmt::format("output.txt has {} bytes, but only {} were written; another program appended to the file", size,
+                    written),
         hints::cut_off(path_, written));
 }
 

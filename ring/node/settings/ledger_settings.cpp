@@ -32,8 +32,8 @@ std::string difference_text(const Settings& node, const OutputSettings& stored) 
     }
     if (given.empty()) return {};
     return fmt::format(
-        "this node was given {}, but the ledger has {}, which takes precedence: remove it from the node, or change the "
-        "ledger with anel settings {}{}",
+        "this node was given {}, but the ledger has {}, which takes precedence: remove the setting from the node, or "
+        "change the ledger with anel settings {}{}",
         fmt::join(given, ", "), fmt::join(used, ", "), node.data, flags);
 }
 
@@ -61,13 +61,13 @@ std::vector<std::string> warnings_about(const Settings& node, const OutputSettin
     std::vector<std::string> lines;
     if (node.given.contains("format") && node.format != node.node.format) {
         lines.push_back(
-            fmt::format("this node was given ANEL_FORMAT={}, but the ledger has {}, and a format never changes: remove "
-                        "the setting, or start a new ledger in another data folder",
+            fmt::format("this node was given ANEL_FORMAT={}, but the ledger has {}, and the format cannot be changed: "
+                        "remove the setting, or start a new ledger in another data folder",
                         name_of(node.format), name_of(node.node.format)));
     }
     if (auto line = difference_text(node, stored); !line.empty()) lines.push_back(std::move(line));
     if (stored.rotation_in_force() != node.node.rotation) {
-        lines.emplace_back("the ledger's rotation was changed, and this node still uses the old one: restart it");
+        lines.emplace_back("the ledger's rotation was changed, but this node still uses the old settings: restart it");
     }
     return lines;
 }

@@ -68,8 +68,8 @@ Result<std::size_t> connections_that_fit() {
     if (files.rlim_cur == RLIM_INFINITY) return std::numeric_limits<std::size_t>::max();
     if (files.rlim_cur < own_files + connections_least) {
         return failure(ErrorCode::bad_configuration,
-                       fmt::format("this process may have {} files open; a node needs at least {} (ulimit -n, or "
-                                   "LimitNOFILE of the service)",
+                       fmt::format("this process is limited to {} open files, but a node needs at least {} (ulimit "
+                                   "-n, or LimitNOFILE of the service)",
                                    files.rlim_cur, own_files + connections_least));
     }
     return files.rlim_cur - own_files;

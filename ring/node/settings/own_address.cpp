@@ -39,8 +39,8 @@ std::string landmark_of(const Settings& settings) {
 Result<void> check_advertise(const Settings& settings, const std::string& own_host) {
     if (settings.advertise.empty() || settings.bind.empty() || listens_at(settings.bind, own_host)) return {};
     return failure(ErrorCode::bad_configuration,
-                   fmt::format("advertise (ANEL_ADVERTISE) = {}: others would connect to {}, and this node listens on "
-                               "{} only; allowed: the address of ANEL_BIND, or leave one of the two out",
+                   fmt::format("advertise (ANEL_ADVERTISE) = {}: others would connect to {}, but this node listens on "
+                               "{} only; allowed: the address of ANEL_BIND, or unset one of the two settings",
                                settings.advertise, own_host, settings.bind));
 }
 

@@ -99,7 +99,7 @@ Result<BackupReport> copy_snapshot(const LedgerSnapshot& snapshot, const LedgerV
     source.last_sequence = snapshot.end.sequence;
     ANEL_TRY(audit_contents(from, output, source));
     if (!source.findings.empty())
-        return modified_externally(source.findings.front().text, "put a good copy of it back");
+        return modified_externally(source.findings.front().text, "restore an intact copy of the file");
     auto to = ANEL_TRY(with_permissions_for(target, [&] { return open_folder_to_read(target); }));
     ANEL_TRY(with_permissions_for(target, [&] { return make_inner_folders(files, to); }));
     ANEL_TRY(copy_checkpoint(files, snapshot, to));
@@ -151,7 +151,7 @@ Result<void> make_empty_folder(FileSystem& files, const std::filesystem::path& t
     if (!made && error != EEXIST) problem.assign(error, std::generic_category());
     if (problem || !empty) {
         return failure(ErrorCode::bad_configuration,
-                       fmt::format("{} cannot hold a backup: it must be an empty folder, or the name of a new one{}",
+                       fmt::format("{} cannot hold a backup: it must be an empty folder or not exist yet{}",
                                    target.string(), problem ? " (" + problem.message() + ")" : ""));
     }
     if (!made) {

@@ -25,7 +25,7 @@ namespace fs = std::filesystem;
 /// This marker exists in `.anel` during the first run. It tells the next run that the partial contents may be deleted.
 constexpr const char* first_run = "first-backup";
 
-constexpr const char* new_target = "keep it, and back up into a new folder";
+constexpr const char* new_target = "keep this backup, and back up into a new folder";
 
 /// The ledger that is backed up.
 struct Original {
@@ -117,7 +117,7 @@ Result<BackupReport> make_first(FileSystem& files, const fs::path& folder, const
         return failure(ErrorCode::bad_configuration,
                        fmt::format("{} is neither empty nor a backup; an adopted backup counts as a data folder",
                                    target.path.string()),
-                       "name a new folder");
+                       "specify a new folder");
     }
     auto original = ANEL_TRY(hold_original(files, folder));
     auto report = fill_target(files, original, target, progress);
@@ -129,8 +129,8 @@ Result<BackupReport> make_first(FileSystem& files, const fs::path& folder, const
 
 tl::unexpected<Error> other_history(const Folders& source, const DurableRounds& old) {
     return failure(ErrorCode::bad_configuration,
-                   fmt::format("{} holds another history: {} does not have its round {} (sequence {}), so one of them "
-                               "was restored or put back",
+                   fmt::format("{} holds a different history: {} does not have its round {} (sequence {}), so one of "
+                               "them was restored or rolled back",
                                old.ledger().folders.path.string(), source.path.string(), old.last_round().value,
                                old.last_sequence().value),
                    new_target);
@@ -187,7 +187,7 @@ Result<void> check_same_history(FileSystem& files, Original& original, DurableRo
             ErrorCode::try_again,
             fmt::format("nothing was backed up: the replica in {} is behind its backup (sequence {} of {})",
                         source.path.string(), original.snapshot.end.sequence.value, old.last_sequence().value),
-            "start its node, and run this again when it has caught up");
+            "start its node, and try again when the node has caught up");
     }
     ANEL_TRY(check_no_gap(original, old));
     if (!manifest.is_trimmed(file.number) && manifest.file(file.number).base != file.base)
@@ -214,7 +214,7 @@ Result<void> check_continues(FileSystem& files, Original& original, DurableRound
         return failure(ErrorCode::bad_configuration, fmt::format("{} cannot be its own backup", where));
     if (const auto id = backup.file.identity().id; id != source.file.identity().id) {
         return failure(ErrorCode::bad_configuration,
-                       fmt::format("{} holds another ledger than {}, which {}", where, source.folders.path.string(),
+                       fmt::format("{} holds a different ledger from {}, which {}", where, source.folders.path.string(),
                                    source.file.identity().left(id) ? "was restored or adopted since"
                                                                    : "was reset, or belongs to another ring"),
                        new_target);

@@ -45,7 +45,7 @@ Result<std::vector<Folders>> prepare_targets(FileSystem& files, const std::files
         auto folders = ANEL_TRY(open_folder_to_read(target));
         if (ANEL_TRY(has_marker(folders, Marker::unfinished))) {
             return failure(ErrorCode::bad_configuration,
-                           fmt::format("{} is named twice: each machine needs its own copy", target.string()));
+                           fmt::format("{} is specified twice: each machine needs its own copy", target.string()));
         }
         ANEL_TRY(put_marker(files, folders, Marker::unfinished));
         prepared.push_back(std::move(folders));

@@ -77,7 +77,7 @@ private:
             if (std::ranges::any_of(names,
                                     [](const auto& name) { return name != "lost+found" && !is_hidden_name(name); }))
                 return unusable(path.string() + " is not empty, and a restore never overwrites files",
-                                "move it aside, or name a new folder");
+                                "move it aside, or specify a new folder");
             ANEL_TRY(put_marker(files_, folder_, Marker::unfinished, unfinished_restore));
         }
         marker_ = ANEL_TRY(open_existing(files_, folder_.data.get(), name_of(Marker::unfinished), O_RDONLY));
@@ -176,7 +176,7 @@ private:
                 fmt::format("{} cannot be restored: {}",
                             listed.is_listed() ? sequences_text(listed.first, listed.end.sequence) : "the backup",
                             error.cause),
-                fmt::format("replace the bad files in {}, and run this again", options_.backup.string())};
+                fmt::format("replace the bad files in {}, and try again", options_.backup.string())};
     }
 
     const RestoreOptions& options_;

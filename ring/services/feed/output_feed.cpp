@@ -171,8 +171,8 @@ private:
         const auto why_stale = options_.why_stale();
         if (why_stale.empty()) return {};
         return read_failure(ReadFault::unreachable,
-                            fmt::format("this node cannot know whether there are more messages, because {}: read from "
-                                        "another node, or from its folder",
+                            fmt::format("this node cannot determine whether there are more messages, because {}: read "
+                                        "from another node, or from its folder",
                                         why_stale));
     }
 
@@ -180,8 +180,8 @@ private:
         if (port_.has_stale_keys()) return read_failure(ReadFault::unreachable, keys_are_stale);
         if (options_.needs_key && !sender.is_key) {
             return read_failure(ReadFault::unreadable,
-                                "this feed needs a key, because ANEL_READ_ACCESS is restricted: make one with anel key "
-                                "new, or read from the data folder");
+                                "this feed needs a key, because ANEL_READ_ACCESS is restricted: create one with anel "
+                                "key new, or read from the data folder");
         }
         if (const auto* commit = std::get_if<CommitCursor>(&request)) {
             std::unique_lock<std::mutex> claim;

@@ -20,10 +20,10 @@ std::optional<Refusal> WaitingReaders::add_request(const Connection& from, const
     for (const auto& one : waiting_) most = std::max(most, ++counts[one.sender]);
     const auto newest =
         std::find_if(waiting_.rbegin(), waiting_.rend(), [&](auto& one) { return counts[one.sender] == most; });
-    Refusal refusal{
-        std::move(newest->from),
-        {ReadFault::too_many_readers,
-         fmt::format("{} readers wait here, and no more are allowed: read from another node", readers_max_)}};
+    Refusal refusal{std::move(newest->from),
+                    {ReadFault::too_many_readers,
+                     fmt::format("{} readers are already waiting here, which is the maximum: read from another node",
+                                 readers_max_)}};
     waiting_.erase(std::next(newest).base());
     return refusal;
 }
@@ -46,8 +46,8 @@ std::vector<Refusal> WaitingReaders::serve_due(Sequence end, std::uint64_t capac
         } else if (has_news) {
             refused.push_back({std::move(one.from),
                                {ReadFault::too_many_readers,
-                                "other readers have not read what was sent to them, and there is no capacity left: "
-                                "read from another node"}});
+                                "this node's send buffers are full because other readers are slow: read from another "
+                                "node"}});
         } else {
             read->bytes = 0;  // send an empty response as a heartbeat
             serve(one);

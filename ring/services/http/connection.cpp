@@ -194,7 +194,8 @@ private:
         const bool needs_more = error == http::error::need_more;
         if (error == http::error::header_limit || header_bytes_ > header_bytes_max ||
             (needs_more && input_.size() > header_bytes_max)) {
-            refuse(plain_answer(431, fmt::format("the headers of a request may have {} bytes", header_bytes_max)));
+            refuse(plain_answer(
+                431, fmt::format("the request headers are too large; the limit is {} bytes", header_bytes_max)));
         } else if (error && !needs_more) {
             refuse(plain_answer(400, "this is not an HTTP request: " + error.message()));
         }
@@ -219,7 +220,7 @@ private:
             return parser_->is_done() ? answer(*ready) : refuse(*ready);
         const auto coding = headers[http::field::transfer_encoding];
         if (!coding.empty() && !boost::beast::iequals(coding, "chunked"))
-            return refuse(plain_answer(400, "the only Transfer-Encoding that is allowed is chunked"));
+            return refuse(plain_answer(400, "the only Transfer-Encoding supported is chunked"));
         if (parser_->content_length().value_or(0) > all_.options_.body_bytes_max) return refuse_large_body();
 
         handler_ = std::get<HttpHandler>(std::move(route.action));

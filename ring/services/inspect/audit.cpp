@@ -74,7 +74,8 @@ private:
         checkpoint_ = ANEL_TRY(newest_checkpoint(view_.files, view_.folders, view_.id()));
         if (checkpoint_) report_.checkpoint = checkpoint_->mark.round;
         if (checkpoint_ ? checkpoint_->mark == untrimmed_.mark : !untrimmed_.mark) return {};
-        if (ANEL_TRY(view_.newest_mark()) != untrimmed_.mark) return try_again("another checkpoint was made meanwhile");
+        if (ANEL_TRY(view_.newest_mark()) != untrimmed_.mark)
+            return try_again("another checkpoint was created during the read");
         const auto damage = checkpoint_is_damaged(view_.folders).value();
         report_.add({.kind = FindingKind::sessions, .text = damage.cause, .hint = damage.hint.text});
         return {};
@@ -99,8 +100,8 @@ private:
         report_.awaits_recovery = newest != nullptr && (newest->from_earlier_boot() || is_torn_.value_or(false));
         if (untrimmed_.mark && at_.round < untrimmed_.mark->round) {
             return ledger_damaged(
-                fmt::format("the journal ends with round {}, and a checkpoint has round {}: the "
-                            "files in {}/.anel are from different times",
+                fmt::format("the journal ends with round {}, but a checkpoint has round {}: the files in {}/.anel are "
+                            "from different times",
                             at_.round.value, untrimmed_.mark->round.value, view_.folders.path.string()),
                 hints::good_copy);
         }
@@ -112,7 +113,7 @@ private:
                     "{}/output.txt does not match the journal at the expected offsets: something was inserted or "
                     "removed before byte {}, or the file and .anel are from different times",
                     view_.folders.path.string(), journal_begin_.offset),
-                "put the right file back, or begin a new ledger (reference/restoring.md)");
+                "restore the correct file, or start a new ledger (reference/restoring.md)");
         }
         return check_end(newest);
     }
@@ -153,8 +154,8 @@ private:
             report_.add({.kind = FindingKind::trailing,
                          .bytes = after,
                          .text = text + ", and they match no journal record",
-                         .hint = "this unacked text is typical of a disk failure: start a node, which "
-                                 "turns them into blanks"});
+                         .hint = "this unacked text is typical of a disk failure: start a node to replace it with "
+                                 "blanks"});
             return {};
         }
         const auto& folder = view_.folders.path;
@@ -223,7 +224,7 @@ private:
             found = ANEL_TRY(difference(record.text, header.output_offset));
         }
         if (found && last && ANEL_TRY(find_untrimmed_journal(view_)).newest != segment.number()) {
-            return try_again("a grant has decided meanwhile whether the last record counts");
+            return try_again("a new epoch settled the last record during the read");
         }
         const BytesView actual =
             found ? ANEL_TRY(text_.get(read_, header.output_offset, record.text.size())) : as_bytes(record.text);

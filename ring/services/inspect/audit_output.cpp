@@ -63,15 +63,16 @@ void explain_finding(AuditFinding& finding, const OutputReader& output, const st
     if (finding.kind == index_differs || finding.kind == index_lost) {
         finding.text = fmt::format("{} is damaged or missing (rounds {} to {})", index_name(finding.file),
                                    finding.first_round.value, finding.last_round.value);
-        finding.hint = "put it back, or " + finding.hint;
+        finding.hint = "restore it, or " + finding.hint;
     } else if (finding.kind == word_index) {
         finding.text = fmt::format("{} is not the word index of {}, so a search may be slow or miss messages",
                                    word_index_name(finding.file), archive_name(finding.file));
         finding.hint = "delete it, and a node will rebuild it";
     } else if (finding.kind == differs) {
-        finding.text = sequences.empty() ? fmt::format("byte {} of the output should be blank", begin)
-                                         : fmt::format("{}: byte {} of the output is not what round {} wrote there",
-                                                       sequences, begin, finding.first_round.value);
+        finding.text = sequences.empty()
+                           ? fmt::format("byte {} of the output should be blank", begin)
+                           : fmt::format("{}: byte {} of the output differs from what round {} wrote there", sequences,
+                                         begin, finding.first_round.value);
     } else {
         const auto& file = output.manifest().file(finding.file);
         const auto* what = finding.kind == changed ? "was changed in"
@@ -95,7 +96,7 @@ Result<void> audit_manifest(const Folders& folders, const OutputReader& output, 
             continue;
         report.add({.kind = FindingKind::file_expired,
                     .is_fault = false,
-                    .text = name + " was put back after retention had removed it, and is neither checked nor read",
+                    .text = name + " was restored after retention had removed it, and is neither checked nor read",
                     .hint = "read it with zstdcat or cat, or run anel read on the backup that it came from"});
     }
     std::optional<std::uint64_t> gone;
@@ -116,7 +117,7 @@ Result<void> audit_manifest(const Folders& folders, const OutputReader& output, 
             report.add({.kind = FindingKind::file_missing,
                         .text = (report.is_backup ? describe_rotated(manifest, *missing) : rotated_name(*missing)) +
                                 " is missing, although older and newer files exist",
-                        .hint = "put it back, or remove all older files too"});
+                        .hint = "restore it, or remove all older files too"});
             report.removed_files = report.removed_bytes = 0;  // count only files deleted from the start
         }
         // A file may be too short after a power cut, until the ring restarts. The text check reports that case.
@@ -125,15 +126,15 @@ Result<void> audit_manifest(const Folders& folders, const OutputReader& output, 
             report.slow_archives += end->has_table ? 0 : 1;
             if (*size < bytes || (*size == bytes && end->is_clean)) continue;
             const auto archive = archive_name(file.number);
-            report.add(
-                {.kind = FindingKind::file_extra,
-                 .text = archive + " contains more text than the ring wrote, or is damaged after its text",
-                 .hint = fmt::format("put a good copy back, or unpack it (zstd -dc {0} | head -c {1} > {2} && rm {0})",
-                                     archive, bytes, name)});
+            report.add({.kind = FindingKind::file_extra,
+                        .text = archive + " contains more text than the ring wrote, or is damaged after its text",
+                        .hint = fmt::format(
+                            "restore an intact copy, or unpack it (zstd -dc {0} | head -c {1} > {2} && rm {0})",
+                            archive, bytes, name)});
         } else if (*size > bytes) {
             report.add({.kind = FindingKind::file_extra,
-                        .text = fmt::format("{} has {}, the ring wrote {}", name, plural(*size, "byte"), bytes),
-                        .hint = fmt::format("cut off the rest (truncate -s {} {})", bytes, name)});
+                        .text = fmt::format("{} has {}, but the ring wrote {}", name, plural(*size, "byte"), bytes),
+                        .hint = fmt::format("remove the extra bytes (truncate -s {} {})", bytes, name)});
         }
     }
     return {};

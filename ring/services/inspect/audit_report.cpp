@@ -50,7 +50,7 @@ std::vector<std::string> describe(const AuditReport& report) {
             if (!finding.is_fault || finding.line() == *report.difference) continue;
             // Always show the error that stopped the audit, even though it comes last.
             if (lines.size() < faults_max || finding.kind == FindingKind::damaged) say(finding.line());
-            else if (lines.size() == faults_max) say("... and more, which --json lists");
+            else if (lines.size() == faults_max) say("... and more (use --json to list all)");
         }
         say(fmt::format("DIFFERS: {}", *report.difference));
         return lines;
@@ -103,9 +103,9 @@ std::vector<std::string> describe(const AuditReport& report) {
         if (finding.kind == trailing || finding.kind == file_expired) say(finding.line());
     }
     if (report.is_of_replica) {
-        say("backup: a node with ANEL_LEDGER starts on this folder as it is; a standalone ring needs anel restore");
+        say("backup: a node with ANEL_LEDGER can start directly on this folder; a standalone ring needs anel restore");
     } else if (report.is_backup) {
-        say("backup: anel restore makes a data folder from it; anel repair --adopt converts it in place");
+        say("backup: anel restore creates a data folder from it; anel repair --adopt converts it in place");
     }
     say("clean: output and ledger agree");
     return lines;

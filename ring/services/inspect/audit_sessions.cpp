@@ -14,12 +14,13 @@ std::optional<std::string> fault_of(const SessionChange& change, const SessionEn
         return fmt::format("client {} is recorded as being ahead of the round", client);
     }
     if (!change.runs.empty() && change.runs.back().end() != now.sequence.next()) {
-        return fmt::format("the sequences of client {} do not end with that of its last message", client);
+        return fmt::format("the sequences of client {} do not end with the sequence of its last message", client);
     }
     if (!before) return std::nullopt;
     if (now.session_epoch < before->session_epoch ||
         (now.session_epoch == before->session_epoch && now.instance != before->instance)) {
-        return fmt::format("client {} has an older session epoch, or another instance in the same one", client);
+        return fmt::format("client {} has an older session epoch, or a different instance in the same session epoch",
+                           client);
     }
     if (now.last < before->last || now.sequence < before->sequence) {
         return fmt::format("client {} goes back from message {} to {}", client, before->last.value, now.last.value);
@@ -58,7 +59,7 @@ std::optional<std::string> SessionAudit::take(Round round, Sequence first, std::
     if (all_known) {
         ++counted_rounds_;
         if (written != count)
-            return fmt::format("it has {}, its clients advanced by {}", plural(count, "message"), written);
+            return fmt::format("it has {}, but its clients advanced by {}", plural(count, "message"), written);
     }
     return std::nullopt;
 }
@@ -77,7 +78,8 @@ std::optional<std::string> SessionAudit::compare(const Snapshot& snapshot) {
     for (const auto& [client, session] : snapshot.sessions) {
         if (!table_.contains(client)) {
             if (complete_) {
-                return fmt::format("checkpoint {} has client {}, the journal does not", snapshot.round.value, client);
+                return fmt::format("checkpoint {} has client {}, but the journal does not", snapshot.round.value,
+                                   client);
             }
             table_.emplace(client, session);
         }

@@ -154,7 +154,7 @@ Result<void> check_restorable(const AuditReport& report) {
     if (faults.empty()) return {};
     if (faults.size() > shown_max) {
         faults.resize(shown_max);
-        faults.emplace_back("and more, which anel verify lists");
+        faults.emplace_back("and more (run anel verify to list all)");
     }
     return modified_externally(fmt::format("the backup is incomplete: {}", fmt::join(faults, "; ")), accept_loss_hint);
 }

@@ -51,7 +51,7 @@ inline constexpr const char* verified_marker = "verified";
 [[nodiscard]] std::string describe_rotated(const Manifest& manifest, std::uint64_t number);
 
 inline constexpr const char* accept_loss_hint =
-    "replace the bad files and run this again, or restore without them with --accept-loss";
+    "replace the bad files and try again, or restore without them with --accept-loss";
 /// Fails with `modified_externally`, listing the first few faults, if restoring this backup would lose data. Always
 /// succeeds for a folder that is not a backup.
 [[nodiscard]] Result<void> check_restorable(const AuditReport& report);

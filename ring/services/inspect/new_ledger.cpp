@@ -28,8 +28,7 @@ Result<void> accept_text(FileSystem& files, const Folders& fresh, const OutputRe
                       .round = {}};
     const auto accept = [&](const TextPart& part) -> Result<void> {
         const auto crc = ANEL_TRY(crc_of_text(ahead, read, part.bytes));
-        if (!crc)
-            return modified_externally(fmt::format("{} was shortened while it was repaired", output.name_of(file)));
+        if (!crc) return modified_externally(fmt::format("{} was truncated during the repair", output.name_of(file)));
         if (part.entry) before = *part.entry;
         else gaps.push_back({part.bytes, *crc});
         if (!part.entry || crc == part.crc) return {};

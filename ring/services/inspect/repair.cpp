@@ -166,8 +166,9 @@ Result<RepairReport> adopt_without_ledger(FileSystem& files, Folders& folders, c
     const auto output = ANEL_TRY(OutputReader::open(files, folders));
     const auto size = output ? ANEL_TRY(output->size()) : 0;
     if (size == 0 || options.mode != RepairMode::adopt) {
-        return unusable(fmt::format("there is no ledger in {}: nothing to repair{}", options.folder.string(),
-                                    size == 0 ? "" : "; with --adopt a new one begins after the text of output.txt"));
+        return unusable(
+            fmt::format("there is no ledger in {}: nothing to repair{}", options.folder.string(),
+                        size == 0 ? "" : "; use --adopt to start a new ledger after the existing text of output.txt"));
     }
     ANEL_TRY(check_no_rotated_files(folders));
     Bytes first(1);
@@ -202,7 +203,7 @@ Result<RepairReport> repair(const RepairOptions& options) {
     if (is_bound && options.mode == RepairMode::adopt && !options.keep_id) {
         return unusable(
             fmt::format("{} belongs to a ring on several machines, and would reuse sequences for different messages: "
-                        "{}. For a standalone ring, make a copy of it with anel backup, and adopt that",
+                        "{}. For a standalone ring, make a copy of it with anel backup, and adopt the copy",
                         options.folder.string(), hints::start_on_backup));
     }
     const auto file = inner ? ANEL_TRY(LedgerFile::open(files, folders, !options.dry_run)) : std::nullopt;

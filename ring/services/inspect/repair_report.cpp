@@ -72,8 +72,8 @@ std::string ending(const RepairReport& report, const RepairOptions& options) {
                                accept);
         }
         return fmt::format(
-            "CANNOT be restored from the journal, which begins at byte {}: put the old bytes back, or accept the file "
-            "as it is: {}",
+            "CANNOT be restored from the journal, which begins at byte {}: restore the original bytes, or accept the "
+            "file as it is: {}",
             report.exact_from, accept);
     }
     if (report.first_ledger) {

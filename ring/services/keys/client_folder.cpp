@@ -40,7 +40,7 @@ ClientKeys ClientFolder::read() {
     }
     if (problems.empty() && !problems_.empty()) {
         if (keys.needed) log_info("the key problems are resolved; clients with a key: {}", keys.clients.size());
-        else log_info("the ring needs no keys now");
+        else log_info("the ring no longer requires keys");
     }
     problems_ = std::move(problems);
     return keys;
@@ -72,7 +72,7 @@ ClientKeys ClientFolder::scan(std::vector<std::string>& problems) {
     keys.needed = !key_files || !key_files->empty() || keys_are_needed(*folders).value_or(true);
     if (!key_files) {
         keys.certain = keys.complete = false;
-        problems.push_back(fmt::format("no client is served, because the keys of clients cannot be listed: {}",
+        problems.push_back(fmt::format("all clients are rejected because the client keys cannot be listed: {}",
                                        key_files.error().message()));
         return keys;
     }
@@ -85,7 +85,7 @@ ClientKeys ClientFolder::scan(std::vector<std::string>& problems) {
     if (auto own = own_pair(files, *folders)) keys.own = std::move(*own);
     else missed("clients with keys cannot be served", own.error());
     if (auto key = status_key(files, *folders)) keys.status_keys = {*key};
-    else missed("anel status needs the key of a client here", key.error());
+    else missed("anel status needs a client key here", key.error());
     // Create the clients folder, so that nodes without the mounted secrets also require keys.
     const bool has_secrets = std::ranges::any_of(*key_files, &ClientFile::is_secret);
     if (has_secrets && !is_named(folders->anel.get(), clients_folder).value_or(true)) {

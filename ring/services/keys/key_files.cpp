@@ -49,7 +49,7 @@ Result<void> check_metadata(const Certificate& certificate) {
         if (std::ranges::find(known, name) != known.end()) continue;
         return failure(
             ErrorCode::malformed,
-            fmt::format("'{}' is unknown in the metadata; allowed: ids, rights, rate, or a line that begins with #",
+            fmt::format("'{}' is not a known metadata field; allowed: ids, rights, rate, or a line that begins with #",
                         name));
     }
     return {};
@@ -66,7 +66,7 @@ Result<Certificate> read_client(const std::filesystem::path& file, bool is_secre
     // deleted. Kubernetes secrets are symlinks, but are safe because every update also modifies their folder.
     const auto kind = is_secret ? status(reached, ignored) : symlink_status(reached, ignored);
     if (exists(kind) && !is_regular_file(kind)) {
-        return failure(ErrorCode::malformed, fmt::format("{} is not a plain file", file.string()));
+        return failure(ErrorCode::malformed, fmt::format("{} is not a regular file", file.string()));
     }
     return read_stored_certificate(file);
 }
@@ -194,10 +194,10 @@ Result<std::string> page_token(FileSystem& files, const std::filesystem::path& d
             return std::isalnum(static_cast<unsigned char>(letter)) != 0 || letter == '-' || letter == '_';
         };
         if (token.size() >= token_letters && std::ranges::all_of(token, fits)) return token;
-        return failure(
-            ErrorCode::bad_configuration,
-            fmt::format("{} must have at least {} letters, digits, - and _", secret_page_token, token_letters),
-            "openssl rand -hex 16 generates a suitable token");
+        return failure(ErrorCode::bad_configuration,
+                       fmt::format("{} must have at least {} characters (letters, digits, - and _)", secret_page_token,
+                                   token_letters),
+                       "openssl rand -hex 16 generates a suitable token");
     }
     const auto folders = ANEL_TRY(open_key_folders(data));
     ANEL_TRY(write_missing_key(files, folders.anel.get(), page_secret, new_token() + "\n"));
@@ -206,7 +206,7 @@ Result<std::string> page_token(FileSystem& files, const std::filesystem::path& d
     if (text.size() >= token_letters) return text;
     return failure(ErrorCode::malformed,
                    fmt::format("{} is too short", (folders.path / ledger_folder / page_secret).string()),
-                   "remove it, and start the nodes again");
+                   "remove it, and restart the nodes");
 }
 
 Result<bool> keys_are_needed(const Folders& folders) {

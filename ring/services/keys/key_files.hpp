@@ -25,8 +25,8 @@ inline constexpr const char* clients_folder = "clients";
 /// Additional client keys, mounted as Compose or Kubernetes secrets.
 inline constexpr const char* secret_clients_folder = "/run/secrets/anel_clients";
 inline constexpr const char* nobody_has_a_key =
-    "no client has a key, and none is served: make one with anel key new, or remove the folder .anel/clients to serve "
-    "everybody";
+    "no client has a key, so all clients are rejected: create a key with anel key new, or remove the folder "
+    ".anel/clients to allow all clients";
 
 /// Opens a data folder and its `.anel`. Fails with `folder_unusable` if `.anel` is missing.
 [[nodiscard]] Result<Folders> open_key_folders(const std::filesystem::path& data);

@@ -103,7 +103,7 @@ Result<SharedKeys> parse_shared_keys(std::string_view text) {
 }
 
 std::string warning_of(const KeyHolder& holder) {
-    return fmt::format("node {} serves nobody: {}", holder.node, holder.warning);
+    return fmt::format("node {} rejects all clients: {}", holder.node, holder.warning);
 }
 
 }  // namespace anel

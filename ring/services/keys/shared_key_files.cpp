@@ -33,7 +33,7 @@ Result<std::optional<SharedKeys>> read_shared_keys(const Folders& folders) {
         fmt::format("{}: {}", (folders.path / ledger_folder / shared_keys_file).string(), keys.error().message()),
         keys.error().code == ErrorCode::unsupported
             ? ""
-            : "move the file away, and the node gets the keys from the servers");
+            : "move the file away so that the node fetches the keys from the servers");
 }
 
 Result<void> write_shared_keys(FileSystem& files, const Folders& folders, const SharedKeys& keys) {
@@ -98,7 +98,9 @@ Result<void> remove_key_change(FileSystem& files, const Folders& folders, const 
 
 Result<KeyPair> read_ring_pair(const Folders& folders, const std::string& server) {
     const auto path = server_secret_path(folders);
-    constexpr auto hint = "copy it there from a machine that serves, for the node's user alone; no restart is needed";
+    constexpr auto hint =
+        "copy the key file from a working machine and make it readable only by the node's user; no "
+        "restart is needed";
     const auto pair = read_stored_certificate(path);
     if (!pair) {
         return failure(pair.error().code, fmt::format("it lacks the ring's secret key ({})", pair.error().message()),

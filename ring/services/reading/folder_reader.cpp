@@ -19,8 +19,8 @@ constexpr auto was_restored = "a backup or a snapshot was restored";
 
 ReadError ends_before(const Cursor& cursor, Sequence end) {
     return {ReadFault::other_history,
-            fmt::format("{}: the ledger ends with {}, and no longer has {} that the reader was given", was_restored,
-                        end.value, sequences_text(end.next(), cursor.sequence))};
+            fmt::format("{}: the ledger ends with {}, and no longer has {} that the reader already received",
+                        was_restored, end.value, sequences_text(end.next(), cursor.sequence))};
 }
 
 ReadResult<void> FolderReader::refresh(Sequence needed) {
@@ -128,7 +128,7 @@ ReadResult<Cursor> FolderReader::check(const Cursor& cursor) {
     const LedgerId ledger = rounds_->ledger().file.identity().id;
     const auto at = cursor.sequence.value;
     if (cursor.ledger != LedgerId{} && cursor.ledger != ledger) {
-        std::string why = "it is another ring";
+        std::string why = "it belongs to another ring";
         if (are_related(cursor.ledger, ledger)) why = "one of them was created by anel repair --adopt";
         if (const auto left = identity().left(cursor.ledger)) {
             why = fmt::format("it was created by anel repair --adopt, and the two have the same messages up to {}",
@@ -144,16 +144,16 @@ ReadResult<Cursor> FolderReader::check(const Cursor& cursor) {
     if (cursor.hash == 0 || (entry && entry->hash == cursor.hash)) return found;
     if (entry) {
         return read_failure(ReadFault::other_history,
-                            fmt::format("{}: sequence {}, where the reader is, and perhaps earlier ones are other "
-                                        "messages now; the ledger ends with {}",
+                            fmt::format("{}: the message at the reader's position (sequence {}) has changed, and "
+                                        "earlier ones may have too; the ledger ends with {}",
                                         was_restored, at, end().value));
     }
     // Retention has deleted the index. If the next message is gone too, the next read will report an error.
     if (cursor.sequence <= end() && ANEL_TRY(rounds_->output().is_removed(file_of(cursor.sequence)))) return found;
     if (cursor.sequence <= end()) {
         return read_failure(ReadFault::damaged,
-                            fmt::format("the reader's cursor at sequence {} cannot be checked, because {} lacks it: "
-                                        "put that file back",
+                            fmt::format("the reader's cursor at sequence {} cannot be checked, because {} has no "
+                                        "entry for it: restore that file",
                                         at, index_name(file_of(cursor.sequence).number)),
                             cursor.sequence.next());
     }
@@ -277,7 +277,7 @@ ReadResult<ReadBatch> FolderReader::explain(Sequence sequence, const std::option
                                   index_name(file.number), name));
     }
     return refuse(ReadFault::removed, resume,
-                  fmt::format("anel repair --adopt has accepted their loss; what is left of them is in {}", name));
+                  fmt::format("their loss was accepted with anel repair --adopt; any remaining text is in {}", name));
 }
 
 }  // namespace anel

@@ -33,8 +33,8 @@ tl::unexpected<ReadError> cannot_commit(const std::string& name, const Error& er
     if (error.code == ErrorCode::modified_externally) return read_failure(ReadFault::name_refused, error.message());
     if (user.is_at_feed || error.code == ErrorCode::disk_full)
         return read_failure(ReadFault::unreadable, error.message());
-    return refuse_name(name, fmt::format("cannot commit its cursor in this folder ({}): if it has no write access, "
-                                         "let it read from a feed (ANEL_FEED_PORT)",
+    return refuse_name(name, fmt::format("cannot commit its cursor in this folder ({}): without write access, read "
+                                         "from a feed (ANEL_FEED_PORT)",
                                          error.message()));
 }
 

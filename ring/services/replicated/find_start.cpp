@@ -55,17 +55,18 @@ Result<Sequence> last_shared(LogSearch& search, ReplicatedLog::Range range, cons
 std::string hint_for_replica(const ReplicaEnd& replica, Sequence shared) {
     if (replica.at.sequence == Sequence{}) {
         return fmt::format(
-            "it has no message, so empty it with anel reset --yes {0}, and fill it from a backup or from another "
-            "machine's folder with anel backup SOURCE {0}",
+            "the folder contains no messages, so empty it with anel reset --yes {0}, and fill it from a backup or "
+            "from another machine's folder with anel backup SOURCE {0}",
             replica.folder.string());
     }
     if (shared >= replica.at.sequence) {
-        return "it has no message of its own, so move it aside, and start on a backup of another machine's folder";
+        return "the folder has no messages of its own, so move it aside, and start the node on a backup of another "
+               "machine's folder";
     }
     const auto from = shared.value == 0 ? std::string{} : fmt::format(" --sequence {}..", shared.next().value);
     return fmt::format(
-        "keep this node's folder, which may have the last copy of acked messages; anel read {}{} shows those that the "
-        "log may lack. reference/machines.md, \"A folder that does not fit\", explains how to continue",
+        "keep this node's folder, which may have the last copy of acked messages. Run anel read {}{} to see the "
+        "messages that the log may lack, then follow reference/machines.md, \"A folder that does not fit\"",
         replica.folder.string(), from);
 }
 
@@ -81,7 +82,7 @@ Result<std::string> difference(LogSearch& search, ReplicatedLog::Range range, co
     }
     const auto reaches_back = [&](const LogEntry& entry) { return round_before(entry) <= last; };
     const bool reaches = ANEL_TRY(search.last_anchor(range, reaches_back)).has_value();
-    return std::string{reaches ? "the replicated log has other ones" : "the log does not reach back that far"};
+    return std::string{reaches ? "the replicated log has different rounds" : "the log does not reach back that far"};
 }
 
 Result<StartInLog> find_start_in(LogSearch& search, ReplicatedLog::Range range, const LogStart& start,
@@ -125,15 +126,17 @@ Result<StartInLog> find_start(ReplicatedLog& log, const LogStart& start, const R
 Error explain_other_log(ReplicatedLog& log, const LogStart& start, const ReplicaEnd& replica) {
     if (const auto there = log.ledger(); there && *there != start.id) {
         return {ErrorCode::folder_unusable,
-                fmt::format("the servers have lost the log of ledger {:016x}, and another ledger, {:016x}, has its "
-                            "name now: {}",
+                fmt::format("the servers have lost the log of ledger {:016x}, and another ledger, {:016x}, now uses "
+                            "the same name: {}",
                             start.id.value, there->value, keep_this_folder)};
     }
     const std::string lost = "the replicated log has lost entries that this node has read; ";
     LogSearch search{log, LogSearch::Node::runs};
     const auto found = search.range().and_then(
         [&](ReplicatedLog::Range range) { return find_start_in(search, range, start, replica); });
-    if (found) return {ErrorCode::unreachable, lost + "it still has all rounds of this node's folder: start it again"};
+    if (found)
+        return {ErrorCode::unreachable,
+                lost + "the log still has all rounds of this node's folder, so restart this node"};
     const bool is_explained = found.error().code == ErrorCode::folder_unusable;
     return {ErrorCode::folder_unusable,
             lost + (is_explained ? found.error().message() : hint_for_replica(replica, {}))};

@@ -109,7 +109,7 @@ Result<void> KeySync::read_folder() {
             brought_.entries.emplace(file.key, *entry);
             continue;
         }
-        return unusable(fmt::format("{} cannot become a key of the ring", file.path.string()),
+        return unusable(fmt::format("{} cannot be added to the ring's keys", file.path.string()),
                         fmt::format("correct or remove it ({})",
                                     entry ? "anel key new would not accept its name or ids" : entry.error().message()));
     }
@@ -122,7 +122,7 @@ std::chrono::milliseconds KeySync::turn() {
     engine_answers_ = done.has_value();
     if (!done) {
         if (Clock::now() > warn_at_ && is_new_error(engine_error_, done.error().message()))
-            log_warning("no client is served until this node knows the ring's current keys: {}", engine_error_);
+            log_warning("all clients are rejected until this node knows the ring's current keys: {}", engine_error_);
         return every / 4;
     }
     if (!*done) return std::chrono::milliseconds{1 + random_number() % 20};
@@ -174,7 +174,7 @@ void KeySync::add_changes(SharedKeys& keys, const std::map<std::string, KeySet>&
         with_it.set.merge(change);
         if (change.entries.empty() || to_text(with_it).size() + holders_bytes <= value_.bytes_max())
             keys = std::move(with_it);
-        else log_error("a new key is refused: the servers accept at most {} bytes of keys", value_.bytes_max());
+        else log_error("a new key was refused: the servers accept at most {} bytes of keys", value_.bytes_max());
     }
     if (secrets.empty() || keys.set.is_closed()) return;
     // Keys from mounted secrets are not shared, but they enable authentication for the whole ring.
@@ -213,8 +213,8 @@ KeyHolder KeySync::own_line(const SharedKeys& keys) {
         if (!pair_) own.warning = pair.error().message();
     }
     if (is_new_error(pair_error_, own.warning)) {
-        if (own.warning.empty()) log_info("this node serves clients again");
-        else log_error("this node serves nobody: {}", own.warning);
+        if (own.warning.empty()) log_info("this node accepts clients again");
+        else log_error("this node rejects all clients: {}", own.warning);
     }
     return own;
 }
@@ -263,10 +263,12 @@ void KeySync::store(const SharedKeys& keys, const std::map<std::string, KeySet>&
         ANEL_TRY(write_shared_keys(files_, folders_, keys));
         const auto changed = ANEL_TRY(show_keys(files_, folders_, keys.set));
         if (!changed.empty() && keys.set == stored_.set) {
-            log_warning("the files of {} in .anel/clients were put back: on several machines, use anel key",
-                        fmt::join(changed, ", "));
+            log_warning(
+                "changes to the files of {} in .anel/clients were reverted: use anel key to manage keys on "
+                "several machines",
+                fmt::join(changed, ", "));
         } else if (!changed.empty()) {
-            log_info("the ring has changed the keys of {}", fmt::join(changed, ", "));
+            log_info("the keys of {} were updated from the ring", fmt::join(changed, ", "));
         }
         stored_ = keys;
         for (const auto& [name, change] : changes) ANEL_TRY(remove_key_change(files_, folders_, name));

@@ -32,7 +32,7 @@ Error with_hint_for_replica(Error error) {
 
 tl::unexpected<Error> round_was_lost(Round round) {
     return failure(ErrorCode::sync_failed, fmt::format("the disk lost round {} before it was synced", round.value),
-                   "check the disk, and restart the node; it gets the round from the replicated log again");
+                   "check the disk, and restart the node to fetch the round from the replicated log again");
 }
 
 Result<std::optional<LedgerId>> LocalReplica::id_of(const std::filesystem::path& folder) {
@@ -96,7 +96,7 @@ Result<void> LocalReplica::start() {
     if (auto taken = lock_->take_id(NodeId{0}); !taken) {
         if (taken.error().code != ErrorCode::id_taken) return forward_error(taken);
         return unusable(
-            fmt::format("another running node writes {}: each node of a replicated ledger needs a folder of its "
+            fmt::format("another running node writes to {}: each node of a replicated ledger needs a folder of its "
                         "own",
                         options_.folder.string()));
     }

@@ -31,7 +31,7 @@ constexpr std::chrono::seconds delivery_timeout{2};
 /// After this many empty polls, check whether the log was truncated.
 constexpr unsigned quiet_polls_max = 10;
 
-constexpr auto start_again = "start this node again, and it compares its folder with the log";
+constexpr auto start_again = "restart this node so that it compares its folder with the log";
 
 /// Only the token holder appends rounds, so a conflicting round means that this process was rolled back to an earlier
 /// state. The node must exit, because if it continued in a new epoch, it would mistake the plain text messages in that
@@ -189,10 +189,10 @@ void LogLedger::fail(Error error) {
     // No other node writes this replica, so it can be fenced only by external changes to its files. Report the error
     // here, before any call returns it, so that the core never mistakes it for an undecided round.
     if (error.code == ErrorCode::epoch_must_end) {
-        error = {
-            ErrorCode::modified_externally,
-            fmt::format("{} was put back to an earlier state while this node ran ({})", folder_.string(), error.cause),
-            start_again};
+        error = {ErrorCode::modified_externally,
+                 fmt::format("{} was rolled back to an earlier state while this node was running ({})",
+                             folder_.string(), error.cause),
+                 start_again};
     }
     error = with_hint_for_replica(std::move(error));
     error_ = error;
@@ -309,7 +309,7 @@ Result<void> LogLedger::commit(SegmentNumber segment, RoundRecord&& record) {
         } else if (!parts->fits(log_->entry_bytes_max())) {
             // The round cannot be split again in this epoch, because an old part still in flight could be joined with
             // the new parts.
-            return failure(ErrorCode::cancelled, "the servers now take only smaller entries than those of this round");
+            return failure(ErrorCode::cancelled, "the entries of this round exceed the servers' new size limit");
         } else {
             // Append the missing parts one at a time, because a pipelined retry could fail forever. If a barrier takes
             // the position intended for part 1, part 2 is still appended, but is invalid. That entry would then take

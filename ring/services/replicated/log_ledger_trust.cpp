@@ -71,8 +71,8 @@ Result<void> LogLedger::check_contains(const Tip& known) {
     const auto same = replica_.check_contains(known);
     if (same || same.error().code != ErrorCode::modified_externally) return same;
     fail({ErrorCode::unreachable,
-          fmt::format("the replicated log has lost entries that this node has heard of, up to sequence {}; its folder "
-                      "does not have them: start it again",
+          fmt::format("the replicated log has lost entries up to sequence {}, and this node's folder does not have "
+                      "them either: restart this node",
                       known.sequence.value)});
     return check();
 }

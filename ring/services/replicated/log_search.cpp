@@ -23,17 +23,17 @@ Result<void> check_placed(const ReplicatedLog::Entry& entry) {
     if (!entry.misplaced) return {};
     return failure(
         ErrorCode::folder_unusable,
-        fmt::format("the servers' replicas differ: one has stored an append at position {} that it should "
-                    "have refused, as happens in an upgrade from nats-server 2.10. Keep all folders, stop "
-                    "all nodes, finish the upgrade, run anel migrate on the folder with the most rounds, and "
-                    "take a new name in ANEL_LEDGER (reference/machines.md, \"Upgrading the servers\")",
+        fmt::format("the servers' replicas differ: one server stored an append at position {} that it should have "
+                    "refused, as happens in an upgrade from nats-server 2.10. Keep all folders, stop all nodes, "
+                    "finish the upgrade, run anel migrate on the folder with the most rounds, and set a new name in "
+                    "ANEL_LEDGER (reference/machines.md, \"Upgrading the servers\")",
                     entry.position));
 }
 
 Result<ReplicatedLog::Range> LogSearch::range() {
     while (true) {
         if (const auto answer = log_.range()) return *answer;
-        if (node_ == Node::runs) return failure(ErrorCode::unreachable, "the replicated log does not answer");
+        if (node_ == Node::runs) return failure(ErrorCode::unreachable, "the replicated log is not responding");
         env().sleep(search_again_after);
     }
 }

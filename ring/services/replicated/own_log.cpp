@@ -14,30 +14,32 @@ Result<std::optional<Mismatch>> mismatch_of(const Folders& folders, LedgerId own
     if (on_servers == own) return std::nullopt;
     if (on_servers) {
         return Mismatch{fmt::format(
-            "{0} is a copy of another ledger ({1:016x}, {2} has {3:016x}): check the name in ANEL_LEDGER. "
-            "If it is right, give the node another folder, and keep this one: it may have the last copy of "
-            "acked messages, which anel read {0} shows (reference/machines.md, \"A folder that does not fit\"). "
-            "But if that ledger was begun by mistake, on servers that had lost this one, "
-            "see \"If the servers lose the log\" there",
+            "{0} is a copy of another ledger ({1:016x}, {2} has {3:016x}): check the name in ANEL_LEDGER. If it is "
+            "correct, give the node another folder, and keep this one because it may have the last copy of acked "
+            "messages; read them with anel read {0} (reference/machines.md, \"A folder that does not fit\"). If the "
+            "servers lost this ledger and the new one was created by mistake, see \"If the servers lose the log\" on "
+            "the same page",
             folder, own.value, name, on_servers->value)};
     }
     if (ANEL_TRY(has_marker(folders, Marker::founder))) return std::nullopt;
     if (!ANEL_TRY(has_marker(folders, Marker::replica))) {
         return Mismatch{
-            fmt::format("{0} has a ring of its own, and the servers have no ledger {1}: leave ANEL_LEDGER out, or move "
-                        "the ring to them with anel migrate {0} COPY..., and start the nodes on the copies",
+            fmt::format("{0} belongs to a standalone ring, and the servers have no ledger {1}: unset ANEL_LEDGER, or "
+                        "move the ring to the servers with anel migrate {0} COPY..., and start the nodes on the "
+                        "copies",
                         folder, name)};
     }
     if (ANEL_TRY(has_marker(folders, Marker::newcomer))) {
         return Mismatch{
-            fmt::format("the servers have no ledger {} yet, so a node here waits: check the name, and start "
-                        "the node on the first copy that anel migrate has made, which begins it",
+            fmt::format("the servers have no ledger {} yet, so a node here will wait: check the name, and create the "
+                        "ledger by starting a node on the first copy that anel migrate made",
                         name),
             true};
     }
     return Mismatch{
-        fmt::format("the servers have no ledger {}, and {} belongs to one: check the name. If it is right, {}", name,
-                    folder, keep_this_folder),
+        fmt::format("the servers have no ledger {}, but {} belongs to a replicated ledger: check the name. If it is "
+                    "correct, {}",
+                    name, folder, keep_this_folder),
         false, ErrorCode::bad_configuration};
 }
 

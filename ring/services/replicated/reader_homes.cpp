@@ -60,8 +60,8 @@ ReadResult<std::unique_lock<std::mutex>> ReaderHomes::admit(const CommitCursor& 
     if (!other) return lock;
     return read_failure(
         ReadFault::unreachable,
-        fmt::format("node {} stores the cursor of the reader {}: name that node's feed first, or, if its "
-                    "folder is lost, use a new name",
+        fmt::format("node {} stores the cursor of the reader {}: list that node's feed first, or use a new reader "
+                    "name if the node's folder is lost",
                     other->value, name));
 }
 

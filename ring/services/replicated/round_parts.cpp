@@ -88,7 +88,7 @@ Result<void> add_piece(const LogEntry& part, Bytes& record) {
     }
     // Zstandard reports errors as very large sizes, which the size check rejects.
     const auto size = ZSTD_getFrameContentSize(part.bytes.data(), part.bytes.size());
-    if (size == 0 || size > piece_bytes_max) return damaged_round(part.round, "a part has a wrong size");
+    if (size == 0 || size > piece_bytes_max) return damaged_round(part.round, "a part has the wrong size");
     const auto before = record.size();
     record.resize(before + size);
     if (ZSTD_decompress(record.data() + before, size, part.bytes.data(), part.bytes.size()) == size) return {};

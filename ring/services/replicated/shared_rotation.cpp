@@ -38,7 +38,7 @@ Result<void> share_rotation(SharedValue& value, const Folders& folders) {
         if (agreed != own) ANEL_TRY(replace_settings(files, folders, agreed));
         return remove_marker(files, folders, Marker::new_rotation);
     }
-    return failure(ErrorCode::unreachable, "the ring's rotation changes faster than it can be read");
+    return failure(ErrorCode::unreachable, "the ring's rotation settings change faster than they can be read");
 }
 
 }  // namespace anel

@@ -94,7 +94,7 @@ private:
 
     Result<void> write_archive() {
         if (const auto size = ANEL_TRY(status_of(plain_.get(), plain_name_)).bytes; size != bytes_) {
-            return is_damaged(fmt::format("it has {}, the ring wrote {}", plural(size, "byte"), bytes_));
+            return is_damaged(fmt::format("it has {}, but the ring wrote {}", plural(size, "byte"), bytes_));
         }
         ArchiveEncoder encoder;
         Bytes part;
@@ -139,7 +139,7 @@ private:
             if (!part.crc) return no_sum({});
             const auto crc = ANEL_TRY(crc_of_text(ahead, read, part.bytes));
             if (!crc) return io_failure("read back " + archive_name_, EIO);
-            return crc == part.crc ? Result<void>{} : is_damaged("its text is not what the ring wrote");
+            return crc == part.crc ? Result<void>{} : is_damaged("its text differs from what the ring wrote");
         };
         return walk_index(index, file_, end_, gaps_, {compare, no_sum});
     }
@@ -192,7 +192,7 @@ private:
 
     [[nodiscard]] std::string path_of(const std::string& name) const { return (folders_.path / name).string(); }
     [[nodiscard]] tl::unexpected<Error> is_damaged(std::string_view how) const {
-        return modified_externally(fmt::format("{}; anel verify {} says more", how, folders_.path.string()));
+        return modified_externally(fmt::format("{}; run anel verify {} for details", how, folders_.path.string()));
     }
 
     FileSystem& files_;

@@ -47,9 +47,9 @@ std::vector<std::string> FolderChecks::warnings(const std::vector<ReaderName>& r
     for (const auto& reader : readers) {
         if (!has_cursor(stopped_, reader)) continue;
         lines.push_back(fmt::format(
-            "the reader {} has stopped or is slow, so messages after {} are not signed yet: start anel sign "
-            "again. If it is to sign only now and then, as with a long --interval-ms, give it a name that does "
-            "not begin with signer, and remove this one",
+            "the reader {} has stopped or is slow, so messages after {} are not signed yet: restart anel sign. To "
+            "sign only occasionally (a long --interval-ms), use a reader name that does not begin with signer, and "
+            "remove this reader",
             reader.name, reader.committed_to.value));
     }
     if (!damage_.empty()) lines.push_back("a reader found damaged data: " + damage_.begin()->second);

@@ -265,15 +265,15 @@ std::uint64_t count_old_files(const Manifest& manifest, std::uint64_t days, Wall
 
 std::string PruneReport::held_text() const {
     return fmt::format(
-        "the reader {0} has not read {1} yet, so that file and all later ones stay: let it catch up, or "
+        "the reader {0} has not read {1} yet, so that file and all later ones are kept: let the reader catch up, or "
         "run anel reader remove {0}",
         slowest->name, rotated_name(oldest));
 }
 
 std::string PruneReport::oversized_text(std::uint64_t limit) const {
     return fmt::format(
-        "{} grew before the limit's rotation was in force, and has recent messages, so it stays until newer files fill "
-        "the limit: to remove it now, run anel prune --retention-bytes {}",
+        "{} grew large before the limit took effect and has recent messages, so it is kept until newer files reach "
+        "the limit. To remove it now, run anel prune --retention-bytes {}",
         rotated_name(oldest), limit);
 }
 

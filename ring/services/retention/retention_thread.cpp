@@ -84,7 +84,7 @@ void RetentionThread::tend(const std::stop_token& stop) {
     Seen seen;
     const auto report = inspect(seen).and_then([&] { return scan(seen, stop); });
     if (!report) {
-        seen.warnings.push_back("retention does not work: " + report.error().message());
+        seen.warnings.push_back("retention failed: " + report.error().message());
         prune_gate_.reopen();
     }
     // Whatever prevents pruning is usually temporary, so retry soon.
@@ -121,8 +121,8 @@ Result<void> RetentionThread::inspect(Seen& seen) {
     const auto held = files_.bytes_held(Clock::now() - closed_within);
     if (settings_.retention.bytes != 0 && held > settings_.retention.bytes / 2) {
         seen.warnings.push_back(fmt::format(
-            "a program keeps removed files of {} open, and they take more than half as much space as retention allows: "
-            "find it with lsof +L1, and stop it",
+            "a program keeps removed files of {} open, and they use more than half of the retention limit: find the "
+            "program with lsof +L1, and stop it",
             folder_.string()));
     }
     if (seen.disk.is_low()) {
@@ -218,7 +218,7 @@ void RetentionThread::make_archives(const std::stop_token& stop) {
         return !stop.stop_requested() && settings_.compress != Compress::off;
     });
     if (!report || report->has_plain_files) compress_gate_.reopen();
-    compress_error_ = report ? "" : "no file is compressed: " + report.error().message();
+    compress_error_ = report ? "" : "cannot compress files: " + report.error().message();
     if (!report) return;
     for (const auto& [file, error] : report->failed) {
         // The oldest failing file is already logged as part of the status.

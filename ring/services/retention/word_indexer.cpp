@@ -30,7 +30,7 @@ Result<std::set<std::uint64_t, std::greater<>>> list_archives(const Folders& fol
 
 bool WordIndexer::run(const std::function<bool()>& go_on) {
     const auto done = index_all(go_on);
-    if (!done) back_off(0, "no archive gets a word index: " + done.error().message());
+    if (!done) back_off(0, "cannot build word indexes: " + done.error().message());
     return done.value_or(false);
 }
 

@@ -30,7 +30,7 @@ void compare_heads(const std::vector<HeadFile>& found, HeadsReport& report) {
     std::optional<Tree> tree;  // the tree of `later`
     for (auto one = found.rbegin(); one != found.rend(); ++one) {
         const auto report_roots = [&](const HeadFile& other) {
-            report.refused.push_back(fmt::format("{} and {} have two roots for the same {}", one->path.string(),
+            report.refused.push_back(fmt::format("{} and {} have different roots for the same {}", one->path.string(),
                                                  other.path.string(), plural(one->head.size, "message")));
         };
         auto own = read_tree(one->path, one->head);
@@ -40,7 +40,7 @@ void compare_heads(const std::vector<HeadFile>& found, HeadsReport& report) {
         } else if (front && front->root() != one->head.root) {
             report_roots(*later);
         } else if (own && tree && own->contradicts(*tree)) {
-            report.refused.push_back(fmt::format("{} and {} are heads of two histories, as their frontiers show",
+            report.refused.push_back(fmt::format("{} and {} are heads of two histories: their frontiers do not match",
                                                  one->path.string(), later->path.string()));
         }
         if (own) {
@@ -151,8 +151,8 @@ private:
 
     ReadResult<void> check(const Head& head) {
         if (!tree_) {
-            return differs(fmt::format("cannot be checked without {:020}{} and its {}; put them back", judged_.value,
-                                       head_extension, frontier_extension));
+            return differs(fmt::format("cannot be checked without {:020}{} and its {}; restore these files",
+                                       judged_.value, head_extension, frontier_extension));
         }
         constexpr std::uint64_t usual_message_bytes = 128;
         constexpr std::uint64_t messages_at_once = 2048;
@@ -199,9 +199,8 @@ private:
             agrees = agrees && leaf.substr(leaf.find(',') + 1).starts_with(stamp);
         }));
         if (agrees) return {};
-        return differs(
-            fmt::format("readers are told that sequence {} is of round {} at {}, but its line says otherwise",
-                        round.first.value, round.round.value, time));
+        return differs(fmt::format("the ledger places sequence {} in round {} at {}, but its line says otherwise",
+                                   round.first.value, round.round.value, time));
     }
 
     /// Checks that the files contain `text_` at this offset, with only spaces between it and the previous text. The
@@ -217,7 +216,7 @@ private:
                             first.value, at));
         }
         if (ANEL_TRY(bytes_at(offset, text_.size())) != text_) {
-            return differs("the journal has them, but the output has other text or none");
+            return differs("the journal has them, but their text in the output is different or missing");
         }
         accounted_ = offset + text_.size();
         return {};
@@ -319,8 +318,8 @@ Result<HeadsReport> audit_heads(const std::filesystem::path& folder, const std::
     const auto strays = find_stray_text(folder, reader);
     report->strays = strays ? *strays : std::vector<std::string>{strays.error().text};
     if (const auto round = strays ? ANEL_TRY(reader.first_round_out_of_order()) : std::nullopt) {
-        report->strays.push_back(fmt::format(
-            ".anel has round {} out of order, so a search by time may pass over signed messages", round->value));
+        report->strays.push_back(
+            fmt::format(".anel has round {} out of order, so a search by time may skip signed messages", round->value));
     }
     return std::move(*report);
 }

@@ -40,7 +40,7 @@ Result<std::string> read_whole(const std::filesystem::path& path, std::size_t by
         if (got == 0) return text;
         text.append(part.data(), static_cast<std::size_t>(got));
     }
-    return bad_file(path, fmt::format("it has more than {} bytes", bytes_max));
+    return bad_file(path, fmt::format("it is larger than {} bytes", bytes_max));
 }
 
 Result<std::vector<std::filesystem::path>> list_heads(const std::filesystem::path& folder) {

@@ -129,7 +129,7 @@ Result<std::string_view> PublicKey::open(std::string_view note) const {
         if (!bytes || bytes->size() <= key_id_bytes) return no_note;
         if (signer != name_ || !bytes->starts_with(id_)) continue;
         if (!is_signature(bytes->substr(key_id_bytes), *signed_text, bytes_)) {
-            return failure(ErrorCode::malformed, "its signature is wrong");
+            return failure(ErrorCode::malformed, "its signature is invalid");
         }
         is_signed = true;
     }
@@ -143,7 +143,7 @@ SigningKey::SigningKey(std::string_view name, std::string seed)
 Result<SigningKey> SigningKey::make(std::string_view name) {
     if (!is_key_name(name)) {
         return failure(ErrorCode::bad_configuration,
-                       fmt::format("a key cannot be called '{}'; allowed: 1 to {} characters of ASCII without blanks "
+                       fmt::format("a key cannot be called '{}'; allowed: 1 to {} ASCII characters other than spaces "
                                    "and +, such as example.com/orders",
                                    name, key_name_bytes_max));
     }

@@ -96,8 +96,9 @@ ReadResult<Proof> Prover::finish() {
     }
     proof_.path = finder_.path();
     if (proof_.holds()) return proof_;
-    return read_failure(ReadFault::damaged, fmt::format("the proof needs {}, and they are not as they were signed",
-                                                        sequences_text(first(), last())));
+    return read_failure(ReadFault::damaged,
+                        fmt::format("the proof needs {}, but they have changed since they were signed",
+                                    sequences_text(first(), last())));
 }
 
 }  // namespace anel::signing

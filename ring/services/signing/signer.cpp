@@ -75,7 +75,8 @@ Result<Signer> Signer::open(FileSystem& files, const std::filesystem::path& fold
 
 Result<void> Signer::load() {
     const auto refuse = [&](const std::string& why) {
-        return refuse_heads(folder_, why + "; put the right file back, or name an empty folder to begin a new tree");
+        return refuse_heads(folder_,
+                            why + "; restore the correct file, or specify an empty folder to start a new tree");
     };
     if (ANEL_TRY(is_named(locked_.get(), signer_state_name))) {
         const auto text = ANEL_TRY(read_whole(folder_ / signer_state_name));

@@ -62,7 +62,7 @@ ReadResult<std::vector<std::string>> find_stray_text(const std::filesystem::path
     // Refresh after listing, so that the reader knows every rotated file.
     ANEL_TRY(reader.refresh());
     if (!std::ranges::is_sorted(reader.manifest(), {}, &OutputFile::base)) {
-        return read_failure(ReadFault::damaged, ".anel/manifest is out of order, so readers pass over a file");
+        return read_failure(ReadFault::damaged, ".anel/manifest is out of order, so readers skip a file");
     }
     std::vector<std::string> lines;
     for (const auto& name : names) {

@@ -17,8 +17,9 @@ namespace anel::command {
 }
 
 [[nodiscard]] inline std::string moved_text(const std::filesystem::path& folder) {
-    return fmt::format("the ledger in {} was moved by anel migrate, and ends here: later messages are in its copies",
-                       folder.string());
+    return fmt::format(
+        "the ledger in {} was moved by anel migrate and ends here; later messages are in the migrated folders",
+        folder.string());
 }
 
 inline void warn_if_moved(const char* command, const std::filesystem::path& folder) {

@@ -62,7 +62,7 @@ Result<std::string> default_folder_to_change() {
     if (had_ring || (names.empty() && folder != ".")) return folder;
     return failure(ErrorCode::bad_configuration,
                    fmt::format("{} has no ledger, so nothing was changed", folder == "." ? "this folder" : folder),
-                   "name the ring's data folder after the command, or in ANEL_DATA");
+                   "specify the ring's data folder after the command, or in ANEL_DATA");
 }
 
 std::string package_file_of(std::string_view id) { return fmt::format("/etc/anel/aneld-{}.env", id); }

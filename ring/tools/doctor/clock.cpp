@@ -34,19 +34,20 @@ Finding check_clock(const Moment& before, const Moment& after, const std::string
     const auto step = (after.wall_us - before.wall_us) - (after.steady - before.steady).count();
     if (std::abs(step) > step_us) {
         return {Level::warn, "clock", this_machine,
-                fmt::format("jumped by {} ms while this command ran: something sets it in steps; let a single service "
-                            "adjust it gradually (timedatectl)",
+                fmt::format("jumped by {} ms while this command was running; use a single time service that adjusts "
+                            "the clock gradually (timedatectl)",
                             step / 1000)};
     }
     const auto written_us = last_written_us(folder);
     if (written_us && *written_us - after.wall_us > behind_us) {
         return {Level::warn, "clock", this_machine,
-                fmt::format("is {} s behind the last change of output.txt: it was set back; no guarantee depends on "
-                            "it, but the timestamps of plain text and the ages of sessions do: set it (timedatectl)",
+                fmt::format("is {} s behind the last change of output.txt, so it was set back. This affects only "
+                            "plain-text timestamps and session ages. Correct the clock with timedatectl",
                             (*written_us - after.wall_us) / 1'000'000)};
     }
     return {Level::ok, "clock", this_machine,
-            synchronised() ? "steady, synchronised" : "steady; not synchronised, but no guarantee depends on that"};
+            synchronised() ? "steady, synchronised"
+                           : "steady; not synchronised, but Anel does not require synchronised clocks"};
 }
 
 }  // namespace anel::command::doctor

@@ -72,8 +72,8 @@ doctor::Findings check_package(const Settings& settings) {
              fmt::format("root owns {} that the nodes cannot use: stop all nodes and run anel repair {}{}",
                          plural(count, "file"), settings.data,
                          kept == 0 ? ""
-                                   : ". It leaves private files to root: list them with find -user root, and chown "
-                                     "only those that you have put there")});
+                                   : ". That command skips private files; list them with find -user root, and chown "
+                                     "only the files that you created")});
     }
     std::map<std::string, std::string> file_of_port;
     for (auto& node : package_nodes()) {
@@ -81,14 +81,15 @@ doctor::Findings check_package(const Settings& settings) {
         if (here.size() < settings.nodes_expected && std::ranges::count(here, node) == 0)
             findings.push_back(
                 {warn, "settings", file,
-                 fmt::format("this node has another data folder, {}, so it is not in this ring: check ANEL_DATA",
+                 fmt::format("this node uses a different data folder ({}), so it is not in this ring; check ANEL_DATA",
                              node["ANEL_DATA"])});
         if (!node.contains("PORT"))
-            findings.push_back({warn, "settings", file, "it has no PORT, so this node may take another node's port"});
+            findings.push_back(
+                {warn, "settings", file, "this file sets no PORT, so this node may take another node's port"});
         else if (const auto [first, is_new] = file_of_port.emplace(node["PORT"], file); !is_new && node["PORT"] != "0")
             findings.push_back(
                 {fail, "settings", file,
-                 fmt::format("PORT={} is in {}, too: give each node its own", first->first, first->second)});
+                 fmt::format("PORT={} is also set in {}; give each node its own port", first->first, first->second)});
     }
     return findings;
 }

@@ -28,13 +28,14 @@ void check_shared_keys(const Folders& folders, const SharedKeys& keys, Findings&
     const auto pair = keys.set.is_closed() ? read_ring_pair(folders, keys.set.server()) : KeyPair{};
     // Missing keys on other nodes are reported by the local node, which knows which nodes are alive.
     if (!pair) {
-        findings.push_back(
-            {Level::fail, "secret key", data, "a node that starts here would serve nobody: " + pair.error().message()});
+        findings.push_back({Level::fail, "secret key", data,
+                            "a node started here would reject all clients: " + pair.error().message()});
     }
     if (const auto changes = key_changes(folders); changes && !changes->empty()) {
-        findings.push_back({Level::warn, "client keys", data,
-                            fmt::format("{} pending until the node of this folder runs and reaches the servers",
-                                        plural(changes->size(), "key change"))});
+        findings.push_back(
+            {Level::warn, "client keys", data,
+             fmt::format("{} pending until this folder's node is running and connected to the NATS servers",
+                         plural(changes->size(), "key change"))});
     }
 }
 
@@ -58,7 +59,8 @@ Findings check_secret_key(const std::string& data) {
                !exists(reachable(server_secret_path(*folders)), ignored)) {
         findings.push_back(
             {Level::fail, "secret key", data,
-             fmt::format(".anel/{} is missing, so a node that starts serves nobody: put it back", server_secret)});
+             fmt::format(".anel/{} is missing, so a node started now would reject all clients; restore it",
+                         server_secret)});
     }
     return findings;
 }

@@ -61,11 +61,12 @@ Finding judge_living(const std::string& what, const Registration& at, const Node
         return {Level::fail, what, at.clients, answer.problem};
     if (!answer.status) {
         return {Level::fail, what, at.clients,
-                "it is running, but does not answer there: it is paused, or very busy, or lacks the ring's secret key"};
+                "the node is running but does not answer at this address; it may be paused, overloaded, or missing the "
+                "ring's secret key"};
     }
     if (const auto why = field_of(*answer.status, "refuses_because"); why != "-") {
         return {Level::warn, what, at.nodes,
-                fmt::format("{}, takes no messages: {}", field_of(*answer.status, "state"), why)};
+                fmt::format("{}, not accepting messages: {}", field_of(*answer.status, "state"), why)};
     }
     return {Level::ok, what, at.nodes,
             fmt::format("{}, version {}", field_of(*answer.status, "state"), field_of(*answer.status, "version"))};
@@ -77,7 +78,7 @@ Finding judge_number(const Settings& settings, std::size_t running, std::size_t 
     if (::faccessat(AT_FDCWD, reachable(settings.data + "/.anel/nodes").c_str(), R_OK, AT_EACCESS) != 0 &&
         errno != ENOENT) {
         return {Level::warn, "nodes", settings.data,
-                "listing them requires read access to the folder; try anel status"};
+                "listing the nodes requires read access to the folder; try anel status"};
     }
     if (expected == 0) {
         return {Level::ok, "nodes", settings.data,
@@ -86,9 +87,10 @@ Finding judge_number(const Settings& settings, std::size_t running, std::size_t 
     const auto text = fmt::format("{} of {} running", running, expected);
     if (running >= expected) return {Level::ok, "nodes", settings.data, text};
     return {Level::warn, "nodes", settings.data,
-            text + (settings.ledger.empty() ? ": start the others; if they exit immediately, check their logs; if they "
-                                              "are running, they use another data folder"
-                                            : ": start the others; if they run, run anel doctor on their machines")};
+            text + (settings.ledger.empty()
+                        ? ": start the others. If they exit immediately, check their logs. If they are already "
+                          "running, they use a different data folder"
+                        : ": start the others. If they are already running, use anel doctor on their machines")};
 }
 
 Finding judge_client_port(const NodeAnswer& answer) {
@@ -103,7 +105,7 @@ Finding judge_client_port(const NodeAnswer& answer) {
         serves ? Level::ok : Level::warn, "clients", answer.address,
         fmt::format("node {} {}", field_of(*answer.status, "node"),
                     serves ? "takes messages"
-                           : fmt::format("takes no messages now: {}", field_of(*answer.status, "refuses_because")))};
+                           : fmt::format("not accepting messages: {}", field_of(*answer.status, "refuses_because")))};
 }
 
 /// Checks that the nodes and this program are from the same build.
@@ -127,11 +129,13 @@ std::optional<Finding> judge_keys(const std::string& data, const std::string& li
     auto folders = open_folder_to_read(data);
     if (!folders || !open_inner_folders(*folders).value_or(false)) return std::nullopt;
     const auto clients = client_files(*folders);
-    if (!clients) return Finding{Level::warn, "client keys", data, "no client is served: " + clients.error().message()};
+    if (!clients)
+        return Finding{Level::warn, "client keys", data, "all clients are rejected: " + clients.error().message()};
     const auto usable = std::ranges::count_if(*clients, [](const auto& file) { return file.rights.has_value(); });
     if (usable < std::ssize(*clients)) {
-        return Finding{Level::warn, "client keys", data,
-                       fmt::format("only {} of {} can be used; anel key list says why", usable, clients->size())};
+        return Finding{
+            Level::warn, "client keys", data,
+            fmt::format("only {} of {} can be used; see anel key list for details", usable, clients->size())};
     }
     if (usable > 0) {
         return Finding{Level::ok, "client keys", data,
@@ -182,7 +186,9 @@ Findings check_ports(const Settings& settings, const std::optional<std::string>&
     if (links.first != 0 && links.last - links.first + 1U < link_ports_min) {
         findings.push_back(
             {Level::warn, "link ports", fmt::format("{}-{}", links.first, links.last),
-             fmt::format("fewer than {}: old links stay open for a moment; widen ANEL_LINK_PORTS", link_ports_min)});
+             fmt::format(
+                 "fewer than {}, which leaves little room for links that are still closing; widen ANEL_LINK_PORTS",
+                 link_ports_min)});
     }
     return findings;
 }
@@ -243,7 +249,8 @@ Finding check_ledger(const std::string& address, const std::string& data) {
                 mismatch->text + (found->warnings.empty() ? "" : ". ") + found->warnings};
     }
     if (!found->warnings.empty()) return {Level::warn, "ledger", where, found->warnings};
-    return {Level::ok, "ledger", where, "the servers accept this node, are new enough, and sync what they ack"};
+    return {Level::ok, "ledger", where,
+            "the servers accept this node, run a supported version, and sync before acknowledging"};
 }
 
 }  // namespace anel::command::doctor

@@ -71,11 +71,11 @@ Finding free_space_of(const std::string& folder, FileSystem& files, const Folder
     // Some file systems, such as btrfs, allocate inodes dynamically and report 0.
     if (mount.f_files != 0 && mount.f_favail < free_files_min) {
         return {Level::fail, "space", folder,
-                fmt::format("only {} can be created: remove some", plural(mount.f_favail, "more file"))};
+                fmt::format("only {} can be created; delete some files", plural(mount.f_favail, "more file"))};
     }
     if (bytes < free_segments_min * settings.node.segment_bytes) {
         return {Level::warn, "space", folder,
-                fmt::format("{}, less than {} segments of the journal (ANEL_SEGMENT_BYTES): free some space soon", free,
+                fmt::format("{}, less than {} journal segments (ANEL_SEGMENT_BYTES): free some space soon", free,
                             free_segments_min)};
     }
     return {Level::ok, "space", folder, free};
@@ -88,7 +88,7 @@ Finding trial_in(const std::string& folder, FileSystem& files, const Folders& fo
     if (const auto fit = try_file_system(files, beside); !fit) {
         return {Level::fail, "file system", folder, fit.error().message()};
     }
-    return {Level::ok, "file system", folder, "supports links, reserving space, shared maps and syncs"};
+    return {Level::ok, "file system", folder, "supports links, preallocation, shared memory mappings and fsync"};
 }
 
 Finding without_ledger(const std::string& folder, FileSystem& files, const Folders& folders) {
@@ -97,8 +97,8 @@ Finding without_ledger(const std::string& folder, FileSystem& files, const Folde
     if (!output || !size) return {Level::fail, "ledger", folder, (output ? size.error() : output.error()).message()};
     if (*size > 0) {
         return {Level::fail, "ledger", folder,
-                fmt::format("none, and {} has {}: if .anel was removed, put it back; otherwise move the file away, or "
-                            "continue after it with anel repair --adopt {}",
+                fmt::format("none, but {} has {}. If .anel was removed, restore it. Otherwise, move the file away, or "
+                            "keep its text with anel repair --adopt {}",
                             output_name, plural(*size, "byte"), folder)};
     }
     return {Level::ok, "ledger", folder, "none yet; the first node creates it"};
@@ -118,7 +118,7 @@ Finding ledger_in(const std::string& folder, FileSystem& files, const Settings& 
         if (checked) continue;
         if (!settings.ledger.empty() && checked.error().code == ErrorCode::modified_externally &&
             LocalReplica::is_whole_copy(folder).value_or(false)) {
-            return {Level::ok, "ledger", folder, "a copy; the node takes it over when it starts"};
+            return {Level::ok, "ledger", folder, "a copy; the node will adopt it when it starts"};
         }
         return failed(checked.error());
     }

@@ -82,12 +82,14 @@ public:
         }
         const Sequence first = manifest_.back().base_sequence.next();
         if (first <= bounds_.end) {
-            fmt::print(stderr, "anel export: left in output.txt until that is rotated (anel rotate): {}\n",
+            fmt::print(stderr, "anel export: not exported until output.txt is rotated (anel rotate): {}\n",
                        sequences_text(first, bounds_.end));
         }
         if (bounds_.unnumbered_bytes > 0) {
-            fmt::print(stderr, "anel export: left out: {} that anel repair --adopt accepted, without sequences\n",
-                       plural(bounds_.unnumbered_bytes, "byte"));
+            fmt::print(
+                stderr,
+                "anel export: left out: {} that anel repair --adopt accepted (adopted text has no sequence numbers)\n",
+                plural(bounds_.unnumbered_bytes, "byte"));
         }
     }
 
@@ -136,20 +138,21 @@ private:
             const auto entry = ANEL_TRY(reader_.round_of(last));
             if (!entry && is_away(file)) return {};  // retention has removed the index, too
             if (!entry) {
-                return read_failure(
-                    ReadFault::damaged,
-                    fmt::format("{} cannot be checked, because {} lacks sequence {}. To continue, put the "
-                                "index back, or name a new folder",
-                                name, index_name(file), last.value));
+                return read_failure(ReadFault::damaged,
+                                    fmt::format("{} cannot be checked, because {} lacks sequence {}. To continue, "
+                                                "restore the index or specify a new folder",
+                                                name, index_name(file), last.value));
             }
             const auto begin = row_begin(flags_.row_format(), last, entry->round, entry->wall_us);
             if (ANEL_TRY(target_.has_line(file, begin))) return {};
         }
         const auto first = manifest_.file(std::min(file, manifest_.back().number)).base_sequence.next();
-        return read_failure(ReadFault::other_history,
-                            fmt::format("{} has rows that {} does not have, from sequence {} on or earlier: it is from "
-                                        "another ring, or a backup was restored since. To continue, name a new folder",
-                                        name, flags_.folder, first.value));
+        return read_failure(
+            ReadFault::other_history,
+            fmt::format(
+                "{} has rows that {} does not have, starting at or before sequence {}. Either the rows are from "
+                "another ring, or a backup was restored after the export. To continue, specify a new folder",
+                name, flags_.folder, first.value));
     }
 
     [[nodiscard]] RowMaker rows_of(std::uint64_t file) {
@@ -197,7 +200,7 @@ private:
 int run(const ExportFlags& flags) {
     catch_signals();
     if (flags.parse_json && flags.format == "csv")
-        return fail("export", "--parse-json needs the format jsonl", exit_usage);
+        return fail("export", "--parse-json requires --format jsonl", exit_usage);
     if (const auto good = check_reader_name(flags.reader); !good && !flags.reader.empty()) {
         return fail("export", "--reader: " + good.error().message(), exit_usage);
     }
@@ -233,8 +236,9 @@ Command export_command() {
     auto& format = command.add("--format", &flags->format, "Export format");
     format.show_default = true;
     format.one_of = {"jsonl", "csv"};
-    command.add("--parse-json", &flags->parse_json,
-                "Write rows like anel read --parse-json; use it on every run for TARGET, or on none");
+    command.add(
+        "--parse-json", &flags->parse_json,
+        "Embed JSON payloads as objects, like anel read --parse-json; use the same setting for every export to TARGET");
     command.add("--follow", &flags->follow, "Keep exporting files as they are rotated, until stopped");
     command.add("--reader", &flags->reader, "Register a named reader in FOLDER, so that retention waits for the export",
                 "NAME");

@@ -100,7 +100,8 @@ Result<Body> Body::parse(std::string body, BodyFormat format, std::size_t bytes_
     // otherwise fill the disk.
     if (format.split != BodyFormat::Split::message && !format.headers.empty() &&
         static_cast<std::size_t>(std::ranges::count(parsed.text_, '\n')) * format.headers.size() > 16 * bytes_max)
-        return failure(ErrorCode::too_large, fmt::format("the stored headers may add up to {} bytes", 16 * bytes_max));
+        return failure(ErrorCode::too_large,
+                       fmt::format("the stored headers must not exceed {} bytes", 16 * bytes_max));
     parsed.format_ = std::move(format);
     return parsed;
 }

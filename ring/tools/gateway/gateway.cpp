@@ -73,7 +73,7 @@ void Gateway::tick() {
     if (signalled()) {
         for (const int number : {SIGINT, SIGTERM}) std::signal(number, SIG_DFL);
         if (const auto held = outbox_->held_requests(); held > 0)
-            log_info("shutting down when the held requests ({}) are durable; a second signal abandons them", held);
+            log_info("shutting down once the pending requests ({}) are durable; a second signal abandons them", held);
         return server_->drain();
     }
     outbox_->drop_senders([&](const std::string& name) { return name == anonymous_sender || tokens_->has_name(name); });
@@ -124,8 +124,8 @@ tl::expected<std::string, HttpResponse> Gateway::sender_of(const HttpRequest& re
     // An unreadable token file is a server problem. Avoid 401, which makes some senders drop their events.
     if (!name) return tl::unexpected{retry_later("the gateway cannot read its tokens")};
     if (*name) return **name;
-    const auto* why = token.empty() ? "a token is needed: send Authorization: Bearer TOKEN, or use it as the password"
-                                    : "this token is not known";
+    const auto* why = token.empty() ? "a token is required; send Authorization: Bearer TOKEN, or use it as the password"
+                                    : "unknown token";
     // Some clients send the password in their URL only after a Basic challenge.
     return tl::unexpected{
         plain_answer(401, why, {{"WWW-Authenticate", R"(Basic realm="anel")"}, {"WWW-Authenticate", "Bearer"}})};

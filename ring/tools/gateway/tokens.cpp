@@ -55,13 +55,14 @@ Result<Tokens::Entry> Tokens::parse_line(std::string_view line) const {
     if (token.empty() || std::ranges::any_of(token, [](char byte) { return byte <= ' ' || byte > '~'; }))
         return bad("expected NAME TOKEN, both in ASCII and without spaces");
     if (!is_client_name(name) || name.size() > name_bytes_max_)
-        return bad(fmt::format("a name has 1 to {} letters, digits and ._-, and begins with a letter or digit",
-                               name_bytes_max_));
-    if (token.size() < token_bytes_min)
         return bad(
-            fmt::format("a token needs at least {} characters; openssl rand -hex 16 makes one", token_bytes_min));
+            fmt::format("a name must consist of 1 to {} letters, digits and ._-, and begin with a letter or digit",
+                        name_bytes_max_));
+    if (token.size() < token_bytes_min)
+        return bad(fmt::format("a token needs at least {} characters; generate one with openssl rand -hex 16",
+                               token_bytes_min));
     if (std::ranges::find(entries_, token, &Entry::token) != entries_.end())
-        return bad("an earlier line has this token");
+        return bad("an earlier line has the same token");
     return Entry{std::string{name}, std::string{token}};
 }
 

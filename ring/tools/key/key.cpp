@@ -50,7 +50,7 @@ Result<void> check_client_name(const std::string& name) {
 Result<Certificate> make_certificate(const KeyOptions& options) {
     ANEL_TRY(check_client_name(options.name));
     if ((options.ids + options.rights).find_first_of("\"\r\n") != std::string::npos)
-        return refusal("--ids and --rights must not contain quotes or line ends");
+        return refusal("--ids and --rights must not contain quotes or line breaks");
     auto pair = ANEL_TRY(new_key_pair());
     Certificate made{pair.public_key, pair.secret, {}};
     made.metadata["ids"] = options.ids.empty() ? fmt::format("{0}, {0}/*", options.name) : options.ids;
@@ -68,7 +68,7 @@ Result<void> write_for_client(FileSystem& files, const std::string& path, const 
     const auto made = create_file(files, path, text_of(certificate), 0600);
     if (made.value_or(false)) return {};
     const auto why = made ? io_failure("make " + path, EEXIST).value().message() : made.error().message();
-    return refusal(why + "; name another file with --out, or print the key with --out -");
+    return refusal(why + "; specify another file with --out, or print the key with --out -");
 }
 
 /// Returns the shared keys if the folder belongs to a replicated ring.
@@ -87,8 +87,10 @@ void print_holders(std::FILE* to, const SharedKeys& keys) {
         nodes.insert(holder.node);
         if (!holder.warning.empty()) fmt::print(stderr, "warning: {}\n", warning_of(holder));
     }
-    fmt::print(to, "Done on all machines: nodes {} have it, and any other gets it before it serves.\n",
-               fmt::join(nodes, ", "));
+    fmt::print(
+        to,
+        "Done on all machines: nodes {} have the change, and any other node will apply it before serving clients.\n",
+        fmt::join(nodes, ", "));
 }
 
 auto name_is_taken(const std::string& name) {
@@ -109,8 +111,8 @@ Result<SharedKeys> add_key_to_ring(FileSystem& files, const Folders& folders, co
     if (keys.set.entries.contains(certificate.public_key)) return keys;
     if (!keys.set.key_of(name).empty()) return name_is_taken(name);
     return refusal(keys.set.is_closed() && keys.set.server() != server
-                       ? "another machine has made the ring's first key meanwhile: run the command again"
-                       : "the ring did not accept the key; the log of this machine's node says why");
+                       ? "another machine created the ring's first key in the meantime; run the command again"
+                       : "the ring did not accept the key; see the local node's log for details");
 }
 
 Result<std::string> server_key_of(FileSystem& files, const Folders& folders, const std::optional<KeySet>& ring) {
@@ -154,8 +156,8 @@ Result<int> make_key(FileSystem& files, const KeyOptions& options) {
     if (ring) print_holders(to, *added);
     if (!is_named(folders.anel.get(), "ledger").value_or(true)) {
         fmt::print(to,
-                   "There is no ledger in {} yet. The key will apply to the ring that starts there, unless that is "
-                   "one on several machines that has had keys.\n",
+                   "There is no ledger in {} yet. The key will apply to the ring that starts there, unless it is a "
+                   "replicated ring that has used keys before.\n",
                    options.data);
     }
     return exit_success;
@@ -200,7 +202,7 @@ Result<int> list_keys(const Folders& folders, const KeyOptions& options) {
 
 auto is_the_last(const std::string& name) {
     return refusal(fmt::format("{} has the last key, and removing it opens the ring to everyone", name),
-                   "create another one first, or pass --open");
+                   "create another key first, or pass --open");
 }
 
 auto has_no_key(const std::string& name) { return refusal(fmt::format("{} has no key; see anel key list", name)); }
@@ -228,7 +230,8 @@ Result<int> remove_key(FileSystem& files, const Folders& folders, const KeyOptio
     if (std::ranges::count(all, options.name, &ClientFile::name) == 0) ANEL_TRY(check_client_name(options.name));
     for (const auto& file : all) {
         if (!file.is_secret || file.name != options.name || !file.rights) continue;
-        return refusal(fmt::format("{} is a secret: empty its source file", file.path.string()));
+        return refusal(fmt::format("{} is a secret mounted from outside the data folder; empty its source file instead",
+                                   file.path.string()));
     }
     if (const auto ring = ANEL_TRY(ring_keys_of(folders))) return remove_from_ring(files, folders, *ring, options);
     const bool is_last = all.size() == 1 && all.front().name == options.name && !all.front().is_secret;
@@ -241,8 +244,8 @@ Result<int> remove_key(FileSystem& files, const Folders& folders, const KeyOptio
     for (const auto& file : left) {
         if (!file.rights || gone == all.end() || file.key != gone->key) continue;
         return fail("key",
-                    fmt::format("{} is still authorized, because {} has the same key: remove that, too", options.name,
-                                file.path.string()),
+                    fmt::format("{} is still authorized, because {} has the same key; remove that file too",
+                                options.name, file.path.string()),
                     exit_incomplete);
     }
     return exit_success;
@@ -258,12 +261,12 @@ Result<int> do_action(KeyOptions options) {
         // A key created in the wrong folder would leave the ring open while the user believes that it is protected.
         if (std::error_code ignored; options.data == "." && !std::filesystem::exists(ledger_folder, ignored))
             return refusal("this folder has no ledger",
-                           "name the ring's data folder after the other arguments, or in ANEL_DATA");
+                           "specify the ring's data folder after the other arguments, or in ANEL_DATA");
     }
     if ((options.action == "list") != options.name.empty()) {
-        return refusal("new and remove take the NAME of a client, and list takes none");
+        return refusal("new and remove require a client NAME; list does not accept one");
     }
-    if (options.json && options.action != "list") return refusal("--json is only for anel key list");
+    if (options.json && options.action != "list") return refusal("--json applies only to anel key list");
     if (options.action == "new") return make_key(files, options);
     const auto folders = ANEL_TRY(open_key_folders(options.data));
     return options.action == "list" ? list_keys(folders, options) : remove_key(files, folders, options);
@@ -283,7 +286,9 @@ std::vector<std::string> clients_in(const std::filesystem::path& data) {
 void print_restored_keys(const std::filesystem::path& data) {
     const auto folders = open_key_folders(data);
     if (!folders || !keys_are_needed(*folders).value_or(true)) return;
-    fmt::print("Keys are as of the backup. Repeat any later anel key new or anel key remove:\n");
+    fmt::print(
+        "Keys were restored from the backup. Repeat any anel key new or anel key remove that you ran after it was "
+        "taken:\n");
     if (const auto listed = list_keys(*folders, {}); !listed) fail("key", listed.error());
 }
 

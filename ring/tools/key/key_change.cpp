@@ -38,8 +38,8 @@ Result<void> wait_until_passed_on(const Folders& folders, const std::string& nam
     const auto folder = folders.path.string();
     if (!RegisterFiles::has_node(folders.path)) {
         return failure(ErrorCode::unreachable,
-                       fmt::format("no node runs on {}. It passes the change on when it starts; if that is too late, "
-                                   "run the command on a machine whose node runs",
+                       fmt::format("no node is running on {}. The change will be published when the node starts. To "
+                                   "apply it sooner, run the command on a machine with a running node",
                                    folder));
     }
     const auto left = ANEL_TRY(wait_for_keys(servers_timeout, [&] {
@@ -48,8 +48,8 @@ Result<void> wait_until_passed_on(const Folders& folders, const std::string& nam
     }));
     if (left.empty()) return {};
     return failure(ErrorCode::unreachable,
-                   fmt::format("the node of {} has not reached the servers. It passes the change on when it does; if "
-                               "only this machine is cut off, run the command on another one",
+                   fmt::format("the node on {} has not reached the servers, and will publish the change once it "
+                               "connects. If only this machine is disconnected, run the command on another machine",
                                folder));
 }
 
@@ -67,14 +67,14 @@ Result<SharedKeys> wait_for_all_nodes(const Folders& folders) {
             if (holder.version < version) behind.insert(holder.node);
         }
         if (behind.empty()) return "";
-        return fmt::format("node {}; a node that is dead or cut off serves nobody after {} s", fmt::join(behind, ", "),
-                           keys_hold_for.count());
+        return fmt::format("node {}; a node that is down or disconnected stops serving clients after {} s",
+                           fmt::join(behind, ", "), keys_hold_for.count());
     };
     if (ANEL_TRY(wait_for_keys(keys_hold_for + servers_timeout, refresh)).empty()) return keys;
-    return failure(ErrorCode::unreachable,
-                   fmt::format("the servers have the change, but this machine has not heard that node {} has it, too",
-                               fmt::join(behind, ", ")),
-                   "see anel status");
+    return failure(
+        ErrorCode::unreachable,
+        fmt::format("the servers have the change, but node {} has not confirmed it", fmt::join(behind, ", ")),
+        "see anel status");
 }
 
 }  // namespace
@@ -89,7 +89,7 @@ Result<SharedKeys> change_ring_keys(FileSystem& files, const Folders& folders, c
     const auto name = add_key_change(files, folders, change);
     if (!name) {
         return failure(name.error().code,
-                       fmt::format("{} cannot take the change ({})", folders.path.string(), name.error().message()),
+                       fmt::format("{} cannot store the change ({})", folders.path.string(), name.error().message()),
                        "run the command on another machine");
     }
     return wait_until_passed_on(folders, *name)

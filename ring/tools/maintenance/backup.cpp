@@ -112,13 +112,13 @@ int run(const BackupFlags& flags) {
     print_report(*report, flags, lag.empty());
     warn_if_moved("backup", flags.folder);
     if (const auto* gap = report->check.find(FindingKind::file_missing)) {
-        fmt::print(stderr, "anel backup: in the copy as in the original, {}\n", gap->line());
+        fmt::print(stderr, "anel backup: in both the backup and the original, {}\n", gap->line());
     }
     if (!report->sound()) return fail("backup", unsound_copy_of(flags.folder).value());
     if (!report->damage.empty()) {
         return fail("backup",
                     fmt::format("the new messages are backed up, but in {}, {}. The data folder has no good copy "
-                                "either: put one back, or drop the old files with anel prune {}",
+                                "either. Restore an intact copy, or delete the old files with anel prune {}",
                                 flags.target, fmt::join(report->damage, "; "), flags.target),
                     exit_incomplete);
     }

@@ -40,7 +40,7 @@ Result<RetentionLimits> retention_limits_of(const PruneFlags& flags) {
         settings = ANEL_TRY(read_settings(files, ledger.folders));
     }
     if (settings.retention.any()) return settings.retention;
-    return failure(ErrorCode::bad_configuration, "no limit is set", "give --retention-bytes or --retention-days");
+    return failure(ErrorCode::bad_configuration, "no limit is set", "specify --retention-bytes or --retention-days");
 }
 
 Result<PruneReport> prune_by_hand(const PruneFlags& flags, RetentionLimits limits) {
@@ -68,15 +68,14 @@ std::string obstacle_text(const PruneReport& report, RetentionLimits limits) {
         case PruneReport::Obstacle::oversized: return report.oversized_text(limits.bytes);
         case PruneReport::Obstacle::checkpoint:
             return fmt::format(
-                "{} stays until a checkpoint has passed it: run this again when the ring has rotated "
-                "the next file",
+                "{} is kept until a checkpoint covers it; run this command again after the next rotation",
                 rotated_name(report.oldest));
         case PruneReport::Obstacle::compression:
-            return "files wait to be compressed, and may fit then: run this again once they are compressed, or see in "
-                   "anel status why it cannot";
+            return "some files are waiting to be compressed, which may free enough space. Run this command again "
+                   "afterwards, or check anel status if compression is stuck";
         case PruneReport::Obstacle::not_rotated:
-            return "output.txt alone is beyond the limit, and only rotated files are removed: run anel rotate, and "
-                   "then this again";
+            return "output.txt alone exceeds the limit, but only rotated files can be removed; run anel rotate, then "
+                   "try again";
     }
     return {};
 }
@@ -119,8 +118,8 @@ int run_prune(const PruneFlags& flags) {
     }
     if (obstacle.empty() && limits->days != 0 && age > 2 * limits->days) {
         fmt::print(stderr,
-                   "anel prune: the oldest remaining message is {} days old, not {}: only whole files are removed, and "
-                   "the time from one file to the next counts as a day at most. For a new file each day, run anel "
+                   "anel prune: the oldest remaining message is {} days old, not {}. Only whole files are removed, and "
+                   "the gap between two files counts as at most one day. To start a new file each day, run anel "
                    "settings --output-seconds 1d\n",
                    age, limits->days);
     }

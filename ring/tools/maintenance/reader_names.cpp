@@ -44,10 +44,10 @@ Result<void> do_reader_action(ReaderFlags flags) {
     if (flags.action == "list" && flags.data.empty()) std::swap(flags.name, flags.data);  // `list` takes no name
     if (flags.data.empty()) flags.data = default_data_folder();
     if ((flags.action == "list") != flags.name.empty()) {
-        return failure(ErrorCode::bad_configuration, "remove takes the NAME of a reader, and list takes none");
+        return failure(ErrorCode::bad_configuration, "remove requires a reader NAME; list does not accept one");
     }
     if (flags.json && flags.action != "list")
-        return failure(ErrorCode::bad_configuration, "--json is only for anel reader list");
+        return failure(ErrorCode::bad_configuration, "--json applies only to anel reader list");
     FileSystem files;
     auto opened = ANEL_TRY(open_to_read(files, flags.data));
     if (flags.action == "list") return print_readers(files, std::move(opened), flags);

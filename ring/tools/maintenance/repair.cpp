@@ -61,7 +61,7 @@ int run(const RepairFlags& flags) {
         leave_data_folder();
     }
     if (const auto given = flags.dry_run ? 0 : give_files_of_root(options.folder); given > 0)
-        fmt::print(stderr, "anel repair: gave {} owned by root to the owner of {}\n", plural(given, "file"),
+        fmt::print(stderr, "anel repair: transferred {} from root to the owner of {}\n", plural(given, "file"),
                    options.folder.string());
     ProgressLine progress{"repair"};
     options.progress = progress.callback();

@@ -40,11 +40,10 @@ Result<int> reset(ResetFlags flags) {
     ANEL_TRY(take_folder_lock_alone(folders.data.get(), folders));
     if (open_inner_folders(folders).value_or(false) && ANEL_TRY(is_bound_to_log(folders)) &&
         !has_no_message(flags.folder)) {
-        return unusable(
-            fmt::format("{} belongs to a ring on several machines, and its ledger is on the NATS servers",
-                        flags.folder),
-            "to replace only this copy, give its node another folder or volume; to start over, give all nodes empty "
-            "folders, and a new name at the end of ANEL_LEDGER");
+        return unusable(fmt::format("{} belongs to a ring on several machines, and its ledger is on the NATS servers",
+                                    flags.folder),
+                        "to replace only this replica, give its node another folder or volume. To start over, give all "
+                        "nodes empty folders and change the name at the end of ANEL_LEDGER");
     }
     const auto names = ANEL_TRY(names_of_ring(folders));
     if (!names.empty() && !flags.yes) {

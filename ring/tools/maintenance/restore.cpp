@@ -46,10 +46,10 @@ int run(const RestoreFlags& flags) {
                flags.replica ? "the node with ANEL_LEDGER" : "the ring", flags.folder);
     if (flags.replica) return exit_success;
     if (report->is_of_replica)
-        fmt::print("This is a standalone ring. To rejoin one on several machines, use --replica instead.\n");
+        fmt::print("This is a standalone ring. To rejoin a ring on several machines, use --replica instead.\n");
     if (!report->has_contents && report->removed_files > 0) {
         fmt::print(
-            "The {} missing. A backup of an earlier release does not record whether that is intended.\n",
+            "The {} missing. Backups from earlier releases do not record whether files were deleted on purpose.\n",
             report->removed_files == 1 ? "oldest file is" : fmt::format("{} oldest files are", report->removed_files));
     }
     print_restored_keys(flags.folder);

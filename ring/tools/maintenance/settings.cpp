@@ -58,8 +58,8 @@ std::string risk_of(const SettingsChange& change, const OutputSettings& wanted) 
         return fmt::format("these limits would remove {} now; to confirm, add --yes", text_of(change.due));
     }
     if (!change.has_old_node || !is_lower(wanted.retention.bytes, change.before.retention.bytes)) return {};
-    return "a node of release 1.0 is running, which may let output.txt outgrow this limit and then remove all of it: "
-           "upgrade or stop that node first, or add --yes and restart it at once";
+    return "a node of release 1.0 is running, which may let output.txt outgrow this limit and then remove all of it. "
+           "Upgrade or stop that node first, or add --yes and restart the node immediately";
 }
 
 Result<SettingsChange> change_settings(const SettingsFlags& flags) {
@@ -94,14 +94,15 @@ void print_change(const SettingsChange& change) {
     if (is_changed) fmt::print("before: {}\n", summary_of(change.format, change.before));
     fmt::print("output: {}\n", summary_of(change.format, change.after));
     if (!is_changed) return;
-    if (change.due.any()) fmt::print("retention removes {} now\n", text_of(change.due));
+    if (change.due.any()) fmt::print("retention will now remove {}\n", text_of(change.due));
     if (const auto limit = change.after.retention.bytes; limit != 0 && change.after.rotation.bytes > limit / 2) {
-        fmt::print("only whole files are removed, so much less than the limit may remain: lower --output-bytes\n");
+        fmt::print(
+            "only whole files are removed, so the retained output may be far below the limit; lower --output-bytes\n");
     }
     if (change.is_replica) fmt::print("retention and compression apply to this machine's folder only\n");
     if (!change.needs_restart()) return;
     fmt::print("restart the nodes one by one, {}so that they use the new rotation\n",
-               change.is_replica ? "the one of this folder first, " : "");
+               change.is_replica ? "starting with this folder's node, " : "");
 }
 
 int run(const SettingsFlags& flags) {

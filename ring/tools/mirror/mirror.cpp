@@ -45,7 +45,7 @@ Result<std::unique_ptr<Mirror>> Mirror::open(const std::filesystem::path& folder
         return refuse_target(target, fmt::format("uid {} cannot write there: {}", ::geteuid(), std::strerror(errno)));
     }
     if (std::error_code ignored; std::filesystem::equivalent(folder, target, ignored)) {
-        return refuse_target(target, "it is the data folder itself; name another folder for the copy");
+        return refuse_target(target, "this is the data folder itself; specify a different folder for the mirror");
     }
     std::unique_ptr<Mirror> mirror{new Mirror{folder, target, std::move(locked), std::move(warn)}};
     ANEL_TRY(mirror->check_target());
@@ -59,9 +59,10 @@ Result<std::unique_ptr<Mirror>> Mirror::open(const std::filesystem::path& folder
 Result<void> Mirror::check_target() const {
     const AsCaller caller;
     const auto own = ANEL_TRY(status_of(target_.get(), path_.native()));
-    if (!status_if_same(AT_FDCWD, path_.c_str(), own.inode)) return refuse_target(path_, "it was removed or replaced");
+    if (!status_if_same(AT_FDCWD, path_.c_str(), own.inode))
+        return refuse_target(path_, "the folder was removed or replaced");
     if (!ANEL_TRY(is_named(target_.get(), fmt::format("{}/ledger", ledger_folder)))) return {};
-    return refuse_target(path_, "it has a ledger of its own; name another folder for the copy");
+    return refuse_target(path_, "this folder has a ledger of its own; specify a different folder for the mirror");
 }
 
 Result<std::optional<Mirror::State>> Mirror::load() {
@@ -149,7 +150,7 @@ Result<void> Mirror::set_aside(std::string_view why) {
             return io_failure(fmt::format("move {} to {}", name, (path_ / aside).string()), errno);
         }
     }
-    warn_(fmt::format("the text in {} {}; it is in {} now, and the mirror is starting over", path_.string(), why,
+    warn_(fmt::format("the text in {} {}; it was moved to {}, and the mirror is starting over", path_.string(), why,
                       (path_ / aside).string()));
     return sync(aside).and_then([&] { return sync("."); });
 }

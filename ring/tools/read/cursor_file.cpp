@@ -24,7 +24,7 @@ tl::unexpected<Error> refuse_cursor_file(const std::filesystem::path& path, std:
 }  // namespace
 
 Result<CursorFile> CursorFile::open(std::filesystem::path path) {
-    constexpr auto no_cursor = "it has no cursor; name the file of an earlier run, or a new one";
+    constexpr auto no_cursor = "the file contains no cursor; specify a cursor file from an earlier run, or a new file";
     const auto refuse = [&](std::string_view why) { return refuse_cursor_file(path, why); };
     if (!path.has_filename()) return refuse("allowed: the name of a file");
     CursorFile file;

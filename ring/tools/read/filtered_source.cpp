@@ -89,7 +89,7 @@ ReadResult<FilteredSource::Chunk> FilteredSource::plan_chunk(const Cursor& begin
         const auto entry = ANEL_TRY(planner_->round_of(std::min({last, full, last_})));
         if (entry) chunk.end = {begin.ledger, entry->last(), entry->hash};
     }
-    if (chunk.end == begin) return read_failure(ReadFault::damaged, "the round index lacks an entry");
+    if (chunk.end == begin) return read_failure(ReadFault::damaged, "the round index is missing an entry");
     ANEL_TRY(planner_->read(chunk.end, 0));  // closes the files
     return chunk;
 }

@@ -144,7 +144,8 @@ bool Forwarder::narrow() {
 
 std::string Forwarder::advice() const {
     const auto& rows = batches_.front().rows;
-    if (rows.size() > 1) return "To retry, and to find a message that is always refused, use anel watch --until-end";
+    if (rows.size() > 1)
+        return "To retry automatically and isolate any message that keeps failing, use anel watch --until-end";
     return "If the receiver is up and refuses only this message, add --skip " +
            message_key(rows.front().after.sequence, rows.front().after.hash);
 }

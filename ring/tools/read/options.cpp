@@ -77,7 +77,7 @@ Result<void> choose_messages(const ReadFlags& flags, ReadOptions& options) {
     if (flags.sequence) ANEL_TRY(choose_sequences(*flags.sequence, selection));
     auto cursor = flags.cursor ? parse_cursor(*flags.cursor) : std::nullopt;
     if (flags.cursor && !cursor)
-        return misuse("--cursor '{}': allowed: what --show-cursor or --position printed", *flags.cursor);
+        return misuse("--cursor '{}': allowed: a cursor printed by --show-cursor or --position", *flags.cursor);
     if (flags.cursor_file) cursor = options.cursor_file.emplace(ANEL_TRY(CursorFile::open(*flags.cursor_file))).found();
     if (const auto good = check_reader_name(flags.reader.value_or("none")); !good)
         return misuse("--reader '{}': {}", *flags.reader, good.error().message());
@@ -89,7 +89,7 @@ Result<void> choose_messages(const ReadFlags& flags, ReadOptions& options) {
 
 Result<void> check_filter(const FilterOptions& filter) {
     constexpr const char* client = "a client id, or a pattern such as 'orders/*'";
-    constexpr const char* text = "a text of one byte or more";
+    constexpr const char* text = "a non-empty string";
     for (const auto& [name, values, allowed] : {std::tuple{"--client", &filter.clients, client},
                                                 {"--exclude-client", &filter.excluded_clients, client},
                                                 {"--grep", &filter.texts, text},
@@ -116,7 +116,7 @@ Result<void> choose_output(const ReadFlags& flags, ReadOptions& options) {
     for (const auto& key : flags.skip) {
         const auto after = parse_cursor(fmt::format(":{}", key));
         if (!after || after->hash == 0)
-            return misuse("--skip '{}': allowed: keys such as 42:9be0c4d17a3f5e68, as --json --show-cursor prints them",
+            return misuse("--skip '{}': allowed: keys such as 42:9be0c4d17a3f5e68, as printed by --json --show-cursor",
                           key);
         forward.skipped.push_back(*after);
     }
@@ -165,7 +165,7 @@ void add_filter_options(Command& command, ReadFlags& flags) {
     command.add("--exclude", &filter.excluded_texts, "Omit messages whose payload contains this string; repeatable",
                 "TEXT");
     command.add("-i", &filter.ignores_case, "Ignore case in --grep and --exclude");
-    command.add("-w", &filter.whole_words, "Match whole words, like grep -w; uses the index of archives");
+    command.add("-w", &filter.whole_words, "Match whole words, like grep -w; uses archive indexes");
     const std::vector<std::string> no_context{"--exec", "-c"};
     command.add("-A", &flags.after, "Also print N messages after each match", "N").excludes = no_context;
     command.add("-B", &flags.before, "Also print N messages before each match", "N").excludes = no_context;

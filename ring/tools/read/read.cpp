@@ -58,8 +58,7 @@ public:
         if (options_.folder) warn_if_moved(options_.command, *options_.folder);
         if (is_complete_ && !is_cut_) return exit_code_;
         if (has_lost_reader()) std::raise(SIGPIPE);  // the next write would raise it anyway
-        if (is_cut_ && !signalled())
-            return fail(options_.command, "standard output cannot be written", exit_incomplete);
+        if (is_cut_ && !signalled()) return fail(options_.command, "cannot write to standard output", exit_incomplete);
         const bool had_no_end = selection_.follow && !selection_.last && !options_.messages_max && !options_.rounds_max;
         return had_no_end && !options_.position && !is_cut_
                    ? exit_code_
@@ -152,8 +151,8 @@ private:
         if (!bounds) return {};
         if (options_.filter.names_clients() && bounds->format == OutputFormat::classic) {
             return read_failure(ReadFault::malformed,
-                                "--client: this output has the format classic, whose lines do not name their clients; "
-                                "the format jsonl does");
+                                "--client: this output uses the classic format, which does not record client ids; "
+                                "filtering by client requires jsonl");
         }
         if (named_ && !ANEL_TRY(retry([&] { return named_->fetch(read_slice); }))) return {};
         if (named_) selection_.resume(named_->committed());
@@ -167,7 +166,7 @@ private:
         if (shown_->sequence > found.end) saved_ = shown_;  // do not save a cursor that is past the end
         ANEL_TRY(save_cursor());
         if (found.unnumbered_bytes > 0 && shown_->sequence < found.oldest) {
-            warn(fmt::format("skipped {} of output: text that anel repair --adopt accepted has no sequences",
+            warn(fmt::format("skipped {} of output: text accepted by anel repair --adopt has no sequence numbers",
                              plural(found.unnumbered_bytes, "byte")));
         }
         if (selection_.follow && shown_->hash != 0 && shown_->sequence > found.end) warn(not_there(found));
@@ -181,7 +180,7 @@ private:
     }
 
     [[nodiscard]] std::string not_there(const Bounds& bounds) const {
-        return fmt::format("the ledger ends with sequence {} here, and has no later one yet{}", bounds.end.value,
+        return fmt::format("the ledger currently ends at sequence {}{}", bounds.end.value,
                            bounds.is_replica ? "; this is one machine's copy, and others may have more" : "");
     }
 
@@ -455,7 +454,8 @@ private:
             if (committed && *committed) break;
             if (committed) continue;
             if (!is_final(committed.error().fault))
-                committed.error().text += "; the last cursor is not committed, so the next run repeats some messages";
+                committed.error().text +=
+                    "; the last cursor was not committed, so the next run will repeat some messages";
             return tl::unexpected{std::move(committed.error())};
         }
         return {};

@@ -15,8 +15,8 @@ int report_read_error(const ReadOptions& options, const ReadError& error, bool h
         case ReadFault::damaged:
             if (!options.reader.empty() && !options.cursor_file) {
                 return fail(options.command,
-                            fmt::format("{}. To continue past this point, run it once with --cursor :{}:", error.text,
-                                        error.resume.value - 1),
+                            fmt::format("{}. To continue past this point, run the command once with --cursor :{}:",
+                                        error.text, error.resume.value - 1),
                             exit_incomplete);
             }
             return fail(options.command,

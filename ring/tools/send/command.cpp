@@ -19,8 +19,8 @@ int run_send(const SendOptions& options) {
     }
     if (!options.follow.empty() && !options.messages.empty())
         return usage(
-            "--follow takes one name or pattern, and no messages: put a pattern in quotes, and repeat --follow for "
-            "more");
+            "--follow takes one name or pattern and no messages; put a pattern in quotes, and repeat --follow for each "
+            "additional log");
     if (!(options.grace_period_s >= 0.1 && options.grace_period_s <= 86400))
         return usage("--grace-period must be between 0.1 and 86400 seconds");
     if (options.dry_run) return print_dry_run(options);
@@ -49,7 +49,8 @@ void add_resume_options(Command& command, SendOptions& options) {
     command.add("--finished", &options.finished, "The input is complete: also send a last line that has no newline")
         .needs = "--resume";
     command.add("--restart-at", &options.restart_at,
-                "After a refusal, send nothing and make the next run start at this line, or after the last acked one",
+                "Recover from a resume error: set the next run to start at this line (or after the last acked line), "
+                "and exit without sending",
                 "N|acked");
     command.add("-H", &options.with_filename, "Prefix each message with its file's path and a colon, like grep -H")
         .needs = "--follow";

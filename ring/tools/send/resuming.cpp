@@ -209,7 +209,7 @@ private:
         if (state_.batches.empty()) return {};
         return failure(ErrorCode::unreachable,
                        fmt::format("no ack for {}{}", plural(state_.saved_count() - state_.durable, "message"), why),
-                       Hint::on_own_line("run the same command again; it sends what is missing, exactly once"));
+                       Hint::on_own_line("run the same command again to send the remaining lines without duplicates"));
     }
 
     Result<void> keep_up() {
@@ -244,8 +244,8 @@ private:
         if (!error) return "";
         if (error->code != Code::other_ledger) return ": " + to_text(*error);
         return ": " + to_text(*error) +
-               ". If the source is meant to go to that ring now, run this command once with --restart-at acked, or "
-               "with --restart-at 1 for all its lines";
+               ". To send this input to that ring instead, run this command once with --restart-at acked, or with "
+               "--restart-at 1 to resend all lines";
     }
 
     static double seconds_since(Clock::time_point then) {

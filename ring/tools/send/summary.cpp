@@ -79,9 +79,10 @@ void print_advice(const Client& client, const Tally::Result& result) {
     advise(any_has(Code::conflict), fmt::format("another process is pushing under client id '{}'. Run one at a "
                                                 "time, or give each its own --id",
                                                 client.client_id()));
-    advise(any_has(Code::session_retired),
-           fmt::format("the ring has forgotten client id '{}', which was idle for too long. Send again",
-                       client.client_id()));
+    advise(
+        any_has(Code::session_retired),
+        fmt::format("the session of client id '{}' expired because it was idle for too long. Send the messages again",
+                    client.client_id()));
     advise(any_has(Code::other_ledger), "check --nodes, and run anel status to see if your ring is up");
     advise(!result.lost.empty(),
            "check output.txt and resend the missing messages. anel read does not show text that anel repair --adopt "
@@ -92,9 +93,9 @@ void print_advice(const Client& client, const Tally::Result& result) {
     advise(any_has(Code::too_many_sessions), "wait, or raise ANEL_SESSIONS on all nodes");
     advise(any_has(Code::no_ring) || any_has(Code::shutting_down),
            "anel status and anel doctor show why the nodes cannot form a ring");
-    advise(any_has(Code::disk_full), "free some space on the disk of the data folder; the ring resumes by itself");
+    advise(any_has(Code::disk_full), "free some space on the data folder's disk; the ring resumes by itself");
     advise(any_has(Code::ledger_away), "check the servers in ANEL_LEDGER; the ring resumes by itself");
-    advise(any_has(Code::wrong_name), "omit --id, or use one that the key allows; anel key list shows them");
+    advise(any_has(Code::wrong_name), "omit --id, or use one that the key allows; anel key list shows the allowed ids");
     advise(any_has(Code::busy),
            "the ring is overloaded, or your key has a rate limit; try again with a longer --timeout");
     advise(!result.unknown.empty(),

@@ -54,7 +54,8 @@ ReadResult<signing::Proof> make_proof(MessageSource& source, signing::Prover& pr
 int prove_message(const ProveFlags& flags) {
     const auto sequence = parse_number(flags.sequence).value_or(0);
     if (sequence == 0) {
-        return fail("prove", fmt::format("sequence '{}': allowed: 1 or more, or --from for two heads", flags.sequence),
+        return fail("prove",
+                    fmt::format("sequence '{}': allowed: 1 or more, or --from for a consistency proof", flags.sequence),
                     exit_usage);
     }
     const auto chosen = open_source(flags.where, flags.key_file);
@@ -81,12 +82,12 @@ int prove_consistency(ProveFlags flags) {
     }
     signing::ConsistencyProof proof{.old_size = old ? old->size : *parse_number(flags.from), .path = {}, .head = *head};
     const auto refuse = [&](const std::string& why) {
-        return fail("prove",
-                    fmt::format("the head of {} does not continue --from {}: {}", plural(head->size, "message"),
-                                flags.from, why),
-                    exit_incomplete);
+        return fail(
+            "prove",
+            fmt::format("the head of {} does not extend --from {}: {}", plural(head->size, "message"), flags.from, why),
+            exit_incomplete);
     };
-    if (old && old->origin != head->origin) return refuse("they are heads of two trees");
+    if (old && old->origin != head->origin) return refuse("the heads belong to different trees");
     if (proof.old_size > head->size) return refuse(fmt::format("that has {}", proof.old_size));
     if (proof.old_size > 0 && proof.old_size < head->size) {
         const auto chosen = open_source(flags.where, flags.key_file);
@@ -98,7 +99,9 @@ int prove_consistency(ProveFlags flags) {
         if (!first_new) return fail("prove", first_new.error().text, read_exit_code(first_new.error()));
         proof = signing::consistency_before(*first_new);
     }
-    if (old && !proof.holds_for(*old)) return refuse("they have two histories, as after a restore of ring and heads");
+    if (old && !proof.holds_for(*old))
+        return refuse(
+            "the heads come from two histories, which can happen after restoring both the ring and the heads");
     if (flags.json) print_json_line({{"old_size", proof.old_size}, {"size", head->size}, {"proof", proof.text()}});
     else fmt::print("{}", proof.text());
     return exit_success;

@@ -66,7 +66,7 @@ Result<signing::Signer> open_signer(FileSystem& files, const SignFlags& flags) {
     const auto key = signing::SigningKey::parse(key_text.value_or(""));
     if (!key) {
         return refuse(
-            fmt::format("--signing-key {}; allowed: the secret file that anel sign --new-key makes",
+            fmt::format("--signing-key {}; allowed: the secret file created by anel sign --new-key",
                         key_text ? flags.signing_key + ": it is not a signing key" : key_text.error().message()));
     }
     ANEL_TRY(add_target_folder(flags.heads));
@@ -76,7 +76,7 @@ Result<signing::Signer> open_signer(FileSystem& files, const SignFlags& flags) {
     auto signer = ANEL_TRY(signing::Signer::open(files, flags.heads, *key));
     const auto& newest = signer.newest();
     if (newest && flags.first && static_cast<std::uint64_t>(*flags.first) != newest->origin.first.value) {
-        return refuse(fmt::format("--first {}: the tree in {} begins with {}; name an empty folder for a new tree",
+        return refuse(fmt::format("--first {}: the tree in {} begins with {}; specify an empty folder for a new tree",
                                   *flags.first, flags.heads, newest->origin.first.value));
     }
     return signer;
@@ -179,8 +179,8 @@ private:
     void give_up_name() {
         is_named_ = false;
         fmt::print(stderr,
-                   "anel sign: the reader {} was removed; signing continues, but retention does not wait for it until "
-                   "the next start\n",
+                   "anel sign: the reader {} was removed; signing continues, but retention will not wait for the "
+                   "signer until you restart it\n",
                    flags_.reader);
     }
 
@@ -190,7 +190,7 @@ private:
         const auto confirmed = named_.commit_cursor(signer_.signed_cursor(), 10 * slice);
         if (confirmed && *confirmed) return;
         fmt::print(stderr, "anel sign: the reader {} could not commit its cursor: {}\n", flags_.reader,
-                   confirmed ? "no node answers" : confirmed.error().text);
+                   confirmed ? "no node is responding" : confirmed.error().text);
     }
 
     /// Prints an error only when it first occurs. An empty string clears the error.
@@ -214,15 +214,14 @@ private:
 
     /// Prints the error with a hint on how to continue. @return the exit code
     [[nodiscard]] int report(const ReadError& error) const {
-        const auto anew =
-            signer_.newest()
-                ? fmt::format("keep {}, and begin a new tree with another folder for --heads", flags_.heads)
-                : std::string{"begin the tree later"};
+        const auto anew = signer_.newest()
+                              ? fmt::format("keep {}, and start a new tree in a different --heads folder", flags_.heads)
+                              : std::string{"start the tree at a later sequence"};
         std::string way;
         if (error.resume.value != 0)
             way = fmt::format(". To continue past this point, {}: --first {}", anew, error.resume.value);
         if (error.fault == ReadFault::other_ledger || error.fault == ReadFault::other_history) {
-            way = ". Nothing of this history was signed. To continue, " + anew;
+            way = ". Nothing in this history was signed. To continue, " + anew;
         }
         if (error.fault == ReadFault::name_refused) way = ". With --unnamed, retention does not wait for the signer";
         return fail("sign", error.text + way, read_exit_code(error));

@@ -31,10 +31,10 @@ Result<signing::PublicKey> public_key_from(const std::string& given) {
     const auto text = signing::read_whole(given);
     if (const auto key = signing::PublicKey::parse(text.value_or(""))) return *key;
     // Do not echo the argument, which may be the secret key.
-    return failure(ErrorCode::bad_configuration,
-                   fmt::format("--public-key: {}; allowed: NAME+ID+KEY, as anel sign --new-key printed it, or the file "
-                               "that ends in .pub",
-                               text ? "the file has no public key" : "it is neither a key nor a readable file"));
+    return failure(
+        ErrorCode::bad_configuration,
+        fmt::format("--public-key: {}; allowed: NAME+ID+KEY, as printed by anel sign --new-key, or the .pub file",
+                    text ? "the file has no public key" : "it is neither a key nor a readable file"));
 }
 
 nlohmann::json heads_as_json(const signing::HeadsReport& report) {
@@ -58,7 +58,7 @@ int verify_proof(const std::string& file, const signing::PublicKey& key, ProofOu
     const auto text = signing::read_whole(file, proof_bytes_max);
     if (!text) return fail("verify", "--proof " + text.error().message(), exit_usage);
     if (text->starts_with("old ")) {
-        return fail("verify", fmt::format("{} is a proof for two heads: name the older one with --from", file),
+        return fail("verify", fmt::format("{} is a consistency proof; specify the older head with --from", file),
                     exit_usage);
     }
     const auto proof = signing::open_proof(*text, key);

@@ -27,7 +27,7 @@ void read_answer(const Result<std::optional<ClientReply>>& reply, NodeAnswer& an
     answer.cause = Cause::other;
     const auto* status = reply && *reply ? std::get_if<StatusReply>(&**reply) : nullptr;
     if (status == nullptr) {
-        answer.problem = reply ? "its answer is not a status" : reply.error().message();
+        answer.problem = reply ? "the response is not a status report" : reply.error().message();
         return;
     }
     auto json = nlohmann::json::parse(std::string_view{status->json}, nullptr, false);

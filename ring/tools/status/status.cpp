@@ -192,7 +192,7 @@ int print_pages(const StatusOptions& options, const std::vector<NodeAnswer>& ans
     }
     if (options.json) print_json({{"pages", links}});
     if (!links.empty()) return exit_success;
-    return fail("status", "no node that answers has a status page: set ANEL_HTTP_PORT",
+    return fail("status", "no responding node has a status page; set ANEL_HTTP_PORT",
                 std::max(exit_usage, exit_code_of(health_of(answers))));
 }
 

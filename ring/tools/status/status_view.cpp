@@ -49,16 +49,15 @@ std::string difference_of(const NodeAnswer& one, const NodeAnswer& other) {
     const auto ledger = field_of(*one.status, "ledger");
     if (const auto second = field_of(*other.status, "ledger"); second != ledger) {
         return fmt::format(
-            "two rings: {} has ledger {} in {}, and {} has ledger {} in {}; leave out the address that is not part of "
-            "your "
-            "ring, or give that node the right ANEL_DATA or ANEL_LEDGER\n",
+            "two rings: {} has ledger {} in {}, and {} has ledger {} in {}. Remove the address that is not part of "
+            "your ring, or correct that node's ANEL_DATA or ANEL_LEDGER\n",
             one.address, ledger, field_of(*one.status, "data"), other.address, second, field_of(*other.status, "data"));
     }
     // During a join, one of the two nodes already has the other in its view.
     if (!is_without(*one.status, *other.status) || !is_without(*other.status, *one.status)) return {};
     return fmt::format(
-        "two rings: {} and {} both write ledger {}, each without the other; if this persists, one runs on a copy: stop "
-        "its nodes, and keep its folder, which may have messages of its own\n",
+        "two rings: {} and {} both write ledger {} independently. If this persists, one ring is running on a copy of "
+        "the data folder. Stop its nodes, but keep its folder, which may contain messages that exist nowhere else\n",
         one.address, other.address, ledger);
 }
 
@@ -74,7 +73,7 @@ std::string clock_warning(const NodeAnswer& answer) {
                      : minutes < 48 * 60 ? fmt::format("{} hours", (minutes + 30) / 60)
                                          : fmt::format("{} days", (minutes + 12 * 60) / (24 * 60));
     return fmt::format(
-        "its clock is {} {} this machine's, which affects message times: correct the wrong one (timedatectl)", far,
+        "its clock is {} {} this machine's, which affects message timestamps; check both clocks (timedatectl)", far,
         answer.clock_ahead_s > 0 ? "ahead of" : "behind");
 }
 

@@ -54,7 +54,7 @@ std::vector<char*> pointers(std::vector<std::string>& texts) {
 std::string Children::start(const Spec& spec) {
     const AsCaller caller;  // each node drops its own privileges
     if (::access(spec.arguments.front().c_str(), X_OK) != 0) {
-        return fmt::format("{} cannot be started: {}", spec.arguments.front(), std::strerror(errno));
+        return fmt::format("cannot start {}: {}", spec.arguments.front(), std::strerror(errno));
     }
     const int log = ::open(spec.log.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644);
     if (log < 0) return fmt::format("{} cannot be written: {}", spec.log.string(), std::strerror(errno));
@@ -66,7 +66,7 @@ std::string Children::start(const Spec& spec) {
     const auto pid = ::fork();
     if (pid == 0) exec_child(argument_pointers.data(), environment_pointers.data(), log, parent);
     ::close(log);
-    if (pid < 0) return fmt::format("{} cannot be started: {}", spec.name, std::strerror(errno));
+    if (pid < 0) return fmt::format("cannot start {}: {}", spec.name, std::strerror(errno));
     children_.push_back({spec.name, spec.log, pid});
     return {};
 }

@@ -24,8 +24,8 @@ std::string ports_problem(std::string_view flag, std::uint64_t first, std::uint6
         const auto port = static_cast<std::uint16_t>(first + node);
         const auto problem = listening_problem("localhost", port);
         if (problem.empty()) continue;
-        return fmt::format("{} {}: node {} cannot use port {}: {}; ss -ltnp shows which program has it", flag, first,
-                           node, port, problem);
+        return fmt::format("{} {}: node {} cannot use port {}: {}; ss -ltnp shows which program is using it", flag,
+                           first, node, port, problem);
     }
     return {};
 }
@@ -39,7 +39,7 @@ std::filesystem::path program_folder() {
 
 std::string LocalRing::problem_of(const Options& options) {
     if (options.nodes == 0 || options.nodes > limits::nodes_max) {
-        return fmt::format("--nodes {}: 1 to {} are allowed", options.nodes, limits::nodes_max);
+        return fmt::format("--nodes {}: allowed: 1 to {}", options.nodes, limits::nodes_max);
     }
     std::vector<std::pair<const char*, std::uint64_t>> ranges{{"--base-port", options.base_port}};
     if (options.http_base_port != 0) ranges.emplace_back("--http-base-port", options.http_base_port);

@@ -51,8 +51,8 @@ std::string format_problem(const UpOptions& options) {
     const auto wanted = options.ring.format.empty() ? variable("ANEL_FORMAT") : options.ring.format;
     if (!ledger || wanted.empty() || wanted == name_of(ledger->file.identity().format)) return {};
     return fmt::format(
-        "{} has the format {}, which never changes: for {} name another folder, or start afresh with anel "
-        "reset {}",
+        "{} uses the {} format, which cannot be changed. For {}, specify another folder, or start over with anel reset "
+        "{}",
         options.data, name_of(ledger->file.identity().format), wanted, options.data);
 }
 
@@ -111,7 +111,7 @@ public:
         }
         const double took = seconds();
         const bool all_died = !children_.any_running("node");
-        if (all_died) fmt::print(stderr, "anel up: no node is left\n");
+        if (all_died) fmt::print(stderr, "anel up: all nodes have exited\n");
         children_.stop("client", client_stop_timeout);
         children_.stop("node", node_stop_timeout);
         while (show(0ms)) {

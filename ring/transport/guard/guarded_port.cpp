@@ -4,9 +4,8 @@ namespace anel {
 namespace {
 
 constexpr auto wrong_socket_hint =
-    "a connection ended before its handshake did. Unless that was a check of the port, nothing that it sent has "
-    "arrived: "
-    "a ZeroMQ socket must be REQ or DEALER, not PUSH or PUB";
+    "a connection closed during the handshake, so no messages were received from it. This is normal for a port probe. "
+    "A client's ZeroMQ socket must be REQ or DEALER, not PUSH or PUB";
 
 /// libzmq does not report which connection has authenticated, so we infer that from the bytes sent to it. An
 /// unauthenticated peer gets at most a greeting (64 bytes), a WELCOME (170) and an ERROR (12). An admitted peer gets a
@@ -63,8 +62,9 @@ void GuardedPort::read_events() {
 }
 
 const char* GuardedPort::why_refused() const {
-    if (!is_public()) return "it has the wrong kind of security for a port of nodes, or the key of another ring";
-    return encrypted_ ? "this ring needs a key, and it has none or that of another ring"
+    if (!is_public())
+        return "the peer used the wrong security mechanism for a cluster port, or the key of another ring";
+    return encrypted_ ? "this ring needs a key, but the peer has no key or a key for another ring"
                       : "this ring has no keys, and the peer presented one or failed the handshake";
 }
 

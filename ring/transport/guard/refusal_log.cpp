@@ -26,7 +26,7 @@ void RefusalLog::add(Reason reason, std::string_view address, std::string_view w
     }
     auto line = fmt::format("refused {}: {}", address, why);
     if (left_out_ > 0)
-        line += fmt::format("; {} since the last such line", plural(std::exchange(left_out_, 0), "other refusal"));
+        line += fmt::format("; {} since this was last logged", plural(std::exchange(left_out_, 0), "other refusal"));
     lines_.put(std::move(line));
 }
 

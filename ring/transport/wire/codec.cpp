@@ -68,7 +68,7 @@ Result<ControlFrame> decode_control(BytesView frame) {
     const auto head = ANEL_TRY(read_head(reader));
     std::variant<AskMetrics, Metrics> own;
     if (get_any(reader, head.kind, head.field_count, own)) {
-        if (!reader.done()) return malformed("the fields of a metrics message are wrong");
+        if (!reader.done()) return malformed("the fields of a metrics message are invalid");
         return std::visit([](auto& message) -> ControlFrame { return std::move(message); }, own);
     }
     ControlEnvelope envelope;
@@ -80,7 +80,7 @@ Result<ControlFrame> decode_control(BytesView frame) {
     if (!get_any(reader, head.kind, head.field_count - 3, envelope.message)) {
         return failure(ErrorCode::unsupported, "unknown kind of control message");
     }
-    if (!reader.done()) return malformed("the fields of a control message are wrong");
+    if (!reader.done()) return malformed("the fields of a control message are invalid");
     return envelope;
 }
 
@@ -95,7 +95,7 @@ Result<LinkMessage> decode_link(const Blob& frame) {
     if (!get_any(reader, head.kind, head.field_count, message)) {
         return failure(ErrorCode::unsupported, "unknown kind of link message");
     }
-    if (!reader.done()) return malformed("the fields of a link message are wrong");
+    if (!reader.done()) return malformed("the fields of a link message are invalid");
     return message;
 }
 

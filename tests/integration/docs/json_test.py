@@ -220,7 +220,7 @@ class Printed(unittest.TestCase):
         for action in ("key", "new", "third"), ("key", "remove", "plain"), ("reader", "remove", "billing"):
             done = run(*action, "classic", "--json", cwd=self.folder)
             self.assertEqual((done.returncode, done.stdout), (2, b""))
-            self.assertIn(b"--json is only for", done.stderr)
+            self.assertIn(b"--json applies only to", done.stderr)
 
 
 class Page(unittest.TestCase):

@@ -232,7 +232,7 @@ class Keys(unittest.TestCase):
 
     def test_no_key_is_made_for_a_folder_that_was_only_guessed(self):
         self.data = ""
-        self.assertIn("name the ring's data folder", self.anel("key", "new", "alice", code=2))
+        self.assertIn("specify the ring's data folder", self.anel("key", "new", "alice", code=2))
         self.assertEqual(os.listdir(self.folder), ["data"])
         self.anel("key", "new", "alice", ".")
         self.anel("key", "new", "bob")
@@ -250,7 +250,7 @@ class Keys(unittest.TestCase):
         self.anel("key", "new", "alice")
         original = self.path("data", ".anel", "clients", "alice.key")
         os.symlink(shutil.move(original, self.folder), original)
-        self.assertIn("alice.key is not a plain file", self.anel("key", "list", code=1))
+        self.assertIn("alice.key is not a regular file", self.anel("key", "list", code=1))
 
     def test_a_misspelt_restriction_lets_nobody_in(self):
         self.anel("key", "new", "alice", "--rights", "read")
@@ -258,7 +258,7 @@ class Keys(unittest.TestCase):
         text = file.read_text()
         for name in "right", "Rights":
             file.write_text(text.replace("rights =", f"{name} ="))
-            self.assertIn(f"alice is not authorized: '{name}' is unknown in the metadata; allowed: ids, rights, rate",
+            self.assertIn(f"alice is not authorized: '{name}' is not a known metadata field; allowed: ids, rights, rate",
                           self.anel("key", "list", code=1))
         # What zmakecert of CZMQ writes is no mistake.
         names = "name", "email", "organization", "created-by", "date-created"
@@ -279,13 +279,13 @@ class Keys(unittest.TestCase):
         pathlib.Path(self.path("empty")).write_text("")
         for arguments, why in [(["key", "new", "../alice"], "not a valid client name"),
                                (["key", "new", "bob", "--ids", "a*b"], "ids 'a*b'"),
-                               (["key", "new", "bob", "--ids", "web-*"], "could take all sessions"),
+                               (["key", "new", "bob", "--ids", "web-*"], "could use up all sessions"),
                                (["key", "new", "bob", "--out", "nowhere/bob"], "print the key with --out -"),
                                (["key", "new", "bob", "--rights", "write"], "rights 'write'"),
                                (["key", "new", "bob", "--ids", '"bob"'], "must not contain quotes"),
-                               (["key", "new", "bob", "--rights", "read\r"], "or line ends"),
-                               (["key", "new"], "the NAME of a client"),
-                               (["key", "list", "bob", "."], "list takes none"),
+                               (["key", "new", "bob", "--rights", "read\r"], "or line breaks"),
+                               (["key", "new"], "require a client NAME"),
+                               (["key", "list", "bob", "."], "list does not accept one"),
                                (["key", "new", "bob", "nowhere"], "nowhere is missing"),
                                (["send", "--key", "nowhere", "hello"], "cannot read nowhere"),
                                (["send", "--key", "empty", "hello"], "empty is not a key file"),

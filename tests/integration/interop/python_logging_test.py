@@ -139,7 +139,7 @@ late.client = anel.Client(os.environ["NODES"])
 late.client.send("in time")
 """))
         self.assertEqual((out, self.written()), ("closed", ["in time"]))
-        self.assertEqual(errors, ["could not deliver 1 record, which was logged while Python was ending: late"])
+        self.assertEqual(errors, ["could not deliver 1 record, which was logged while Python was shutting down: late"])
 
     def test_a_handler_that_a_later_configuration_has_closed_goes_on(self):
         self.run_quietly("""
@@ -259,7 +259,7 @@ for number in range(2000):  # it would take minutes if each of them waited
     logging.info("record")
 """))
                 self.assertEqual([line.split(":")[0] for line in errors], [
-                    "the ring is away, and records wait in memory", "records are being lost",
+                    "the ring is unavailable, so records are buffered in memory", "records are being lost",
                     "could not deliver 2000 records; the last reason was closed"])
 
     def test_the_records_of_the_window_are_delivered_when_it_is_back(self):
@@ -291,7 +291,7 @@ configure(timeout=0.01)
 logging.info("record")
 os._exit(0)
 """)
-        wait_until(lambda: "the ring is away" in self.errors.read_text(), "it says why it waits")
+        wait_until(lambda: "the ring is unavailable" in self.errors.read_text(), "it says why it waits")
         self.ring.start()
         self.assertEqual((self.finish(program)[1][1:], self.written()),
                          (["the ring is back; 0 records lost so far"], ["record"]))
@@ -302,7 +302,7 @@ configure(wait=False, timeout=0.01)
 logging.info("record")
 sys.stdin.read()
 """)
-        wait_until(lambda: "the ring is away" in self.errors.read_text(), "it says so")
+        wait_until(lambda: "the ring is unavailable" in self.errors.read_text(), "it says so")
 
     def test_raise_tells_the_caller(self):
         out, errors = self.finish(self.start("""

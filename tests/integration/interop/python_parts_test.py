@@ -151,7 +151,7 @@ class Reading(unittest.TestCase):
         self.tailer.tick(self.now + UNREACHABLE_AFTER - 0.1)
         self.assertEqual(self.tailer.error_text, "")
         self.tailer.tick(self.now + UNREACHABLE_AFTER)
-        self.assertIn("b:1: it does not answer", self.tailer.error_text)
+        self.assertIn("b:1: no response", self.tailer.error_text)
         self.tailer.answered(asked.link, msgpack.packb([1, *batch(5, (5, 1, TEA))]), 100)
         self.assertEqual((self.tailer.position.next().sequence, self.tailer.error_text), (5, ""))
 

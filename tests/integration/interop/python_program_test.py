@@ -201,7 +201,7 @@ def refused(call):
     try:
         call()
     except RuntimeError as error:
-        assert f"process {os.getppid()}, before a fork" in str(error), error
+        assert f"process {os.getppid()} before a fork" in str(error), error
     else:
         sys.exit("no error")
 

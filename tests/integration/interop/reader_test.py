@@ -175,7 +175,7 @@ class Starts(WithARing):
     def test_text_that_is_no_cursor_is_refused_at_once(self):
         for kind in READERS:
             for text in "", "start", "1:2:3", ":-1:", "::":
-                with self.subTest(kind=kind, text=text), self.assertRaisesRegex(ValueError, "is not the cursor"):
+                with self.subTest(kind=kind, text=text), self.assertRaisesRegex(ValueError, "is not a valid message cursor"):
                     kind("127.0.0.1:1", start=text)
 
 
@@ -197,7 +197,7 @@ class Errors(WithARing):
         self.ring.nodes[0].kill()
         for reader in readers:
             wait_until(lambda: self.assertIsNone(reader.read(0.05)) or reader.last_error, "the reader has an error")
-            self.assertIn("no node answers", str(reader.last_error))
+            self.assertIn("no node is responding", str(reader.last_error))
         self.ring.nodes[0].start()
         self.ring.wait_healthy()
         self.push(b"after")

@@ -37,7 +37,7 @@ BOOST_AUTO_TEST_CASE(a_name_that_is_still_looked_up_is_left_for_the_next_node_an
     world.step(LookedUp{});
     BOOST_TEST(world.session.node() == "1:1");
     world.tick(100ms);
-    BOOST_TEST(world.session.last_error()->text == "no connection in time (at 1:1)");
+    BOOST_TEST(world.session.last_error()->text == "the connection timed out (at 1:1)");
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -65,7 +65,7 @@ BOOST_AUTO_TEST_CASE(what_was_written_is_read) {
 BOOST_AUTO_TEST_CASE(what_is_wrong_is_named_with_its_line) {
     BOOST_TEST(error_of("") == "it has no public-key");
     BOOST_TEST(error_of("curve\n  public-key = \"short\"\n") ==
-               "line 2: public-key must be a key of 40 characters in Z85");
+               "line 2: public-key must be a Z85 key of 40 characters");
     BOOST_TEST(error_of("curve\n  public-key = \"" + public_key + "\n") ==
                "line 2: only NAME = \"VALUE\" is allowed here");
     BOOST_TEST(error_of(with("    server")) == "line 2: only NAME = \"VALUE\" is allowed here");

@@ -67,10 +67,10 @@ struct Refused {
 };
 
 const auto infinity = std::numeric_limits<double>::infinity();
-const std::string not_0 = "; it must be an integer that is not 0";
+const std::string not_0 = "; it must be a nonzero integer";
 const std::string whole = "; it must be a whole number, 0 or more";
 const std::string pair = "; it must be an array [timestamp, payload]";
-const std::string number = "; it must be a number of 64 bits";
+const std::string number = "; it must be a 64-bit number";
 
 const std::vector<Refused> refused{
     {"\x82\x01\x02\x03\x04", "the request is a map; it must be an array [1, kind, ...]"},

@@ -244,7 +244,7 @@ BOOST_AUTO_TEST_CASE(all_client_ids_and_texts_of_a_key_share_its_rate) {
     push_600("alice/1", 3, alice);
     BOOST_TEST((desk.only<Busy>() == Busy{"alice/1", {2}, 1200}));
     desk.arrive_with_key(alice, "text", Blob::copy("milk"), 1000);
-    BOOST_TEST(desk.only<TextError>().text == "alice may push 1000 bytes a second; try again in 1200 ms");
+    BOOST_TEST(desk.only<TextError>().text == "alice may push 1000 bytes per second; try again in 1200 ms");
 
     desk.tick(std::chrono::hours{1});  // a long pause earns no more than a short one
     for (std::uint64_t first = 2; first <= 4; ++first) push_600("alice/1", first, alice);

@@ -91,7 +91,7 @@ BOOST_AUTO_TEST_CASE(a_feed_message_that_is_cut_or_has_extra_bytes_is_refused) {
     }
     auto longer = request;
     longer.push_back(std::byte{0});
-    BOOST_TEST(decode_feed_request(longer).error().message() == "there are bytes after the request");
+    BOOST_TEST(decode_feed_request(longer).error().message() == "unexpected bytes after the request");
     const auto answer = encode(some_batch);
     for (std::size_t length = 0; length < answer.size(); ++length) {
         BOOST_TEST(!decode_feed_answer(BytesView{answer}.first(length)).has_value());
@@ -119,12 +119,11 @@ BOOST_AUTO_TEST_CASE(the_refusal_of_a_feed_request_says_what_is_wrong) {
     const auto text_of = [](const Bytes& frame) { return decode_feed_request(frame).error().message(); };
     const auto request = encode(FeedRequest{FeedRead{}});
     BOOST_TEST(text_of(with_byte(request, 1, 2)) == "version 2 is not supported, only version 1");
-    BOOST_TEST(text_of(with_byte(request, 3, 'l')) ==
-               "unknown kind; the requests of the feed are find, fetch, read and commit");
+    BOOST_TEST(text_of(with_byte(request, 3, 'l')) == "unknown kind; the feed accepts find, fetch, read and commit");
     BOOST_TEST(text_of(with_byte(request, 8, 'x')) ==
                "the cursor cannot be read; allowed: a string of the form ledger:sequence:hash");
     BOOST_TEST(text_of(Bytes(257)) == "the request has 257 bytes; the limit is 256");
-    BOOST_TEST(text_of(Bytes{}) == "a message of the feed is missing; it must be an array [1, kind, ...]");
+    BOOST_TEST(text_of(Bytes{}) == "a feed message is missing; it must be an array [1, kind, ...]");
 }
 
 BOOST_AUTO_TEST_CASE(a_round_without_messages_or_with_more_than_it_has_bytes_is_not_believed) {

@@ -280,7 +280,8 @@ BOOST_AUTO_TEST_CASE(changed_or_cut_text_is_not_compressed_and_is_not_tried_agai
     const auto report = compress_rotated(ledger.disk, ledger.folder.path(), backoff).value();
     BOOST_TEST(report.archived == Numbers{3});
     BOOST_TEST(report.failed.size() == 3U);
-    BOOST_TEST(report.failed.at(2).message().starts_with("output.000002.txt is not compressed: its text is not what"));
+    BOOST_TEST(
+        report.failed.at(2).message().starts_with("output.000002.txt is not compressed: its text differs from what"));
     BOOST_TEST(ledger.names() == (Names{rotated_name(1), rotated_name(2), archive_name(3), rotated_name(4)}));
     backoff.at(1) = backoff.at(4) = Env::Time::max();
     backoff.at(2) = {};

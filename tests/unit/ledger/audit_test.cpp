@@ -78,9 +78,9 @@ BOOST_AUTO_TEST_CASE(one_changed_byte_of_output_is_found) {
     put(folder.path() / "output.txt", 17, '!');
     const auto report = must_audit(folder);
     BOOST_REQUIRE(report.difference.has_value());
-    BOOST_TEST(
-        report.difference->starts_with("sequence 1: byte 17 of the output is not what round 1 wrote there: stop all "
-                                       "nodes and run anel repair /"));
+    BOOST_TEST(report.difference->starts_with(
+        "sequence 1: byte 17 of the output differs from what round 1 wrote there: stop all "
+        "nodes and run anel repair /"));
 }
 
 BOOST_AUTO_TEST_CASE(the_last_round_may_lack_bytes_but_may_not_have_other_ones) {
@@ -96,7 +96,8 @@ BOOST_AUTO_TEST_CASE(the_last_round_may_lack_bytes_but_may_not_have_other_ones) 
         BOOST_TEST(unfinished.last_round_pending);
         put(output, 3, '!');
         const auto edited = must_audit(folder);
-        BOOST_TEST(edited.difference.value_or("").starts_with("sequence 1: byte 3 of the output is not what round 1"));
+        BOOST_TEST(
+            edited.difference.value_or("").starts_with("sequence 1: byte 3 of the output differs from what round 1"));
         BOOST_TEST(!edited.last_round_pending);
     }
 }
@@ -222,7 +223,7 @@ BOOST_AUTO_TEST_CASE(a_message_written_twice_is_found) {
     must_append(*ledger, grant.segment, twice);
     const auto report = must_audit(folder);
     BOOST_REQUIRE(report.difference.has_value());
-    BOOST_TEST(report.difference->starts_with("round 2: it has 1 message, its clients advanced by 0"));
+    BOOST_TEST(report.difference->starts_with("round 2: it has 1 message, but its clients advanced by 0"));
 }
 
 BOOST_AUTO_TEST_CASE(a_damaged_record_is_a_difference) {

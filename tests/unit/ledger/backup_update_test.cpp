@@ -285,7 +285,7 @@ BOOST_AUTO_TEST_CASE(refuses_another_ledger) {
     const Case other{"aa|"};
     fs::remove_all(one.backup.path());
     fs::copy(other.backup.path(), one.backup.path(), fs::copy_options::recursive);
-    one.check_refusal("another ledger");
+    one.check_refusal("a different ledger");
     one.restore(one.backup.path());
     one.check_refusal("neither empty nor a backup");
 }
@@ -308,7 +308,7 @@ BOOST_AUTO_TEST_CASE(refuses_another_history_of_the_same_ledger) {
         original.rounds = 2;
         original.who = "b";
         original.play(since);
-        one.check_refusal("another history");
+        one.check_refusal("a different history");
     }
 }
 

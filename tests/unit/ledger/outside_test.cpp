@@ -78,22 +78,22 @@ BOOST_AUTO_TEST_CASE(outside_changes_between_runs_are_noticed_and_named_and_the_
          },
          ErrorCode::modified_externally, "was replaced by another file", "anel repair --adopt /"},
         {".anel removed", remove(".anel"), ErrorCode::folder_unusable, "there is no ledger beside it",
-         "if its .anel was removed, put that back"},
+         "if its .anel was removed, restore it"},
         {"ledger removed", remove(".anel/ledger"), damaged, ".anel/ledger is missing", "also use a copy of that file"},
-        {"journal removed", remove(".anel/journal"), damaged, ".anel/journal is missing", "put it back"},
-        {"checkpoints removed", remove(".anel/checkpoint"), damaged, ".anel/checkpoint is missing", "put it back"},
-        {"the checkpoint removed", remove(".anel/checkpoint/3"), damaged, "has no valid checkpoint", "put it back"},
-        {"lowest segment removed", remove(".anel/journal/3"), damaged, ".anel/journal/3 is missing", "put it back"},
-        {"a segment removed", remove(".anel/journal/4"), damaged, ".anel/journal/4 is missing", "put it back"},
-        {"newest segment removed", remove(".anel/journal/6"), damaged, ".anel/journal/6 is missing", "put it back"},
+        {"journal removed", remove(".anel/journal"), damaged, ".anel/journal is missing", "restore it"},
+        {"checkpoints removed", remove(".anel/checkpoint"), damaged, ".anel/checkpoint is missing", "restore it"},
+        {"the checkpoint removed", remove(".anel/checkpoint/3"), damaged, "has no valid checkpoint", "restore it"},
+        {"lowest segment removed", remove(".anel/journal/3"), damaged, ".anel/journal/3 is missing", "restore it"},
+        {"a segment removed", remove(".anel/journal/4"), damaged, ".anel/journal/4 is missing", "restore it"},
+        {"newest segment removed", remove(".anel/journal/6"), damaged, ".anel/journal/6 is missing", "restore it"},
         {"two newest segments removed",
          [](const fs::path& at) {
              fs::remove(at / ".anel/journal/5");
              fs::remove(at / ".anel/journal/6");
          },
-         damaged, ".anel/journal/6 is missing", "put it back"},
+         damaged, ".anel/journal/6 is missing", "restore it"},
         {"a segment shortened", [](const fs::path& at) { fs::resize_file(at / ".anel/journal/4", 9000); }, damaged,
-         "(.anel/journal/4, slot 1, byte 8192) cannot be read back", "put a good copy of that file back"},
+         "(.anel/journal/4, slot 1, byte 8192) cannot be read back", "restore an intact copy of that file"},
     };
     for (const auto& deed : deeds) {
         BOOST_TEST_CONTEXT(deed.name) {
@@ -131,7 +131,7 @@ BOOST_AUTO_TEST_CASE(the_removal_of_the_first_segment_is_noticed) {
 BOOST_AUTO_TEST_CASE(outside_changes_while_the_ring_runs_are_noticed_before_the_next_decide) {
     const std::vector<Deed> deeds{
         {"output.txt removed", [](const fs::path& at) { fs::remove(at / "output.txt"); },
-         ErrorCode::modified_externally, "output.txt was removed or replaced while the ring ran",
+         ErrorCode::modified_externally, "output.txt was removed or replaced while the ring was running",
          "anel repair --adopt /"},
         {"output.txt shortened", [](const fs::path& at) { fs::resize_file(at / "output.txt", 7); },
          ErrorCode::modified_externally, "output.txt was shortened to 7 bytes", "anel repair /"},
@@ -139,15 +139,16 @@ BOOST_AUTO_TEST_CASE(outside_changes_while_the_ring_runs_are_noticed_before_the_
          [](const fs::path& at) { std::ofstream{at / "output.txt", std::ios::app} << "mine\n"; },
          ErrorCode::modified_externally, "another program appended to the file", "truncate -s "},
         {"segment removed", [](const fs::path& at) { fs::remove(at / ".anel/journal/6"); },
-         ErrorCode::modified_externally, ".anel/journal/6 was removed while the ring ran", "put it back"},
+         ErrorCode::modified_externally, ".anel/journal/6 was removed while the ring was running", "restore it"},
         {"segment shortened", [](const fs::path& at) { fs::resize_file(at / ".anel/journal/6", 8200); },
-         ErrorCode::modified_externally, ".anel/journal/6 was shortened to 8200 bytes", "put it back"},
+         ErrorCode::modified_externally, ".anel/journal/6 was shortened to 8200 bytes", "restore it"},
         {"ledger removed", [](const fs::path& at) { fs::remove(at / ".anel/ledger"); }, ErrorCode::modified_externally,
-         ".anel/ledger was removed or replaced while the ring ran", "put it back"},
+         ".anel/ledger was removed or replaced while the ring was running", "restore it"},
         {"all moved away", [](const fs::path& at) { fs::rename(at / ".anel", at / "elsewhere"); },
-         ErrorCode::modified_externally, ".anel/ledger was removed or replaced while the ring ran", "put it back"},
+         ErrorCode::modified_externally, ".anel/ledger was removed or replaced while the ring was running",
+         "restore it"},
         {"all removed", [](const fs::path& at) { fs::remove_all(at / ".anel"); }, ErrorCode::modified_externally,
-         ".anel/journal/6 was removed while the ring ran", "put it back"},
+         ".anel/journal/6 was removed while the ring was running", "restore it"},
     };
     for (const auto& deed : deeds) {
         BOOST_TEST_CONTEXT(deed.name) {
@@ -233,7 +234,7 @@ BOOST_AUTO_TEST_CASE(an_edit_while_the_ring_runs_is_noticed_at_the_next_checkpoi
             }
             must_checkpoint(*ledger, 5);
             ledger.reset();
-            BOOST_TEST(why.find("output.txt was changed while the ring ran") != std::string::npos, why);
+            BOOST_TEST(why.find("output.txt was changed while the ring was running") != std::string::npos, why);
             BOOST_TEST(why.find("anel repair /") != std::string::npos, why);
             BOOST_TEST(folder.numbers("checkpoint").empty());
             const RepairOptions mend{
@@ -257,7 +258,7 @@ BOOST_AUTO_TEST_CASE(an_edit_just_before_the_previous_checkpoint_is_noticed_at_t
     must_append(*ledger, segment, make_round(2));
     must_checkpoint(*ledger, 2);
     BOOST_REQUIRE(!ledger->check());
-    BOOST_TEST(ledger->check().error().message().starts_with("output.txt was changed while the ring ran"));
+    BOOST_TEST(ledger->check().error().message().starts_with("output.txt was changed while the ring was running"));
 }
 
 /// Links go to the open folder wherever it is. What is there covers nothing for who starts.
@@ -280,8 +281,9 @@ BOOST_AUTO_TEST_CASE(checkpoints_moved_while_the_ring_runs_are_missed_and_nothin
             must_checkpoint(*ledger, 6);
             BOOST_REQUIRE(error);
             BOOST_TEST((error->code == ErrorCode::modified_externally));
-            BOOST_TEST(error->message().starts_with(".anel/checkpoint was removed or replaced while the ring ran: "),
-                       error->message());
+            BOOST_TEST(
+                error->message().starts_with(".anel/checkpoint was removed or replaced while the ring was running: "),
+                error->message());
             BOOST_TEST(folder.numbers("journal") == journal);
         }
     }

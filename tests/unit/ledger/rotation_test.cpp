@@ -269,11 +269,11 @@ BOOST_AUTO_TEST_CASE(a_rotated_file_that_was_edited_or_is_missing_between_others
     clean_audit(folder);
     fs::rename(folder.path() / "output.000003.txt", folder.path() / "kept");
     finds(
-        "output.000003.txt is missing, although older and newer files exist: put it back, or remove all older files "
+        "output.000003.txt is missing, although older and newer files exist: restore it, or remove all older files "
         "too");
     fs::rename(folder.path() / "kept", folder.path() / "output.000003.txt");
     std::ofstream{folder.path() / "output.000003.txt", std::ios::app} << "more";
-    finds("output.000003.txt has 700086 bytes, the ring wrote 700082");
+    finds("output.000003.txt has 700086 bytes, but the ring wrote 700082");
 }
 
 BOOST_AUTO_TEST_CASE(an_audit_knows_the_files_that_were_made_since_it_opened_the_output) {

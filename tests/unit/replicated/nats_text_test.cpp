@@ -14,7 +14,7 @@ BOOST_AUTO_TEST_CASE(a_stream_of_a_later_layout_is_called_newer_and_nobody_is_to
     stream.description = "anel ledger with other words layout 99";
     const auto error = description_of(stream, {}).error();
     BOOST_TEST(error.cause.find("is newer than this program (it has format version 99") != std::string::npos);
-    BOOST_TEST(error.hint.text == "leave it as it is, and upgrade Anel");
+    BOOST_TEST(error.hint.text == "do not modify it; upgrade Anel");
 }
 
 BOOST_AUTO_TEST_CASE(an_announcement_has_the_release_and_its_protocols_and_may_have_more_words) {
@@ -39,8 +39,8 @@ BOOST_AUTO_TEST_CASE(a_lost_race_is_no_refusal_and_a_full_store_is_one_in_the_se
     BOOST_TEST(!parse_answer(R"({"seq": 7})").is_refusal());
     const auto full = parse_answer(R"({"error": {"err_code": 10023, "description": "insufficient resources"}})");
     BOOST_TEST(full.is_refusal());
-    BOOST_TEST(
-        refusal_in(full).message().starts_with("the servers say \"insufficient resources\": a ledger reserves 4 GiB"));
+    BOOST_TEST(refusal_in(full).message().starts_with(
+        "the servers report \"insufficient resources\": a ledger reserves 4 GiB"));
 }
 
 BOOST_AUTO_TEST_CASE(a_page_without_the_settings_says_neither_yes_nor_no) {

@@ -246,7 +246,7 @@ BOOST_FIXTURE_TEST_CASE(only_a_folder_whose_messages_are_all_in_the_log_is_to_be
     sleeper.stop();
     good.stop();
     sleeper.engine = &restored;
-    BOOST_TEST(says(why(sleeper.start()), "it has no message of its own, so move it aside"));
+    BOOST_TEST(says(why(sleeper.start()), "the folder has no messages of its own, so move it aside"));
     restored.first = restored.entries.size();
     const auto error = why(sleeper.start());
     BOOST_TEST(says(error, "keep this node's folder"), error);

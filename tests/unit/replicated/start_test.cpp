@@ -153,7 +153,7 @@ BOOST_AUTO_TEST_CASE(a_copy_with_other_rounds_is_refused_whatever_the_log_ends_w
         other.one.must_write(5);
         other.one.stop();
         other.one.engine = &ring.engine;
-        BOOST_TEST(why(other.one.start()).find("the replicated log has other ones") != std::string::npos, last);
+        BOOST_TEST(why(other.one.start()).find("the replicated log has different rounds") != std::string::npos, last);
     }
 }
 
@@ -163,7 +163,7 @@ BOOST_FIXTURE_TEST_CASE(a_copy_is_refused_if_the_log_has_only_half_of_its_last_r
     one.must_write(1'500'000);
     one.stop();
     engine.entries.pop_back();
-    BOOST_TEST(why(one.start()).find("the replicated log has other ones") != std::string::npos);
+    BOOST_TEST(why(one.start()).find("the replicated log has different rounds") != std::string::npos);
 }
 
 /// Counts the time that this thread would sleep, and calls `after_each` in its place.

@@ -35,7 +35,7 @@ BOOST_AUTO_TEST_CASE(the_refusal_log_names_an_address_once_a_minute_whatever_the
     BOOST_TEST(is_logged("::ffff:192.0.2.1", 60s));
     BOOST_TEST(is_logged("2001:db8::1", 60s));
     const std::vector<std::string> expected{"refused 192.0.2.1: why",
-                                            "refused 192.0.2.1: why; 2 other refusals since the last such line",
+                                            "refused 192.0.2.1: why; 2 other refusals since this was last logged",
                                             "refused 2001:db8::1: why"};
     BOOST_TEST(lines == expected, boost::test_tools::per_element());
     BOOST_TEST(log.counters().unknown_key == 4U);

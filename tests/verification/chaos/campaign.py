@@ -163,7 +163,7 @@ class Campaign:
         assert node in self.stale, f"node {node.id} had no reason to end"
         if "Run anel verify" in line:
             self.must("verify", folder_of(node))
-        if not re.search("start (it|this node) again", line, re.IGNORECASE):
+        if not re.search("restart this node", line, re.IGNORECASE):
             self.give_up_folder(node, line)
             donor = next(one for one in self.nodes if one not in self.stale)
             self.must("backup", folder_of(donor), folder_of(node))
@@ -173,7 +173,7 @@ class Campaign:
     def give_up_folder(self, node, line):
         """reference/machines.md, "A folder that does not fit". @return where the folder is kept; None: it is gone."""
         folder = folder_of(node)
-        if "it has no message" in line:
+        if re.search("the folder (has|contains) no messages", line):
             self.events.append(Advised(folder, output_of(folder), None))
             empty(folder)
             return None

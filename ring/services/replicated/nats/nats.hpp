@@ -13,7 +13,8 @@ inline constexpr std::size_t nats_servers_least = 3;
 /// Limits how far a machine can fall behind and still catch up. Older rounds exist only in the data folders.
 inline constexpr std::uint64_t nats_log_bytes = std::uint64_t{4} * 1024 * 1024 * 1024;
 inline constexpr auto how_to_free_space =
-    "a ledger reserves 4 GiB on each of its servers: free their disks, or raise max_file_store or the account's limit";
+    "a ledger reserves 4 GiB on each of its servers: free some disk space there, or raise max_file_store or the "
+    "account's limit";
 
 [[nodiscard]] inline std::string stream_of(const EngineAddress& address) { return "ANEL_" + address.name; }
 [[nodiscard]] inline std::string keys_stream_of(const EngineAddress& address) { return "ANELKEYS_" + address.name; }

@@ -66,16 +66,16 @@ std::optional<Error> fault_of(const ServerFacts& server) {
     if (server.syncs_always) return {};
     return unsafe(
         fmt::format("the server {} does not sync each write, so a power cut may lose acked messages", server.name),
-        fmt::format("set sync_interval: always in its jetstream block and start it again, {}", unless));
+        fmt::format("set sync_interval: always in its jetstream block and restart the server, {}", unless));
 }
 
 std::optional<Error> lack_of_replicas(const EngineAddress& address, const std::optional<StreamFacts>& stream) {
     if ((stream ? stream->replicas : replicas_for(address)) >= nats_servers_least) return {};
     if (!stream) {
-        return unsafe("the ledger would be on one disk",
-                      fmt::format("name {} servers at least, {}", nats_servers_least, unless));
+        return unsafe("the ledger would be stored on only one disk",
+                      fmt::format("specify at least {} servers, {}", nats_servers_least, unless));
     }
-    return unsafe(fmt::format("the stream {} has too few replicas, {}", stream_of(address), stream->replicas),
+    return unsafe(fmt::format("the stream {} has too few replicas ({})", stream_of(address), stream->replicas),
                   fmt::format("it needs at least {}", nats_servers_least));
 }
 
@@ -98,7 +98,7 @@ ServersVerdict judge_servers(NatsPages& pages, const EngineAddress& address, con
         for (const auto& copy : stream->copies) that_matter.insert(copy.server);
     } else {
         for (const auto& one : read.by_name) that_matter.insert(one.first);
-        if (!read.silent.empty()) unknown.emplace_back("some of ANEL_LEDGER");
+        if (!read.silent.empty()) unknown.emplace_back("some servers in ANEL_LEDGER");
     }
     const auto is_known = [&](const std::string& name) { return read.by_name.contains(name); };
     if (!stream || !std::ranges::all_of(that_matter, is_known)) read.add_others(pages);
@@ -112,8 +112,8 @@ ServersVerdict judge_servers(NatsPages& pages, const EngineAddress& address, con
     if (!verdict.unsafe) verdict.unsafe = lack_of_replicas(address, stream);
     if (!stream) verdict.no_space = lack_of_space(read, address);
     if (unknown.empty()) return verdict;
-    if (read.silent.empty()) read.silent.emplace_back("ANEL_LEDGER does not name them");
-    verdict.unknown = fmt::format("no monitoring page says whether these servers sync each write: {} ({})",
+    if (read.silent.empty()) read.silent.emplace_back("they are not listed in ANEL_LEDGER");
+    verdict.unknown = fmt::format("a monitoring page is needed to check whether these servers sync each write: {} ({})",
                                   fmt::join(unknown, ", "), fmt::join(read.silent, "; "));
     if (verdict.none_says) {
         verdict.unknown += fmt::format(": enable monitoring on the client port plus 4000 (http: 8222), {}", unless);
@@ -157,7 +157,8 @@ Result<std::optional<StreamFacts>> ask_for_stream(NatsConnection& connection, co
     if (auto stream = answer ? stream_facts_of(*answer) : std::nullopt; stream && stream->has_leader) return stream;
     return failure(
         ErrorCode::unreachable,
-        "JetStream does not answer: the servers are electing a leader, most of them are down, or it is disabled");
+        "JetStream is not responding: the servers are electing a leader, most of them are down, or JetStream is "
+        "disabled");
 }
 
 }  // namespace anel

@@ -59,7 +59,7 @@ public:
         // Mask the random inbox name, so that the warning's text is stable.
         std::string said = words;
         if (const auto inbox = said.find("_INBOX."); inbox != said.npos) said.replace(inbox, said.npos, "_INBOX.>\"");
-        return fmt::format("{} says: {}; reference/machines.md lists the permissions that a node needs",
+        return fmt::format("{} reports: {}; reference/machines.md lists the permissions that a node needs",
                            without_login(server_), said);
     }
     /// Unsubscribes, but delays freeing the subscription because the library's reader thread may be about to use it.
@@ -234,7 +234,7 @@ void NatsConnection::report_refusal(const JetStreamAnswer& answer) const {
 
 Result<void> NatsConnection::try_subjects(const std::vector<std::string>& to_publish,
                                           const std::vector<std::string>& to_subscribe) {
-    const auto lost = [] { return failure(ErrorCode::unreachable, "the server has stopped answering"); };
+    const auto lost = [] { return failure(ErrorCode::unreachable, "the server has stopped responding"); };
     const auto used = socket();
     if (!used) return lost();
     for (const auto& subject : to_publish) worked(used->publish({.subject = subject, .text = "{}"}), used);

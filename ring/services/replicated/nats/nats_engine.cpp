@@ -103,9 +103,10 @@ private:
         denials_ = denials;
         const auto text = fmt::format("the servers have no ledger {}", address_.name);
         if (denials < denials_to_believe) return failure(ErrorCode::unreachable, text);
-        return failure(ErrorCode::log_missing,
-                       fmt::format("ledger (ANEL_LEDGER): {}, and this node's folder belongs to one", text),
-                       fmt::format("check the name. If it is right, {}", keep_this_folder));
+        return failure(
+            ErrorCode::log_missing,
+            fmt::format("ledger (ANEL_LEDGER): {}, but this node's folder belongs to a replicated ledger", text),
+            fmt::format("check the name. If it is correct, {}", keep_this_folder));
     }
 
     /// Another node may create the stream first. The next poll shows which ledger and servers it has.
@@ -141,7 +142,7 @@ Result<Engine> open_nats(const EngineAddress& address, const std::optional<LogSt
     Engine engine;
     engine.warnings =
         std::make_shared<Warnings>([](const std::string& text) { log_warning("ledger (ANEL_LEDGER): {}", text); },
-                                   [](const std::string& text) { log_info("no longer true: {}", text); });
+                                   [](const std::string& text) { log_info("resolved: {}", text); });
     auto for_log = std::make_unique<NatsConnection>(address, engine.warnings);
     SecondConnection other;
     const auto open_second = [&] { return other.open(address, engine.warnings); };

@@ -133,18 +133,21 @@ Result<NatsHandle> log_in(natsOptions* options, const std::string& server, std::
                        fmt::format("no connection to {}: \"{}\"; {}", without_login(server), words, hint));
     };
     if (status == NATS_CONNECTION_AUTH_FAILED) return refused("check the password, token or creds= in ANEL_LEDGER");
-    if (status == NATS_SECURE_CONNECTION_WANTED) return refused("ANEL_LEDGER demands TLS, and this server has none");
+    if (status == NATS_SECURE_CONNECTION_WANTED)
+        return refused("ANEL_LEDGER requires TLS, but this server does not offer it");
     if (status == NATS_SSL_ERROR) {
-        return refused("check ca=, cert= and key= in ANEL_LEDGER, and that the server's certificate has this name");
+        return refused(
+            "check ca=, cert= and key= in ANEL_LEDGER, and that the server's certificate matches its host name");
     }
     // With TLS 1.3 a client learns only after the handshake that its certificate was rejected. libnats 3.4 drops the
     // reason, and reports an empty response. With OpenSSL 3.0, libnats 3.10 reports a closed connection.
     const bool is_closed_with_tls = status == NATS_CONNECTION_CLOSED && server.starts_with("tls://");
     if (words.starts_with("SSL_") || words.ends_with("got ''") || is_closed_with_tls) {
         return refused(
-            "the login was interrupted; if the server wants a certificate, check cert= and key= in ANEL_LEDGER");
+            "the login was interrupted; if the server requires a client certificate, check cert= and key= in "
+            "ANEL_LEDGER");
     }
-    if (status == NATS_ERR || status == NATS_PROTOCOL_ERROR) return refused("the server's log may say more");
+    if (status == NATS_ERR || status == NATS_PROTOCOL_ERROR) return refused("see the server's log for details");
     return NatsHandle{};
 }
 

@@ -31,9 +31,9 @@ Result<ServerFacts> NatsPages::facts_of(const Endpoint& server) {
     constexpr int monitoring_port_above = 4000;
     const Endpoint at{server.host, static_cast<std::uint16_t>(server.port + monitoring_port_above)};
     const auto jsz = ANEL_TRY(get(at, "/jsz"));
-    if (!has_jetstream(jsz)) return unknown_facts(at, "JetStream does not run there yet");
+    if (!has_jetstream(jsz)) return unknown_facts(at, "JetStream is not running there yet");
     const auto facts = parse_server_facts(ANEL_TRY(get(at, "/varz")), jsz);
-    if (!facts) return unknown_facts(at, "this is not a page of nats-server");
+    if (!facts) return unknown_facts(at, "this is not a nats-server monitoring page");
     return *facts;
 }
 

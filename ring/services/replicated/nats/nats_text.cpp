@@ -130,7 +130,7 @@ Error refusal_in(const JetStreamAnswer& answer) {
     // NATS has no specific code for a full disk, so we match on the message. This affects only the hint.
     const auto says = [&](std::string_view word) { return answer.error.find(word) != std::string::npos; };
     const bool is_full = says("storage") || says("resource") || says("space");
-    return {ErrorCode::unreachable, fmt::format("the servers say \"{}\"", answer.error),
+    return {ErrorCode::unreachable, fmt::format("the servers report \"{}\"", answer.error),
             is_full ? how_to_free_space : ""};
 }
 

@@ -30,7 +30,8 @@ NatsValue::NatsValue(std::shared_ptr<NatsConnection> connection, const EngineAdd
       replicas_{replicas_for(address)} {}
 
 tl::unexpected<Error> NatsValue::failed(const std::optional<JetStreamAnswer>& answer) const {
-    const auto why = answer && !answer->error.empty() ? refusal_in(*answer).message() : "the servers do not answer";
+    const auto why =
+        answer && !answer->error.empty() ? refusal_in(*answer).message() : "the servers are not responding";
     return failure(ErrorCode::unreachable, fmt::format("stream {}: {}", stream_, why));
 }
 

@@ -33,8 +33,8 @@ void NatsWatch::refresh() {
     const auto stream = ask_for_stream(*connection_, address_);
     if (!stream) return;  // leave the warnings unchanged
     const Error missing{ErrorCode::log_missing,
-                        fmt::format("the servers say that there is no stream {}", stream_of(address_)),
-                        fmt::format("if that lasts, {}", keep_this_folder)};
+                        fmt::format("the servers report that there is no stream {}", stream_of(address_)),
+                        fmt::format("if the problem persists, {}", keep_this_folder)};
     warnings.set("stream", *stream ? std::nullopt : std::optional{missing});
     warnings.set("limits", *stream ? judge_stream(address_, **stream) : std::nullopt);
     if (!*stream || address_.unchecked) return;
