@@ -385,7 +385,7 @@ class Access(GatewayTest):
         for options, text, code, pattern in [
                 (["--bind", "*"], "", 2, "add --tokens FILE, or --allow-anonymous"), (["--bind", "example.org"], "", 2, "allowed"),
                 (["--port", "70000"], "", 2, "1 to 65535"), (["--body-bytes", "lots"], "", 2, "1KiB to 1GiB"),
-                (["--tls-cert", certificate], "", 2, "need each other"),
+                (["--tls-cert", certificate], "", 2, "must be used together"),
                 (["--tls-cert", certificate, "--tls-key", make_certificate(self.ring.folder, "two")[1]], "", 2, "is not the"),
                 (["--tokens", "missing"], "", 2, "cannot read missing"), (["--port", gateway.port], "", 1, "in use"),
                 *((["--tokens", self.tokens], text, 2, pattern) for text, pattern in [

@@ -25,7 +25,7 @@ class Named(ReadingTest):
         ring = self.filled(1)
         for where in ring.places():
             self.assert_fails(run("read", where, "--reader", "v", "--sequence", "10.."), 2,
-                              "cannot begin with sequence 10: the ledger ends with sequence 8")
+                              "cannot begin with sequence 10: the ledger currently ends at sequence 8")
         self.assertEqual(self.places(ring.data), {})
         self.must("read", ring.data, "--reader", "v", "--sequence", "9..")
         self.assertEqual(self.places(ring.data), {"v": 8})

@@ -217,7 +217,7 @@ class Heads(SigningTest):
                            (["verify", self.desk, "--heads", self.heads], "--public-key"),
                            (["verify", self.desk, "--public-key", self.public], "needs --heads or --proof"),
                            (["verify", self.desk, "--heads", self.heads, "--public-key", ""], "--public-key"),
-                           (["verify", "--proof", "-", "--public-key", secret.strip()], "--public-key: it is no key")):
+                           (["verify", "--proof", "-", "--public-key", secret.strip()], "--public-key: it is neither a key")):
             result = run(*words)
             self.assert_fails(result, 2, why)
             self.assertNotIn("PRIVATE", result[2])

@@ -179,7 +179,7 @@ void fenced_sleeper(Storyteller& teller) {
     auto& client = teller.client_of(holder);
     teller.say(holder, "hello");
     teller.until_told("-> decide");
-    holder.pause(1s);
+    holder.pause(2s);
     teller.say(teller.behind(holder), "anybody there?");
     teller.ring_rests();
     client.meet(teller.behind(holder).node_id());

@@ -22,6 +22,7 @@ BOOST_AUTO_TEST_CASE(the_journal_goes_on_in_new_segments_within_an_epoch) {
         BOOST_TEST(ring.told<Ack>(0, "before").back().last.value == 39U);
         BOOST_TEST(ring.ledger.segments.size() > 4U);
         BOOST_TEST(ring.ledger.segments.back().epoch.value == 1U);
+        ring.run(NodeConfig{}.timing.hold_token);
         check_one_ring(ring, count);
         check_service(ring, "after");
     }
@@ -67,7 +68,7 @@ BOOST_AUTO_TEST_CASE(a_quiet_ring_rotates_its_file_when_the_period_ends_and_then
             BOOST_TEST(ring.ledger.rounds.size() == rounds + 1);
             check_service(ring, "after");  // the empty file takes this text, although it was begun four periods ago
             BOOST_TEST(ring.ledger.files.size() == 2U);
-            run_until(ring, 6001s);
+            run_until(ring, 6002s);
             BOOST_TEST(ring.ledger.files.size() == 3U);
             BOOST_TEST(ring.ledger.segments.back().epoch.value == 1U);
             check_one_ring(ring, count);
@@ -140,6 +141,7 @@ BOOST_AUTO_TEST_CASE(the_output_goes_on_in_new_files_within_an_epoch) {
         ring.say(0, "before", push("before0", 7, 40, {"text"}));
         ring.run(200ms);
         BOOST_TEST(ring.told<Ack>(0, "before").back().last.value == 40U);
+        ring.run(NodeConfig{}.timing.hold_token);
         check_one_ring(ring, count);
         check_service(ring, "after");
     }
@@ -179,6 +181,7 @@ BOOST_AUTO_TEST_CASE(all_follow_into_a_new_segment_in_which_nothing_could_be_dec
     ring.run(100ms);
     BOOST_TEST(ring.told<Ack>(other, "two").back().last.value == 2U);
     BOOST_TEST(ring.ledger.segments.size() == segments + 1);
+    ring.run(NodeConfig{}.timing.hold_token);
     check_one_ring(ring, 3);
     BOOST_TEST(ring.status(0).view->epoch.value == 1U);
 }

@@ -239,10 +239,10 @@ BOOST_AUTO_TEST_CASE(a_data_folder_is_refused_if_a_part_of_it_is_a_link_or_a_spe
         if (std::filesystem::exists(at)) std::filesystem::rename(at, elsewhere);
         std::filesystem::create_symlink(elsewhere, at);
         has(refusal(options_for(folder), ErrorCode::folder_unusable),
-            at.string() + " is a symbolic link, and a ledger");
+            at.string() + " is a symbolic link, but a ledger");
         std::filesystem::remove(at);
         BOOST_REQUIRE(::mkfifo(at.c_str(), 0600) == 0);
-        has(refusal(options_for(folder), ErrorCode::folder_unusable), at.string() + " is a special file, and a ledger");
+        has(refusal(options_for(folder), ErrorCode::folder_unusable), at.string() + " is a special file, but a ledger");
     }
 }
 
