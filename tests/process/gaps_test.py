@@ -55,7 +55,7 @@ class Gaps(ReadingTest):
             change(ring.file(2), b"message 9", b"message 8")
             self.must("repair", "--adopt", ring.data)
             ring.start()
-            self.assert_gap(ring, 9, 10, 14, "anel repair --adopt")
+            self.assert_gap(ring, 9, 10, 14, "their loss was accepted with anel repair --adopt")
             self.must("verify", ring.data)
 
     def test_readers_say_that_they_leave_out_text_that_was_there_before_the_ledger(self):
