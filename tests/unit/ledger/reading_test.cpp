@@ -347,7 +347,8 @@ BOOST_AUTO_TEST_CASE(after_an_adoption_no_sequence_names_other_bytes_than_those_
     BOOST_REQUIRE_MESSAGE(repaired.has_value(), why(repaired));
     const auto given = read_from(copy.path());
     BOOST_TEST(given.text.starts_with(content_of(copy.path() / rotated_name(1))));
-    check_error(given, ReadFault::removed, "sequences 9 to 10 cannot be read: anel repair --adopt", 11);
+    check_error(given, ReadFault::removed,
+                "sequences 9 to 10 cannot be read: their loss was accepted with anel repair --adopt", 11);
     BOOST_TEST(read_from(copy.path(), {.start = Sequence{11}}).sequences == from_to(11, 30));
 }
 
