@@ -200,7 +200,12 @@ ReadResult<Bytes> encode_rows(const ReadBatch& batch) {
     put(packer, to_text(batch.next));
     put(packer, batch.end);
     std::uint64_t rows = 0;
-    for (const auto& round : batch.rounds) rows += round.count;
+    std::size_t text_bytes = 0;
+    for (const auto& round : batch.rounds) {
+        rows += round.count;
+        text_bytes += round.text.size();
+    }
+    sink.bytes.reserve(text_bytes);
     packer.pack_array(static_cast<std::uint32_t>(rows));
     for (auto round = batch.rounds.begin(); round != batch.rounds.end(); ++round) {
         if (put_rows(packer, batch.next.ledger, *round)) continue;

@@ -70,6 +70,9 @@ class _Line:
     def _receive(self) -> bool:
         """@return whether the asker's question was answered."""
         for link, arrival in self._links.receive():
+            if isinstance(arrival, bytes):
+                self._asker.read_ahead(link, arrival, monotonic())
+                self._perform()
             is_answered = isinstance(arrival, bytes) and self._asker.answered(link, arrival, monotonic())
             if isinstance(arrival, LookedUp):
                 self._asker.opened(link, monotonic())

@@ -8,6 +8,8 @@ import secrets
 from collections import deque
 from contextlib import suppress
 from datetime import datetime, timedelta, timezone
+from itertools import islice, repeat
+from operator import itemgetter
 from typing import Any, Iterable, NamedTuple, Protocol, Union
 
 import msgpack
@@ -30,6 +32,7 @@ EMPTY_ANSWERS_MAX = 5  # each takes one heartbeat interval
 BATCH_BYTES = 256 * 1024
 FINAL = ("malformed", "other_ledger", "other_history", "name_refused", "removed", "damaged")
 
+_HEADER_BYTES = 128  # enough for the fields that precede the rows of a response
 _EPOCH = datetime.fromtimestamp(0, timezone.utc)
 _MICROSECOND = timedelta(microseconds=1)
 _CURSOR = re.compile(r"([0-9a-f]{16}|):([0-9]{1,18}):([0-9a-f]{16}|)")
@@ -122,8 +125,8 @@ class Position:
                 self._take_bounds(ledger, oldest, end, first)
                 return True
             case [1, "messages", str(after), int(end), list(rows), *_] if asked == "fetch":
-                messages = list(map(_message, rows))
-                return self._take_messages(Cursor.parse(after), end, [one.sequence for one in messages], messages)
+                messages = _messages(rows)
+                return self._take_messages(Cursor.parse(after), end, list(map(itemgetter(0), rows)), messages)
             case [1, "batch", str(after), int(end), list(parts), *_] if asked == "read":
                 cursor, rounds = Cursor.parse(after), list(map(_round_text, parts))
                 sequences = [sequence for one in rounds for sequence in range(one.first, one.last + 1)]
@@ -170,10 +173,28 @@ class Position:
         return end >= after.sequence and bool(sequences or self._empty_answers)
 
 
-def _message(row: Any) -> Message:
-    message = Message._make(row)
-    client_id: Any = message.client_id  # bytes if it is not UTF-8
-    return message._replace(client_id=client_id.decode(errors="surrogateescape")) if type(client_id) is bytes else message
+def _messages(rows: list[Any]) -> list[Message]:
+    """Uses map() throughout, because a loop in Python would cost more than unpacking the rows."""
+    if set(map(type, rows)) - {list} or set(map(len, rows)) - {len(Message._fields)}:
+        raise ValueError("malformed row")
+    at = Message._fields.index("client_id")
+    if bytes in map(type, map(itemgetter(at), rows)):  # an id that is not UTF-8
+        for row in rows:
+            row[at] = row[at].decode(errors="surrogateescape") if isinstance(row[at], bytes) else row[at]
+    new: Any = tuple.__new__
+    return list(map(new, repeat(Message), rows))
+
+
+def _next_fetch(frame: bytes) -> list[Any] | None:
+    """Returns the request that follows this response if the node has more messages. Only the header is unpacked."""
+    header = msgpack.Unpacker(read_size=_HEADER_BYTES)
+    header.feed(frame[:_HEADER_BYTES])
+    with suppress(ValueError, TypeError, msgpack.UnpackException):
+        header.read_array_header()
+        match list(islice(header, 4)):
+            case [1, "messages", str(after), int(end)] if Cursor.parse(after).sequence < end:
+                return [VERSION, "fetch", after, BATCH_BYTES]
+    return None
 
 
 def _round_text(fields: Any) -> RoundText:
@@ -205,6 +226,7 @@ class Asker:
         self.actions: list[OpenLink | CloseLink | Send] = []  # for the caller to perform and remove
         self._dialer = Dialer(feeds, 0, Timing(), secrets.randbits(31), self.actions.append)
         self._asked: tuple[int, float] | None = None  # the link and send time of the outstanding request
+        self._ahead: int | None = None  # the link on which read_ahead() has already sent the next request
         self._timeout = AdaptiveTimeout(TIMEOUT_MIN, TIMEOUT_MAX)
         self._awaited: dict[int, float] = {}  # the send time of each link's request, until it completes or times out
         self._failed: set[Address] = set()  # the feeds that have failed in the current pass
@@ -230,6 +252,7 @@ class Asker:
             elif now >= since + UNREACHABLE_AFTER:
                 del self._awaited[link]
                 self._record_failure(self._dialer.attempts[link].node, "no response")
+        self._await_read_ahead(now)
         if self._dialer.link and self._asked_at is None:
             self._asked = self._dialer.link, now
             self._send(self._dialer.link, self._questions.request(), now)
@@ -241,6 +264,13 @@ class Asker:
     def opened(self, link: int, now: float) -> None:
         """Tests a new link with the cheapest request. The real one might return a lot of data or register a name."""
         self._send(link, [VERSION, "find", 0, 0, 0], now)
+
+    def read_ahead(self, link: int, frame: bytes, now: float) -> None:
+        """Call this before answered(), so that the node prepares the next batch while this one is being processed."""
+        self._await_read_ahead(now)
+        if link == self._dialer.link and self._asked_at is not None and (request := _next_fetch(frame)):
+            self._ahead = link
+            self.actions.append(Send(link, msgpack.packb(request)))
 
     def answered(self, link: int, frame: bytes, now: float) -> bool:
         """Handles a frame, and returns whether it was the response to the current request. May raise Unreadable."""
@@ -275,6 +305,12 @@ class Asker:
 
     def _connected(self, frame: bytes) -> None:
         """Called with the answer to the `find` that opens each connection."""
+
+    def _await_read_ahead(self, now: float) -> None:
+        """The timeout starts only when the reader needs the response, so that a slow consumer is not blamed on the node."""
+        link, self._ahead = self._ahead, None
+        if link and link == self._dialer.link:
+            self._asked, self._awaited[link] = (link, now), now
 
     def _dials_from(self) -> float:
         if not self._dialer.link:

@@ -87,6 +87,24 @@ class Reading(unittest.TestCase):
         self.tailer.disconnect()
         self.assertEqual(self.answer(*batch(6))[:2], ["read", f"{LEDGER}:6:{HASH}"])
 
+    def test_the_next_batch_is_requested_early_and_once_and_a_slow_consumer_causes_no_timeout(self):
+        self.begin()
+        self.greeting = msgpack.packb([1, *extent(5), 1])
+        self.tailer.disconnect()
+        link = self.ask().link
+        for sequence in 5, 6, 7:
+            cursor = f"{LEDGER}:{sequence}:{HASH}"
+            frame = msgpack.packb([1, "messages", cursor, 7, [[sequence, 7, None, 0, b"tea", cursor, None, None, None]]])
+            self.tailer.actions.clear()
+            self.tailer.read_ahead(link, frame, self.now)
+            self.assertEqual(len(self.tailer.actions), int(sequence < 7))
+            self.assertTrue(self.tailer.answered(link, frame, self.now))
+            self.assertEqual(self.tailer.position.next().sequence, sequence)
+            self.now += 100
+            if sequence != 5:  # otherwise the response is already waiting
+                self.tailer.tick(self.now)
+            self.assertEqual([msgpack.unpackb(one.frame)[1:3] for one in self.tailer.actions], [["fetch", cursor]])
+
     def test_text_that_no_ring_writes_is_an_error_after_the_messages_before_it(self):
         line = (b'{"sequence":6,"round":7,"time":"t","node":0,"client":"a","client_sequence":1,"timestamp":0,'
                 b'"message":"tea"}\n')
