@@ -70,6 +70,11 @@ private:
     }
     void accept(Acceptor& acceptor) {
         if (!acceptor.is_open()) return;
+        acceptor.async_wait(Acceptor::wait_read, [this, &acceptor](error_code) { accept_if_room(acceptor); });
+    }
+    /// Checks the limit only once a peer is waiting, because an evictable connection may become protected at any time.
+    void accept_if_room(Acceptor& acceptor) {
+        if (!acceptor.is_open()) return;
         if (!connections_.can_add()) return accept_later(acceptor);
         acceptor.async_accept([this, &acceptor](error_code error, Socket socket) {
             if (error) return accept_later(acceptor);
