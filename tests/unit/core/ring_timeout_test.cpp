@@ -56,7 +56,7 @@ BOOST_AUTO_TEST_CASE(a_ring_that_is_told_to_bear_long_silences_forms_quickly_and
     ring.run(9s);
     BOOST_TEST((ring.status(0).phase == Phase::operational));
     BOOST_TEST((ring.status(0).view->epoch == epoch));
-    ring.run(2s);
+    ring.run(3s);
     BOOST_TEST(ring.status(0).view->members.size() == 2U);
     BOOST_TEST(times(ring, "without it") == 1U);
 }

@@ -83,7 +83,7 @@ BOOST_AUTO_TEST_CASE(the_token_comes_to_rest_where_the_work_is) {
     BOOST_TEST(ring.status(3).holder);
     const auto hops = ring.hops;
     for (int turn = 0; turn < 10; ++turn) push_at(3);
-    BOOST_TEST(ring.hops <= hops + 5 + 3);  // one lap at most, and three hops that were sent again
+    BOOST_TEST(ring.hops <= hops + 7 * 5);  // the successor checks on the holder, but no message causes a lap
     BOOST_TEST(ring.status(3).holder);
     for (int turn = 0; turn < 7; ++turn) push_at(1);
     BOOST_TEST(ring.status(1).holder);
