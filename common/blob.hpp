@@ -22,7 +22,7 @@ using BytesView = std::span<const std::byte>;
 }
 
 /// Immutable bytes, with shared ownership of whatever holds them (a vector, a received message). Copying a Blob does
-/// not copy the bytes. Two blobs are equal if their bytes are.
+/// not copy the bytes. Two blobs are equal if they contain the same bytes.
 class Blob {
 public:
     Blob() = default;

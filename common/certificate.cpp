@@ -41,7 +41,8 @@ std::vector<std::string> split(std::string_view list) {
     return values;
 }
 
-/// CZMQ quotes metadata values, but pyzmq does not. Returns nullopt if the closing quote is missing.
+/// Strips the quotes around a value. They are optional, because CZMQ writes them but pyzmq does not. Returns nullopt if
+/// the closing quote is missing.
 std::optional<std::string_view> without_quotes(std::string_view value) {
     if (value.empty() || (value.front() != '"' && value.front() != '\'')) return value;
     if (value.size() < 2 || value.back() != value.front()) return std::nullopt;
@@ -83,7 +84,8 @@ Result<Certificate> parse_certificate(std::string_view text) {
         const auto content = trimmed(line);
         if (content.empty() || content.front() == '#') continue;
         if (blanks.find(line.front()) == std::string_view::npos) {
-            // Reject unknown sections, or an unindented `rights = "read"` would be silently ignored.
+            // Reject unknown section names. Otherwise, if the user forgot to indent `rights = "read"`, we would mistake
+            // that line for a section name and ignore it.
             if (content != "metadata" && content != "curve")
                 return malformed(
                     fmt::format("line {}: only metadata and curve may begin a line; indent NAME = \"VALUE\"", number));
@@ -158,8 +160,8 @@ Result<ClientRights> rights_of(const Certificate& certificate, std::string_view 
             (right == "push" ? rights.push : rights.read) = true;
         }
     }
-    // Allow only one family (an id's prefix up to the first slash) per key. The session quota applies per family (see
-    // may_add_session), so a key with several families could fill the session table.
+    // All of a key's wildcard ids must share one prefix, such as "alice/". Each prefix (called a family) gets its own
+    // session quota in may_add_session(), so a key that could use many prefixes could fill the session table.
     std::string family;
     for (const auto& id : rights.ids) {
         if (!rights.push || !id.ends_with('*')) continue;

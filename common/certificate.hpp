@@ -35,8 +35,8 @@ struct Certificate {
 /// Serializes a certificate. Metadata values must not contain quotes or newlines.
 [[nodiscard]] std::string text_of(const Certificate& certificate);
 
-/// A valid name consists of 1 to 40 letters, digits or characters from "._-", and starts with a letter or digit. This
-/// makes it safe as a file name, and leaves room for a suffix in a client id.
+/// A valid name consists of 1 to 40 letters, digits or characters from "._-", and starts with a letter or digit. Such a
+/// name is safe to use as a file name, and short enough to be the prefix of a client id.
 [[nodiscard]] bool is_client_name(std::string_view name);
 
 /// The permissions that a certificate grants to a client.
@@ -48,8 +48,8 @@ struct ClientRights {
 
     [[nodiscard]] bool may_use(std::string_view client_id) const;
 };
-/// Parses the `ids`, `rights` and `rate` metadata. By default, a client may both push and read, and may use its name or
-/// any id that starts with "NAME/".
+/// Parses the `ids`, `rights` and `rate` metadata. By default, a client may both push and read, and its client id must
+/// be NAME or start with "NAME/".
 /// @param name  the client's name, which is also the name of its key file
 [[nodiscard]] Result<ClientRights> rights_of(const Certificate& certificate, std::string_view name);
 

@@ -73,7 +73,7 @@ public:
         return kind == "status" ? ClientRequest{StatusRequest{}} : ClientRequest{NodesRequest{}};
     }
 
-    /// Builds an error that includes the identifying fields decoded so far.
+    /// Builds an error that includes the client id, instance and sequence, if they have been decoded.
     tl::unexpected<BadRequest> refusal(ErrorCode code, std::string text) const {
         return tl::unexpected{BadRequest{code, std::move(text), std::string{client_id_}, instance_, sequence_}};
     }
@@ -153,7 +153,7 @@ private:
         return push;
     }
 
-    /// Flattened for speed, because a node validates millions of messages per second.
+    /// All calls in this function are inlined, because a node validates millions of messages per second.
     [[gnu::flatten]] Result<void> check_messages(const PushRequest& push) {
         for (std::uint32_t index = 0; index < push.count; ++index) {
             const auto of_message = [&](std::string_view part) { return fmt::format("{} of message {}", part, index); };
@@ -276,11 +276,12 @@ Message MessageReader::next() {
     return *message;
 }
 
-/// Flattened for speed, because the token holder decodes millions of messages per second.
+/// All calls in this function are inlined, because the token holder decodes millions of messages per second.
 [[gnu::flatten]] std::optional<Message> MessageReader::try_next() {
     if (left_ == 0) return std::nullopt;
     --left_;
-    // A message's offset depends on the one before it, so without a prefetch each one would stall on memory.
+    // The CPU cannot locate a message until it has parsed the previous one. Prefetch the upcoming bytes to avoid a
+    // cache miss on every message.
     constexpr std::size_t ahead = 1024;
     if (reader_.rest().size() > ahead) __builtin_prefetch(&reader_.rest()[ahead]);
     const auto timestamp = reader_.array(2, 2) ? reader_.timestamp() : std::nullopt;
@@ -308,7 +309,7 @@ std::optional<ClientRequest> decode_taken(BytesView frame) {
 }
 
 std::optional<HelloRequest> decode_hello_with_cursor(BytesView frame) {
-    // Only a hello with a cursor has this many fields.
+    // Check the field count first, to avoid decoding requests that have too few fields to contain a cursor.
     if (is_plain_text(frame) || MsgpackReader{frame}.array() < 2 + hello_cursor_field) return std::nullopt;
     auto request = decode_taken(frame);
     auto* hello = request ? std::get_if<HelloRequest>(&*request) : nullptr;

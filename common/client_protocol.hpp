@@ -26,9 +26,10 @@ inline constexpr std::uint64_t client_protocol_version = 1;
 struct HelloRequest {
     std::string client_id;
     Instance instance;
-    ClientSequence sent;    ///< the highest client sequence that this instance ever pushed, or 0
-    Round session_epoch{};  ///< the session to resume, as returned in its welcome, or 0 for any session
-    Cursor cursor{};        ///< the position after the client's last acked message; omitted if its ledger id is 0
+    ClientSequence sent;  ///< the highest client sequence that this instance ever pushed, or 0
+    /// The session to resume, copied from the node's Welcome reply. The value 0 matches any session.
+    Round session_epoch{};
+    Cursor cursor{};  ///< the position after the client's last acked message; omitted if its ledger id is 0
     friend bool operator==(const HelloRequest&, const HelloRequest&) = default;
 };
 
@@ -103,7 +104,7 @@ struct BadRequest {
 /// MessageReader::try_next().
 [[nodiscard]] std::optional<ClientRequest> decode_taken(BytesView frame);
 
-/// Decodes the frame only if it is a hello with a cursor. Other requests are ruled out cheaply by their first bytes.
+/// Decodes the frame only if it is a hello with a cursor. Returns nullopt for any other request.
 [[nodiscard]] std::optional<HelloRequest> decode_hello_with_cursor(BytesView frame);
 
 [[nodiscard]] Bytes encode(const HelloRequest& request);
@@ -146,8 +147,8 @@ enum class RejectCode {
     shutting_down,
     disk_full,
     ledger_away,  ///< the servers that store the replicated ledger are not responding
-    busy,         ///< plain text only; a push gets a Busy reply with a retry delay instead
-    unknown,      ///< plain text only; the message may have been written, or may still be
+    busy,         ///< sent only to plain text clients; other clients get a Busy reply instead
+    unknown,      ///< sent only to plain text clients, if the node cannot tell whether the message will be stored
 };
 [[nodiscard]] std::string_view name_of(RejectCode code);
 [[nodiscard]] std::optional<RejectCode> reject_code_named(std::string_view name);
@@ -158,18 +159,22 @@ struct Welcome {
     ClientSequence last;  ///< the last client sequence that has been written
     NodeId node;
     limits::ClientLimits limits;
-    Round session_epoch{};  ///< once the client has pushed a message, it includes this in every hello
+    /// Identifies the session. After its first push, the client must include this value in every hello.
+    Round session_epoch{};
     friend bool operator==(const Welcome&, const Welcome&) = default;
 };
-/// An ack covers every client sequence up to `last`. It is sent only when all of them are durable.
+/// Confirms that all of the client's messages up to and including `last` are durable.
 struct Ack {
     std::string client_id;
     ClientSequence last;
     Sequence sequence;  ///< ledger sequence of `last`
     Round round;
-    SequenceRuns runs{};     ///< ledger sequences of the messages ending at `last`; empty if only `sequence` is known
-    std::uint64_t hash = 0;  ///< the round's hash; with the ledger id and `sequence`, it forms the client's cursor
-    std::string holder{};    ///< the address that a client may redirect to, or empty
+    /// The ledger sequences assigned to the acknowledged messages. Empty if the node knows only the last message's
+    /// sequence.
+    SequenceRuns runs{};
+    /// The round's hash. The client builds its cursor from the ledger id, `sequence` and this hash.
+    std::uint64_t hash = 0;
+    std::string holder{};  ///< the token holder's address if the client should switch to it, otherwise empty
     friend bool operator==(const Ack&, const Ack&) = default;
 };
 struct Busy {

@@ -14,9 +14,8 @@
 namespace anel {
 namespace {
 
-/// Like utf8_length, but also 0 for characters that should not appear unescaped in a text file: control characters (C0,
-/// DEL, and C1, U+0080..U+009F), the line and paragraph separators (U+2028, U+2029), and the backslash, which begins an
-/// escape.
+/// Returns the length in bytes of the first character, or 0 if it must be escaped. We escape invalid UTF-8, control
+/// characters (C0, DEL and C1), the line and paragraph separators (U+2028 and U+2029), and the backslash.
 std::size_t printable_length(std::string_view text) {
     const std::size_t length = utf8_length(text);
     const auto at = [&](std::size_t index) { return static_cast<unsigned char>(text[index]); };
@@ -138,7 +137,8 @@ bool append_json_text(std::string& text, std::string_view raw) {
         const std::size_t plain = plain_length(raw);
         append_json_plain(text, raw.substr(0, plain));
         raw.remove_prefix(plain);
-        // Stop at the first plain character, because it may be a quotation mark, which needs an escape here.
+        // Encode special characters one at a time. Leave plain ASCII to append_json_plain(), which escapes quotation
+        // marks.
         Pieces pieces{text};
         while (!raw.empty() && !is_plain(raw.front())) {
             const std::size_t length = add_json_special(pieces, raw);

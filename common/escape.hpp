@@ -7,7 +7,7 @@
 
 namespace anel {
 
-/// Appends `payload`, with `\n`, `\t`, `\r`, `\\` and `\xNN` for everything that is not printable UTF-8. For
+/// Appends `payload` to `text`, escaping backslashes and unprintable bytes as `\\`, `\n`, `\t`, `\r` or `\xNN`. For
 /// example, the three bytes 'a', line feed, 0xff become `a\n\xff`.
 void append_escaped(std::string& text, std::string_view payload);
 
@@ -24,7 +24,7 @@ void append_utf8(std::string& text, unsigned code_point);
 /// Parses exactly `digits` hexadecimal digits, and removes them from the front of `text`.
 [[nodiscard]] std::optional<unsigned> take_hex(std::string_view& text, std::size_t digits);
 
-/// Whether the text is well formed UTF-8, printable or not.
+/// Returns true if the text is valid UTF-8. Control characters are allowed.
 [[nodiscard]] bool is_utf8(std::string_view text);
 
 }  // namespace anel

@@ -139,7 +139,8 @@ std::optional<FeedAnswer> read_committed(FieldReader& reader) {
     return CommittedCursor{cursor, *is_replica != 0};
 }
 
-/// A client port rejects a feed request with [client id, sequence, code, text], so the second field is a number.
+/// Detects that the reader has connected to a client port by mistake. The second field of a rejection is a number in
+/// the client protocol, but a string in the feed protocol.
 bool is_reject_of_client_port(FieldReader reader) { return reader.text() && reader.number(); }
 
 std::optional<FeedAnswer> read_reject(FieldReader& reader) {

@@ -16,13 +16,14 @@ inline constexpr std::uint64_t feed_protocol_version = 1;
 namespace limits {
 
 inline constexpr std::size_t feed_request_bytes_max = 256;
-/// The node closes the connection if a request exceeds this size. Smaller requests that are still too large get an
-/// error response.
+/// The node closes the connection if a request exceeds this size. A request between feed_request_bytes_max and this
+/// size gets an error response instead.
 inline constexpr std::size_t feed_frame_bytes_max = 64 * 1024;
-inline constexpr std::uint64_t feed_answer_bytes_max = 256 * 1024;  ///< the last message may exceed this limit
-inline constexpr std::size_t feed_readers_max = 1024;               ///< waiting readers per node
-/// The maximum total size of the responses that a node has in flight, if it has enough memory. A stalled reader ties up
-/// one response until its connection is closed.
+/// The target size of a response. Messages are never split, so a response can be larger.
+inline constexpr std::uint64_t feed_answer_bytes_max = 256 * 1024;
+inline constexpr std::size_t feed_readers_max = 1024;  ///< waiting readers per node
+/// The maximum total size of the responses that a node has in flight. A node with little memory uses a lower limit. A
+/// stalled reader ties up one response until its connection is closed.
 inline constexpr std::size_t feed_bytes_under_way_max = 64 * 1024 * 1024;
 static_assert(16 * feed_answer_bytes_max <= feed_bytes_under_way_max);
 
@@ -37,7 +38,7 @@ struct FeedRead {
     Cursor cursor;
     std::uint64_t bytes = 0;  ///< the requested batch size; 0 only validates the cursor and returns immediately
     bool asks_files = false;  ///< requests ReadBatch::begins_file for non-empty batches
-    bool asks_rows = false;   ///< the request is `fetch`, which is answered by encode_rows()
+    bool asks_rows = false;   ///< true for a `fetch` request, which returns parsed messages instead of raw text
     friend bool operator==(const FeedRead&, const FeedRead&) = default;
 };
 using FeedRequest = std::variant<Search, FeedRead, CommitCursor>;
@@ -45,8 +46,8 @@ using FeedAnswer = std::variant<Bounds, ReadBatch, CommittedCursor, ReadError>;
 
 [[nodiscard]] Bytes encode(const FeedRequest& request);
 [[nodiscard]] Bytes encode(const FeedAnswer& answer);
-/// Encodes the answer to `fetch`, with a row for each decoded message. The answer ends before the first round whose text
-/// cannot be parsed. Returns `damaged` if that is the first round of the batch.
+/// Encodes the answer to `fetch`, with a row for each decoded message. If a round cannot be parsed, only the rounds
+/// before it are encoded. If the very first round cannot be parsed, returns a `damaged` error.
 [[nodiscard]] ReadResult<Bytes> encode_rows(const ReadBatch& batch);
 /// Decodes and strictly validates a request. Never throws. The error message is meant to be sent back to the reader.
 [[nodiscard]] Result<FeedRequest> decode_feed_request(BytesView frame);

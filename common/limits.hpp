@@ -6,16 +6,17 @@
 
 namespace anel::limits {
 
-inline constexpr std::size_t nodes_max = 64;  ///< ids 0 to 63, because votes are stored as 64 bits
+inline constexpr std::size_t nodes_max = 64;  ///< ids range from 0 to 63, so that votes fit in a 64-bit mask
 inline constexpr std::size_t client_id_bytes_max = 64;
 inline constexpr std::size_t batch_messages_max = 65'535;
-/// The maximum number of messages in a bid, although its first batch may exceed this. A byte limit alone is not enough,
-/// because each message adds overhead to the output.
+/// The maximum number of messages that a node adds to one round. A single batch that exceeds this limit is still
+/// accepted. A byte limit alone is not enough, because each message adds overhead to the output.
 inline constexpr std::size_t bid_messages_max = 16'384;
 inline constexpr std::size_t address_bytes_max = 256;
 inline constexpr std::size_t control_bytes_max = 64 * 1024;
-inline constexpr std::size_t wake_bid_bytes_max = 16 * 1024;  ///< limits the pushes attached to a wake
-static_assert(2 * wake_bid_bytes_max < control_bytes_max);    // leaves room for per-push overhead
+/// The maximum total size of the pushes that a node forwards to the token holder in a `wake` message.
+inline constexpr std::size_t wake_bid_bytes_max = 16 * 1024;
+static_assert(2 * wake_bid_bytes_max < control_bytes_max);  // leaves room for per-push overhead
 
 /// The limits that a node imposes on clients. It announces them in `welcome`.
 struct ClientLimits {

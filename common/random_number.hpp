@@ -1,4 +1,5 @@
-// Random numbers for ids and names that must be unique across processes. The core must not use them.
+// Random numbers for ids and names that must be unique across processes. Do not use them in ring/core, which must stay
+// deterministic.
 #pragma once
 
 #include <cstdint>

@@ -15,11 +15,11 @@ enum class ErrorCode {
     too_large,            ///< well formed, but larger than a limit
     unsupported,          ///< unknown version or message kind
     epoch_must_end,       ///< this node can no longer write in this epoch; the cause explains why
-    try_again,            ///< the ring changed the files while they were read, so start over
+    try_again,            ///< the files changed while they were being read, so retry the operation
     cancelled,            ///< the work is no longer needed, or another process is doing it
-    newer_epoch,          ///< the ledger has a newer epoch than the caller knows
-    disk_full,            ///< there is no space, and nothing was decided
-    output_full,          ///< the output file must be rotated first; nothing was decided
+    newer_epoch,          ///< the ledger has advanced past the caller's epoch
+    disk_full,            ///< the disk is full; no round was committed
+    output_full,          ///< the output file must be rotated before the round can be committed
     io_failed,            ///< a required file system operation failed
     sync_failed,          ///< fsync or fdatasync failed, so durability can no longer be guaranteed
     ledger_damaged,       ///< a decided record cannot be read back
@@ -37,7 +37,7 @@ enum class ErrorCode {
 struct Hint {
     std::string text;           ///< empty if there is no advice
     std::string for_replica;    ///< if not empty, replaces `text` when the folder is a replica
-    bool has_own_line = false;  ///< commands print the hint below the cause, because it is long
+    bool has_own_line = false;  ///< print the hint on a separate line; used for long hints
 
     // NOLINTBEGIN(google-explicit-constructor): most hints are plain text
     Hint(const char* plain = "") : text{plain} {}

@@ -1,8 +1,8 @@
 // A run-length encoding of the ledger sequences assigned to one client's messages. It is used in rounds and acks.
 //
 // For example, messages 4 to 8 of client "tea" get sequences 100, 101, 102, 107 and 108, with another client's messages
-// in between. This makes two runs: three messages from 100, and two from 107. Runs do not store client sequences. Those
-// are derived by counting back from the last message, which is always known (8 in this example).
+// in between. They are encoded as two runs, {first: 100, count: 3} and {first: 107, count: 2}. Runs do not store client
+// sequences. Those are derived by counting back from the last message, which is always known (8 in this example).
 #pragma once
 
 #include <cstdint>
@@ -36,7 +36,8 @@ inline void append_run(SequenceRuns& runs, SequenceRun next) {
     return count;
 }
 
-/// Validates runs that end at message `last`. No run may be empty, and they must not cover more than `last` messages.
+/// Validates the runs, given the client sequence of their last message. No run may be empty, and they must not cover
+/// more than `last` messages.
 [[nodiscard]] inline bool runs_fit(std::span<const SequenceRun> runs, ClientSequence last) {
     for (const auto& run : runs) {
         if (run.first.value == 0 || run.count == 0 || run.count > last.value) return false;

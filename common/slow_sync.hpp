@@ -1,4 +1,4 @@
-// The threshold for a slow disk, shared by the core's timeouts, the sync thread and the code that times file calls.
+// Defines when a disk is considered slow, so that all components use the same threshold.
 #pragma once
 
 #include <chrono>

@@ -31,7 +31,8 @@ std::size_t plain_length(std::string_view text) {
     return length;
 }
 
-// About one in seven bytes of JSON is a quote, so these two loops avoid branching on quotes.
+// These two loops are written without a branch for quotes. About one in seven bytes of JSON is a quote, so such a
+// branch would often be mispredicted.
 
 char* escape_quotes(std::string_view text, char* output) {
     for (const char byte : text) {
@@ -96,7 +97,8 @@ ANEL_AVX2 inline unsigned mask_of(__m256i bytes, char byte) {
     return static_cast<unsigned>(_mm256_movemask_epi8(_mm256_cmpeq_epi8(bytes, _mm256_set1_epi8(byte))));
 }
 
-/// Copies 32 bytes. It puts a backslash before each marked byte if `growth` is 1, and drops that byte if it is -1.
+/// Copies 32 bytes, of which the bit mask `marks` selects some. If `growth` is 1, inserts a backslash before each
+/// selected byte. If `growth` is -1, omits the selected bytes.
 template <int growth>
 ANEL_AVX2 inline char* copy_marked(const char* input, unsigned marks, char* output) {
 #pragma GCC unroll 4
@@ -154,8 +156,8 @@ struct Probe {
     }
 };
 
-/// Tests the probes at 32 positions at once, and compares the whole needle only where all match (Wojciech Muła,
-/// "SIMD-friendly algorithms for substring searching", 2016).
+/// Checks three bytes of the needle (the probes) against 32 text positions at once. The whole needle is compared only
+/// at positions where all three match. See Wojciech Muła, "SIMD-friendly algorithms for substring searching", 2016.
 ANEL_AVX2 std::size_t find(std::string_view text, const Needle& needle) {
     const std::string_view wanted = needle.text;
     if (wanted.empty() || text.size() < wanted.size() + 31) return portable::find(text, needle);
@@ -207,8 +209,8 @@ Needle::Needle(std::string_view wanted, bool any_case)
     : text{any_case ? ascii_lower(wanted) : std::string{wanted}}, ignores_case{any_case} {
     if (text.empty()) return;
     constexpr std::string_view commonest_first = R"("\ e:t0a,on1i2srdcl.-u3456789mfp)";
-    // Pick one probe from each third of the needle, because adjacent bytes often belong to a common word such as a JSON
-    // key.
+    // Pick the rarest byte from each third of the needle. Spreading these bytes out reduces false matches, because
+    // adjacent bytes often belong to a common word such as a JSON key.
     for (std::size_t third = 0; third < probes.size(); ++third) {
         auto& probe = probes[third] = third * text.size() / 3;
         for (auto at = probe; at < (third + 1) * text.size() / 3; ++at) {

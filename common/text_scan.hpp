@@ -25,7 +25,7 @@ struct Needle {
 
     std::string text;  ///< in lower case if `ignores_case`
     bool ignores_case;
-    std::array<std::size_t, 3> probes{};  ///< the positions of the bytes that are probably rarest
+    std::array<std::size_t, 3> probes{};  ///< the offsets in `text` of three rare bytes, which are compared first
 };
 
 struct TextScan {

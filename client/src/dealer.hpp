@@ -31,7 +31,7 @@ public:
     [[nodiscard]] bool is_open() const { return static_cast<bool>(socket_); }
 
     [[nodiscard]] zmq::socket_t& socket() { return socket_; }
-    /// Becomes readable when there is an event.
+    /// Returns the monitor socket, which becomes readable when a connection event occurs.
     [[nodiscard]] zmq::socket_t& monitor() { return monitor_; }
 
     struct Connected {};
@@ -45,7 +45,7 @@ public:
         } kind = connection;
     };
     using Event = std::variant<Connected, Gone>;
-    /// The next event, if one is waiting.
+    /// Returns the next connection event, if one is waiting.
     [[nodiscard]] std::optional<Event> next_event();
 
     /// Returns the deadline for a request. Every byte received restarts the timeout, up to a total of 20 times

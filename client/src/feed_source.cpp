@@ -26,11 +26,14 @@ void set_reader_heartbeats(zmq::socket_t& socket) {
     constexpr int every_ms = 5000;
     constexpr int silence_ms_max = 20'000;
     socket.set(zmq::sockopt::heartbeat_ivl, every_ms);
-    socket.set(zmq::sockopt::heartbeat_timeout, 0);  // a PONG may wait behind a large answer; see tick()
+    // Disable this timeout, because a large response can delay the heartbeat reply. tick() detects unresponsive nodes
+    // instead.
+    socket.set(zmq::sockopt::heartbeat_timeout, 0);
     socket.set(zmq::sockopt::heartbeat_ttl, silence_ms_max);
 }
 
-/// Returns true if the response matches the request's type, and follows its cursor without a gap.
+/// Returns true if the response matches the request's type, and any messages in it continue from the requested position
+/// without a gap.
 bool fits(const FeedAnswer& answer, const FeedRequest& request) {
     if (std::holds_alternative<CommitCursor>(request) != std::holds_alternative<CommittedCursor>(answer)) return false;
     const auto* read = std::get_if<FeedRead>(&request);
@@ -102,8 +105,8 @@ ReadResult<std::optional<CommittedCursor>> FeedSource::commit_cursor(const Commi
     if (!*answer) return std::nullopt;
     const auto& committed = std::get<CommittedCursor>(**answer);
     if (!committed.is_replica || committer_->feeds_.size() == 1) return committed;
-    // Register the name with the first feed only. Otherwise, it would block retention forever on every machine that the
-    // reader had used.
+    // Store the reader's cursor on the first feed only. Otherwise, the reader would leave an outdated cursor on every
+    // machine that it used, which would keep retention from ever deleting files there.
     committer_->feeds_.resize(1);
     const bool is_at_first = committer_->dialer_.node() == feeds_.front();
     committer_->dialer_.turn_to(feeds_.front());
@@ -118,7 +121,7 @@ ReadResult<std::optional<FeedAnswer>> FeedSource::ask(const FeedRequest& request
     const auto have_all_failed = [&] {
         return std::ranges::all_of(feeds_, [&](const auto& feed) { return failed_.contains(feed); });
     };
-    if (asked_ && asked_ != request) disconnect();  // so that the answer to the old request cannot arrive
+    if (asked_ && asked_ != request) disconnect();  // avoid receiving a late response to the old request
     try {
         while (!have_all_failed()) {
             // Check for responses before timeouts, because one may have arrived while this program was busy.
@@ -143,7 +146,8 @@ ReadResult<std::optional<FeedAnswer>> FeedSource::ask(const FeedRequest& request
 std::optional<FeedAnswer> FeedSource::take(Links::Arrival arrival) {
     const auto link = arrival.link;
     if (const auto* event = std::get_if<Input>(&arrival.content)) {
-        // Test new links with the cheapest request. The real request might return a lot of data or register a name.
+        // Test new links with the cheapest request. The real request might return a lot of data or register a named
+        // reader.
         if (std::holds_alternative<LookedUp>(*event)) send(link, Search{});
         if (const auto* gone = std::get_if<Disconnected>(event)) {
             record_failure(link, {ReadFault::unreachable, gone->why});

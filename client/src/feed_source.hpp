@@ -26,8 +26,8 @@ public:
     [[nodiscard]] ReadResult<std::optional<Bounds>> find(const Search& search, std::chrono::milliseconds wait) override;
     [[nodiscard]] ReadResult<std::optional<ReadBatch>> read(const Cursor& cursor, std::size_t bytes,
                                                             std::chrono::milliseconds wait) override;
-    /// Commits use a separate connection. With a replicated ledger, they go only to the first feed, whose folder stores
-    /// the name.
+    /// Commits use a separate connection. With a replicated ledger, they go only to the first feed, because the
+    /// reader's cursor is stored in that node's data folder.
     [[nodiscard]] ReadResult<std::optional<CommittedCursor>> commit_cursor(const CommitCursor& request,
                                                                            std::chrono::milliseconds wait) override;
 
@@ -55,7 +55,7 @@ private:
     Links links_;
     Dialer dialer_;
     Actions actions_;                        ///< the dialer's pending actions
-    std::map<LinkNumber, Instant> awaited_;  ///< the send time of each link's request, until it completes or times out
+    std::map<LinkNumber, Instant> awaited_;  ///< when each link's outstanding request was sent
     std::set<std::string> failed_;           ///< the feeds that have failed in the current pass
     std::string last_failure_;
     std::optional<ReadError> refusal_;  ///< the first permanent error in the current pass

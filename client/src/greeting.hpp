@@ -1,4 +1,4 @@
-// Determines whether a node requires keys after a failed handshake.
+// Diagnoses a failed handshake by checking whether the node requires keys.
 //
 // libzmq does not report this. When the security mechanisms differ, the node usually closes the connection before
 // announcing its own mechanism. We therefore open a plain TCP connection and read the node's mechanism without sending

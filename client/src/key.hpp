@@ -18,7 +18,8 @@ struct Key {
 /// Reads a key file created by `anel key new`.
 [[nodiscard]] Result<Key> read_key(const std::filesystem::path& file);
 
-/// A client id that the key may use. If the key allows a prefix, the id gets a random suffix that makes it unique.
+/// Returns a client id that this key is allowed to use. If the key allows a prefix, the id gets a random suffix that
+/// makes it unique.
 [[nodiscard]] std::string fresh_client_id(const Key& key);
 
 }  // namespace anel::client

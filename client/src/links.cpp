@@ -28,7 +28,7 @@ bool is_readable(zmq::socket_t& socket) {
     return zmq_getsockopt(socket.handle(), ZMQ_EVENTS, &state, &size) != 0 || (state & ZMQ_POLLIN) != 0;
 }
 
-/// The first frame of the next message, if one is waiting.
+/// Returns the first frame of the next message, if one is waiting.
 std::optional<zmq::message_t> receive_frame(zmq::socket_t& socket) {
     zmq::message_t frame;
     if (!socket.recv(frame, zmq::recv_flags::dontwait)) return std::nullopt;
@@ -103,8 +103,8 @@ std::optional<Input> Links::connect(Link& link) {
     return LookedUp{};
 }
 
-/// Removes the descriptors from epoll first. libzmq closes them asynchronously, and until then they would cause
-/// spurious wakeups.
+/// Removes the sockets from epoll before closing them. libzmq closes their descriptors asynchronously, and until then
+/// they would cause spurious wakeups.
 void Links::close(Dealer& dealer) {
     for (auto* socket : {&dealer.socket(), &dealer.monitor()}) {
         if (*socket) watch(EPOLL_CTL_DEL, *socket, 0);

@@ -36,7 +36,7 @@ public:
     /// a disconnect.
     [[nodiscard]] std::optional<Arrival> next();
 
-    /// Becomes readable when something arrives.
+    /// Returns a descriptor that becomes readable when a frame or a connection event arrives.
     [[nodiscard]] int descriptor() const { return epoll_.get(); }
     /// Returns true if next() has something to return. Check this before polling descriptor(), which does not signal
     /// data that arrived while a socket was in use.
@@ -52,7 +52,7 @@ public:
     /// Stops replies from waking the polling thread until unmute(). Connection events still wake it.
     void mute(LinkNumber link);
     void unmute(LinkNumber link);
-    /// Returns early on a connection event, which is left for next() to report.
+    /// Waits for a frame on this link. Returns early if a connection event occurs; call next() to get that event.
     [[nodiscard]] std::optional<zmq::message_t> wait_for_frame(LinkNumber link, std::chrono::milliseconds at_most);
     [[nodiscard]] bool has_frame(LinkNumber link);
 

@@ -1,4 +1,4 @@
-// See docs/decisions/0051 for why these steps produce an exact count.
+// docs/decisions/0051 explains how a restarted producer determines exactly how many of its messages were stored.
 #include "anel/producer.hpp"
 
 #include <fmt/format.h>
@@ -17,8 +17,8 @@ namespace {
 
 using Done = tl::expected<void, ClientError>;
 
-/// The maximum number of interrupted takeovers that the state records. Their hellos may still be pending on a frozen
-/// node.
+/// The maximum number of unfinished attempts to take over the session that are kept in the saved state. Such an attempt
+/// can still succeed later if its hello is queued on a frozen node.
 constexpr std::size_t tried_instances_max = 8;
 
 tl::unexpected<ClientError> producer_error(Code code, std::string text) {
@@ -37,7 +37,8 @@ public:
         if (const auto planned = plan_probes(); !planned) failure = planned.error();
     }
 
-    /// Sends a hello as each instance that may own the session, and then takes the session over with a new instance.
+    /// Checks that one of this producer's earlier instances still owns the session, by sending a hello for each. Then
+    /// takes over the session with a new instance.
     tl::expected<std::uint64_t, ClientError> resume(std::chrono::milliseconds timeout) {
         const auto begun = std::chrono::steady_clock::now();
         while (!failure && !next_number) {
@@ -91,7 +92,7 @@ private:
     }
 
     Done connect() {
-        ANEL_TRY(check_max_count());  // the saved count may reveal stale data without contacting a node
+        ANEL_TRY(check_max_count());  // fail before connecting if the saved count already exceeds `max_count`
         Claim claim{.cursor = state_.cursor, .former_ledgers = state_.former_ledgers};
         if (probes_.empty()) {
             claim.purpose = Claim::Purpose::take_over;
@@ -153,9 +154,9 @@ private:
         return {};
     }
 
-    /// Fails with `state_stale` if the ring has more than `max_count` messages, and saves that failure in the state.
-    /// Otherwise, the check would pass once the program had added enough new messages to its outdated data, and those
-    /// messages would be treated as already sent.
+    /// Fails with `state_stale` if the ring has more than `max_count` messages, and saves that failure in the state. If
+    /// the failure were not saved, a program with outdated data could add new messages until the check passed. Those
+    /// messages would then be skipped as already sent.
     Done check_max_count() {
         if (state_.is_reset || !given_.max_count || state_.count <= *given_.max_count) return {};
         state_ = {.count = state_.count};

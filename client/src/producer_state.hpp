@@ -14,16 +14,16 @@ namespace anel::client {
 struct ProducerState {
     std::uint64_t count = 0;  ///< at least this many of the program's messages are durable
     ClientSequence last{};    ///< the client sequence of message number `count`
-    Instance instance{};      ///< the last instance that was welcomed, or 0 if nothing has been pushed
+    Instance instance{};      ///< the last instance that owned the session, or 0 if nothing has been pushed
     Round session_epoch{};
     bool is_reset = false;  ///< `count` was set manually with state_at(), and overrides the ring's count
     Cursor cursor{};
     std::vector<Instance> tried{};  ///< instances that may have taken over the session, but never pushed
     std::set<LedgerId> former_ledgers{};
 
-    /// Returns true if this state records a `state_stale` failure. This is encoded as a nonzero count with neither
-    /// `instance` nor `is_reset` set, which cannot occur otherwise. Release 1.0 treats such a state as a first run,
-    /// which fails with `conflict`.
+    /// Returns true if this state records a `state_stale` failure. The failure is stored as an otherwise impossible
+    /// combination: `count` is nonzero, but neither `instance` nor `is_reset` is set. Anel 1.0 does not know this
+    /// encoding, but still refuses to resume, and reports `conflict`.
     [[nodiscard]] bool is_stale() const { return count > 0 && instance == Instance{} && !is_reset; }
 };
 

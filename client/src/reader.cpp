@@ -107,7 +107,7 @@ public:
     }
 
 private:
-    /// Commits the cursor, and gets more messages if there are none left.
+    /// Commits a named reader's cursor when due, and fetches more messages if the buffer is empty.
     ReadResult<void> step(const Countdown& countdown) {
         if (named_ && !given_ && !ANEL_TRY(take_name(countdown))) return {};
         if (named_) ANEL_TRY(named_->commit_if_due(*given_, now()));
@@ -120,7 +120,8 @@ private:
         return {};
     }
 
-    /// Resumes from the name's committed cursor, or creates the name. Returns false on timeout.
+    /// Resumes a named reader from its committed cursor, or registers the reader if its name is new. Returns false on
+    /// timeout.
     ReadResult<bool> take_name(const Countdown& countdown) {
         if (!ANEL_TRY(named_->fetch(countdown.slice()))) return false;
         if (!tailer_) {
@@ -159,7 +160,7 @@ private:
     std::optional<Tailer> tailer_;  ///< unset until the committed cursor is known
     std::optional<Cursor> given_;   ///< the position after the last message returned; only set for named readers
     std::deque<ReadMessage> received_;
-    std::optional<ReadError> broken_;  ///< the text after `received_` cannot be parsed
+    std::optional<ReadError> broken_;  ///< a parse error to report once `received_` has been drained
     std::string last_error_;
 };
 

@@ -16,7 +16,8 @@ Result<std::string> endpoint_at(Result<std::string> numeric, std::uint16_t port)
     return tcp_address(*numeric, port);
 }
 
-/// How long a lookup result is kept for the next connection attempt if it arrives too late for the current one.
+/// If a lookup finishes after its connection attempt was abandoned, the result is cached this long for the next
+/// attempt.
 constexpr std::chrono::seconds answer_lifetime{10};
 
 }  // namespace

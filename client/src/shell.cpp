@@ -27,8 +27,8 @@ std::chrono::steady_clock::time_point after(std::chrono::milliseconds time) {
 /// A longer timeout would overflow the derived timeouts and ZeroMQ's timers.
 constexpr std::chrono::days answer_timeout_max{1};
 constexpr std::size_t replies_at_once = 256;
-/// The maximum time that a user thread waits on the socket with signals blocked. After that, the client's thread takes
-/// over, since the cost of a thread switch no longer matters.
+/// The maximum time that a user thread waits on the socket with signals blocked. After that, the background thread
+/// reads the reply, since a thread switch adds little to such a long wait.
 constexpr std::chrono::milliseconds ack_wait_max{100};
 
 /// Blocks signals while a thread uses a socket, so that libzmq does not fail with EINTR in the middle of an operation.
@@ -66,7 +66,7 @@ std::shared_ptr<zmq::context_t> shared_context() {
 }
 
 void set_client_options(zmq::socket_t& socket) {
-    socket.set(zmq::sockopt::sndhwm, 0);  // the session's window is the limit
+    socket.set(zmq::sockopt::sndhwm, 0);  // unlimited, because the session does its own flow control
     socket.set(zmq::sockopt::rcvhwm, 0);
     socket.set(zmq::sockopt::immediate, true);
     socket.set(zmq::sockopt::handshake_ivl, 0);  // the dialer decides when to give up
@@ -265,7 +265,8 @@ void Shell::wake() {
 
 // --- the client's own thread ---------------------------------------------------------------------
 
-/// The session's clock stops during callbacks, so that a slow callback does not make the node appear unresponsive.
+/// Returns the current time minus the time spent in callbacks, so that a slow callback does not make the node appear
+/// unresponsive.
 Instant Shell::session_time() const { return now() - in_callbacks_; }
 
 /// Returns the timeout for poll(), or -1 to wait indefinitely.
@@ -275,8 +276,8 @@ int Shell::poll_milliseconds(bool was_woken) {
     if (stopping_ || session_.wants_step()) return 0;
     const auto time = session_time();
     asleep_until_ = session_.next_wakeup().value_or(Instant::max());
-    // After recent activity, sleep no longer than the probe interval. If a user thread sends a message in the meantime,
-    // we then wake up in time for the probe without being signaled.
+    // After recent activity, sleep no longer than the probe interval. A user thread can then send a message without
+    // waking this thread, which will still be up in time to check that the node is responding.
     if (was_woken) asleep_until_ = std::min(asleep_until_, time + options_.timing.probe_after());
     if (asleep_until_ == Instant::max()) return -1;
     const auto wait = std::chrono::ceil<std::chrono::milliseconds>(asleep_until_ - time).count();
@@ -336,7 +337,7 @@ void Shell::step(const Input& input, LinkNumber link, std::unique_lock<std::mute
     spare_actions_ = std::move(actions);
 }
 
-/// @param lock  must have held `mutex_` ever since the session produced these actions
+/// @param lock  holds `mutex_`, which must not have been released since the session produced these actions
 void Shell::perform_all(const Actions& actions, std::unique_lock<std::mutex> lock) {
     for (const auto& action : actions) undelivered_ += std::holds_alternative<Settled>(action) ? 1 : 0;
     lock.unlock();

@@ -31,14 +31,16 @@ public:
 
     /// Queues messages, stopping at the first one that is too large.
     /// @param callback  receives the outcome of the last accepted message
-    /// @param awaited_until  the deadline of a caller that will wait for the outcome; also limits the wait for capacity
+    /// @param awaited_until  set if the caller will wait for the outcome until this time. The same deadline applies to
+    /// waiting for room in the window.
     /// @return the ordinals of the accepted messages, or the reason why the first message was refused
     tl::expected<Taken, Refused> push(std::span<const std::string_view> payloads, Timestamp timestamp,
                                       Callback callback,
                                       std::optional<std::chrono::steady_clock::time_point> awaited_until = {});
     Outcome send(std::string_view payload, Timestamp timestamp, std::chrono::milliseconds deadline);
     bool wait_for_capacity(std::chrono::milliseconds deadline);
-    /// Waits until the session is welcomed or ends. Returns false on timeout. Requires a Claim.
+    /// Waits until a node accepts the session, or the session fails. Returns false on timeout. Only works if a Claim
+    /// was passed to start().
     bool wait_for_welcome(std::chrono::milliseconds deadline);
     bool flush(std::chrono::milliseconds deadline);
     bool close(std::chrono::milliseconds deadline, OnClose on_close);
@@ -53,7 +55,7 @@ public:
 private:
     struct Waiting {
         Ordinal ordinal;
-        Callback callback;  ///< empty after it was called
+        Callback callback;  ///< cleared once it has been called
     };
 
     void run();
@@ -81,9 +83,10 @@ private:
     Descriptor wake_fd_;
     std::atomic<bool> woken_{false};
     Links links_;
-    Instant asleep_until_{};              ///< when the client's thread will wake up at the latest, in session time
-    Duration in_callbacks_{};             ///< the total time spent in callbacks
-    std::optional<Input> pending_input_;  ///< a reply that await_ack() has left to the client's own thread
+    Instant asleep_until_{};   ///< the latest session_time() at which the client's thread will wake up
+    Duration in_callbacks_{};  ///< the total time spent in callbacks
+    /// A reply that await_ack() read, but that the client's background thread must handle.
+    std::optional<Input> pending_input_;
     OutageWarning outage_{options_.on_warning};
     Actions spare_actions_;  ///< reused between steps to avoid allocations
 

@@ -77,7 +77,7 @@ public:
         if (!read || read->size() < least || read->size() > most) return refuse(at);
         return read;
     }
-    /// Reads a payload. Both str and bin use the fast path.
+    /// Reads a payload. It may be encoded as either str or bin.
     std::optional<std::string_view> payload() {
         const auto at = rest();
         const auto read = reader_.text_or_binary();

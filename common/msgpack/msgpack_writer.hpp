@@ -1,4 +1,5 @@
-// Writes msgpack for all three protocols. Only their codecs should include this, because it needs msgpack-c.
+// Writes msgpack for the client, feed and ring protocols. This header depends on msgpack-c, so include it only in the
+// encoders of those protocols.
 #pragma once
 
 #include <msgpack.hpp>

@@ -27,9 +27,10 @@ struct Cursor {
 [[nodiscard]] std::string to_text(const Cursor& cursor);
 [[nodiscard]] std::optional<Cursor> parse_cursor(std::string_view text);
 
-/// Returns true if two ledgers have a common ancestor. `anel repair --adopt` preserves the upper half of the id.
+/// Returns true if two ledgers have a common ancestor. When `anel repair --adopt` creates a ledger, it copies the upper
+/// 32 bits of the old ledger's id, so we compare those bits.
 ///
-/// For example, a backup of ledger A is adopted as B, and later adopted again as C. Although C has no record of B, a
+/// For example, a backup of ledger A is restored twice, creating ledgers B and C. Although C has no record of B, a
 /// client of B can still distinguish C from an unrelated ring at the same address.
 [[nodiscard]] constexpr bool are_related(LedgerId one, LedgerId other) { return (one.value ^ other.value) >> 32U == 0; }
 /// Returns a new id that is related to `parent`.

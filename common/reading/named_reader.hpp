@@ -35,8 +35,8 @@ public:
 
     /// Fetches the committed cursor, unless that has already been done. Returns false on timeout.
     [[nodiscard]] ReadResult<bool> fetch(std::chrono::milliseconds wait);
-    /// Marks all messages up to `done` as processed. The first call creates the name if necessary. If the name is
-    /// removed later, further calls fail with `name_refused`. A committed cursor never moves backward.
+    /// Marks all messages up to `done` as processed. The first call registers the reader if necessary. If the reader is
+    /// later deleted, further calls fail with `name_refused`. A committed cursor never moves backward.
     /// @return false on timeout. Retry after a timeout or a temporary error.
     [[nodiscard]] ReadResult<bool> commit_cursor(const Cursor& done, std::chrono::milliseconds wait);
     /// A non-blocking commit for use in a read loop. It commits at most five times per second, and only returns

@@ -50,7 +50,7 @@ std::size_t closing_quote(std::string_view text) {
     return std::string_view::npos;
 }
 
-/// Reads what append_json_member() wrote after the key's name.
+/// Parses the rest of a JSON member written by append_json_member(). The caller has already consumed the key's name.
 bool take_json_value(std::string_view& text, std::string& buffer, std::string_view& raw) {
     const bool is_base64 = take_prefix(text, "_base64");
     if (!take_prefix(text, R"(":")")) return false;

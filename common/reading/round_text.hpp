@@ -16,7 +16,8 @@ struct RoundText {
     std::uint64_t hash = 0;  ///< the round's hash, which is used in cursors
     Sequence first;
     std::uint64_t count = 0;
-    std::string_view text;  ///< includes the round's separator line if it includes the last message
+    /// The raw text. The separator line that ends a round counts as part of the round's last message.
+    std::string_view text;
 
     [[nodiscard]] Sequence last() const { return {first.value + count - 1}; }
     /// Returns a prefix that contains at most the given number of messages.

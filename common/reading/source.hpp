@@ -1,5 +1,6 @@
 // The interface for reading a ledger, either from a folder (ring/services/reading) or through a feed
-// (client/src/feed_source.hpp). A feed is itself backed by a folder, so both behave the same.
+// (client/src/feed_source.hpp). The node that serves a feed reads from its own folder, so the two implementations
+// behave the same.
 #pragma once
 
 #include <chrono>
@@ -31,13 +32,16 @@ struct Bounds {
     OutputFormat format = OutputFormat::classic;
     Sequence oldest;  ///< the first message in the oldest remaining file
     Sequence end;     ///< the last durable message, or 0 if there is none
-    /// The first and last messages that match the search, including removed ones. If nothing matches, `last` is one
-    /// less than `first`, and `first` is the first match when `until` is ignored, or `end` + 1 if there is none. If a
-    /// clock was set back, some messages in this range may be outside the requested times.
+    /// The first and last messages that match the search, even if they have since been deleted. If nothing matches, the
+    /// range is empty: `last` equals `first` - 1. In that case, `first` is the first message that satisfies `since` and
+    /// `offset`, or `end` + 1 if no message does. If a clock was set back, some messages in this range may be outside
+    /// the requested times.
     Sequence first;
     Sequence last;
-    std::uint64_t unnumbered_bytes = 0;  ///< size of the text that `anel repair --adopt` kept without sequence numbers
-    bool is_replica = false;             ///< the folder is a replica, so other machines may have more messages
+    /// The number of output bytes that have no sequence numbers. `anel repair --adopt` can leave such text in the
+    /// output.
+    std::uint64_t unnumbered_bytes = 0;
+    bool is_replica = false;  ///< the folder is a replica, so other machines may have more messages
     friend bool operator==(const Bounds&, const Bounds&) = default;
 };
 
@@ -55,13 +59,13 @@ struct ReadBatch {
 struct CommitCursor {
     std::string name;
     std::optional<Cursor> done{};  ///< the cursor to commit, or nullopt to only fetch the current one
-    bool may_make = false;         ///< create the name if it does not exist; requires `done`
+    bool may_make = false;         ///< register the reader if it is new; `done` must be set
     friend bool operator==(const CommitCursor&, const CommitCursor&) = default;
 };
 /// A named reader's committed cursor.
 struct CommittedCursor {
-    std::optional<Cursor> cursor;  ///< has no hash; nullopt if the name does not exist
-    bool is_replica = false;       ///< the folder is a replica, and other machines do not know this name
+    std::optional<Cursor> cursor;  ///< nullopt if the reader is not registered; the cursor's hash is always 0
+    bool is_replica = false;       ///< the folder is a replica, so the cursor is stored only on this machine
     friend bool operator==(const CommittedCursor&, const CommittedCursor&) = default;
 };
 

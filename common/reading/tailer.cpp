@@ -14,8 +14,8 @@ constexpr std::size_t batch_bytes = 256 * 1024;
 }  // namespace
 
 ReadResult<bool> Tailer::start(std::chrono::milliseconds wait) {
-    // Verify the cursor before asking for the bounds. Verification skips any feed that belongs to another ring, so the
-    // bounds come from the right ring.
+    // Verify the cursor before asking for the bounds. During verification, the source fails over if its node belongs to
+    // another ring. This ensures that we get the bounds from the right ring.
     if (const auto* given = std::get_if<Cursor>(&selection_.start); given != nullptr && !bounds_) {
         if (!ANEL_TRY(check(*given, wait))) return false;
     }
@@ -23,7 +23,8 @@ ReadResult<bool> Tailer::start(std::chrono::milliseconds wait) {
         bounds_ = ANEL_TRY(source_.find(selection_.search, wait));
         if (!bounds_) return false;
         seek_in(*bounds_);
-        is_started_ = false;  // verify again: the source has reloaded its ledger, which may have been rolled back
+        // Verify the cursor again, because find() reloads the ledger, which may have been rolled back in the meantime.
+        is_started_ = false;
     }
     return check(cursor_, wait);
 }
@@ -44,7 +45,8 @@ void Tailer::seek_in(const Bounds& bounds) {
         return Cursor{bounds.ledger, {(names_start ? std::max(first, bounds.first) : first).value - 1}, 0};
     };
     cursor_ = std::visit(Overloaded{[&](Selection::Oldest) {
-                                        // If the whole requested range was removed, the reader must get an error.
+                                        // Do not skip ahead if the whole requested range was deleted, because the
+                                        // reader must get an error.
                                         const bool is_past = search.until != 0 && bounds.last < bounds.oldest;
                                         wants_oldest_ = !names_start && !is_past;
                                         return before(wants_oldest_ ? bounds.oldest : bounds.first);
@@ -67,7 +69,8 @@ ReadResult<std::span<const RoundText>> Tailer::next(std::chrono::milliseconds wa
         }
         removed_ = batch.error();
     }
-    // Either retention has just removed the oldest file, or there is a gap that we must report.
+    // The next message has been deleted. If retention has just deleted the oldest file, continue from the new oldest
+    // message. Otherwise, a file is missing from the middle of the output, so report the error.
     const auto now = ANEL_TRY(source_.find({}, wait));
     if (!now) return rounds_;
     auto removed = *std::exchange(removed_, std::nullopt);
@@ -81,8 +84,8 @@ void Tailer::take(const ReadBatch& batch) {
     if (batch.rounds.empty()) cursor_ = batch.next;
     for (const auto& whole : batch.rounds) {
         const bool is_late = selection_.search.is_late(whole.wall_us);
-        // Stop at the first round that is later than `until`. If a clock was wrong, matching rounds may still follow,
-        // in which case we continue.
+        // Stop at a round whose time is after `until`, but only if it comes after the last match. If a clock was wrong,
+        // such a round can also appear between two matching rounds.
         if (is_late && whole.first > bounds_->last) last_ = cursor_.sequence;
         if (is_done()) return;
         const auto round = last_ ? whole.front(last_->value - cursor_.sequence.value) : whole;

@@ -16,13 +16,13 @@ struct Selection {
     std::variant<Oldest, End, Sequence, Cursor> start = Oldest{};
     Search search{};
     std::optional<Sequence> last{};  ///< stop after this message
-    /// Include intervening rounds that fall outside the time range because a clock was wrong. Otherwise, a reader that
-    /// saves its cursor would skip them permanently.
+    /// A wrong clock can put a round outside the time range even though the rounds around it match. Set this to return
+    /// such rounds too. Otherwise, a reader that saves its cursor would never see them.
     bool without_gaps = false;
     bool follow = false;  ///< wait for new messages instead of stopping at the current end of the ledger
 
-    /// Resumes from a saved cursor, unless `start` is already a cursor. Other lower bounds are cleared, because
-    /// applying them after the first run would skip messages.
+    /// Resumes from a saved cursor, unless `start` is already a cursor. Also clears `since` and `offset`. They select
+    /// where the first run starts, and could make a later run skip messages.
     /// @param cursor  nullopt on the first run
     void resume(const std::optional<Cursor>& cursor) {
         without_gaps = true;
@@ -66,7 +66,9 @@ private:
     bool is_started_ = false;
     bool wants_oldest_ = false;  ///< reading starts at the oldest message, and nothing has been read yet
     bool has_caught_up_ = false;
-    std::optional<ReadError> removed_;  ///< held back while we look up the new oldest message
+    /// A "message was deleted" error, saved until we know whether to report it or to skip to the oldest remaining
+    /// message.
+    std::optional<ReadError> removed_;
     Cursor cursor_;
     std::optional<Sequence> last_;
     std::vector<RoundText> rounds_;

@@ -20,15 +20,16 @@ namespace anel {
 /// For example, with the default timeout of 300 ms, an unacked token is resent after 50 ms and a wake after 20 ms. A
 /// node without a ring starts rejecting clients after 900 ms.
 struct Timing {
-    Duration token_timeout;      ///< the token is overdue after this long without hearing from its holder
-    Duration silence;            ///< overrides `token_timeout` in a working ring, if longer (Context::overdue_after)
+    Duration token_timeout;  ///< the token is overdue after this long without hearing from its holder
+    /// How long a member of a working ring may be unresponsive; only used if longer than `token_timeout`.
+    Duration silence;
     Duration hop_resend;         ///< how long to wait for a HopAck before resending the token
     Duration hold_token;         ///< how long the holder may delay sending results around the ring
     Duration wake_resend;        ///< how long a wake may go unanswered before it is sent to all members
     Duration wake_delay;         ///< how long to wait before sending a wake if the token is known to be on its way
     Duration link_hello_resend;  ///< resend interval for LinkHello, NewView and Ready while entering a view
     Duration waiting_resend;     ///< resend interval for Waiting while a view change is blocked on the ledger
-    Duration call_stagger;       ///< delay between the turns of successive candidates
+    Duration call_stagger;       ///< delay between successive nodes' attempts to form a ring
     Duration late_answers;       ///< how long to wait for the remaining nodes once a majority has answered a call
     Duration call_again;         ///< retry interval for a call that got too few answers
     Duration answer_backoff;     ///< after answering a call, a node waits this long before sending its own
@@ -36,11 +37,11 @@ struct Timing {
     Duration ring_beat;          ///< interval between register heartbeats while some live nodes are outside the ring
     Duration ring_silent;        ///< a minority may form a ring after this long without a heartbeat from another ring
     Duration no_ring_after;      ///< after this time without a ring, clients are refused
-    Duration durable_recheck;    ///< how long acks wait for a DurableNotice before the node polls the ledger
+    Duration durable_recheck;    ///< how long to wait for a DurableNotice before checking the ledger directly
     Duration ledger_timeout;     ///< a sync or remote ledger call that takes longer than this is considered hung
     Duration check_free_space;   ///< how often a full disk is checked for free space
-    Duration bids_travel;        ///< how long spilling stays disabled after a spilled bid was lost
-    Duration asleep;             ///< if a step is this late, we assume that the process was paused
+    Duration bids_travel;        ///< how long to stop using bid files after one could not be read
+    Duration asleep;             ///< if a timer fires this late, we assume that the process was paused
     Duration heartbeat;          ///< heartbeat interval on connections to a node
     Duration heartbeat_timeout;  ///< a connection that is silent for this long is closed
     Duration leave_timeout;      ///< how long a leaving node tries to finish the requests that it accepted
@@ -79,19 +80,19 @@ struct Timing {
 struct NodeConfig {
     NodeId self;
     Timing timing = Timing::from(std::chrono::milliseconds{300});
-    Duration linger{0};  ///< how long an idle token waits for more requests after the first one arrives
+    Duration linger{0};  ///< how long an idle holder waits for more requests after the first one arrives
     OutputFormat format = OutputFormat::classic;
     OutputRotation rotation{.seconds_min = 10};
     limits::ClientLimits client_limits;
-    std::size_t bid_bytes = 512 * 1024;  ///< maximum size of a bid, although its first batch may be larger
-    /// The maximum total size of the bids on the token, which excludes the opener's own bid. A single holder formats
-    /// and writes the whole round, so larger rounds would delay the token.
+    std::size_t bid_bytes = 512 * 1024;  ///< maximum size of a bid, unless it is a single larger batch
+    /// The maximum total size of the bids on the token, not counting the bid of the node that opened the round. A
+    /// single holder formats and writes the whole round, so larger rounds would delay the token.
     std::size_t token_bytes = 4 * 1024 * 1024;
-    /// Set if the ledger is stored on other machines. Decided rounds are then already durable, and polls conflict with
-    /// appends.
+    /// Set if the ledger is stored on other machines. In that case, a round is durable as soon as it is decided. Nodes
+    /// also avoid polling such a ledger, because a poll makes the holder's next append fail.
     bool remote_ledger = false;
-    /// Bids of at least this size are spilled to the shared volume instead of traveling with the token. 0 disables
-    /// spilling.
+    /// Bids of at least this size are passed through a shared file instead of being sent with the token. A value of 0
+    /// disables this.
     std::size_t spill_bids_from = 16 * 1024;
     /// The maximum total size of the requests that this node has accepted but that are not yet written.
     std::size_t pending_bytes = 64 * 1024 * 1024;
@@ -103,9 +104,9 @@ struct NodeConfig {
     std::uint64_t checkpoint_bytes = 32 * 1024 * 1024;  ///< journal bytes between checkpoints
     std::uint64_t checkpoint_rounds = 10'000;
 
-    /// Returns the maximum size of the opener's own bid. With a remote ledger, this is the only bid that does not have
-    /// to be encrypted and sent to another node. It therefore gets a higher limit, and busy members take turns opening
-    /// rounds.
+    /// Returns the maximum bid size for the node that opens a round. With a remote ledger, this is the only bid that
+    /// does not have to be encrypted and sent to another node. It therefore gets a higher limit, and busy members take
+    /// turns opening rounds.
     [[nodiscard]] std::size_t opener_bid_bytes() const { return remote_ledger ? 4 * bid_bytes : bid_bytes; }
 };
 

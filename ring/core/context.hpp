@@ -28,12 +28,12 @@ struct Context {
     Tip tip{};        ///< the last round that this node has applied
     Round durable{};  ///< this node knows that every round up to here is durable
 
-    /// Temporarily disables spilling after a spilled bid could not be read back.
+    /// Called when a bid could not be read from its shared file. For a while, all bids are sent with the token instead.
     void bid_was_lost() { spill_bids_after = now.steady + config.timing.bids_travel; }
     Instant spill_bids_after{};
 
     /// Records that the disk is full. The node then reports itself as not ready, but keeps trying to write. Only a free
-    /// space check clears this state. A successful round does not, because a small round may fit into preallocated
+    /// space check clears this state. A successful write is not enough, because a small round may fit into preallocated
     /// space.
     ///
     /// The check runs every 900 ms by default. Without it, a node whose clients have all given up would never notice
@@ -41,8 +41,8 @@ struct Context {
     void found_no_space() { check_free_space_at = now.steady + config.timing.check_free_space; }
     std::optional<Instant> check_free_space_at{};  ///< the time of the next check; set while the disk is full
 
-    /// True if any output was written during the last round's rotation period. If so, the file must be rotated when
-    /// that period ends. When in doubt we assume true, which costs one empty round but does not create a file.
+    /// True if output was written in the same rotation period as the last round. If so, the file must be rotated when
+    /// that period ends. We assume true if we do not know, since at worst this causes one unnecessary empty round.
     bool period_has_text = false;
     /// Returns true if the rotation period has ended and the token holder still has to rotate the file. Rotation is
     /// suspended while the disk is full.
@@ -59,15 +59,15 @@ struct Context {
         return now.steady + std::min<Duration>(left, std::chrono::minutes{1});
     }
 
-    /// Set if the journal has enough segments to need a checkpoint. Checkpoints are named after their round, so an idle
-    /// ring must first decide an empty round.
+    /// Set if the journal has enough segments to need a checkpoint. Each checkpoint needs a new round number for its
+    /// file name, so an idle ring must first write an empty round.
     bool has_many_segments = false;
     /// Returns true if a round is needed even without any client requests.
     [[nodiscard]] bool round_is_due() const { return file_is_due() || (has_many_segments && !check_free_space_at); }
 
     LedgerWait ledger_wait{};
     /// Returns true if the ledger has been stuck for longer than a slow sync or a leader election would take. The node
-    /// then stops sending Waiting messages, since the other nodes may still be able to use the ledger.
+    /// then stops asking the other nodes to wait for it, since they may still be able to use the ledger.
     [[nodiscard]] bool ledger_hangs() const {
         const auto deadline = ledger_wait.deadline(config.timing.ledger_timeout);
         return deadline && now.steady >= *deadline;
@@ -86,7 +86,7 @@ struct Context {
     [[nodiscard]] Duration adapted(Duration Timing::* time) const {
         return config.timing.*time * timeout_factor.times(now.steady, config.timing.token_timeout);
     }
-    /// Returns the deadline for an adapted timeout that starts now.
+    /// Returns the current time plus the given timeout, scaled by adapted().
     [[nodiscard]] Instant after(Duration Timing::* time) const { return now.steady + adapted(time); }
     void note_false_suspicion() { timeout_factor.was_mistaken(now.steady, config.timing.token_timeout); }
     /// Returns how long a member may be unresponsive before a working ring ends its epoch.
@@ -103,7 +103,7 @@ struct Context {
     }
     void send(NodeId to, Control message) { act(SendControl{to, std::move(message)}); }
 
-    /// Loads the session table and the tip from a checkpoint. Called by Clients::apply_snapshot().
+    /// Loads the session table and the ledger position from a checkpoint. Called by Clients::apply_snapshot().
     void jump_to(const Snapshot& snapshot) {
         sessions.reset(snapshot);
         tip.round = snapshot.round;

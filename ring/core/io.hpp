@@ -77,7 +77,7 @@ struct ClientArrived {
     Sender sender{};
     std::uint64_t rate = 0;  ///< the sender's rate limit in bytes per second, or 0 for unlimited
 };
-/// SIGTERM: this node should finish the requests that it accepted, and leave the ring.
+/// Delivered on SIGTERM. This node should finish the requests that it accepted, and leave the ring.
 struct LeaveAsked {};
 /// This node must leave the ring at once, without finishing the requests that it accepted.
 struct LeaveForced {};
@@ -154,7 +154,7 @@ struct CloseLink {
 struct SendLink {
     LinkId link;
     LinkMessage message;
-    /// If the message is a token, try to spill this node's bid to the shared volume (spilled_bids.hpp).
+    /// If the message is a token, try to move this node's bid from the token to a shared file (spilled_bids.hpp).
     bool spill_bid = false;
 };
 struct ReplyClient {
@@ -205,7 +205,7 @@ struct CheckFreeSpace {
 /// Calls Ledger::segment_state. Outcome: SegmentStateRead.
 struct ReadSegmentState {
     SegmentNumber segment;
-    bool may_be_stale = false;  ///< Ledger::last_known_state is sufficient
+    bool may_be_stale = false;  ///< if true, a cached result from Ledger::last_known_state is acceptable
 };
 /// This node has left the ring and can exit.
 struct Stop {};

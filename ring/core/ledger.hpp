@@ -14,8 +14,8 @@
 
 namespace anel {
 
-/// Round times never decrease, unless the previous round is more than five minutes ahead of the writer's clock. In that
-/// case one of the clocks must be wrong, and the writer uses its own time.
+/// Round timestamps never decrease, unless the previous round is more than five minutes ahead of the writer's clock. In
+/// that case one of the clocks must be wrong, and the writer uses its own time.
 ///
 /// For example, if the previous round is stamped 12:00:03 and the writer's clock reads 12:00:01, the new round is also
 /// stamped 12:00:03. But if the previous round is dated 2090, the new round is stamped 12:00:01.
@@ -32,7 +32,7 @@ struct SessionEntry {
     Sequence sequence;         ///< ledger sequence of `last`
     Round round;               ///< the last round that changed this session
     WallTime wall_us = 0;      ///< the time of `round`, which is used to measure idle time
-    ClientSequence inherited;  ///< client sequences up to here belong to messages of earlier instances
+    ClientSequence inherited;  ///< the last client sequence written by earlier instances of this client
     /// The hash of the record for `round`. A record cannot contain its own hash, so set_hash() fills this in later.
     /// Comparisons ignore it.
     std::uint64_t hash = 0;
@@ -108,14 +108,14 @@ struct Snapshot {
     friend bool operator==(const Snapshot&, const Snapshot&) = default;
 };
 
-/// The rounds decided after a given round. If the journal no longer contains all of them, the history starts with a
-/// snapshot from a checkpoint.
+/// The rounds that a node needs in order to catch up with the ledger. If the journal no longer contains all of them,
+/// the history starts with a snapshot from a checkpoint.
 struct History {
     std::optional<Snapshot> snapshot;
     std::vector<RoundResult> rounds;
     Tip tip;
-    /// The journal has enough segments to warrant a checkpoint. Every epoch creates a segment, even if it decides no
-    /// rounds.
+    /// True if the journal has so many segments that a checkpoint is needed. This can happen in an idle ring too,
+    /// because every epoch creates a segment.
     bool has_many_segments = false;
 };
 
@@ -125,17 +125,17 @@ struct Grant {
     SegmentNumber segment;
 };
 
-/// The two counters in a segment's first page, converted to round numbers.
+/// The progress of a journal segment, as recorded by the counters in its first page.
 struct SegmentState {
     bool sealed = false;
     Round decided;  ///< the last round decided in this segment or an earlier one
     Round durable;  ///< every round up to here is durable
 };
 
-/// One node's access to the shared ledger. Calls must not overlap, except where noted. The errors `sync_failed`,
-/// `io_failed`, `ledger_damaged` and `modified_externally` are fatal, while `epoch_must_end`, `cancelled`,
-/// `newer_epoch` and `disk_full` are expected. docs/DESIGN.md, section 6, explains what each call does on disk and why
-/// it is safe to retry.
+/// The interface through which a node reads and writes the shared ledger. Calls must not overlap, except where noted.
+/// The errors `sync_failed`, `io_failed`, `ledger_damaged` and `modified_externally` are fatal, while `epoch_must_end`,
+/// `cancelled`, `newer_epoch` and `disk_full` are expected. docs/DESIGN.md, section 6, explains what each call does on
+/// disk and why it is safe to retry.
 class Ledger {
 public:
     Ledger() = default;
@@ -147,18 +147,19 @@ public:
 
     /// Returns everything decided after round `applied`. Pass 0 at startup.
     [[nodiscard]] virtual Result<History> read(Round applied) = 0;
-    /// Like read(), but may omit rounds decided since the given epoch began. This lets a remote ledger skip a barrier.
+    /// Like read(), but may omit rounds decided since the given epoch began. This saves a remote ledger the extra
+    /// append that it needs to guarantee an up-to-date read.
     [[nodiscard]] virtual Result<History> read_until(Round applied, Epoch /*epoch*/) { return read(applied); }
 
-    /// Verifies that the ledger still contains the last round that this node applied (S7). The node may have received
-    /// that round on the token without ever reading it from the ledger. Any error is fatal.
+    /// Verifies that the ledger still contains the last round that this node applied (guarantee S7 in docs/DESIGN.md).
+    /// The node may have received that round on the token without ever reading it from the ledger. Any error is fatal.
     [[nodiscard]] virtual Result<void> check_contains(const Tip& /*known*/) { return {}; }
 
     /// Grants a new epoch to this node. First seals the newest segment, so that the previous epoch cannot decide any
     /// more rounds. Then syncs that segment, completes any unfinished write to output.txt, and creates the new epoch's
     /// first segment. Fails with `newer_epoch` if the ledger has an epoch above `highest_named`, or with
     /// `epoch_must_end` if another candidate won the race.
-    /// @param highest_named  the highest epoch known to the candidate, including those in the answers to its call
+    /// @param highest_named  the highest epoch known to the candidate, including epochs that other nodes reported to it
     [[nodiscard]] virtual Result<Grant> grant(Epoch highest_named) = 0;
 
     /// Starts a new segment in the same epoch, after round `last`. Fails with `epoch_must_end` if another node sealed
@@ -178,7 +179,7 @@ public:
     [[nodiscard]] virtual std::uint64_t committed_hash() const { return 0; }
 
     /// Starts syncing all rounds up to `round`, and notifies the ledger's owner on completion.
-    /// @param is_idle  the caller has nothing else to do, so a short sync may run before this call returns
+    /// @param is_idle  true if the caller has no other work, which allows a fast sync to run on the calling thread
     virtual void sync(SegmentNumber segment, Round round, bool is_idle) = 0;
 
     /// Starts writing a checkpoint. The file gets its final name once all the rounds that it covers are durable.
@@ -194,9 +195,9 @@ public:
     }
 
     /// Switches to any newer files that other nodes have created. Otherwise, an idle node would keep deleted files
-    /// open, and the syncs needed for switching would delay the next view change.
+    /// open, and would have to switch during the next view change, which would slow down recovery.
     [[nodiscard]] virtual Result<void> refresh() { return {}; }
-    /// Returns true if even an ordinary round may currently block on a sync or on the network.
+    /// Returns true if committing a round may currently block on a disk sync or on the network.
     [[nodiscard]] virtual bool may_block() const { return true; }
 
     /// Called after the node has left the ring cleanly. If the folder is a replica and the servers are reachable,

@@ -39,10 +39,10 @@ public:
         slow_at_ = now;
     }
 
-    /// Whether an answer is outstanding.
+    /// Returns true if a ledger call is in progress.
     [[nodiscard]] bool is_waiting() const { return open_ > 0; }
-    /// Returns `time` or three times the duration of a recent slow step, whichever is longer. The slowest step is
-    /// ignored, because it may have been an outage.
+    /// Extends the timeout `time` to at least three times the ledger's recent latency. We use the second slowest recent
+    /// step as the latency, because the slowest may have been caused by an outage.
     [[nodiscard]] Duration scaled(Duration time) const {
         if (since_ > slow_at_ + remembered_for) return time;
         auto steps = slow_steps_;

@@ -54,8 +54,8 @@ private:
 
 /// One client's frame in a bid.
 struct BidEntry {
-    /// The session in which the request was accepted. For a hello, this is the session that existed when it was
-    /// evaluated.
+    /// Identifies the client's session at the time when the node accepted this request. For a hello, this is the
+    /// session to be replaced, or 0 if there is none.
     Round session_epoch;
     std::uint32_t bytes = 0;  ///< length of the frame
     friend bool operator==(const BidEntry&, const BidEntry&) = default;
@@ -67,7 +67,7 @@ struct BidEntry {
 struct Call {
     CallId call;             ///< a random id that each Answer echoes
     Epoch highest;           ///< the highest epoch the candidate knows
-    bool disk_full = false;  ///< a grant by this candidate or another one failed on a full disk
+    bool disk_full = false;  ///< a candidate has failed to start an epoch because the disk is full
     friend bool operator==(const Call&, const Call&) = default;
 };
 /// Accepts a Call, and provides the address that the sender's predecessor should connect to.
@@ -99,7 +99,8 @@ struct Ready {
     friend bool operator==(const Ready&, const Ready&) = default;
 };
 
-/// Why a node ends an epoch. `epoch_must_end` includes the case where the token is missing a result or a vote.
+/// Why a node ends an epoch. `epoch_must_end` is the general reason, used for example when a result or a vote is
+/// missing from the token.
 enum class SuspectReason {
     link_dropped,
     token_overdue,
@@ -118,13 +119,14 @@ struct Suspect {
     NodeId about;  ///< the node that failed, is joining, or is leaving
     friend bool operator==(const Suspect&, const Suspect&) = default;
 };
-/// Tells the presumed token holder that the sender has work. It may carry copies of the sender's first queued pushes.
-/// The sender keeps the originals until they are written, so a wake can safely be lost, duplicated or delayed.
+/// Tells the last known token holder that the sender has pending requests. The sender may attach its oldest queued
+/// pushes, so that the holder can write them directly. The sender keeps the originals until they are written, so a wake
+/// can safely be lost, duplicated or delayed.
 struct Wake {
     Epoch epoch;
     std::vector<BidEntry> entries;
     Blob frames;       ///< the concatenated frames of `entries`
-    bool all = false;  ///< the sender has no other work, so it does not need the token
+    bool all = false;  ///< all of the sender's requests are attached, so it does not need the token
     friend bool operator==(const Wake&, const Wake&) = default;
 };
 /// Replies to a Wake, confirming that the holder is alive and will forward the token. If the Wake carried all of the
@@ -133,7 +135,8 @@ struct WakeAck {
     Epoch epoch;
     friend bool operator==(const WakeAck&, const WakeAck&) = default;
 };
-/// Announces that every round up to `round` is durable. This remains valid across epochs.
+/// Announces that every round up to `round` is durable. The announcement remains true even if it arrives in a later
+/// epoch.
 struct DurableNotice {
     Round round;
     Epoch epoch;
@@ -141,7 +144,8 @@ struct DurableNotice {
     std::vector<RoundResult> results;
     friend bool operator==(const DurableNotice&, const DurableNotice&) = default;
 };
-/// Sent periodically while the ring is blocked on the sender's ledger, to show that the sender is still alive.
+/// Sent periodically while other nodes are waiting for the sender to finish a slow ledger operation, to show that the
+/// sender is still alive.
 struct Waiting {
     Epoch epoch;               ///< the sender's epoch, or 0 if it is a candidate waiting for a grant
     bool ledger_away = false;  ///< the remote ledger is responding much more slowly than usual
@@ -174,7 +178,7 @@ struct HopAck {
     friend bool operator==(const HopAck&, const HopAck&) = default;
 };
 
-/// Identifies the contents of a spilled bid, which are in the bidder's file on the shared volume.
+/// The size and hash of a bid that was written ("spilled") to a shared file instead of being sent with the token.
 struct SpilledBytes {
     std::uint64_t bytes = 0;
     std::uint64_t hash = 0;  ///< XXH3 of those bytes
@@ -182,14 +186,14 @@ struct SpilledBytes {
 };
 
 /// The client requests that one node contributes to the open round. Their frames are concatenated in `chunks`. A frame
-/// is never empty and never spans two chunks. A spilled bid travels without chunks, and the member that closes the
-/// round reads them from the shared volume (spilled_bids.hpp).
+/// is never empty and never spans two chunks. If the bid was written to a shared file, `chunks` is empty until the
+/// member that closes the round loads that file (spilled_bids.hpp).
 struct Bid {
     NodeId node;
     std::vector<BidEntry> entries;
     std::vector<Blob> chunks;
     std::optional<SpilledBytes> spilled = std::nullopt;
-    /// Returns true if the frames were spilled and have not been read back successfully.
+    /// Returns true if the frames were moved to a shared file and have not been loaded from it.
     [[nodiscard]] bool is_away() const { return spilled && chunks.empty(); }
     [[nodiscard]] std::size_t bytes() const {
         if (is_away()) return spilled->bytes;
@@ -213,13 +217,14 @@ struct OpenRound {
 
 /// The result of a closed round. It stays on the token for one lap, so that every member can apply it.
 struct ClosedRound {
-    Hop opened;  ///< lets bidders recognize the round; see OpenRound
+    Hop opened;  ///< matches OpenRound::opened, so that members can tell which round contained their bid
     NodeId writer;
-    /// The writer's current segment. The next round must use it, even if this round decided nothing.
+    /// The writer's current journal segment. The next round must go into this segment, even if nothing was written in
+    /// this round.
     SegmentNumber segment;
     bool disk_full = false;             ///< there was no space, and nothing was written
     std::optional<RoundResult> result;  ///< nullopt if nothing was decided, because the round had nothing new
-    bool checkpoint = false;  ///< the writer started a checkpoint at this round, so others can postpone theirs
+    bool checkpoint = false;  ///< the writer started a checkpoint at this round, so other members need not write one
     friend bool operator==(const ClosedRound&, const ClosedRound&) = default;
 };
 

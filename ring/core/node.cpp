@@ -66,7 +66,8 @@ public:
         finish_step();
         context_.ledger_wait.asked(context_.actions, context_.now.steady);
         due_ = next_wakeup();
-        // Clamp past deadlines to the current time, or the next step would detect the same pause again.
+        // A missed deadline is taken to mean that the process was paused. Move it up to the current time, so that the
+        // next step does not detect the same pause again.
         if (due_) due_ = std::max(*due_, context_.now.steady);
         return std::exchange(context_.actions, {});
     }
@@ -176,8 +177,8 @@ private:
                     if (membership_.waiting_arrived(arrived.from, arrived.incarnation, waiting) && waiting.ledger_away)
                         reported_away_until_ = context_.after(&Timing::token_timeout);
                 },
-                // Only trust members, since they are known to share our ledger. A lost notice is harmless: we resend
-                // the wake if a result is missing, and eventually poll the segment.
+                // Accept this notice only from members, since they are known to share our ledger. Dropping a notice is
+                // harmless, because we request missing results again and eventually check the journal ourselves.
                 [&](const DurableNotice& notice) {
                     if (!membership_.is_member(arrived.from, arrived.incarnation)) return;
                     if (operational() && notice.epoch == membership_.view()->epoch) {
@@ -201,9 +202,9 @@ private:
                    },
                    arrived.message);
     }
-    /// Drops tokens from another epoch or link, and hops that we have already seen, so retransmissions are harmless. We
-    /// only ack a hop if it is a duplicate or the token stays here. A token that is forwarded immediately soon returns
-    /// to its sender, which serves as the ack.
+    /// Handles an incoming token. Duplicates and tokens from another epoch or link are dropped, so resending is
+    /// harmless. We send an ack only for a duplicate, or if we keep the token. Otherwise, the token soon returns to the
+    /// sender, which proves that it was delivered.
     void handle_token(LinkId link, const Token& token) {
         if (!membership_.is_inbound(link) || !membership_.may_take_token()) return;
         if (token.epoch != membership_.view()->epoch) return;
@@ -257,12 +258,12 @@ private:
     void handle(const RoundRefused& refused) { token_handler_.round_refused(refused.why); }
     void handle(const OutputFull& full) { token_handler_.output_full(full.record); }
     void handle(const Rotated& rotated) { token_handler_.rotated(rotated.segment); }
-    /// The first poll of an epoch also shows that all earlier rounds are durable, because the grant synced them. We can
-    /// then send the acks that were pending when the previous holder died.
+    /// Handles the result of polling the journal segment. Starting an epoch syncs all earlier rounds, so the first poll
+    /// in an epoch lets us send any acks that were pending when the previous holder died.
     void handle(const SegmentStateRead& read) {
         const auto poll = std::exchange(poll_, std::nullopt);
         if (!operational()) return;
-        if (poll && poll->may_be_stale) {  // hellos must not be evaluated against stale state
+        if (poll && poll->may_be_stale) {  // possibly outdated, so only use it to detect a sealed segment
             if (read.state.sealed) token_handler_.found_sealed();
             return;
         }
@@ -283,9 +284,9 @@ private:
         if (clients_.misses_sync()) token_handler_.probe();
     }
 
-    /// Syncs the segment on behalf of a writer that may be frozen. Every round that we have applied is already written
-    /// to output.txt and to this segment or an earlier one, so our sync covers it regardless of who wrote it. A sealed
-    /// segment is synced by the node that sealed it.
+    /// Syncs the segment on behalf of a writer that may be frozen. Any node can do this, because every round that it
+    /// has applied is already in the shared journal and output.txt. A sealed segment is synced by the node that sealed
+    /// it.
     void sync_for_the_writer(const SegmentStateRead& read) {
         if (read.state.sealed || read.segment != context_.tip.segment || !clients_.wants_sync()) return;
         context_.act(MakeDurable{read.segment, context_.tip.round});
@@ -383,14 +384,15 @@ private:
     Clients clients_;
     TokenHandler token_handler_;
     Membership membership_;
-    /// Set if this step added work, in which case more may be waiting on the sockets. To batch it all into one round,
-    /// the node requests an immediate tick, and defers TokenHandler::act_on_work() until a step adds no work. For
-    /// example, if 50 pushes are waiting at the holder, 50 steps queue them and step 51 closes a single round.
+    /// Set if this step queued a request, in which case more may be waiting on the sockets. To batch them into one
+    /// round, the node schedules an immediate tick, and postpones TokenHandler::act_on_work() until no more requests
+    /// arrive. For example, if 50 pushes are waiting at the holder, 50 steps queue them and step 51 closes a single
+    /// round.
     bool work_waits_ = false;
-    std::optional<ReadSegmentState> poll_;  ///< the outstanding poll
-    /// Another node reported the remote ledger unreachable; we assume so until this time.
+    std::optional<ReadSegmentState> poll_;  ///< the pending request for the journal segment's state
+    /// When another node reports that the remote ledger is unreachable, we treat it as unreachable until this time.
     Instant reported_away_until_;
-    bool is_outside_ = false;  ///< we have had no ring for so long that all queued requests were rejected
+    bool is_outside_ = false;  ///< we timed out waiting for a ring, and have rejected all queued requests
     std::optional<Instant> leave_until_;
     std::optional<Instant> due_;  ///< what next_wakeup() returned after the last step
 };

@@ -13,8 +13,8 @@
 namespace anel {
 
 enum class Phase {
-    seeking,      ///< not in a view; answering calls and waiting for its own turn to call
-    calling,      ///< a candidate that is collecting answers to its call
+    seeking,      ///< not in a ring; waiting for an invitation (Call), or for its turn to send one
+    calling,      ///< has invited the other nodes to form a ring, and is collecting their answers
     granting,     ///< a candidate that is waiting for the ledger to grant an epoch
     entering,     ///< in a view, waiting for the first token
     operational,  ///< in a view, and has received the token
@@ -73,7 +73,7 @@ public:
     [[nodiscard]] std::optional<TokenSeen> held_token() const;
     /// Returns the member that clients should redirect to, or nullopt if they should stay.
     [[nodiscard]] std::optional<NodeId> holder_hint() const;
-    /// The session table, for a checkpoint.
+    /// Returns a snapshot of the session table, for use in a checkpoint.
     [[nodiscard]] Snapshot snapshot() const;
 
 private:

@@ -23,7 +23,7 @@ struct Registration {
 };
 using Registrations = std::map<NodeId, Registration>;
 
-/// One node's access to the register.
+/// The interface through which a node registers itself and discovers other nodes.
 class NodeRegister {
 public:
     virtual ~NodeRegister() = default;
@@ -48,7 +48,7 @@ public:
     /// It is negative if notifications are unsupported, in which case the caller must poll refresh(). register_node()
     /// may replace the descriptor.
     [[nodiscard]] virtual int descriptor() const = 0;
-    /// Whether something has changed since the last call.
+    /// Returns true if the register has changed since the last call.
     [[nodiscard]] virtual bool take_changes() = 0;
 
     /// Records that this node's ring is working.

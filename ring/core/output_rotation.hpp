@@ -25,11 +25,12 @@ struct OutputRotation {
     /// MiB files.
     std::uint64_t seconds_min = 0;
 
-    /// Returns true if the round should start a new file. An empty round can do so too, which leaves output.txt empty
-    /// for a while. Empty files are never rotated, so a period without messages produces no file.
+    /// Returns true if the round should start a new file. This can also happen for a round without messages, in which
+    /// case the new output.txt starts out empty. Empty files are never rotated, so a period without messages produces
+    /// no file.
     ///
-    /// Each node checks for time-based rotation only in the first round that it writes in a period. Otherwise, two
-    /// nodes whose clocks are in different periods would rotate every time the token passed between them.
+    /// A node checks for time-based rotation only once per period, on its first write. Otherwise, two nodes whose
+    /// clocks are in different periods would rotate every time the token passed between them.
     [[nodiscard]] bool begins_file(const OutputFill& fill, const RoundRecord& next) const {
         if (fill.bytes == 0) return false;
         const bool is_first_own = fill.own_us == 0 || !same_period(fill.own_us, next.wall_us);
@@ -38,7 +39,7 @@ struct OutputRotation {
         return full && !is_too_soon(fill, next.wall_us);
     }
 
-    /// Always true if no period is set.
+    /// Returns true if both times are in the same rotation period, or if time-based rotation is disabled.
     [[nodiscard]] constexpr bool same_period(WallTime one, WallTime other) const {
         return seconds == 0 || one / period_us() == other / period_us();
     }
@@ -49,7 +50,7 @@ struct OutputRotation {
     friend bool operator==(const OutputRotation&, const OutputRotation&) = default;
 
 private:
-    /// Returns true if the round contains a hello from `anel rotate`.
+    /// Returns true if `anel rotate` requested a rotation in this round, which it does by opening a special session.
     [[nodiscard]] static bool is_asked_for(const RoundRecord& round) {
         return std::ranges::any_of(round.changes, [&](const SessionChange& change) {
             return change.session && change.session->session_epoch == round.round &&

@@ -42,7 +42,8 @@ void SessionTable::change(const SessionChange& change) {
 
 /// @param heir  the session that replaces this one, or nullopt if it was retired or its client sent `bye`
 void SessionTable::end(Entry entry, const std::optional<SessionEntry>& heir) {
-    // Account for any messages that the old instance wrote in the same round in which the new instance took over.
+    // The old client instance may have written messages in the round that replaced it. Include those in its final
+    // state.
     if (heir && heir->inherited > entry.second.last) {
         entry.second.last = heir->inherited;
         entry.second.sequence = heir->sequence;

@@ -13,14 +13,14 @@
 
 namespace anel {
 
-/// Returns a client id's family, which is its prefix through the first slash: "alice/" for "alice/7". The family is
-/// empty if the id has no slash.
+/// Returns a client id's family, which is the part up to and including the first slash. For example, the family of
+/// "alice/7" is "alice/". The family is empty if the id has no slash.
 [[nodiscard]] inline std::string_view family_of(std::string_view client_id) {
     return client_id.substr(0, client_id.find('/') + 1);
 }
 
-/// Returns true if there is room for another session. A family is limited to eight times the number of free slots, so
-/// it cannot lock other clients out (dynamic thresholds, Choudhury and Hahne, 1998).
+/// Returns true if there is room for another session. Clients with the same id prefix may use at most eight times as
+/// many slots as remain free, so they cannot fill the whole table (dynamic thresholds, Choudhury and Hahne, 1998).
 ///
 /// For example, "alice/..." can use 88,889 of 100,000 slots, and "bob/..." can then still use 9,877.
 /// @param of_family  the number of existing sessions in the new session's family
@@ -41,7 +41,7 @@ public:
     [[nodiscard]] std::size_t size_of(std::string_view family) const;
     /// Returns all sessions, least recently used first.
     [[nodiscard]] const std::list<Entry>& by_idleness() const { return entries_; }
-    /// Returns the ids of the nodes' internal clients that have a session. This set is small.
+    /// Returns the client ids of the sessions that nodes use for plain text messages (own_client.hpp).
     [[nodiscard]] const std::set<std::string>& anonymous() const { return anonymous_; }
 
     void change(const SessionChange& change);

@@ -45,7 +45,7 @@ bool BidFiles::put(std::span<const Blob> chunks) {
             pieces[index] = {const_cast<std::byte*>(view.data()), view.size()};
             bytes += view.size();
         }
-        // A short write means that the disk is full. The bid then travels on the token.
+        // A short write means that the disk is full. The caller then sends the bid in the token instead.
         const auto written =
             files_.write(own_.get(), pieces.data(), static_cast<int>(count), static_cast<off_t>(offset));
         if (written < 0 || static_cast<std::uint64_t>(written) != bytes) return false;

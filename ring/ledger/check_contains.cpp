@@ -15,8 +15,8 @@
 namespace anel {
 namespace {
 
-/// Looks up a round whose segment has been trimmed. Also returns true if the index has no usable entry, because damage
-/// to old files must not stop a node.
+/// Returns true if the index entry for the round matches `known`. Used for rounds that are no longer in the journal.
+/// Also returns true if the index has no usable entry, because damage to old files must not stop a node.
 Result<bool> index_contains(const LedgerView& view, const Tip& known) {
     const auto manifest = ANEL_TRY(read_manifest(view.files, view.folders.anel.get()));
     auto index = ANEL_TRY(IndexReader::open(view.files, view.folders, manifest.with_round(known.round)));
@@ -29,8 +29,8 @@ Result<bool> index_contains(const LedgerView& view, const Tip& known) {
 Result<bool> FileLedger::contains(const Tip& known) {
     ANEL_TRY(go_to_newest());
     if (newest() == nullptr) return true;
-    // A segment is unlinked only after it has been sealed. If our unsealed segment is gone but the journal is complete,
-    // the journal has been replaced.
+    // Nodes never delete an unsealed segment. If ours is gone and the folder still has a complete journal, someone must
+    // have replaced the journal.
     const bool has_name = newest()->status_in(folders_.journal.get()).has_value();
     if (!has_name && !newest()->sealed() && !newest()->from_earlier_boot() && find_untrimmed_journal(view()))
         return false;
@@ -61,8 +61,8 @@ Result<void> FileLedger::check_contains(const Tip& known) {
 
 Result<void> FileLedger::check_path() const {
     const auto own = ANEL_TRY(status_of(folders_.data.get(), "the data folder"));
-    const auto named = status_at(AT_FDCWD, (folders_.path / ".").c_str());  // the dot resolves a symlink
-    if (!named && errno != ENOENT && errno != ENOTDIR) return {};           // cannot be checked now
+    const auto named = status_at(AT_FDCWD, (folders_.path / ".").c_str());  // append "." to follow a symlink
+    if (!named && errno != ENOENT && errno != ENOTDIR) return {};           // other errors are inconclusive
     if (named && named->inode == own.inode && named->device == own.device) return file_.check_name(folders_);
     return modified_externally(
         fmt::format("{} was moved, removed or replaced while this node was running", folders_.path.string()),

@@ -12,7 +12,8 @@
 namespace anel {
 namespace {
 
-/// Without a checkpoint, only the text that predates the ledger is known to be on disk.
+/// Checks that the output still contains the text that is known to be durable. Before the first checkpoint, that is
+/// only the text that existed when the ledger was created.
 Result<void> check_output(const Folders& folders, const LedgerIdentity& identity,
                           const std::optional<CheckpointMark>& mark, const OutputReader& output) {
     const std::string where = (folders.path / output_name).string();

@@ -29,8 +29,8 @@ namespace anel {
 
 /// Whether the folder is a replica (see ring/services/replicated). A backup of a replica does not count as one.
 [[nodiscard]] Result<bool> is_replica(const Folders& folders);
-/// Fails with `folder_unusable` if the folder is a replica. Without the replicated log, a node would reuse round
-/// numbers for different rounds.
+/// Fails with `folder_unusable` if the folder is a replica. A standalone node would write rounds that conflict with
+/// those in the replicated log.
 [[nodiscard]] Result<void> check_is_no_replica(const Folders& folders);
 
 [[nodiscard]] tl::unexpected<Error> output_is_missing(const Folders& folders);

@@ -38,7 +38,8 @@ Result<void> CheckpointThread::catch_up(SegmentNumber newest) {
     if (written > (mark ? mark->round : Round{})) {
         // Wait for durability first, so that we never write the text of a round that is later lost.
         auto walk = sync_.wait_durable(newest, written).and_then([&] { return walk_to(written, mark); });
-        // If the ring has moved on in the meantime, the next checkpoint will rewrite the text instead.
+        // It is not an error if the epoch ended or the journal was trimmed in the meantime. The next checkpoint will
+        // rewrite the text instead.
         if (!walk) {
             const auto code = walk.error().code;
             return code == ErrorCode::epoch_must_end || code == ErrorCode::try_again ? Result<void>{}
@@ -135,8 +136,8 @@ Result<void> CheckpointThread::write(Job& job) {
 Result<void> CheckpointThread::finish(const Walk& walk, const std::optional<CheckpointMark>& previous,
                                       Snapshot& snapshot) {
     const Position& at = walk.position;
-    // The disk may have lost the snapshot's round, and its number may have been reused. Skip the checkpoint; the node
-    // will detect the loss shortly.
+    // A mismatch means that the disk lost the snapshot's round, and a different round now has its number. Skip the
+    // checkpoint; the node will detect the loss shortly.
     if (at.sequence != snapshot.sequence || at.wall_us != snapshot.wall_us) return {};
     ANEL_TRY(store_text(walk, previous));
     ANEL_TRY(check_tail(walk, previous));
@@ -180,7 +181,8 @@ Result<void> CheckpointThread::store_text(const Walk& walk, const std::optional<
     const std::uint64_t from = previous ? previous->output_end : 0;
     if (ANEL_TRY(is_stored(walk))) return output_.make_durable(from);
     ANEL_TRY(output_.drop_cache_from(from));
-    // The pages that were dropped from the cache may also have contained text from later rounds.
+    // Rewrite the text up to the last durable round, because the dropped pages may also have held rounds after this
+    // checkpoint.
     const Round durable{walk.segment->base_round().value + walk.segment->durable()};
     ANEL_TRY(walk_to(std::max(walk.position.round, durable), previous));
     const bool is_repaired = ANEL_TRY(is_stored(walk));
@@ -215,8 +217,8 @@ Result<void> CheckpointThread::check_tail(const Walk& walk, const std::optional<
         if (output_.is_rotated(begin) || end + checked_bytes <= walk.position.output_end) continue;
         if (ANEL_TRY(crc_of_output(sum.bytes)) != sum.crc) return changed(end - begin, end);
     }
-    // If little was written since the previous checkpoint, the new tail hash also covers older text, so verify that
-    // too.
+    // The new checkpoint stores a hash of the last 64 KiB of output. That range may begin before the previous
+    // checkpoint, so verify the previous checkpoint's hash too.
     if (!previous || previous->tail_hash == 0) return {};
     const auto tail = ANEL_TRY(output_.tail_hash(previous->output_end));
     if (tail == 0 || tail == previous->tail_hash) return {};
@@ -253,7 +255,8 @@ Result<CheckpointThread::Walk> CheckpointThread::begin_walk(const std::optional<
 Result<void> CheckpointThread::take_gap(Walk& walk) {
     const auto& header = walk.segment->header();
     if (header.gap_begin == header.base_offset) return {};
-    // Rewrite the filler. The segment's creator may not have written it, or a write-back may have failed unnoticed.
+    // Rewrite the padding that precedes this segment's text. The segment's creator may not have written it, or a
+    // write-back may have failed unnoticed.
     ANEL_TRY(output_.write_filler(header.gap_begin, header.base_offset));
     TextSum sum{{header.gap_begin, header.base_offset}};
     ANEL_TRY(for_each_filler(header.gap_begin, header.base_offset, [&](std::string_view part, std::uint64_t) {
@@ -293,7 +296,7 @@ Result<void> CheckpointThread::take_slot(Walk& walk, std::uint64_t slot, Round l
     auto after = ANEL_TRY(walk.segment->position_at(slot));
     auto header = ANEL_TRY(walk.segment->header_at(slot));
     auto is_reported = ANEL_TRY(output_.reports_write_errors(after.round, header.output_offset));
-    // The holder may have been paused after it decided the last round and before it wrote the text.
+    // Always check the last round's text, because the token holder may have been paused before writing it.
     if (!is_reported || after.round == last || ANEL_TRY(output_.is_suspect(header.output_offset))) {
         auto record = ANEL_TRY(walk.segment->read(slot, buffer_));
         ANEL_TRY(is_reported ? output_.write_if_missing(record.text, header.output_offset)

@@ -57,19 +57,20 @@ private:
         return waiting_ || catch_up_in_ || !unneeded_.empty() || !newer_outputs_.empty();
     }
     [[nodiscard]] Result<void> catch_up(SegmentNumber newest);
-    /// Closes rotated files that were deleted or that any node's checkpoint now covers.
+    /// Closes rotated files that no longer need syncing, because they were deleted or a checkpoint covers them.
     void close_rotated();
     /// Fails with `modified_externally` if the checkpoint folder was moved or replaced.
     [[nodiscard]] Result<void> check_folder() const;
-    /// Compares the end of output.txt with the records and the previous checkpoint. A mismatch fails with
-    /// `modified_externally`. Otherwise, the new checkpoint would record the modified text as valid. Rotated files are
-    /// checked only by readers and audits, since damage to old text must not block new writes.
+    /// Verifies the end of output.txt against the journal and the previous checkpoint, so that the new checkpoint
+    /// cannot record modified text as valid. Fails with `modified_externally` on a mismatch. Rotated files are checked
+    /// only by readers and audits, since damage to old text must not block new writes.
     [[nodiscard]] Result<void> check_tail(const Walk& walk, const std::optional<CheckpointMark>& previous);
     [[nodiscard]] Result<std::optional<std::uint32_t>> crc_of_output(const ByteRange& bytes);
-    /// Returns true if all scanned text that a failed write may have affected is on disk (see
-    /// OutputWriter::is_suspect).
+    /// Reads back any text that an unreported write error could have affected (see OutputWriter::is_suspect). Returns
+    /// true if the text on disk matches its checksums.
     [[nodiscard]] Result<bool> is_stored(const Walk& walk);
-    /// Syncs the scanned text, and reads it back wherever a sync cannot be trusted. May fail with `sync_failed`.
+    /// Syncs the text of the scanned rounds, first repairing it if is_stored() finds a mismatch. May fail with
+    /// `sync_failed`.
     [[nodiscard]] Result<void> store_text(const Walk& walk, const std::optional<CheckpointMark>& previous);
     [[nodiscard]] Result<void> write(Job& job);
     /// Completes write() after the scan. Consumes the snapshot, unless it fails with `try_again`.

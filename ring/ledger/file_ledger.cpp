@@ -15,7 +15,7 @@
 namespace anel {
 namespace {
 
-/// The main loop may sync the journal itself if no more than this many bytes are unsynced.
+/// The main loop may perform syncs up to this size itself. Larger ones always run on the sync thread.
 constexpr std::uint64_t small_sync_bytes = 256 * 1024;
 
 OutputFill fill_at(const Segment& segment, const Position& position) {
@@ -66,7 +66,7 @@ Result<bool> FileLedger::ends_with_empty_segment() {
 
 Result<void> FileLedger::commit(SegmentNumber segment, RoundRecord&& record) {
     const Round round = record.round;
-    // A failed write does not consume the record, so it is safe to move it again on a retry.
+    // write_record() moves from `record` only on success, so retrying is safe.
     ANEL_TRY(with_space_of_spares(files_, folders_, [&] { return write_record(segment, std::move(record)); }));
     ANEL_TRY(decide(segment, round));
     ANEL_TRY(write_output(round));
@@ -119,7 +119,7 @@ Result<void> FileLedger::write_record(SegmentNumber number, RoundRecord&& record
     auto done = write_all(files_, segment.fd(), {head_, as_bytes(record.text), pad}, before.file_offset, "record.write",
                           "a record of the journal");
     if (!done && done.error().code == ErrorCode::disk_full && ANEL_TRY(segment.count_records(slots)) > slots) {
-        done = {};  // the file already contained the bytes that could not be written
+        done = {};  // the record is complete anyway, because the remaining bytes already had the right values
     }
     if (done) {
         written_.text = std::move(record.text);
@@ -147,7 +147,8 @@ Result<void> FileLedger::decide(SegmentNumber number, Round round) {
     written_.decided = true;
     own_us_ = written_.header.wall_us;
     fail_points::pass("decide.after");
-    // If the slot could not be pinned, wait until the record is durable before writing its text.
+    // The output must not receive text for a record that recovery might discard. The pin normally prevents that.
+    // Without one, wait until the record is durable.
     return is_pinned_ ? Result<void>{} : sync_->wait_durable(number, round);
 }
 
@@ -170,10 +171,10 @@ void FileLedger::sync(SegmentNumber number, Round round, bool is_idle) {
     if (found != segments_.end() && found->second->from_earlier_boot()) {
         return;  // the segment predates a reboot, and the next grant will sync it
     }
-    // The main loop syncs only rounds that this node wrote. If we are syncing for an unresponsive writer, the disk may
-    // be hanging, and the loop must not hang with it.
+    // Block the main loop only for rounds that this node wrote. We sync another node's round when that node is
+    // unresponsive, which may mean that the disk is hanging.
     const bool is_own = written_.decided && written_.segment == number && written_.header.round == round.value;
-    const bool may_wait = is_idle && is_own && found != segments_.end() &&  // later epochs may have closed it
+    const bool may_wait = is_idle && is_own && found != segments_.end() &&  // we may have closed the segment
                           found->second->undurable_bytes() <= small_sync_bytes;
     sync_->request(number, round, may_wait);
     fail_points::pass("sync.requested");
@@ -219,7 +220,8 @@ Result<SegmentState> FileLedger::segment_state(SegmentNumber number) {
     if (const auto slots = segment.final_slots()) {
         return SegmentState{.sealed = true, .decided = {base + *slots}, .durable = {base + *slots}};
     }
-    // Count the records, because the counter may lag and a hello must not be answered from a stale session table.
+    // Count the records, because the decided counter may be too low. The node could otherwise miss a round, and answer
+    // a client's `hello` from a stale session table.
     const std::uint64_t slots = ANEL_TRY(segment.count_records(segment.from_earlier_boot() ? 0 : segment.decided()));
     return SegmentState{.sealed = is_closed(segment), .decided = {base + slots}, .durable = {base + segment.durable()}};
 }

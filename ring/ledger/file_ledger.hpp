@@ -28,9 +28,9 @@ struct LedgerOptions {
     OutputFormat format = OutputFormat::classic;
     OutputSettings settings;
     bool adopt = false;  ///< allows a new ledger to start after existing text in output.txt
-    /// Set if the folder is a replica of the ledger with this id. A replica truncates any text left by a lost round
-    /// instead of overwriting it with blanks, because the same text will be written again. It also always reports a
-    /// full disk as `disk_full`, never as `epoch_must_end`.
+    /// Set if the folder is a replica of the ledger with this id. If a crash leaves text from a lost round in the
+    /// output, a replica truncates it instead of overwriting it with spaces, because the replicated log will supply
+    /// that round again. It also always reports a full disk as `disk_full`, never as `epoch_must_end`.
     std::optional<LedgerId> replica_of;
     DurableCallback durable;  ///< called on a ledger thread, or from within sync()
     SyncTookCallback sync_took;
@@ -72,21 +72,21 @@ public:
     /// Reserves space and appends the record, without deciding it. The text is moved out of `record` only on success.
     [[nodiscard]] Result<void> write_record(SegmentNumber segment, RoundRecord&& record);
     /// Decides the most recently written record with a compare-and-set on the segment's decided counter. Fails with
-    /// `epoch_must_end` if the segment is sealed or the disk is full. The next grant may still include the record in
-    /// the ledger.
+    /// `epoch_must_end` if the segment is sealed or the disk is full. Even after a failure, the record may become part
+    /// of the ledger when the next epoch starts.
     [[nodiscard]] Result<void> decide(SegmentNumber segment, Round round);
     /// Writes the text of the round just decided to output.txt. Fails with `epoch_must_end` if the disk is full.
     [[nodiscard]] Result<void> write_output(Round round);
 
-    /// The end of the last decided round, and how full the newest output file is at that point. Valid only after a
-    /// grant.
+    /// The end of the last decided round, and how full the newest output file is at that point. Available only after
+    /// grant() has succeeded.
     struct End {
         Position position;
         OutputFill fill;
     };
     [[nodiscard]] Result<End> end();
-    /// Whether the newest segment is unsealed and empty, and the output needs no repair. A replica has a single writer,
-    /// so in that case it can continue without a grant.
+    /// Whether the newest segment is unsealed and empty, and the output needs no repair. If so, a replica can keep
+    /// using the segment without calling grant(), because no other node writes to its folder.
     [[nodiscard]] Result<bool> ends_with_empty_segment();
     /// Like sync(), but blocks until the round is durable.
     [[nodiscard]] Result<void> make_durable(SegmentNumber segment, Round round) {
@@ -113,11 +113,12 @@ public:
     void wait_for_checkpoint() { checkpoints_->wait_idle(); }
 
 private:
-    /// A future segment. Its disk space is reserved, but it has no header and is not yet linked into the journal.
+    /// A file that will become the next segment. Its disk space is reserved, but it has no header and is not yet linked
+    /// into the journal.
     struct PreparedSegment {
         std::variant<NewFile, Spare> file;
         std::optional<OutputFile> output;  ///< set if the segment starts a new output file
-        /// A lower bound on the slots that any candidate finds in the previous segment.
+        /// The number of records in the previous segment that will be kept no matter which node starts the next epoch.
         std::uint64_t agreed_slots = 0;
     };
     FileLedger(FileSystem& files, Folders folders, LedgerFile file, OutputWriter output, const BootId& boot,
@@ -132,7 +133,8 @@ private:
     // newest_segment.cpp
     /// Whether this segment can no longer accept rounds.
     [[nodiscard]] bool is_closed(const Segment& segment) const;
-    /// Calls open_newest() and starts any pending catch-up. Use this when the node may write the next checkpoint.
+    /// Calls open_newest(), and then asks the checkpoint thread to do any postponed rewriting of output text (see
+    /// OutputHandover). Use this when the node may write the next checkpoint.
     [[nodiscard]] Result<void> go_to_newest();
     /// Advances to the newest segment in the journal.
     [[nodiscard]] Result<void> open_newest();
@@ -152,8 +154,8 @@ private:
     [[nodiscard]] Result<SegmentNumber> link_next(PreparedSegment prepared, SegmentHeader header);
     /// Deletes a prepared output file that no segment refers to.
     void forget(const std::optional<OutputFile>& output);
-    /// Completes the sealed segment, and repairs the output up to the last round that all candidates agree on. Returns
-    /// the header for the next segment.
+    /// Counts and syncs the records in the sealed segment, and repairs the output for the rounds that are certain to be
+    /// kept. Returns the header for the next segment.
     [[nodiscard]] Result<SegmentHeader> complete_sealed(PreparedSegment& prepared, Epoch epoch);
 
     // check_contains.cpp
@@ -188,7 +190,7 @@ private:
     OutputHandover handover_;
     std::map<SegmentNumber, std::unique_ptr<Segment>> segments_;  ///< the two newest segments
     Reservation reservation_;                                     ///< space reserved in the newest segment
-    Bytes head_;                                                  ///< header and changes of the last record
+    Bytes head_;                                                  ///< the last record, encoded without its text
     Bytes buffer_;
 
     /// The most recently written record.

@@ -1,15 +1,15 @@
 // Seals the newest segment and creates the next one, either for a new epoch or because the segment or output.txt is
 // full.
 //
-// A segment is linked into the journal only after its predecessor, including the seal, is durable. Linking it also
-// finalizes the number of rounds in the predecessor. See docs/internals/RECOVERY.md for startup after a power cut or
-// volume failure.
+// A new segment is added to the journal with link(), but only after the previous segment has been sealed and synced.
+// The new header records the final number of rounds in the previous segment. See docs/internals/RECOVERY.md for startup
+// after a power cut or volume failure.
 //
-// For example, the power fails while segment 8 holds rounds 51 to 60. Some of them may be missing from output.txt, and
-// torn text may follow them. The next grant seals segment 8, rewrites the rounds since the last checkpoint, and creates
-// segment 9. Its header records that round 60 ends at byte 7000, and that new text starts at byte 7300, the size of
-// output.txt. Bytes 7000 to 7300 are blanked only after segment 9 is linked, because until then another node could
-// create a segment 9 with different offsets.
+// For example, the power fails while segment 8 holds rounds 51 to 60. Some of those rounds may be missing from
+// output.txt, and the file may end with partly written text. The next grant seals segment 8, rewrites the rounds since
+// the last checkpoint, and creates segment 9. Its header records that round 60 ends at byte 7000, and that new text
+// starts at byte 7300, the size of output.txt. Bytes 7000 to 7300 are then overwritten with spaces. This must wait
+// until segment 9 exists, because another node could still create that segment first, with different offsets.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -120,8 +120,9 @@ Result<SegmentHeader> FileLedger::complete_sealed(PreparedSegment& prepared, Epo
     if (!slots) return forward_error(slots);
     const auto tip = ANEL_TRY(last.position_at(*slots));
     fail_points::pass("grant.durable");
-    // Another candidate may have found fewer records than we did. If so, it lowers the sealed counter and then counts
-    // again. So either its second count includes the records that we just rewrote, or we see the lowered counter here.
+    // Work out how many records every competing candidate is certain to keep. A candidate that finds fewer records than
+    // we did lowers the decided counter and then counts again. Either its second count includes the records that we
+    // just rewrote, or we see the lowered counter here.
     prepared.agreed_slots = last.from_earlier_boot() ? tip.slots : std::min(tip.slots, last.decided());
     ANEL_TRY(recovery_.recover_agreed_text(last, prepared.agreed_slots, tip.slots));
     header.number = last.number().next().value;
@@ -131,13 +132,13 @@ Result<SegmentHeader> FileLedger::complete_sealed(PreparedSegment& prepared, Epo
     header.base_wall_us = tip.wall_us;
     header.base_hash = tip.hash;
     header.gap_begin = header.base_offset = tip.output_end;
-    // After a power cut, the file may end with arbitrary bytes. Without a power cut, we remove trailing bytes only if a
-    // lost round left them there.
+    // After a power cut, the file may end with arbitrary bytes. In all other cases, discard trailing bytes only if they
+    // look like the text of a round that the journal has lost.
     const bool is_torn = last.from_earlier_boot() || ANEL_TRY(output_.has_torn_round_at(tip.output_end, format()));
     if (is_torn && is_replica_) {
         ANEL_TRY(output_.cut_off(header.base_offset));
     } else if (is_torn) {
-        // The torn bytes will become a line of blanks.
+        // Start the new text after the leftover bytes, which link_next() will overwrite with spaces.
         header.base_offset = std::max(header.base_offset, ANEL_TRY(output_.size()));
     }
     if (prepared.output) {
@@ -170,11 +171,12 @@ Result<SegmentNumber> FileLedger::link_next(PreparedSegment prepared, SegmentHea
     // This mirrors NewFile::publish(), but also handles spares and adds a folder sync before the link.
     ANEL_TRY(write_all(files_, fd, {pages}, 0, "segment.write", "a segment"));
     if (files_.fsync(fd) != 0) return sync_failure("a segment", errno);
-    // The node that created the previous segment may have been paused before syncing the folder. A power cut must not
-    // lose that segment's directory entry while keeping this one.
+    // The node that created the previous segment may have been paused before syncing the folder. Sync it now, so that a
+    // power cut cannot leave the new segment without its predecessor.
     ANEL_TRY(fsync_folder(files_, folders_.journal.get(), ".anel/journal"));
     fail_points::pass("grant.before_link");
-    // This node is exiting, so do not link the segment. Doing so would make the next candidate's grant fail.
+    // Do not add the segment if this node is exiting, because that would make another node's attempt to start an epoch
+    // fail.
     if (is_stopping_) return epoch_must_end("this node is exiting");
     const auto linked = link_file(files_, fd, folders_.journal.get(), name);
     if (!linked && spare != nullptr) {
@@ -188,8 +190,8 @@ Result<SegmentNumber> FileLedger::link_next(PreparedSegment prepared, SegmentHea
     if (!*linked) return epoch_must_end("another node created segment {} first", name);
     fail_points::pass("grant.linked");
     ANEL_TRY(fsync_folder(files_, folders_.journal.get(), ".anel/journal"));
-    // If this node was paused for a long time, the number may already have been used and trimmed. In that case the new
-    // segment is invalid.
+    // If this node was paused for a long time, other nodes may already have created and deleted a segment with this
+    // number. In that case the new segment is invalid.
     if (ANEL_TRY(view().is_trimmed(number))) {
         files_.unlink(folders_.journal.get(), name.c_str());
         return epoch_must_end("the journal up to segment {} has already been trimmed", name);

@@ -24,7 +24,7 @@ Result<void> write_last_backup(FileSystem& files, const Folders& folders, std::c
 std::optional<std::chrono::sys_seconds> read_last_backup(FileSystem& files, const Folders& folders) {
     const auto file = open_existing(files, folders.anel.get(), file_name, O_RDONLY | O_NONBLOCK);
     if (!file || !file->valid()) return std::nullopt;
-    Bytes line(18);  // 18 digits cannot overflow the result
+    Bytes line(18);  // read at most 18 digits, so that the value fits in an int64
     line.resize(read_at(file->get(), line, 0, file_name).value_or(0));
     auto text = as_text(line);
     const auto seconds = parse_number(take_until('\n', text));

@@ -1,9 +1,9 @@
-// Marker files record a folder's role and whether its ledger may be extended. A folder without markers is an ordinary
-// data folder.
+// Marker files record what a folder is used for, and whether nodes may write to its ledger. A folder without markers is
+// an ordinary data folder.
 //
-// For example, `anel migrate old a b` marks `old` as moved. It marks `a` and `b` as replicas and newcomers, and `a`
-// also as the founder. The node on `a` creates the replicated log while the node on `b` waits. Afterwards, both folders
-// keep only the replica marker.
+// For example, `anel migrate old a b` marks `old` as moved. It puts `replica` and `newcomer` markers in both `a` and
+// `b`, and a `founder` marker in `a`. The node on `a` creates the replicated log while the node on `b` waits.
+// Afterwards, both folders keep only the replica marker.
 #pragma once
 
 #include <string>
@@ -17,8 +17,8 @@ enum class Marker {
     replica,       ///< this folder follows a replicated log (ring/services/replicated)
     newcomer,      ///< the replicated log may not exist yet
     founder,       ///< this folder's node may create the replicated log
-    moved,         ///< the ledger continues elsewhere, and this folder accepts no more writes
-    backup,        ///< this folder is a backup that has not been adopted
+    moved,         ///< the ledger was migrated to other folders, so this one accepts no more writes
+    backup,        ///< this folder is a backup, and has not been turned into a live data folder
     new_rotation,  ///< the rotation policy has not been shared with the other machines yet (shared_rotation.hpp)
     may_remove,  ///< `anel settings --yes` has allowed retention to remove an oversized file (ring/services/retention)
     unfinished,  ///< `anel migrate` or `anel restore` is incomplete; stored next to `.anel` rather than inside it
@@ -37,12 +37,13 @@ inline constexpr std::string_view unfinished_restore = "restore\n";
 [[nodiscard]] Result<void> remove_marker(FileSystem& files, const Folders& folders, Marker marker);
 /// Whether the marker exists and has exactly this text.
 [[nodiscard]] Result<bool> marker_says(FileSystem& files, const Folders& folders, Marker marker, std::string_view text);
-/// Copies the markers that bind `from` to a replicated log.
+/// Copies any replication markers (`replica`, `newcomer` and `founder`).
 [[nodiscard]] Result<void> copy_markers(FileSystem& files, const Folders& from, const Folders& to);
 
-/// Whether this folder still follows a replicated log. Adopting such a folder would fork the ledger.
+/// Whether this folder still follows a replicated log. Running `anel repair --adopt` on such a folder would make its
+/// history diverge from the log.
 [[nodiscard]] Result<bool> is_bound_to_log(const Folders& folders);
-/// Selects the replica variant of a hint if the folder follows a replicated log.
+/// Returns `hint.for_replica` if the folder follows a replicated log, and `hint` otherwise.
 [[nodiscard]] Hint hint_for(const Folders& folders, Hint hint);
 
 /// Fails with `folder_unusable` if the folder is marked as moved or unfinished.

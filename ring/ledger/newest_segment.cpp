@@ -6,7 +6,7 @@
 namespace anel {
 
 bool FileLedger::is_closed(const Segment& segment) const {
-    // Version 1.0 does not sync its seals, so the sealed bit alone is not reliable.
+    // The sealed bit alone is not enough, because version 1.0 does not sync it and it may have been lost.
     return segment.sealed() || segment.from_earlier_boot() || file_.named_segment() > segment.number();
 }
 
@@ -19,8 +19,8 @@ Result<void> FileLedger::go_to_newest() {
 Result<void> FileLedger::open_newest() {
     ANEL_TRY(walk_segments());
     if (handover_.is_holding() && newest() != nullptr) {
-        // Any text that was written before the descriptor was opened belongs to a round in this segment or an earlier
-        // one, because this segment is the newest.
+        // We are now at the newest segment, so its last round is the latest one that could have been written before the
+        // output file was opened.
         auto slots = ANEL_TRY(newest()->count_records());
         handover_.hand_over(*checkpoints_, {newest()->base_round().value + slots});
     }
@@ -38,15 +38,17 @@ Result<void> FileLedger::refresh() {
     // Do not call go_to_newest(), which may rewrite megabytes of output. If every idle node did that, the holder's
     // syncs would be delayed.
     const auto opened = open_newest();
-    // Most errors can be ignored, because the next call that needs the journal will hit them again. Report the error
-    // only if a sync failed, since it must never be retried, or if no segment is open, since sync() needs one.
+    // Most errors can be ignored, because the next call that needs the journal will hit them again. There are two
+    // exceptions. A failed sync must never be retried, and we cannot continue without an open segment because sync()
+    // needs one.
     return !opened && (newest() == nullptr || opened.error().code == ErrorCode::sync_failed) ? opened : Result<void>{};
 }
 
 Result<void> FileLedger::walk_segments() {
     while (newest() != nullptr) {
         if (!is_closed(*newest())) return {};
-        // Read this first, so that the search below must find this segment or a later one.
+        // Read the latest recorded segment number first, so the search below is guaranteed to find that segment or a
+        // later one.
         const SegmentNumber named = file_.named_segment();
         auto next = ANEL_TRY(view().open_segment(newest()->number().next(), Access::write));
         if (next) {
@@ -98,12 +100,13 @@ Result<void> FileLedger::switch_to(std::unique_ptr<Segment> segment, bool made_h
         keep_segments(0);  // the segment was trimmed after we first opened it
         return find_newest();
     }
-    // Ignore a full disk: reads do not need the new file, and the next write will retry. At startup, the previous file
-    // may be torn, so a grant may have to repair it before we switch.
+    // Do not switch output files at startup or after a reboot, because grant() may have to repair the previous file
+    // first. If the switch fails because the disk is full, continue anyway. Reads do not need the new file, and the
+    // next write will retry.
     auto entered = is_starting() || segment->from_earlier_boot() ? Result<void>{} : enter_output(*segment);
     if (!entered && entered.error().code != ErrorCode::disk_full) return entered;
-    // Records that predate `own` must be rewritten before its first sync can be trusted (see sync_thread.hpp). Include
-    // one extra slot, because the next record may be partly written.
+    // A sync through `own` may not report errors for records written before it was opened, so the sync thread must
+    // rewrite them (see sync_thread.hpp). Include one extra slot, because the next record may be partly written.
     std::uint64_t older = std::numeric_limits<std::uint64_t>::max();
     if (made_here) older = 0;
     else if (!is_closed(*segment)) older = ANEL_TRY(segment->count_records()) + 1;

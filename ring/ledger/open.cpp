@@ -44,7 +44,7 @@ Result<LedgerFile> open_or_make_ledger(FileSystem& files, Folders& folders, cons
     return std::move(*file);
 }
 
-/// Explains the error if the folder is full, read-only or belongs to another user.
+/// Adds an explanation to the error if the disk is full or access to the folder was denied.
 Error as_of_folder(const Folders& folders, Error error) {
     const int number = error.error_number;
     if (number == EACCES || number == EDQUOT) return explain(folders, std::move(error), number);
@@ -80,7 +80,8 @@ Result<std::unique_ptr<FileLedger>> FileLedger::open(const LedgerOptions& option
     FileSystem& files = options.files != nullptr ? *options.files : real;
     auto folders = ANEL_TRY(open_data_folder(options.folder, options.file_system));
     ANEL_TRY(share_folder_lock(folders.data.get(), folders));
-    ANEL_TRY(check_not_closed(folders));  // never create a ledger in an unfinished copy
+    // Check this first, so that we never create a ledger in a partly restored or migrated folder.
+    ANEL_TRY(check_not_closed(folders));
     const auto explained = [&](Error error) { return as_of_folder(folders, std::move(error)); };
     auto file = ANEL_TRY(open_or_make_ledger(files, folders, options).map_error(explained));
     ANEL_TRY(share_folder_lock(file.fd(), folders));
@@ -115,7 +116,8 @@ Result<void> FileLedger::start(const LedgerOptions& options) {
         const auto entered = enter_output(*newest());
         if (!entered && entered.error().code != ErrorCode::disk_full) return entered;
     }
-    // The output may have rotated since `own` was opened. Open the new file too, and only then count the records.
+    // The output may have rotated since `own` was opened. Open the new file before counting the records below, so that
+    // the count includes every round written before the file was opened.
     while (own.newest().number < output_.newest().number) {
         ANEL_TRY(own.open_up_to(output_.newest()));
         ANEL_TRY(go_to_newest());

@@ -13,7 +13,7 @@ namespace anel {
 
 class OutputHandover {
 public:
-    /// Step 1: keeps a newly opened file until the ledger knows which rounds may already have been written to it.
+    /// Step 1: stores a newly opened file while the ledger works out which rounds may already have been written to it.
     void hold(OutputWriter output) {
         if (held_) held_->take(std::move(output));
         else held_ = std::move(output);
@@ -29,7 +29,8 @@ public:
     }
     [[nodiscard]] bool needs_catch_up() const { return needs_catch_up_; }
 
-    /// Step 3: asks the thread to rewrite the text of those rounds. Idle nodes postpone this step.
+    /// Step 3: asks the checkpoint thread to rewrite any text that was written before the file was opened. Idle nodes
+    /// postpone this step.
     void begin_catch_up(CheckpointThread& thread, SegmentNumber newest) {
         needs_catch_up_ = false;
         thread.begin_catch_up(newest);

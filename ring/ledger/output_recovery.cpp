@@ -37,7 +37,8 @@ Result<void> OutputRecovery::for_each_text(SegmentNumber last, Round end, const 
 
 Result<bool> OutputRecovery::has_all_text(Segment& newest) {
     ANEL_TRY(output_.open_up_to(newest.header().output));
-    // Skip the last round: a live holder may be about to write it, and every grant checks it anyway.
+    // Skip the last round, because the token holder may not have written its text yet. That round is always checked
+    // when a new epoch starts.
     const Round end{newest.base_round().value + std::max<std::uint64_t>(ANEL_TRY(newest.count_records()), 1) - 1};
     const ReadAt read = [this](std::span<std::byte> into, std::uint64_t at) { return output_.read(into, at); };
     ReadAhead ahead;
@@ -73,7 +74,8 @@ Result<void> OutputRecovery::recover_previous_file(const Segment& next) {
 
 Result<void> OutputRecovery::recover_agreed_text(Segment& last, std::uint64_t agreed, std::uint64_t slots) {
     const auto& header = last.header();
-    // The node that created an empty segment may have stopped before calling recover_last_text().
+    // Also repair the output if the segment is empty and earlier text is missing. The segment's creator may have died
+    // before it called recover_last_text().
     if (may_lack_text_ || (slots == 0 && ANEL_TRY(output_.size()) < header.gap_begin)) {
         const auto certain = ANEL_TRY(checkpointed_bytes());
         ANEL_TRY(view_.unless_superseded(last, output_.check(certain)));

@@ -1,9 +1,10 @@
-// Restores missing output text from the journal. Text is synced only at checkpoints, so any later text may be lost from
-// the page cache. A holder may also die after writing its record but before writing its text.
+// Restores missing output text from the journal. The output is synced only at checkpoints, so a power cut can lose any
+// text written since the last one. A holder may also die after writing its record but before writing its text.
 //
-// A candidate must not write the text of a round that another candidate might exclude. For example, node 1 seals
-// segment 8 and counts 6 records. Then a paused holder resumes and writes a seventh, and node 2 counts 7. The node that
-// links segment 9 determines the count, so node 2 may write the seventh round's text only after it has linked segment 9.
+// Several nodes (candidates) may try to start the next epoch at once, and they may disagree about which round is the
+// last. A candidate must not write the text of a round that another might discard. For example, node 1 seals segment 8
+// and counts 6 records. Then a paused holder resumes and writes a seventh, and node 2 counts 7. Whichever node creates
+// segment 9 decides which count is final, so node 2 may write the seventh round's text only after winning that race.
 #pragma once
 
 #include <functional>
@@ -13,27 +14,32 @@
 
 namespace anel {
 
-/// Call inspect() at startup. A grant then calls the three recover functions, in the order listed here.
+/// Call inspect() at startup. FileLedger::grant() then calls the three recover_*() functions in the order in which they
+/// are declared.
 class OutputRecovery {
 public:
     OutputRecovery(const LedgerView& view, OutputWriter& output) : view_{view}, output_{output} {}
 
     /// Compares the output with the journal, to find out whether the next grant must check all unsynced text.
     [[nodiscard]] Result<void> inspect(Segment& newest);
-    /// Whether inspect() found missing text or a reboot, and this node has not repaired the output yet.
+    /// Whether the output may still need repair, because inspect() found that text is missing or that the machine has
+    /// rebooted.
     [[nodiscard]] bool may_lack_text() const { return may_lack_text_; }
 
-    /// If `next` starts a new output file, repairs the previous file before it gets its numbered name.
+    /// If segment `next` starts a new output file, repairs the current output.txt before it is rotated.
     [[nodiscard]] Result<void> recover_previous_file(const Segment& next);
-    /// Writes the missing text up to slot `agreed` of the sealed segment `last`.
+    /// Writes any missing text for the rounds that all candidates will keep. These end at slot `agreed` in the sealed
+    /// segment `last`.
     /// @param slots  the number of records that this candidate counted
     [[nodiscard]] Result<void> recover_agreed_text(Segment& last, std::uint64_t agreed, std::uint64_t slots);
-    /// Writes the remaining text. Call this only after the next segment is linked, which makes the count final.
+    /// Writes the text of the slots after `agreed`. Call this only after creating the next segment, because until then
+    /// another candidate could discard those rounds.
     [[nodiscard]] Result<void> recover_last_text(Segment& last, std::uint64_t agreed, std::uint64_t slots);
 
 private:
     using TextVisitor = std::function<Result<void>(std::string_view text, std::uint64_t offset)>;
-    /// Visits all text and filler after the newest checkpoint, up to round `end` in segment `last`.
+    /// Calls `visit` with the expected contents of the output, including padding, from the newest checkpoint through
+    /// round `end` in segment `last`.
     [[nodiscard]] Result<void> for_each_text(SegmentNumber last, Round end, const TextVisitor& visit);
     /// Whether the output contains the text of all rounds since the newest checkpoint.
     [[nodiscard]] Result<bool> has_all_text(Segment& newest);

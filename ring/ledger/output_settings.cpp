@@ -38,7 +38,8 @@ OutputRotation OutputSettings::rotation_in_force() const {
     auto result = rotation;
     if (retention.bytes != 0) {
         if (result.bytes == 0) result.bytes = std::min(retention.bytes / 8, retained_file_bytes_max);
-        // Do not delay rotation, or one file could exceed the limit and fill the disk within seconds.
+        // Disable the minimum interval between rotations. Under heavy load, a single file could otherwise exceed the
+        // retention limit and fill the disk.
         result.seconds_min = 0;
     }
     if (retention.days != 0 && result.seconds == 0) result.seconds = seconds_of_day;

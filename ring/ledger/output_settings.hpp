@@ -28,14 +28,14 @@ struct OutputSettings {
     RetentionLimits retention{};
     Compress compress = Compress::off;
 
-    /// Returns `rotation`, with a default size or period added if retention or compression needs one. Only rotated
-    /// files can be deleted or compressed.
+    /// Returns the effective rotation policy. Retention and compression apply only to rotated files, so if either is
+    /// enabled, a default rotation size or interval is filled in where needed.
     [[nodiscard]] OutputRotation rotation_in_force() const;
     friend bool operator==(const OutputSettings&, const OutputSettings&) = default;
 };
 
-/// Returns the defaults, which retain everything, if the file is missing. Fails with `ledger_damaged`, `unsupported` or
-/// `io_failed`.
+/// Reads the settings. If the file is missing, returns the defaults, which never delete output. Fails with
+/// `ledger_damaged`, `unsupported` or `io_failed`.
 [[nodiscard]] Result<OutputSettings> read_settings(FileSystem& files, const Folders& folders);
 
 /// Reads the rotation policy at startup. If the settings are damaged, the node runs without rotation and its retention
@@ -45,8 +45,8 @@ struct OutputSettings {
 /// Writes and syncs a new ledger's settings, unless another node already has.
 [[nodiscard]] Result<void> seed_settings(FileSystem& files, const Folders& folders, const OutputSettings& settings);
 
-/// Blocks until the settings are locked against other writers. Closing the descriptor unlocks them. Readers never
-/// block.
+/// Acquires the write lock for the settings, waiting if necessary. Close the returned descriptor to release the lock.
+/// Readers do not need it.
 [[nodiscard]] Result<Descriptor> lock_settings(FileSystem& files, const Folders& folders);
 
 /// Durably replaces the settings. The new file always gets the owner and permissions of `.anel/ledger`.

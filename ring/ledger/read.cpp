@@ -1,4 +1,5 @@
-// Reads the rounds that a starting or lagging node has missed. If they have been trimmed, a checkpoint is loaded first.
+// Reads the rounds that a starting or lagging node has missed. If the journal no longer contains those rounds, reading
+// starts from a checkpoint.
 
 #include <algorithm>
 
@@ -9,7 +10,7 @@
 namespace anel {
 
 tl::unexpected<Error> FileLedger::lost_after(Round round) const {
-    // Prefer an error that identifies the missing segment.
+    // If a segment is missing, this call fails with a more specific error than the one below.
     ANEL_TRY(find_untrimmed_journal(view()));
     return ledger_damaged(fmt::format("the journal in {} after round {} is missing, and no checkpoint covers it",
                                       folders_.path.string(), round.value),
@@ -33,7 +34,7 @@ Result<History> FileLedger::read(Round applied) {
             } else if (applied.value == 0) {
                 lowest = SegmentNumber{1};
             } else if (checkpoint && checkpoint->mark.segment > newest()->number()) {
-                continue;  // new segments without rounds have appeared since go_to_newest()
+                continue;  // empty segments were added after we called go_to_newest()
             } else {
                 return lost_after(applied);
             }
@@ -44,11 +45,12 @@ Result<History> FileLedger::read(Round applied) {
         const auto oldest = ANEL_TRY(view().newest_mark()).value_or(CheckpointMark{}).segment;
         history.has_many_segments = newest()->number().value >= oldest.value + many_segments;
         if (ANEL_TRY(read_rounds(from, *lowest, history))) return history;
-        // A segment has disappeared. Unless a newer checkpoint trimmed it, it is lost.
+        // A segment has disappeared. That is normal if a newer checkpoint made it obsolete, but otherwise data was
+        // lost.
         if (!ANEL_TRY(view().is_trimmed(*lowest))) return lost_after(from);
     }
-    // Every attempt failed. New checkpoints cannot have trimmed the journal that often, so the newest checkpoint must
-    // have a valid header but corrupt sessions.
+    // It is very unlikely that a new checkpoint interrupted every attempt. Assume instead that the newest checkpoint
+    // has a valid header but a corrupt session table.
     return checkpoint_is_damaged(folders_);
 }
 
@@ -92,8 +94,8 @@ Result<bool> FileLedger::read_rounds(Round applied, SegmentNumber from, History&
 Result<void> FileLedger::read_segment(Segment& segment, Round applied, History& history) {
     auto slots = ANEL_TRY(segment.slots());
     const std::uint64_t base = segment.base_round().value;
-    // Apply only rounds that are known to be decided. If the counter lags, the remaining rounds are applied after the
-    // next grant.
+    // Apply only rounds that are known to be decided. If the segment has more records than its decided counter shows,
+    // the extra rounds are applied when the next epoch starts.
     if (!segment.final_slots() && !segment.from_earlier_boot() && !is_replica_) {
         slots = std::min(slots, std::max(segment.decided(), std::max(applied.value, base) - base));
     }

@@ -24,7 +24,8 @@
 namespace anel {
 namespace {
 
-/// A process that was just killed keeps its lock until the kernel has cleaned it up.
+/// How long to wait for an id's lock. A killed node keeps its lock until the kernel has finished cleaning up the
+/// process.
 constexpr std::chrono::seconds lock_wait_max{2};
 constexpr std::chrono::milliseconds lock_retry_interval{5};
 constexpr std::size_t file_bytes = 512;
@@ -33,7 +34,7 @@ constexpr off_t beat_bytes_max = 4096;
 
 std::string left_line(Incarnation incarnation) { return fmt::format("left {:016x}\n", incarnation.value); }
 
-/// Whether a node holds the lock. A process with only read access cannot fake this.
+/// Whether a node holds the lock. Only write locks count, so a process with read-only access cannot pose as a node.
 bool is_locked(int fd) { return is_write_locked(fd, whole_file); }
 
 /// Opens a node's entry. Returns an invalid descriptor if there is none.
@@ -53,8 +54,8 @@ bool has_name(int file, int folder, const std::string& name) {
     return status && status_if_same(folder, name.c_str(), status->inode);
 }
 
-/// Locks the entry for a node id. If another process holds a read lock on a dead node's entry, replaces the entry with
-/// a new file. Returns an invalid descriptor if another process holds the id or is acquiring it.
+/// Locks the entry for a node id. Any process could block an unused id by read-locking its entry, so in that case the
+/// entry is replaced with a new file. Returns an invalid descriptor if another process holds the id or is acquiring it.
 Result<Descriptor> lock_entry(Descriptor file, int folder, const std::string& name) {
     const auto lock = lock_range(file.get(), LockKind::exclusive, whole_file);
     if (lock == Lock::taken && has_name(file.get(), folder, name)) return file;
@@ -62,7 +63,8 @@ Result<Descriptor> lock_entry(Descriptor file, int folder, const std::string& na
     FileSystem files;
     const auto anel = ANEL_TRY(open_existing(files, folder, "..", O_RDONLY | O_DIRECTORY));
     const auto alone = ANEL_TRY(lock_out_other_writers(files, anel.get()));
-    // Take a read lock too, so that no other node can claim the old file if the existing read lock is released now.
+    // The other process may release its read lock at any time. Take our own, so that no node can claim the old file
+    // while we replace it.
     if (lock_range(file.get(), LockKind::shared, whole_file) != Lock::taken || !has_name(file.get(), folder, name))
         return Descriptor{};
     // Lock the new file before other processes can open it, so that they cannot read-lock it first.
@@ -182,10 +184,12 @@ Result<void> RegisterFiles::register_node(const Registration& own) {
     const auto entry =
         fmt::format("incarnation {:016x}\nnodes {}\nclients {}\nkey {}\nversion {}\nprotocols {}\nretention 2\nend\n",
                     own.incarnation.value, own.nodes, own.clients, own.key, own.version, fmt::join(own.protocols, ","));
-    // Check the file too, because the folder may have been restored while this node was paused.
+    // Skip the write only if the file still contains our entry. The folder may have been restored from a backup while
+    // this node was paused.
     std::string there(entry.size(), ' ');
     if (own_ == own && ::pread(fd, there.data(), there.size(), 0) >= 0 && there == entry) return {};
-    // A reader may see a half-written entry. Writing blanks first makes sure that such an entry has no `end` line.
+    // A reader may see a half-written entry. Clear the old entry first, so that a half-written entry has no `end` line
+    // and is ignored.
     ANEL_TRY(write(fd, *self_, {}));
     ANEL_TRY(write(fd, *self_, entry));
     own_ = own;
@@ -209,8 +213,8 @@ void RegisterFiles::deregister() {
 std::optional<Registration> RegisterFiles::read(NodeId node) {
     auto& file = files_[node.value];
     if (!file.valid() || !is_locked(file.get())) {
-        // Reopen the entry, because it may have been deleted and then recreated by a new node. Do not wait if
-        // descriptors are exhausted: a node that we miss now will contact us again.
+        // Reopen the entry, because it may have been deleted and then recreated by a new node. If we are out of file
+        // descriptors, skip the node instead of waiting. It will contact us again.
         file = open_entry(folder_.get(), node);
         if (!file.valid() || !is_locked(file.get())) return std::nullopt;
     }
@@ -255,11 +259,11 @@ bool RegisterFiles::take_changes() {
     return changed;
 }
 
-/// A heartbeat changes the file's size. This uses no disk space and is exact, whereas some file systems round
-/// timestamps to whole seconds.
+/// Signals a heartbeat by changing the size of the `beat` file, which uses no disk space. The modification time would
+/// be too coarse, because some file systems round it to whole seconds.
 void RegisterFiles::heartbeat() {
     const auto bytes = static_cast<off_t>(beats() + 1) % beat_bytes_max;
-    // On failure, other nodes may consider this ring dead and start a new epoch.
+    // Ignore errors. At worst, other nodes assume that the ring has stopped, and start a new epoch.
     (void)!::ftruncate(beats_.get(), bytes);
 }
 

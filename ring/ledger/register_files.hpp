@@ -1,8 +1,8 @@
 // `.anel/nodes` lists the live nodes and their addresses. Each node holds a lock on the file for its id.
 //
-// The lock is visible to all containers that share the folder, and the kernel releases it however the process exits. A
-// frozen process keeps its lock. The lock therefore shows only that a node is alive, and does not authorize it to write
-// the output (docs/DESIGN.md, section 3).
+// All containers that share the folder can see the lock. The kernel releases it when the process exits, even after a
+// crash. A frozen process keeps its lock. The lock therefore shows only that a node is alive, and does not authorize it
+// to write the output (docs/DESIGN.md, section 3).
 //
 // For example, `.anel/nodes/3` has these lines while node 3 is alive:
 //
@@ -40,8 +40,9 @@ public:
     /// Whether any process holds a node id in this folder, even if it has not registered yet.
     [[nodiscard]] static bool has_node(const std::filesystem::path& folder);
 
-    /// Whether a version 1.0 node is running, which is detected by its missing `retention` line. Such a node reads the
-    /// rotation policy only at startup, and deletes oversized files. A package upgrade can leave it running.
+    /// Whether a version 1.0 node is running. Version 1.0 does not write the `retention` line, so we look for an entry
+    /// without it. This matters because such a node reads the rotation policy only at startup, and deletes oversized
+    /// files. It may still be running after a package upgrade.
     [[nodiscard]] static bool has_node_of_1_0(const std::filesystem::path& folder);
 
     [[nodiscard]] Result<NodeId> take_id(std::optional<NodeId> wanted) override;
@@ -65,8 +66,8 @@ private:
     std::string path_;
     Descriptor folder_;
     Descriptor beats_;
-    Descriptor watch_;                                 ///< inotify on the folder
-    std::array<Descriptor, limits::nodes_max> files_;  ///< the entry of every node seen so far
+    Descriptor watch_;                                 ///< an inotify descriptor that watches the folder
+    std::array<Descriptor, limits::nodes_max> files_;  ///< the open entry files, indexed by node id
     std::optional<NodeId> self_;
     std::optional<Registration> own_;
     Registrations known_;

@@ -1,7 +1,7 @@
 // Measures the size of each push, and the latency from accepting a push to sending its ack.
 //
 // Only one push per client is timed at a time, so a fixed-size table is enough. For example, if a client sends pushes
-// 1, 2 and 3 at once, only push 1 is timed. The next sample is the first push that arrives after its ack.
+// 1, 2 and 3 at once, only push 1 is timed. Once push 1 is acknowledged, the next push to arrive is timed.
 #pragma once
 
 #include <array>

@@ -21,7 +21,7 @@ namespace anel {
 
 struct MonitorParts;
 
-/// Call open() before any function other than space_check(). Unless noted otherwise, call only from the main thread.
+/// Call open() first; only space_check() works without it. Unless noted otherwise, call only from the main thread.
 class Backend {
 public:
     /// The result of open().
@@ -54,7 +54,7 @@ public:
     [[nodiscard]] virtual Result<void> check_path() = 0;
     /// Applies the current rotation policy to the ledger, and returns that policy.
     [[nodiscard]] virtual OutputRotation reload_rotation() = 0;
-    /// Returns the rotation policy that this node would use with these ledger settings. Thread-safe.
+    /// Returns this node's effective rotation policy, given the settings stored in the ledger. Thread-safe.
     [[nodiscard]] virtual OutputRotation rotation_for(const OutputSettings& stored) const = 0;
 
     /// Returns the current client keys.
@@ -66,8 +66,8 @@ public:
     /// @return a lock to hold until the cursor is stored
     [[nodiscard]] virtual ReadResult<std::unique_lock<std::mutex>> admit_reader(const CommitCursor&) { return {}; }
 
-    /// Returns the check that tells a node with a full disk when to rejoin the ring. Returns nullopt if the nodes share
-    /// a disk, in which case the whole ring waits.
+    /// Returns a SpaceCheck, which decides when a node that left the ring because of a full disk can rejoin. Returns
+    /// nullopt if all nodes share one disk, because they then stay in the ring while they wait for space.
     [[nodiscard]] virtual std::optional<SpaceCheck> space_check() const { return std::nullopt; }
     /// Returns the warnings for the status report. Thread-safe.
     [[nodiscard]] virtual std::vector<std::string> warnings() const { return {}; }

@@ -16,7 +16,8 @@ constexpr std::size_t shown_hellos_max = 4096;
 constexpr std::uint64_t show_again_after_ms = 100;
 /// How long the folder stays open after a check. This is short because a deleted file uses disk space while it is open.
 constexpr std::chrono::seconds folder_open_for{1};
-/// After this timeout, the client is redirected to another node. Its cursor may still be valid.
+/// How long to wait for the replica to catch up with a client's cursor. After that, the client is told to try another
+/// node, since its cursor may still be valid.
 constexpr std::chrono::seconds catch_up_timeout{1};
 constexpr std::chrono::milliseconds catch_up_pause{1};
 
@@ -37,8 +38,8 @@ Reject unchecked(const HelloRequest& hello, const ReadError& error) {
 /// @param reader  must contain every round that was decided before the hello arrived
 std::optional<Reject> refusal_of_cursor(const HelloRequest& hello, FolderReader& reader) {
     const auto& cursor = hello.cursor;
-    // This is the ring's original ledger, and the cursor is from a related one. The cursor's ledger must therefore be
-    // newer, even though this ledger has no record of it.
+    // Only a restore or a repair creates a related ledger with a different id. If our ledger has no ancestors, the
+    // client's ledger must have been derived from it, so this node's folder is out of date.
     if (const auto& own = reader.identity(); cursor.ledger != own.id && own.ancestors.front().id == LedgerId{}) {
         return Reject{hello.client_id,
                       {},
@@ -47,8 +48,8 @@ std::optional<Reject> refusal_of_cursor(const HelloRequest& hello, FolderReader&
                                   "client has {:016x}",
                                   own.id.value, cursor.ledger.value)};
     }
-    // The message says "at least" because earlier messages may also be lost, if a snapshot was restored before the
-    // adoption.
+    // Reject a cursor that is past the point where `anel repair --adopt` replaced the client's ledger. Messages before
+    // that point may be lost too, if a snapshot was restored before the repair.
     if (const auto left = reader.identity().left(cursor.ledger); left && *left < cursor.sequence) {
         return Reject{hello.client_id, ClientSequence{left->value + 1}, RejectCode::other_history,
                       fmt::format("anel repair --adopt has continued the ledger after sequence {}: the data acked to "
@@ -56,15 +57,16 @@ std::optional<Reject> refusal_of_cursor(const HelloRequest& hello, FolderReader&
                                   left->value, sequences_text(left->next(), cursor.sequence))};
     }
     if (cursor.sequence <= reader.end()) {
-        // Compare only the sequence and hash. Adoption changes the ledger id, but continues the hash chain.
+        // Compare only the sequence and hash. Ignore the ledger id, because `anel repair --adopt` changes the id but
+        // preserves the hashes.
         const auto found = reader.read({{}, cursor.sequence, cursor.hash}, 0);
         // If the index entry is damaged, no node can verify the cursor, so accept it. The client still checks the
         // session state in the welcome.
         if (found || found.error().fault == ReadFault::damaged) return std::nullopt;
         if (found.error().fault != ReadFault::other_history) return unchecked(hello, found.error());
     }
-    // A client sends a cursor without a hash after an earlier data loss. That cursor may point to another client's
-    // message, so we cannot be sure that this client has lost more.
+    // A cursor has no hash if the client has already been told of an earlier data loss. Such a cursor may point to
+    // another client's message, so the error says only that more messages "may" be gone.
     const auto gone = cursor.hash == 0
                           ? fmt::format(
                                 "the ledger ends before sequence {}, so more messages acked to this client may be "
@@ -122,8 +124,8 @@ void CursorChecks::run(const std::stop_token& stop) {
 
 void CursorChecks::judge(FolderReader& reader, std::vector<Shown> hellos) {
     const auto is_beyond = [&](const Shown& one) { return one.hello.cursor.sequence > reader.end(); };
-    // Wait briefly before querying the log, since the round usually reaches the replica soon. A query appends a
-    // barrier, which delays the token holder.
+    // If a cursor is ahead of our replica, wait briefly, since the replica usually catches up on its own. Query the
+    // servers only after that, because each query appends an entry to the log and delays the token holder.
     const auto has_all = [&] { return std::ranges::none_of(hellos, is_beyond); };
     const bool may_be_behind =
         remote_ != nullptr && !refresh_until(reader, has_all, std::chrono::steady_clock::now() + catch_up_timeout / 2);
@@ -133,7 +135,8 @@ void CursorChecks::judge(FolderReader& reader, std::vector<Shown> hellos) {
         if (const auto refreshed = reader.refresh(one.hello.cursor.sequence); !refreshed) {
             refusal = unchecked(one.hello, refreshed.error());
         } else if (reader.identity().id != ledger_) {
-            // The path now leads to a different ledger. This node will exit at its next folder check.
+            // The data folder has been replaced by one with a different ledger. This node will exit at its next folder
+            // check.
             refusal = Reject{one.hello.client_id, {}, RejectCode::no_ring, "the folder of this node was replaced"};
         } else if (is_behind && is_beyond(one)) {
             refusal = Reject{one.hello.client_id,
@@ -150,7 +153,8 @@ void CursorChecks::judge(FolderReader& reader, std::vector<Shown> hellos) {
 
 bool CursorChecks::catch_up(FolderReader& reader) {
     const auto until = std::chrono::steady_clock::now() + catch_up_timeout;
-    // The response to an earlier query may predate these hellos, so wait for it and discard it.
+    // If an earlier query is still pending, wait for it and discard its result. That query was sent before these hellos
+    // arrived, so its result may be out of date.
     if (last_round_.valid() && last_round_.wait_until(until) != std::future_status::ready) return false;
     asked_ = std::make_shared<std::promise<Round>>();
     last_round_ = asked_->get_future();

@@ -1,5 +1,5 @@
-// A client that resumes a session sends the cursor after its last ack. Its hello is passed to the core only if the
-// ledger contains that cursor (docs/DESIGN.md, promise S7). FolderReader does the comparison, as it does for readers.
+// When a client resumes a session, its hello contains a cursor: the ledger position of its last acknowledged message.
+// The hello is passed to the core only if the ledger still contains that position (docs/DESIGN.md, promise S7).
 //
 // For example, client "tea" receives an ack for sequence 50. Then a snapshot that ends at sequence 30 is restored, and
 // other clients write 31 to 60. The round that contains sequence 50 now has a different hash, so the next hello from
@@ -30,7 +30,7 @@ public:
     /// Either the hello to pass to the core, or the rejection to send.
     using Verdict = std::variant<ClientArrived, ReplyClient>;
 
-    /// @param remote  the remote ledger if the folder is a replica, which may lag behind; otherwise null
+    /// @param remote  used to check whether a replica is up to date; null if the folder is not a replica
     CursorChecks(std::filesystem::path folder, LedgerId ledger, LedgerQueue* remote);
 
     /// Returns true if the request is a hello whose cursor needs checking. The verdict is then delivered later.

@@ -11,7 +11,8 @@ namespace {
 
 /// The maximum number of bytes to read from clients before polling the other nodes again.
 constexpr std::size_t client_bytes_per_cycle = 4 * 1024 * 1024;
-/// The maximum size of a `status` or `nodes` request in any encoding. This avoids decoding larger frames twice.
+/// The maximum size of a `status` or `nodes` request in any encoding. Larger frames must be other requests, so
+/// answer_question() need not decode them.
 constexpr std::size_t question_bytes_max = 32;
 constexpr std::chrono::milliseconds close_linger{200};
 constexpr std::chrono::seconds check_folder_every{1};
@@ -32,7 +33,8 @@ ExitStatus Daemon::run() {
     step(Ticked{});
     while (!exit_) run_cycle();
     if (exit_->exit_code == 0) {
-        read_register();  // so that we do not wait to deliver messages to nodes that have exited
+        // Refresh the list of live nodes, so that we do not wait to deliver messages to nodes that have exited.
+        read_register();
         parts_.transport.finish(close_linger);
     }
     return *exit_;
@@ -73,7 +75,7 @@ void Daemon::run_cycle() {
     if (unsynced_) {
         sync(true);
         take_answers();  // sends the acks immediately if the sync ran on this thread
-        sync(false);     // covers rounds that the core decided in response
+        sync(false);     // syncs any new rounds that were committed during take_answers()
     }
     observer_.saw(parts_.transport.counters(), steady_now());
     if (ready_.refusals) {
@@ -81,7 +83,8 @@ void Daemon::run_cycle() {
     }
     if (parts_.transport.metrics_asked()) parts_.transport.send_metrics(texts_.metrics(report()));
     if (ready_.report_requests) {
-        read_register();  // there is no notification when a node dies
+        // Refresh the list of live nodes for the report, because we are not notified when a node dies.
+        read_register();
         const auto for_all = report();
         for (auto& request : parts_.report_requests.take()) request.set_value(for_all);
     }
@@ -179,7 +182,7 @@ void Daemon::take_clients() {
         if (pause_) refuse_while_paused(*arrived);
         else if (!parts_.cursor_checks.takes(*arrived)) step(std::move(*arrived));
     }
-    // Build the status once for all clients in this cycle, because it costs as much as accepting a batch of messages.
+    // Building the status is expensive, so do it only once for all clients that requested it in this cycle.
     if (status_asked_.empty()) return;
     const auto text = texts_.status(report());
     for (const auto& client : std::exchange(status_asked_, {})) {
@@ -280,7 +283,8 @@ void Daemon::pause(const Error& cause) {
     pause_ = Pause{space_check_->warning(cause), steady_now() + SpaceCheck::poll_interval};
     log_error("{}", pause_->why);
     parts_.on_pause();
-    step(LeaveForced{});  // without a ledger, the core cannot write the accepted messages
+    // Leave without finishing the accepted messages, because the ledger cannot be written.
+    step(LeaveForced{});
 }
 
 void Daemon::check_free_space() {
@@ -315,11 +319,12 @@ void Daemon::sync(bool is_idle) {
 }
 
 void Daemon::perform(SendLink& action) {
-    sync(false);  // runs on another thread while the token makes its lap
+    sync(false);  // start the sync now, so that it runs in the background while the token circulates
     if (action.spill_bid) spill_bid(std::get<Token>(action.message), self_, parts_.bids);
     parts_.transport.perform(action);
 }
-/// Sends the holder hint only to clients that subscribe to the node list, because they need that list to use the hint.
+/// Sends a reply. An ack may include the token holder's address, so that the client can switch to that node. Only
+/// clients that subscribe to the node list get this address, because the others cannot use it.
 void Daemon::perform(ReplyClient& action) {
     auto* ack = std::get_if<Ack>(&action.reply);
     const auto holder = ack != nullptr ? parts_.node.holder_hint() : std::nullopt;
@@ -345,8 +350,10 @@ void Daemon::perform(const SendHeartbeat&) { nodes_.heartbeat(); }
 void Daemon::perform(const Deregister&) { nodes_.deregister(); }
 
 void Daemon::ask_ledger(LedgerAction action) {
-    if (is_slow_call(action)) sync(false);  // so that no ack waits for this slow call
-    // Every node performs one of these two actions before it takes part in an epoch.
+    // Start any pending sync first, so that the slow call does not delay acks.
+    if (is_slow_call(action)) sync(false);
+    // A node always performs one of these two actions before joining an epoch, so this is where we check that the
+    // ledger has not been replaced or rolled back.
     if (std::holds_alternative<AskGrant>(action) || std::holds_alternative<CatchUp>(action)) {
         check_folder();
         if (!exit_) ask_ledger(CheckContains{parts_.node.status().tip});

@@ -40,14 +40,14 @@ public:
         Signals& signals;
         Mailbox<Result<Input>>& answers;  ///< asynchronous ledger results, such as BecameDurable
         Mailbox<ReportRequest>& report_requests;
-        bool may_change_id;  ///< the id was not configured
+        bool may_change_id;  ///< true if the node's id was chosen automatically
         std::function<void()> on_pause;
-        std::function<std::string()> space_held;  ///< explains why old files are retained, if any are
+        std::function<std::string()> space_held;  ///< returns why old files cannot be deleted, or an empty string
     };
-    /// Formats a report for each audience.
+    /// The functions that convert a report to text.
     struct Texts {
-        std::function<std::string(const Report&)> status;   ///< for a client's `status`
-        std::function<std::string(const Report&)> metrics;  ///< for another node that shows the ring on its status page
+        std::function<std::string(const Report&)> status;   ///< builds the reply to a client's `status` request
+        std::function<std::string(const Report&)> metrics;  ///< builds the metrics for another node's status page
     };
     Daemon(Parts parts, NodeId self, limits::ClientLimits limits, Texts texts);
 
@@ -74,7 +74,7 @@ private:
     void take_clients();
     /// Passes hellos with valid cursors to the core, and rejects the others.
     void take_verdicts();
-    /// Returns true unless the message comes from a live node of this ring.
+    /// Returns true for a control message whose sender is not a live node of this ring.
     [[nodiscard]] bool is_from_stranger(const Input& input);
     void read_register();
     /// Reloads the client keys and applies them to the ports.
@@ -84,8 +84,8 @@ private:
     bool send_node_list(const Connection& client);
     /// Sends the list of live nodes to subscribed clients, so that they can fail over if this node dies.
     void notify_listeners();
-    /// Answers requests about the node rather than the ledger. `status` is answered at the end of the cycle. Returns
-    /// false for any other request.
+    /// Handles `nodes` and `status` requests, which do not involve the core. `status` is answered at the end of the
+    /// cycle. Returns false for any other request.
     [[nodiscard]] bool answer_question(const ClientArrived& arrived);
     [[nodiscard]] Report report() const;
 
@@ -106,16 +106,17 @@ private:
     void perform(const BindLink& action);
     void perform(SendLink& action);
     void perform(ReplyClient& action);
-    /// If a slow reader is preventing retention from freeing space, appends that to the disk-full message.
+    /// Appends an explanation to a disk-full message if old files cannot be deleted because a reader still needs them.
     [[nodiscard]] std::string with_slow_reader(std::string text) const;
     void perform(const auto& action) { parts_.transport.perform(action); }
-    /// Starts the sync that MakeDurable asked for. BecameDurable comes back through `Parts::answers`.
-    /// @param is_idle  the cycle is over and there is nothing left to send, so this thread may do a short sync itself
+    /// Starts syncing the rounds written so far. When the sync completes, BecameDurable is posted to `Parts::answers`.
+    /// @param is_idle  true if the main loop has no other work, in which case a fast sync may run on this thread
     void sync(bool is_idle);
     void ask_ledger(LedgerAction action);
     void end(const Error& error);
     void stop_asked(const std::string& signal);
-    /// Leaves the ring immediately. The ports stay open to report the reason to clients, readers and operators.
+    /// Leaves the ring until disk space is available again. The ports stay open to report the reason to clients,
+    /// readers and operators.
     void pause(const Error& cause);
     void check_free_space();
     void refuse_while_paused(const ClientArrived& arrived);
@@ -127,19 +128,21 @@ private:
     limits::ClientLimits limits_;
     Texts texts_;
     Observer observer_;
-    std::optional<Instant> reload_keys_at_;  ///< when to read the keys again, after an error or without a watch
-    std::string keys_error_;                 ///< why the client port is closed; empty if it is open
-    bool serves_keys_ = true;                ///< the client port is open, and at least one client may use it
-    bool was_open_ = false;                  ///< Transport::is_open() at the last key reload
-    std::vector<std::string> mismatches_;    ///< a warning for each live node with a different protocol
+    /// When to reload the keys. Set only if the last reload failed, or if we cannot be notified of changes.
+    std::optional<Instant> reload_keys_at_;
+    std::string keys_error_;               ///< why the client port is closed; empty if it is open
+    bool serves_keys_ = true;              ///< the client port is open, and at least one client may use it
+    bool was_open_ = false;                ///< Transport::is_open() at the last key reload
+    std::vector<std::string> mismatches_;  ///< a warning for each live node with a different protocol
     Instant check_folder_at_{};
     std::vector<Connection> status_asked_;
     std::set<Connection> listeners_;  ///< clients that subscribe to the list of live nodes
     std::size_t listeners_max_ = 1024;
     Ready ready_;
     std::vector<Input> arrived_;
-    std::deque<Input> pending_;            ///< inputs that step() has yet to pass to the core
-    std::optional<MakeDurable> unsynced_;  ///< the last round of this cycle; its sync also covers earlier rounds
+    std::deque<Input> pending_;  ///< inputs that step() has yet to pass to the core
+    /// The newest round that needs a sync. Syncing it also makes all earlier rounds durable.
+    std::optional<MakeDurable> unsynced_;
     std::optional<ExitStatus> exit_;
     bool is_stopping_ = false;
     struct Pause {

@@ -1,7 +1,7 @@
 // Counts integers in buckets, four for each power of two. For example, 8 and 9 share a bucket, and so do 80 to 95.
 //
-// Recording a value is cheap enough to do for every message. Prometheus gets the powers of two, and the status page
-// computes quantiles of the values recorded between two refreshes.
+// Recording a value is cheap enough to do for every message. For Prometheus, the buckets are merged into one per power
+// of two. The status page uses all buckets to compute quantiles for each refresh interval.
 #pragma once
 
 #include <array>

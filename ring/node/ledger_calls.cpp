@@ -70,7 +70,7 @@ LedgerCalls::Outcome LedgerCalls::grant(const AskGrant& action) {
     } else if (!granted && granted.error().code != ErrorCode::newer_epoch && !ends_epoch(granted.error())) {
         return tl::unexpected{granted.error()};
     }
-    // An error has a hint only if the operator needs to act.
+    // Log the error only if it has a hint, which indicates that the operator needs to act.
     if (!granted && !disk_full && !granted.error().hint.text.empty()) {
         log_refusal("no epoch can be granted", granted.error());
     }

@@ -47,15 +47,15 @@ private:
     [[nodiscard]] Outcome grant(const AskGrant& action);
     [[nodiscard]] Outcome decide(DecideRound& action);
     [[nodiscard]] Result<History> read(Round applied, Epoch epoch);
-    /// If the error is recoverable, reports to the core why a round or a new segment was rejected.
+    /// Converts a recoverable error into a RoundRefused input for the core. Fatal errors are returned unchanged.
     [[nodiscard]] Outcome refuse_round(std::string_view what, const Error& error);
     void log_refusal(std::string_view what, const Error& error);
 
     Ledger& ledger_;
-    /// The tip of the last history returned to the core. The core may have issued its next call before applying that
-    /// history.
+    /// The last round that read() has returned. We track it here because the core may request more rounds before it has
+    /// applied the previous ones, and must not receive them twice.
     Tip reported_;
-    LogLimit refusal_log_;  ///< on a full disk, every round would otherwise log a line
+    LogLimit refusal_log_;  ///< limits the warning rate, since every round fails while the disk is full
 };
 
 }  // namespace anel

@@ -47,7 +47,7 @@ void LedgerQueue::run() {
         is_calling_ = true;
         lock.unlock();
         auto outcome = calls_.perform(std::move(action));
-        // Leave the queue marked busy, so that no further calls run.
+        // After an error, leave `is_calling_` set so that no further calls run.
         if (!outcome) return deliver_(tl::unexpected{std::move(outcome.error())});
         // Mark the queue idle before delivering the result, so that the next call can run immediately.
         lock.lock();

@@ -59,7 +59,8 @@ Result<std::string> find_own_host(const Settings& settings, const std::string& l
 TransportOptions transport_options(const Settings& settings, Incarnation incarnation, const KeyPair& key,
                                    const std::string& own_host) {
     const auto& node = settings.node;
-    // A token carries up to token_bytes of bids, or a single push of any size. Doubling leaves room for framing.
+    // A token carries up to token_bytes of messages, or a single larger batch. Double the limit to allow for encoding
+    // overhead.
     const auto link_frame_bytes_max = 2 * (node.token_bytes + node.client_limits.batch_bytes);
     return {
         .self = node.self,
@@ -70,7 +71,7 @@ TransportOptions transport_options(const Settings& settings, Incarnation incarna
         .client_port = settings.port,
         .control_port = settings.cluster_port,
         .link_ports = settings.link_ports,
-        // Receive pushes larger than batch_bytes too, so that we can tell the client why they are rejected.
+        // Let the socket accept frames larger than batch_bytes, so we can reject them with an explanation.
         .client_frame_bytes_max = settings.unread_bytes,
         .client_bounds = {.connections = settings.connections,
                           .connections_after_cut = settings.unread_bytes / node.client_limits.window_bytes,
@@ -96,8 +97,9 @@ Result<void> fit_connections(Settings& settings) {
     return {};
 }
 
-/// Multi-megabyte batches and bids are allocated and freed constantly. By default, glibc returns each one to the
-/// kernel, which must then zero new pages for the next. Instead, the guard releases the memory when it runs low.
+/// Tells glibc to keep freed memory for reuse. A node constantly allocates and frees multi-megabyte buffers, and
+/// getting fresh pages from the kernel each time is slow. The Guard thread releases the unused memory if the process
+/// reaches its memory limit.
 void keep_freed_memory() {
     mallopt(M_MMAP_THRESHOLD, 32 * 1024 * 1024);  // the maximum that glibc accepts
     mallopt(M_TRIM_THRESHOLD, 64 * 1024 * 1024);
@@ -143,7 +145,7 @@ class RunningNode {
 public:
     explicit RunningNode(Settings settings) : settings_{std::move(settings)}, backend_{make_backend(settings_)} {}
 
-    /// Recovery from a crash or power loss uses this same startup path (docs/internals/RECOVERY.md).
+    /// Starts and runs the node. Normal startup also recovers from a crash or power loss (docs/internals/RECOVERY.md).
     /// @return an error if the node could not start
     Result<ExitStatus> run() {
         ANEL_TRY(open_backend());
@@ -285,8 +287,8 @@ void wait_for_space(const Settings& settings, const SpaceCheck& space_check) {
     Signals signals;
     const ExitOnSignal meanwhile{signals};
     do {
-        // Pruning may succeed now if the limit changed or a blocking reader was removed. The next startup reports any
-        // error.
+        // Keep trying to delete old files, since the operator may have lowered the retention limit or removed a reader
+        // that needed them. Ignore errors, because the next startup reports them.
         FileSystem files;
         (void)prune(files, settings.data, {.now_us = moment_now().wall_us});
         std::this_thread::sleep_for(SpaceCheck::poll_interval);

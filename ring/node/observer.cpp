@@ -49,7 +49,8 @@ std::string_view why_gone(std::optional<SuspectReason> reported) {
 void Observer::suspected(NodeId reporter, const Suspect& suspect) {
     if (views_.empty() || suspect.epoch != views_.back().epoch) return;
     if (epoch_) reason_ = text_of(reporter, suspect);
-    // A node that leaves also closes its links, and its neighbours may report that first.
+    // A leave message overrides any earlier reason. A leaving node closes its links, so its neighbors may report a lost
+    // connection before the leave message arrives.
     if (suspect.reason == SuspectReason::leave) reported_.erase(suspect.about);
     reported_.emplace(suspect.about, suspect.reason);
 }
@@ -60,8 +61,8 @@ void Observer::find_leavers() {
     }
 }
 
-/// Describes why the last view ended. If a node left or was paused, reports that rather than the link failures that it
-/// caused.
+/// Describes why the last view ended. A node that leaves or is paused also causes link failures, so prefer the root
+/// cause.
 std::string Observer::why_ended(Instant now) const {
     for (const auto& [node, reason] : reported_) {
         if (reason == SuspectReason::leave) return text_of(node, {{}, reason, node});
@@ -183,7 +184,7 @@ void Observer::saw(const Action& action, Moment now) {
                action);
 }
 
-/// Logs a request that no node will ever accept, because the client may not report the error to its developer.
+/// Logs malformed and oversized requests. This helps developers whose client does not display the rejection.
 void Observer::client_refused(RejectCode code, const std::string& text, Instant now) {
     if (code != RejectCode::malformed && code != RejectCode::too_large) return;
     ++counters_.unusable;
@@ -205,8 +206,9 @@ void Observer::token_came(const Token& token, Instant now) {
 void Observer::token_goes(const Token& token, Instant now) {
     const bool is_resent = token.epoch == token_.epoch && token.hop == token_.hop;
     if (is_resent) return;
-    // Time a lap only if the token is certain to return immediately. That is the case if this node opened the round, or
-    // if the round contains a bid whose result must circulate. Any other token may be parked on the way.
+    // Measure the lap time only if the token will circle the ring without stopping. That is guaranteed if this node
+    // opened the round, or if the round contains messages. Otherwise, the token may sit idle at another node, which
+    // would distort the measurement.
     if (token.open && (token.open->opener == self_ || !token.open->bids.empty())) lap_began_ = now;
     token_.observe(token);
 }

@@ -33,15 +33,15 @@ struct RingCounters {
     std::uint64_t unusable = 0;  ///< requests that were malformed or too large
     std::uint64_t busys = 0;
     std::uint64_t checkpoints = 0;
-    /// The latest range of consecutive messages that this node wrote. The status page uses it to identify the writer of
-    /// a round, which the output does not record.
+    /// The latest range of consecutive messages that this node wrote. The status page uses this range to show which
+    /// node wrote a round, because the output does not record that.
     Sequence written_first{1};
     Sequence written_last{0};
 };
 
 struct RingHistograms {
     Histogram ack_us;          ///< from the arrival of a push to its ack
-    Histogram lap_us;          ///< from sending the token with an open round to its return
+    Histogram lap_us;          ///< how long the token takes to circle the ring
     Histogram round_messages;  ///< messages per round decided by this node
     Histogram batch_messages;  ///< messages per push received by this node
 };
@@ -69,10 +69,11 @@ private:
 
 class Observer {
 public:
-    /// A sync or a pause is logged if it lasts this long, which is the default token timeout.
+    /// Syncs and process pauses are logged if they last at least this long. The value equals the default token timeout.
     static constexpr std::chrono::milliseconds stall{300};
 
-    /// @param has_left  returns whether a member left gracefully, since its leave message may be late or lost
+    /// @param has_left  checks whether a member shut down gracefully. We cannot rely on the member's leave message,
+    ///     which may be delayed or lost
     explicit Observer(NodeId self, std::function<bool(const Member&)> has_left = {})
         : self_{self}, has_left_{std::move(has_left)} {}
     /// The main loop must call this at least twice per `stall` interval. A longer gap is treated as a pause.
@@ -83,7 +84,7 @@ public:
     void saw(const TransportCounters& counters, Instant now);
     /// Call this after a step if may_change_view() returned true for its input.
     void after(const NodeStatus& status, Moment now);
-    /// Whether this input can change the view. Most cannot, which saves checking the status after every step.
+    /// Whether this input can change the view. Most inputs cannot, so the caller can usually skip after().
     [[nodiscard]] bool may_change_view(const Input& input) const;
     [[nodiscard]] const RingCounters& counters() const { return counters_; }
     [[nodiscard]] const RingHistograms& histograms() const { return histograms_; }
@@ -105,7 +106,7 @@ private:
     void token_goes(const Token& token, Instant now);
     void client_refused(RejectCode code, const std::string& text, Instant now);
 
-    /// The round that the ledger was asked to decide.
+    /// The round that is currently being committed.
     struct Deciding {
         Sequence first;
         std::uint64_t messages = 0;
@@ -117,7 +118,7 @@ private:
     std::function<bool(const Member&)> has_left_;
     std::vector<Member> members_;  ///< the members of the last view
     std::optional<Instant> awake_at_;
-    std::optional<Instant> resumed_at_;  ///< when the last pause in this view ended
+    std::optional<Instant> resumed_at_;  ///< when this process last resumed from a pause; reset for each view
     RingCounters counters_;
     Deciding deciding_;
     RingHistograms histograms_;
@@ -130,8 +131,8 @@ private:
     LogLimit dropped_log_;
     LogLimit refused_log_;
     LogLimit slow_log_;
-    std::string reason_;                        ///< the event that ended the last view, or may end it
-    std::map<NodeId, SuspectReason> reported_;  ///< suspicions reported about members of the last view
+    std::string reason_;                        ///< the reason to log for the next view change
+    std::map<NodeId, SuspectReason> reported_;  ///< the problem reported for each member of the last view, if any
     std::optional<Epoch> epoch_;
     Phase phase_ = Phase::seeking;
     bool without_ring_ = false;  ///< clients were told to go to another node

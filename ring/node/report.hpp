@@ -13,7 +13,7 @@
 
 namespace anel {
 
-/// A snapshot of a running node's state, taken between two steps.
+/// A consistent snapshot of a running node's state.
 struct Report {
     NodeStatus node;
     LedgerId ledger;

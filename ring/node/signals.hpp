@@ -30,8 +30,8 @@ public:
         sigemptyset(&wanted);
         sigaddset(&wanted, SIGTERM);
         sigaddset(&wanted, SIGINT);
-        // Leave SIGHUP alone if it is ignored, as under nohup. If we blocked it, it would be delivered to the
-        // descriptor.
+        // Do not block SIGHUP if it is being ignored, for example under nohup. A blocked signal reaches the signalfd
+        // even if it is ignored, and would stop the node.
         struct sigaction hangup{};
         sigaction(SIGHUP, nullptr, &hangup);
         if (hangup.sa_handler != SIG_IGN) sigaddset(&wanted, SIGHUP);

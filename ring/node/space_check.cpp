@@ -20,8 +20,8 @@ bool SpaceCheck::has_space() const {
 }
 
 bool SpaceCheck::is_free() const {
-    // Check statvfs first. A failed test allocation briefly holds the last free blocks, which a server on this disk may
-    // need.
+    // Check the free space with statvfs() before trying to allocate it. An allocation that fails still fills the disk
+    // briefly, which could disrupt a NATS server on the same disk.
     struct statvfs mount{};
     if (::statvfs(reachable(folder_).c_str(), &mount) == 0 && mount.f_bavail * mount.f_frsize < bytes_) return false;
     FileSystem files;

@@ -16,14 +16,15 @@ class SpaceCheck {
 public:
     static constexpr std::chrono::seconds poll_interval{1};
 
-    /// The journal and the output each need room for a full token, and both preallocate space.
+    /// Requires free space of four times the token size. Each round is written to both the journal and the output, and
+    /// both files preallocate extra space.
     explicit SpaceCheck(const Settings& settings) : folder_{settings.data}, bytes_{4 * settings.node.token_bytes} {}
 
     /// Returns false if space, inodes or quota are exhausted even after deleting the ledger's spare files. Other errors
     /// are left for startup to report.
     [[nodiscard]] bool has_space() const;
     /// Returns the warning for operators.
-    /// @param cause  the failed write
+    /// @param cause  the error from the write that failed
     [[nodiscard]] std::string warning(const Error& cause) const;
 
 private:

@@ -122,7 +122,7 @@ std::string default_of(const Option& option) {
 /// The left column of an option's row.
 std::string synopsis_of(const Option& option) {
     auto text = option.name;
-    // The help text of an aneld setting already describes its value.
+    // Omit the value placeholder for aneld's settings, because their help text already describes the allowed values.
     if (!option.one_of.empty()) text += " " + choices_of(option);
     else if (!is_flag(option) && option.heading == "Options") text += " " + value_name_of(option);
     return is_list(option) ? text + " ..." : text;

@@ -1,9 +1,9 @@
 // Describes a command line as a table of options. The parser, --help and the completion scripts are all driven by this
 // table.
 //
-// We do not use a library, because any argument may be a message: CLI11 interprets values such as "[1,2]" and "++", and
-// getopt_long mistakes "-5" for an option and accepts abbreviations, which can become ambiguous when an option is
-// added.
+// We use our own parser because an argument can be an arbitrary message, which must not be altered. CLI11 gives special
+// meaning to values such as "[1,2]" and "++", and getopt_long mistakes "-5" for an option. getopt_long also accepts
+// abbreviations, so adding an option could break existing scripts.
 #pragma once
 
 #include <cstdint>
@@ -26,7 +26,7 @@ using Destination =
 
 /// An option, a flag or a positional argument.
 struct Option {
-    std::string name;  ///< "--nodes", or without dashes for a positional argument
+    std::string name;  ///< for example "--nodes"; the name of a positional argument has no dashes
     Destination destination;
     std::string help;
     std::string value_name{};  ///< the placeholder in --help, such as "FILE" or "start|end|N"

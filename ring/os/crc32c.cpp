@@ -5,7 +5,7 @@
 namespace anel {
 namespace {
 
-constexpr std::uint32_t polynomial = 0x82f63b78U;  // reflected
+constexpr std::uint32_t polynomial = 0x82f63b78U;  // in reversed bit order
 
 constexpr std::array<std::array<std::uint32_t, 256>, 8> make_tables() {
     std::array<std::array<std::uint32_t, 256>, 8> tables{};
@@ -45,7 +45,7 @@ std::uint32_t multiply(std::uint32_t left, std::uint32_t right) {
     return product;
 }
 
-/// The factor that shifts a checksum by this many bytes: x to the power of 8 * bytes.
+/// Returns x^(8 * bytes). Multiplying a raw CRC by this value is equivalent to appending that many zero bytes.
 std::uint32_t shift_by(std::uint64_t bytes) {
     static const auto powers = [] {
         std::array<std::uint32_t, 64> made{0x00800000U};  // x^8

@@ -72,7 +72,9 @@ Result<NewFile> NewFile::create(FileSystem& files, int folder, Options options) 
 Result<NewFile> NewFile::create_like(int original, FileSystem& files, int folder, Options options) {
     struct stat status{};
     if (::fstat(original, &status) != 0) return io_failure("make " + options.what, errno);
-    options.mode = S_IRUSR | S_IWUSR;  // start private, because chmod does not affect descriptors that are already open
+    // Create the file as owner-only. Otherwise, another user could open it before the fchmod() below and keep that
+    // access.
+    options.mode = S_IRUSR | S_IWUSR;
     auto file = ANEL_TRY(create(files, folder, options));
     constexpr auto same_owner = static_cast<uid_t>(-1);
     const bool has_group =
@@ -121,8 +123,8 @@ Result<bool> NewFile::publish(const std::string& name) {
     ANEL_TRY(sync());
     bool is_ours = files_->link(fd(), folder_, name.c_str()) == 0;
     if (!is_ours && (errno == EPERM || errno == EOPNOTSUPP || errno == ENOSYS)) {
-        // FAT and some network shares do not support hard links. Nodes refuse to run there, so no other process races
-        // for this name.
+        // FAT and some network shares do not support hard links. Fall back to checking for the name and then renaming.
+        // This is not atomic, but nodes refuse to run on such file systems, so no other process competes for the name.
         is_ours = !ANEL_TRY(is_named(folder_, name));
         if (is_ours) ANEL_TRY(rename_to(name));
     } else if (!is_ours && errno != EEXIST) {

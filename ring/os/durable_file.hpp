@@ -13,7 +13,7 @@ namespace anel {
 /// A temporary file that the destructor deletes unless it has been published.
 ///
 /// Its hidden name is `.KIND.<random>.new`. If the process dies, the file is deleted when the next file of that kind is
-/// created in the folder. A lock protects the file if the process is merely frozen.
+/// created in the folder. The file is locked while in use, so it is not deleted if its process is only paused.
 ///
 /// Any call can fail with `disk_full`, `io_failed` or `sync_failed`.
 class NewFile {
@@ -36,8 +36,8 @@ public:
     /// Open for reading and writing.
     [[nodiscard]] int fd() const { return fd_.get(); }
     [[nodiscard]] Result<void> append(std::initializer_list<BytesView> pieces);
-    /// Makes the file durable under this name. Returns false if the name already exists, after making that entry
-    /// durable.
+    /// Makes the file durable under this name. If the name already exists, keeps the existing file and returns false.
+    /// The folder is synced in both cases.
     [[nodiscard]] Result<bool> publish(const std::string& name);
     /// Like publish(), but replaces an existing file. After a power loss, the name refers to either the old or the new
     /// file.
@@ -55,7 +55,7 @@ private:
     FileSystem* files_;
     int folder_;
     Options options_;
-    std::string hidden_;  ///< empty once the hidden name is gone
+    std::string hidden_;  ///< the temporary name; empty after the file is renamed or unlinked
     Descriptor fd_;
     std::uint64_t bytes_ = 0;
 };
@@ -71,7 +71,7 @@ private:
                                               std::string_view text);
 
 /// Copies up to `end` bytes from `read` to a file in a new folder. The start of the file is replaced with `first`.
-/// @param permissions  the original's mode; as with cp, other users get no more access than this and the umask allow
+/// @param permissions  the mode of the source file. As with cp, it is applied to the copy subject to the umask
 [[nodiscard]] Result<void> copy_bytes(FileSystem& files, const ReadAt& read, std::uint64_t end, BytesView first,
                                       int folder, const std::string& name, mode_t permissions);
 [[nodiscard]] Result<void> copy_whole(FileSystem& files, int from, int folder, const std::string& name);

@@ -27,20 +27,20 @@ struct FileCall {
         drop_cache,      ///< drops clean pages, starting at `offset`
         list,
         write,
-        reserve,  ///< keeps the file size
+        reserve,  ///< preallocates space without changing the file size
         extend,
         shorten,  ///< truncates to `offset`
         sync,     ///< syncs `bytes` bytes at `offset`, or everything if `bytes` is 0
         sync_all,
         link,  ///< links `fd` as `name`
         unlink,
-        rename,  ///< `from` becomes `name`
+        rename,  ///< renames `from` to `name`
         lock,
         watch,
         wake,  ///< wakes the readers of a folder
-        map,   ///< returns the address
+        map,   ///< maps the file into memory and returns the address
         load,
-        exchange,  ///< returns 1 if the counter was changed, otherwise 0
+        exchange,  ///< compare-and-set; returns 1 if the counter was changed, otherwise 0
     };
     Kind kind = open;
     int fd = -1;
@@ -64,7 +64,8 @@ public:
     Env& operator=(const Env&) = delete;
     virtual ~Env() = default;
 
-    /// Runs `make` and returns its result. On failure, the result is -1 and errno is set.
+    /// Calls `make`, which performs the system call described by `what`, and returns its result. On failure, the result
+    /// is -1 and errno is set.
     virtual std::int64_t call(const FileCall& what, const std::function<std::int64_t()>& make);
     /// Wraps statx().
     virtual int status(int fd, const char* name, int flags, unsigned mask, struct statx& into);
@@ -86,7 +87,7 @@ public:
 
 /// The Env of this process.
 [[nodiscard]] Env& env();
-/// Replaces the Env. No ledger may be open. Pass null to restore the default.
+/// Replaces the Env. Do not call this while a ledger is open. Pass null to restore the default.
 void set_env(Env* other);
 
 /// Makes one system call through the Env.

@@ -23,10 +23,11 @@ template <class... Args>
     return failure(ErrorCode::modified_externally, std::move(cause), std::move(hint));
 }
 
-/// What to do after something other than the ring changed the data folder.
+/// Hints that tell the operator how to recover after another program has modified the data folder.
 namespace hints {
 
-/// The hint for a replica that cannot be repaired. Adopting it would fork a second ledger from the replicated log.
+/// The hint for a replica that cannot be repaired. We do not suggest `anel repair --adopt`, because that would create a
+/// new ledger that diverges from the replicated log.
 inline constexpr const char* start_on_backup =
     "move the folder aside and keep it, and start its node on a backup of another machine's folder (anel backup)";
 
@@ -43,7 +44,7 @@ inline std::string cut_off(const std::filesystem::path& folder, std::uint64_t by
     return fmt::format("stop all nodes, save the appended text elsewhere if you need it, and run truncate -s {} {}",
                        bytes, (folder / "output.txt").string());
 }
-/// The hint for a lost part of the ledger that is not stored anywhere else.
+/// The hint for missing ledger data that cannot be rebuilt from other files.
 inline Hint put_back(const std::filesystem::path& folder) {
     return {
         fmt::format("stop all nodes and restore it, or restore a full backup. As a last resort, start a new ledger in "

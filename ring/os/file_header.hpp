@@ -26,8 +26,8 @@ template <class Header>
 inline constexpr std::uint32_t folder_version = 8;
 inline constexpr std::array<char, 8> ledger_magic{'A', 'N', 'E', 'L', 'L', 'E', 'D', '\n'};
 
-/// Fails with `unsupported` unless the version is the current one. This also catches a corrupt version field, so the
-/// checksum does not cover that field.
+/// Fails with `unsupported` unless the version is the current one. A corrupt version field fails this check too, which
+/// is why the header's checksum need not cover it.
 [[nodiscard]] inline Result<void> check_version(std::uint32_t found, std::string_view what) {
     if (found == folder_version) return {};
     if (found > folder_version) return newer_format(what, found, folder_version);
@@ -38,8 +38,8 @@ inline constexpr std::array<char, 8> ledger_magic{'A', 'N', 'E', 'L', 'L', 'E', 
         "use the build that wrote it, or another data folder");
 }
 
-/// Reads the header at `offset` without validating it. Returns an empty `magic` if the file is too short, unless the
-/// file has a newer format version, whose header may be shorter.
+/// Reads the header at `offset` without validating it. If the file is too short, the returned `magic` is empty. Files
+/// from a newer release are exempt from this length check, because their header may be shorter.
 template <class Header>
 [[nodiscard]] Result<Header> read_header(int fd, std::uint64_t offset, std::string_view what) {
     Header header;

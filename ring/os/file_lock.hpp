@@ -1,7 +1,8 @@
 // Advisory file locks. The kernel releases a lock when its descriptor is closed or its process exits.
 //
-// Any user who can read a file can flock() it or take a byte-range read lock. A byte-range write lock requires write
-// access, so only that kind proves that one of our own processes is active.
+// Any user who can read a file can flock() it or take a byte-range read lock. A byte-range write lock, however,
+// requires write access. It is therefore the only kind of lock that a read-only user cannot use to pose as a running
+// Anel process.
 #pragma once
 
 #include <sys/types.h>
@@ -34,7 +35,7 @@ inline constexpr LockRange compression_byte{std::numeric_limits<off_t>::max() - 
 /// Takes an open file description lock (F_OFD_SETLK) without blocking.
 [[nodiscard]] Lock lock_range(int fd, LockKind kind, LockRange range);
 void unlock_range(int fd, LockRange range);
-/// Returns the start of a write lock that another open file holds in the range, if any. Read locks are ignored.
+/// If another open file holds a write lock in this range, returns the lock's start offset. Read locks are ignored.
 [[nodiscard]] std::optional<off_t> find_write_lock(int fd, LockRange range);
 [[nodiscard]] inline bool is_write_locked(int fd, LockRange range) { return find_write_lock(fd, range).has_value(); }
 

@@ -93,7 +93,7 @@ void FileSystem::start_write_back(int fd, off_t offset, off_t bytes) {
     static_cast<void>(::sync_file_range(fd, offset, bytes, SYNC_FILE_RANGE_WRITE));
 }
 int FileSystem::link(int fd, int folder, const char* name) {
-    // Link through /proc, because AT_EMPTY_PATH requires a capability.
+    // Refer to the file by its /proc path, because linkat() with AT_EMPTY_PATH requires extra privileges.
     const auto path = fmt::format("/proc/self/fd/{}", fd);
     return file_call({.kind = FileCall::link, .fd = fd, .folder = folder, .name = name},
                      [&] { return ::linkat(AT_FDCWD, path.c_str(), folder, name, AT_SYMLINK_FOLLOW); });
@@ -126,7 +126,7 @@ bool FileSystem::has_alone(int fd) {
 
 bool no_inodes_left(int fd) {
     struct statvfs system{};
-    // btrfs has no fixed number of inodes, and reports 0 for both.
+    // btrfs has no inode limit, and reports both the total and the free count as 0.
     return ::fstatvfs(fd, &system) == 0 && system.f_files != 0 && system.f_favail == 0;
 }
 
@@ -251,7 +251,8 @@ Result<void> ensure_stored(FileSystem& files, int fd, BytesView bytes, std::uint
     drop_cache(fd);
     ANEL_TRY(write_all(files, fd, {bytes}, offset, "cache.dropped", what));
     if (ANEL_TRY(is_stored(fd, bytes, offset, what))) return {};
-    return files.fdatasync(fd) != 0 ? sync_failure(what, errno) : not_stored(what);  // the sync may report the cause
+    // The data is still not on disk. Try a sync, because it may return a more specific error.
+    return files.fdatasync(fd) != 0 ? sync_failure(what, errno) : not_stored(what);
 }
 
 tl::unexpected<Error> not_stored(std::string_view what) {
@@ -289,7 +290,8 @@ Result<Descriptor> open_existing(FileSystem& files, int folder, const std::strin
     const int fd = files.open(folder, name.c_str(), flags | O_CLOEXEC, 0);
     if (fd >= 0 || errno == ENOENT) return Descriptor{fd};
     const int error = errno;
-    // Report the full path, which the operator needs to fix the permissions. A segment's name is only a number.
+    // For a permission error, report the full path so that the operator can find the file. The name alone may be just a
+    // segment number.
     std::error_code ignored;
     const auto parent = error == EACCES
                             ? std::filesystem::read_symlink(fmt::format("/proc/self/fd/{}", folder), ignored)
@@ -375,7 +377,7 @@ Result<std::vector<std::uint64_t>> list_numbers(int folder, std::string_view wha
 Result<void> Reservation::ensure(FileSystem& files, int fd, std::uint64_t from, std::uint64_t end,
                                  std::string_view point, std::string_view what) {
     if (end <= end_) return {};
-    // Reserve in proportion to the file's size, because a rotated file keeps any space that it did not use.
+    // Preallocate less for small files, because unused space is not released when a file is rotated.
     const std::uint64_t chunk = std::clamp<std::uint64_t>(end / 4, 16 * 1024, 4 * 1024 * 1024);
     from = std::max(from, end_);
     for (const std::uint64_t wanted : {end + chunk, end}) {

@@ -33,8 +33,9 @@ struct Unmap {
     void operator()(void* at) const;
 };
 
-/// A range of a file, mapped so that it can be synced without the preceding pages. The mapping is never accessed, so it
-/// uses no memory and may extend past the end of the file. It does use address space, which some systems limit.
+/// Maps the end of a file, so that msync() can sync that range without syncing the rest of the file. The mapping is
+/// never accessed, so it uses no memory and may extend past the end of the file. It does use address space, which some
+/// systems limit.
 class MappedTail {
 public:
     /// Rounds `begin` down to a page boundary (4, 16 or 64 KiB). Fails with `io_failed`.
@@ -65,7 +66,7 @@ public:
     virtual int open(int folder, const char* name, int flags, mode_t mode);
     virtual int make_folder(int folder, const char* name, mode_t mode);
     virtual ssize_t write(int fd, const iovec* pieces, int count, off_t offset);
-    virtual int reserve(int fd, off_t offset, off_t bytes);  ///< FALLOC_FL_KEEP_SIZE
+    virtual int reserve(int fd, off_t offset, off_t bytes);  ///< preallocates space without changing the file size
     /// Like reserve(), but also grows the file size. It never shrinks the file.
     virtual int extend(int fd, off_t offset, off_t bytes);
     virtual int fdatasync(int fd);
@@ -79,7 +80,7 @@ public:
     virtual int shorten(int fd, off_t bytes);  ///< ftruncate
     /// Renames a file within one folder, replacing any existing file.
     virtual int rename(int folder, const char* from, const char* name);
-    virtual int sync_all(int fd);  ///< syncfs: everything on the file system of `fd`
+    virtual int sync_all(int fd);  ///< syncs the entire file system that contains `fd`
     /// Returns true if `fd` is known to be the only descriptor or mapping of this file in any process. Sets errno to
     /// EAGAIN if the file is known to be open elsewhere.
     virtual bool has_alone(int fd);
@@ -118,14 +119,15 @@ public:
 void drop_cache(int fd, std::uint64_t from = 0);
 /// Whether the disk, rather than the page cache, contains these bytes at `offset`.
 [[nodiscard]] Result<bool> is_stored(int fd, BytesView bytes, std::uint64_t offset, std::string_view what);
-/// Verifies bytes that were just written where an earlier write may have failed. If they did not reach the disk, evicts
-/// the file's cached pages and rewrites them. Fails with `sync_failed` if that does not help. The caller must sync
-/// afterwards to flush the disk's own cache.
+/// Checks that newly written bytes have reached the disk. Use this after overwriting a range where an earlier write may
+/// have failed (see drop_cache()). If the bytes are not on disk, evicts the file's cached pages and writes the bytes
+/// again. Fails with `sync_failed` if that does not help. The caller must sync afterwards to flush the disk's own
+/// cache.
 [[nodiscard]] Result<void> ensure_stored(FileSystem& files, int fd, BytesView bytes, std::uint64_t offset,
                                          std::string_view what);
 /// Builds the `sync_failed` error for data that is missing from the disk despite a successful sync.
 [[nodiscard]] tl::unexpected<Error> not_stored(std::string_view what);
-/// Writes and syncs. Bytes that overwrite an earlier attempt are also read back, with ensure_stored().
+/// Writes and syncs. If the write overwrites existing data, it is also verified with ensure_stored().
 [[nodiscard]] Result<void> write_durably(FileSystem& files, int fd, BytesView bytes, std::uint64_t offset,
                                          std::string_view point, std::string_view what);
 
@@ -188,12 +190,13 @@ void write_in_place(int fd);
 /// Lists the numeric file names in a folder in ascending order, and skips all other names.
 [[nodiscard]] Result<std::vector<std::uint64_t>> list_numbers(int folder, std::string_view what);
 
-/// Preallocates file space in chunks. It remembers only what this process reserved; reserving twice is harmless.
+/// Preallocates file space in chunks. It does not know what other processes have reserved, but reserving a range twice
+/// is harmless.
 class Reservation {
 public:
     enum class FileSize {
         stays,  ///< the reserved space is invisible to readers
-        grows,  ///< syncs need not update the size, so a small round takes 76 us instead of 112 us
+        grows,  ///< the file size includes the reserved space, which speeds up a small sync from 112 us to 76 us
     };
     Reservation() = default;
     explicit Reservation(FileSize size) : size_{size} {}
@@ -215,7 +218,7 @@ struct FileIdentity {
 
 [[nodiscard]] Result<FileIdentity> identity_of(int fd, std::string_view what);
 
-/// Compares the creation times only if both are known.
+/// Returns true if both identities refer to the same file. The creation times are compared only if both are known.
 [[nodiscard]] bool same_file(const FileIdentity& left, const FileIdentity& right);
 
 }  // namespace anel

@@ -25,9 +25,9 @@ struct Unfit {
     long magic;
     const char* name;
 };
-/// File systems that do not share mapped pages between all their mounts, or that lie about fsync. The numbers come from
-/// linux/magic.h or the file system's source. virtiofs identifies itself as fuse, and fakeowner is used by Docker
-/// Desktop.
+/// Unsupported file systems. They either do not keep memory-mapped files consistent across mounts, or do not guarantee
+/// durability after fsync. The numbers come from linux/magic.h or the file system's source. virtiofs identifies itself
+/// as fuse, and fakeowner is used by Docker Desktop.
 constexpr Unfit unfit[] = {
     {0x6969, "nfs"},          {0xff534d42, "cifs"},   {0xfe534d42, "smb2"},      {0x517b, "smb"},
     {0x65735546, "fuse"},     {0x01021997, "9p"},     {0x6a656a63, "fakeowner"}, {0x00c36400, "ceph"},
@@ -36,7 +36,7 @@ constexpr Unfit unfit[] = {
     {0x20030528, "orangefs"}, {0x786f4256, "vboxsf"}, {0xbacbacbc, "vmhgfs"},
 };
 
-/// Returns null if the type is not on the list.
+/// Returns the name of an unsupported file system type, or null for any other type.
 const char* unfit_name(long magic) {
     const auto* found = std::ranges::find(unfit, static_cast<long>(magic & 0xffffffffL), &Unfit::magic);
     return found == std::end(unfit) ? nullptr : found->name;
@@ -48,8 +48,8 @@ Result<Descriptor> open_folder(int parent, const char* name) {
     return Descriptor{fd};
 }
 
-/// No part of a ledger may be a separate mount. Files cannot move between mounts, so a mounted output.txt could never
-/// be rotated. Also, nodes that mount different parts would see different ledgers.
+/// Rejects a ledger file or subfolder that is a mount point. Files cannot move between mounts, so a mounted output.txt
+/// could never be rotated. Also, nodes that mount different parts would see different ledgers.
 ///
 /// Symbolic links and special files are rejected too, because they would redirect the node's writes.
 Result<void> check_part(const Folders& folders, const std::filesystem::path& part) {
@@ -58,7 +58,7 @@ Result<void> check_part(const Folders& folders, const std::filesystem::path& par
         return unusable(fmt::format("{} is a separate mount, but a ledger must be on one mount", part.string()),
                         fmt::format("mount the whole folder {} instead", folders.path.string()));
     }
-    std::error_code problem;  // a missing or unreadable part is reported when it is needed
+    std::error_code problem;  // ignored, because the code that opens the file reports any error
     const auto status = std::filesystem::symlink_status(reached, problem);
     if (!std::filesystem::exists(status) || is_regular_file(status) || is_directory(status)) return {};
     return unusable(fmt::format("{} is {}, but a ledger may contain only regular files and folders", part.string(),

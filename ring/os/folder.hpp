@@ -31,8 +31,8 @@ struct Folders {
 /// Whether a file or folder is a mount point, including a bind mount from the same disk. Always false before Linux 5.8.
 [[nodiscard]] bool is_mount(int folder, const std::string& name);
 
-/// Whether the path is on a file system that another kernel may write to, so that our view may be stale. 9p is not
-/// detected, because it reports the host's file system type.
+/// Whether the path is on a network or VM share, where cached data may be stale because another machine can write to
+/// it. 9p is not detected, because it reports the host's file system type.
 [[nodiscard]] bool is_on_share(const std::filesystem::path& path);
 
 /// Fails with `unsupported` if a later release wrote this folder. Call this before modifying a folder.
@@ -56,12 +56,12 @@ struct Folders {
 /// Opens `.anel` and its existing subfolders. Returns false if `.anel` does not exist.
 [[nodiscard]] Result<bool> open_inner_folders(Folders& folders);
 
-/// Invalidates the new ledger of an interrupted repair by durably removing its file `ledger`. A node does this before
-/// it continues the old ledger, so that nobody later mistakes the new one for the current one.
+/// Invalidates the partial ledger left by an interrupted repair, by durably deleting `.anel.new/ledger`. A node calls
+/// this before writing to the old ledger again, so that the partial ledger is never mistaken for the current one.
 [[nodiscard]] Result<void> void_unfinished_ledger(FileSystem& files, const Folders& folders);
 
-/// Tests the features that the ledger needs: hard links, shared mappings, preallocation and fsync. A full disk is
-/// inconclusive, so it is not an error here.
+/// Tests the features that the ledger needs: hard links, shared mappings, preallocation and fsync. If the disk is too
+/// full to run the tests, returns success.
 [[nodiscard]] Result<void> try_file_system(FileSystem& files, const Folders& folders);
 
 }  // namespace anel

@@ -25,7 +25,7 @@ std::uint64_t number_on_host(const char* map, std::uint64_t number) {
 std::uint64_t user_on_host() { return number_on_host("/proc/self/uid_map", ::geteuid()); }
 bool has_own_numbers() { return user_on_host() != ::geteuid(); }
 
-/// In a container with its own user ids, every user of the host that is not mapped appears as 65534.
+/// Whether the file's owner is a host user that has no uid in this container. The kernel reports such users as 65534.
 bool is_nobody(const struct stat& status) { return has_own_numbers() && status.st_uid == 65534; }
 bool is_ours(const struct stat& status) { return status.st_uid == ::geteuid() && !is_nobody(status); }
 
@@ -42,7 +42,7 @@ struct Part {
     struct stat status{};
 };
 
-/// Returns the first part of the ledger that this process lacks permission to write, starting with the folder itself.
+/// Returns the first file or folder of the ledger that this process cannot write to. The data folder is checked first.
 std::optional<Part> closed_part(const std::filesystem::path& folder) {
     std::vector<std::filesystem::path> paths{folder, folder / "output.txt", folder / ".anel"};
     std::error_code ignored;  // if a folder cannot be listed, the check below reports that folder

@@ -5,8 +5,8 @@
 
 namespace anel {
 
-/// Rewrites a system call error, with a hint, if the cause is a folder that is not writable, is mounted read-only, or
-/// is on a full disk.
+/// Returns a clearer error, with a hint, if `error_number` indicates missing permissions, a read-only mount or a full
+/// disk. Otherwise, returns `error` unchanged.
 [[nodiscard]] Error explain(const Folders& folders, Error error, int error_number);
 
 }  // namespace anel

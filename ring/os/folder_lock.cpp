@@ -22,7 +22,8 @@ std::set<std::uint64_t> holders_of(int fd) {
     const std::string file =
         fmt::format("{:02x}:{:02x}:{}", ::major(status->device), ::minor(status->device), status->inode);
     std::ifstream locks{"/proc/locks"};
-    // "1: FLOCK  ADVISORY  READ 4711 08:01:131090 0 EOF"; the id is 0 for a process in another container.
+    // A line looks like "1: FLOCK  ADVISORY  READ 4711 08:01:131090 0 EOF". The process id (4711 here) is 0 if the
+    // process is in another container.
     for (std::string line; std::getline(locks, line);) {
         std::istringstream fields{line};
         std::string number, kind, advisory, access, where;
@@ -48,7 +49,8 @@ Result<void> share_folder_lock(int fd, const Folders& folders) {
             fmt::format("anel repair or migrate is running in {} ({})", folders.path.string(), describe_holders(fd)),
             "try again when it has finished; if another program has locked the folder, stop that program");
     }
-    return {};  // a file system without locks is safe too, because repairs refuse to run on it
+    // It is safe to continue if the file system does not support locks, because a repair refuses to run there.
+    return {};
 }
 
 Result<void> take_folder_lock_alone(int fd, const Folders& folders) {

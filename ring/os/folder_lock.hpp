@@ -2,8 +2,8 @@
 // repair holds an exclusive lock.
 //
 // Locking never blocks. On a conflict, the error identifies the holder. The kernel releases the lock when its process
-// exits for any reason, but a paused process keeps it. `anel repair --adopt` relies on this, because a surviving node
-// would write its next round where the new ledger begins.
+// exits for any reason, but a paused process keeps it. This matters for `anel repair --adopt`: a paused node that
+// resumed after the repair would overwrite the new ledger's first messages.
 #pragma once
 
 #include "ring/os/folder.hpp"

@@ -17,7 +17,7 @@ namespace anel {
 enum class LogLevel { debug, info, warning, error };
 
 /// Formats and writes one line, unless its level is disabled. Thread-safe. If standard error is not being read, lines
-/// are queued and then dropped (log_writer.hpp).
+/// are queued, and are dropped once the queue is full (log_writer.hpp).
 void write_log(LogLevel level, fmt::string_view format, fmt::format_args arguments);
 
 template <class... Args>
@@ -38,7 +38,7 @@ void log_error(fmt::format_string<Args...> format, Args&&... args) {
 }
 
 /// Sends the log to standard error.
-/// @param level  the minimum level, spelled as in ANEL_LOG_LEVEL
+/// @param level  the minimum level to log: "debug", "info", "warn" or "error"
 void start_log(const std::string& level);
 
 /// Adds the node's id to every log line. Safe to call while other threads are logging.

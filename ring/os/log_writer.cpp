@@ -26,7 +26,8 @@ void write_line(int descriptor, std::string_view line) {
 
 LogWriter::LogWriter(int descriptor, std::function<void(std::uint64_t)> report_dropped)
     : descriptor_{descriptor}, report_dropped_{std::move(report_dropped)} {
-    // The thread inherits this mask. It must not receive signals that the program wants to handle.
+    // Block all signals while starting the thread. It inherits the mask, and so cannot intercept signals meant for the
+    // main thread.
     sigset_t all;
     sigset_t before;
     sigfillset(&all);
@@ -55,7 +56,8 @@ void LogWriter::write(std::string line) {
 void LogWriter::finish(std::string last_line) {
     std::unique_lock lock{mutex_};
     const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds{5};
-    changed_.wait_until(lock, deadline, [this] { return is_idle(); });  // so that a report of dropped lines comes first
+    // Drain the queue first, so that any warning about dropped lines is printed before `last_line`.
+    changed_.wait_until(lock, deadline, [this] { return is_idle(); });
     push(std::move(last_line));
     changed_.wait_until(lock, deadline, [this] { return is_idle(); });
 }

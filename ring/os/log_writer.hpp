@@ -21,8 +21,8 @@ public:
     LogWriter(int descriptor, std::function<void(std::uint64_t)> report_dropped);
     ~LogWriter() = delete;
 
-    /// Queues a line, or drops it if the backlog is full. If there is no backlog, this waits up to 20 ms for the write,
-    /// so a crash normally loses no line.
+    /// Queues a line, or drops it if the backlog is full. If there is no backlog, waits up to 20 ms for the line to be
+    /// written, so that it is not lost if the process then crashes.
     void write(std::string line);
     /// Writes the backlog and then the last line, which may be empty. Gives up after 5 s.
     void finish(std::string last_line);

@@ -14,7 +14,7 @@
 namespace anel {
 namespace {
 
-/// The jump target for a store that faults on this thread.
+/// Where the SIGBUS handler jumps to if a write to the mapped page fails on this thread.
 thread_local sigjmp_buf* refused = nullptr;
 
 // Async-signal-safe calls only.
@@ -57,8 +57,8 @@ Result<MappedPage> MappedPage::map(int fd, bool writable, std::string_view what)
     void* at = nullptr;
     const auto make = [&] {
         at = ::mmap(nullptr, bytes, writable ? PROT_READ | PROT_WRITE : PROT_READ, MAP_SHARED, fd, 0);
-        // Uncached network shares do not support MAP_SHARED. A private mapping is enough for readers, which remap the
-        // page repeatedly there.
+        // Uncached network shares do not support MAP_SHARED. A private mapping is enough for readers, because on such
+        // shares they remap the page to see updates.
         if (at == MAP_FAILED && errno == ENODEV && !writable)
             at = ::mmap(nullptr, bytes, PROT_READ, MAP_PRIVATE, fd, 0);
         return reinterpret_cast<std::intptr_t>(at);

@@ -1,4 +1,4 @@
-// A page of 64-bit counters at the start of a file, shared by all processes on this kernel.
+// A memory-mapped page of 64-bit counters at the start of a file, shared by all processes on this machine.
 #pragma once
 
 #include <cstddef>
@@ -10,9 +10,9 @@
 
 namespace anel {
 
-/// A store needs a free block on copy-on-write file systems, such as btrfs or any other that shares blocks with a
-/// snapshot or clone. If the disk is full, the kernel raises SIGBUS. This class converts the signal to `disk_full` and
-/// leaves the counter unchanged.
+/// Writing a counter can require a new disk block if the file system uses copy-on-write, as btrfs does, or if the file
+/// shares blocks with a snapshot or clone. If the disk is full, the kernel raises SIGBUS. This class converts the
+/// signal to `disk_full` and leaves the counter unchanged.
 ///
 /// SIGBUS is also raised if the file was truncated or its disk failed. In that case, the process prints the reason and
 /// exits with the status for `modified_externally`.

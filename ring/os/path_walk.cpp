@@ -48,7 +48,8 @@ Account Account::of(uid_t uid, gid_t gid) {
 }
 
 bool is_writable_by_others(const struct stat& folder) {
-    // If the folder has an ACL, its group bits limit all ACL entries. Check them even if the owning group is trusted.
+    // Treat any group-writable folder as unsafe, even if its group is trusted. With an ACL, the group write bit can
+    // mean that some other user has write access.
     return is_other_user(folder.st_uid) || (folder.st_mode & (S_IWGRP | S_IWOTH)) != 0;
 }
 
@@ -79,7 +80,7 @@ void PathWalk::step(const std::filesystem::path& name) {
     Descriptor next{::openat(file_.get(), name.c_str(), O_PATH | O_NOFOLLOW | O_CLOEXEC)};
     struct stat status{};
     if (!next.valid() || ::fstat(next.get(), &status) != 0) error_ = errno;
-    // In a sticky folder such as /tmp, only the owners of the folder and of the entry can replace it.
+    // In a folder with the sticky bit, such as /tmp, an entry can be replaced only by its owner or the folder's owner.
     const bool is_stuck = (status_.st_mode & S_ISVTX) != 0 && error_ == 0 && !is_other_user(status.st_uid) &&
                           !is_other_user(status_.st_uid);
     if (is_writable_by_others(status_) && !is_stuck) is_redirectable_ = true;
@@ -116,7 +117,7 @@ void PathWalk::move_to(Descriptor file) {
 /// @param access  S_IROTH or S_IXOTH
 bool PathWalk::may_link_owners(mode_t access) const {
     return std::ranges::all_of(link_owners_, [&](const Account& user) {
-        if (user.uid == status_.st_uid) return true;  // the owner could change the mode
+        if (user.uid == status_.st_uid) return true;  // the owner can always gain access with chmod
         const bool is_member = std::ranges::count(user.groups, status_.st_gid) > 0;
         return (status_.st_mode & (is_member ? access << 3U : access)) != 0 && !has_access_list(file_.get());
     });

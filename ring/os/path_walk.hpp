@@ -21,26 +21,27 @@ struct Account {
 /// The group `nogroup`, which owns no files.
 inline constexpr gid_t no_group = 65534;
 
-/// Whether a user other than root and this process may create names in this folder.
+/// Whether anyone other than root and the current user can create files in this folder.
 [[nodiscard]] bool is_writable_by_others(const struct stat& folder);
 
-/// Each component is opened relative to the previous descriptor, so the results apply to file() despite concurrent
-/// renames.
+/// Each path component is opened relative to its parent's descriptor. A concurrent rename therefore cannot swap in a
+/// different file after it has been checked.
 class PathWalk {
 public:
     explicit PathWalk(const std::filesystem::path& path);
-    /// Continues with another name in the same parent folder.
+    /// Moves to the entry `name` in the current file's parent folder.
     void go_to_sibling(const std::filesystem::path& name);
 
     /// 0, or the errno of the step that failed.
     [[nodiscard]] int error() const { return error_; }
-    /// Opened with O_PATH. After an error it is the last folder that was reached.
+    /// Returns an O_PATH descriptor for the resolved file or, after an error, for the last folder that was reached.
     [[nodiscard]] int file() const { return file_.get(); }
     [[nodiscard]] const struct stat& status() const { return status_; }
     /// The owners of the links that were followed, except for root and this process's user. For a hard link, the owner
     /// of the containing folder is used.
     [[nodiscard]] const std::vector<Account>& link_owners() const { return link_owners_; }
-    /// Whether every link owner could follow their link and read file(), judging only by owner, group and mode.
+    /// Whether every user in link_owners() could reach and read file() with their own permissions. Only the owner,
+    /// group and mode bits can grant this access.
     [[nodiscard]] bool may_link_owners_read() const;
     /// Whether another user could make the path lead somewhere else.
     [[nodiscard]] bool is_redirectable() const { return is_redirectable_; }

@@ -27,7 +27,8 @@ std::string line_that_begins(const std::string& path, const std::string& prefix)
 
 /// Returns the comma-separated mount options of the folder's file system, or an empty string if they are unknown.
 std::string mount_options(const std::filesystem::path& folder) {
-    // Use the mount id, which works through links and bind mounts, and even if files report a different device number.
+    // Look up the mount by its id. Matching by path fails with symlinks and bind mounts, and a file's device number can
+    // differ from that of its mount.
     const Descriptor opened{::open(folder.c_str(), O_PATH | O_CLOEXEC)};
     const auto id = line_that_begins(fmt::format("/proc/self/fdinfo/{}", opened.get()), "mnt_id:");
     if (id.empty()) return {};
@@ -79,8 +80,8 @@ std::string power_cut_risk(const std::filesystem::path& folder) {
     if (!line_that_begins(fmt::format("/proc/fs/ext4/{}/options", device), "nobarrier").empty()) {
         return risk("with nobarrier as its default", "-o ^nobarrier");
     }
-    // Only root can read the feature flags, but fast_commit shows up in the statistics: "fc stats: 3 commits 1
-    // ineligible".
+    // Only root can read ext4's feature flags, so detect fast_commit from its statistics instead. They look like "fc
+    // stats: 3 commits 1 ineligible".
     std::uint64_t fast = 0;
     std::uint64_t slow = 0;
     std::ifstream{fmt::format("/proc/fs/ext4/{}/fc_info", device)} >> word >> word >> fast >> word >> slow;

@@ -50,8 +50,8 @@ Credentials own_credentials() {
 }
 
 /// Sets this thread's effective ids. setfsuid() is not enough, because access to some /proc files depends on the
-/// effective ids. The real id is unchanged, so the owner cannot trace or signal the process. We use raw system calls
-/// because glibc's wrappers affect all threads.
+/// effective ids. The real uid is unchanged, so the user that we switch to cannot trace or signal this process. We use
+/// raw system calls because glibc's wrappers affect all threads.
 /// @return 0, or the errno of the first step that failed
 int take(Credentials wanted) {
 #ifdef SYS_setresuid32
@@ -61,7 +61,7 @@ int take(Credentials wanted) {
 #endif
     int error = 0;
     const auto check = [&](long result) { error = error == 0 && result != 0 ? errno : error; };
-    int death_signal = 0;  // changing ids clears this setting
+    int death_signal = 0;  // saved and restored, because changing ids clears the parent-death signal
     ::prctl(PR_GET_PDEATHSIG, &death_signal);
     auto all = wanted.capabilities;
     for (auto& word : all) word.effective = word.permitted;
@@ -84,13 +84,14 @@ struct Place {
     bool is_target = false;
     bool is_guarded = false;  ///< another user can modify the folder or its path
     uid_t user = 0;           ///< the owner of the data folder
-    /// The open folder, or invalid until it exists. If the folder is replaced, the same descriptor number is reused.
+    /// A descriptor for the folder, which is invalid if the folder does not exist yet. If the folder is replaced, the
+    /// same descriptor number is reused.
     Descriptor pinned{};
 };
 
 struct Guard {
     Credentials caller;
-    std::optional<Credentials> owner{};  ///< unset if the process keeps its ids
+    std::optional<Credentials> owner{};  ///< the data folder's owner; unset if we did not switch users
     std::list<Place> places{};
     std::mutex pinning{};
 };
@@ -130,7 +131,7 @@ std::string below(const Place& place, std::string_view path) {
     return begin == path.npos ? "." : std::string{path.substr(begin)};
 }
 
-/// Returns the status of the entry that determines a data folder's owner: `.anel`, or otherwise the folder itself.
+/// Determines who owns a data folder. Returns the status of `.anel` if it exists, and of the data folder otherwise.
 struct stat owner_of(const PathWalk& folder) {
     struct stat status{};
     if (folder.error() != 0) {
@@ -145,7 +146,8 @@ struct stat owner_of(const PathWalk& folder) {
     return ledger_owner(anel.get()) || is_user_below_root ? status : folder.status();
 }
 
-/// Another user's link may point only to files that the same user owns.
+/// Fails if the path goes through a link that another user owns, unless that user also owns the destination. This stops
+/// users from redirecting root to files that are not theirs.
 /// @param user  the user whose permissions will be used at the destination
 Result<void> check_links(const PathWalk& walk, const fs::path& path, std::optional<uid_t> user = std::nullopt) {
     for (const auto& [uid, gid, groups] : walk.link_owners()) {
@@ -162,8 +164,8 @@ bool is_same_folder(const struct stat& one, int other) {
     return ::fstat(other, &status) == 0 && status.st_dev == one.st_dev && status.st_ino == one.st_ino;
 }
 
-/// Returns a descriptor of the folder currently at this path, which a restore may have replaced. Returns -1 and sets
-/// errno on failure.
+/// Returns a descriptor for the folder, reopening it if it has been replaced, for example by a restore. Returns -1 and
+/// sets errno on failure.
 int pin(Place& place) {
     const std::lock_guard lock{guard->pinning};
     const auto is_pinned = [&] {
@@ -193,17 +195,21 @@ void add_place(const PathWalk& walk, Place place) {
     guard->places.insert(place.is_target ? guard->places.end() : guard->places.begin(), std::move(place));
 }
 
-/// Returns nullopt if the process can neither switch to these ids nor write that user's files.
+/// Returns the credentials for acting as the folder's owner. If we cannot switch to that user, fails if our privileges
+/// would let us write the user's files anyway, and returns nullopt otherwise.
 Result<std::optional<Credentials>> credentials_for(const struct stat& owned, const fs::path& folder) {
-    // Do not switch to the root group, which a folder often keeps after `chown USER`.
+    // Never switch to the root group. A folder often still belongs to that group, because `chown USER` changes only the
+    // owner.
     Credentials owner{Account::of(owned.st_uid, owned.st_gid == 0 ? no_group : owned.st_gid),
                       guard->caller.capabilities};
-    // These capabilities grant no file access. They let a node bind ports below 1024, and let commands use ext4's
-    // reserved blocks.
+    // Keep only two capabilities, neither of which grants access to files. They let a node bind ports below 1024, and
+    // let commands use ext4's reserved blocks.
     owner.capabilities[0].effective &= CAP_TO_MASK(CAP_NET_BIND_SERVICE) | CAP_TO_MASK(CAP_SYS_RESOURCE);
     owner.capabilities[1].effective = 0;
     const int error = take(owner);
-    static_cast<void>(take(guard->caller));  // restore our ids; a step can only fail here if it also failed above
+    // Switch back to our own ids. Errors can be ignored, because a step fails here only if it also failed above and so
+    // changed nothing.
+    static_cast<void>(take(guard->caller));
     if (error == 0) return owner;
     // EINVAL means that the user is not mapped in this namespace, so our capabilities do not apply to their files.
     if (error == EINVAL || !guard->caller.has(CAP_DAC_OVERRIDE)) return std::nullopt;
@@ -224,7 +230,7 @@ int open_without_links(int folder, std::string_view name, int flags, mode_t mode
     while (true) {
         const int fd = ::openat(folder, std::string{name}.c_str(), flags | O_NOFOLLOW | O_NONBLOCK, mode);
         if (fd >= 0 || errno != EWOULDBLOCK || (flags & O_NONBLOCK) != 0) return fd;
-        env().sleep(std::chrono::milliseconds{1});  // a node holds a lease; see FileSystem::has_alone()
+        env().sleep(std::chrono::milliseconds{1});  // wait for FileSystem::has_alone() to release its lease
     }
 }
 
@@ -275,7 +281,9 @@ Result<void> add_target_folder(const fs::path& folder) {
     const AsCaller caller;
     const PathWalk walk{folder};
     ANEL_TRY(check_links(walk, folder));
-    add_to_umask(S_IWGRP | S_IWOTH);  // copied files inherit a mode that the data folder's owner controls
+    // Copies get the mode of their source files, which the data folder's owner controls. Do not let that user make the
+    // copies writable by others.
+    add_to_umask(S_IWGRP | S_IWOTH);
     add_place(walk, {.name = name_of_place(folder), .is_target = true});
     return {};
 }

@@ -1,11 +1,12 @@
 // Prevents the owner of a data folder from gaining privileges through commands that root runs (docs/decisions/0058).
 //
-// A privileged process that enters a data folder switches to the ids of the folder's owner. A thread regains the
-// caller's permissions only within an AsCaller scope. Symbolic links are never followed in folders that other users can
-// modify.
+// When a privileged process opens a data folder, it switches to the user who owns that folder (the "owner"). A thread
+// regains the permissions of the user who ran the command (the "caller") only within an AsCaller scope. Symbolic links
+// are never followed in folders that other users can modify.
 //
 // For example, root runs `anel backup /var/lib/anel /backups/monday`. The process becomes the user `anel` when it opens
-// the ledger. Each file of the backup is created as root, and filled through its descriptor.
+// the ledger. It switches back to root only to create each backup file, and then writes to the open descriptor as
+// `anel`.
 //
 // None of this applies in an unprivileged process, or without a PrivilegeGuard.
 #pragma once
@@ -31,15 +32,16 @@ public:
 /// Switches to the ids of the ledger's owner, or of the folder's owner if there is no ledger. This affects only the
 /// calling thread and threads that it starts later, so no other thread may be using files. The folder need not exist.
 ///
-/// Opening a data folder does this automatically, so call it only to use the path earlier. Fails with `folder_unusable`
-/// if the path contains another user's link, the ids cannot be switched, or another folder was already entered.
+/// Opening a data folder calls this automatically. Call it yourself only if you need to access the path before then.
+/// Fails with `folder_unusable` if the path contains another user's link, the ids cannot be switched, or another folder
+/// was already entered.
 [[nodiscard]] Result<void> enter_data_folder(const std::filesystem::path& folder);
 [[nodiscard]] bool is_in_data_folder();
 /// Reverts enter_data_folder().
 void leave_data_folder();
 
-/// Registers a folder outside the data folder that a command writes with the caller's permissions. The folder need not
-/// exist. Fails with `folder_unusable` if the path contains another user's link.
+/// Registers a target folder, such as a backup destination, which the command writes to with the caller's permissions.
+/// The folder need not exist. Fails with `folder_unusable` if the path contains another user's link.
 [[nodiscard]] Result<void> add_target_folder(const std::filesystem::path& folder);
 /// Like add_target_folder(), for a single file that may be a link. Returns the resolved path.
 [[nodiscard]] Result<std::filesystem::path> add_target_file(const std::filesystem::path& file);
@@ -58,14 +60,16 @@ protected:
 private:
     bool was_caller_;
 };
-/// Use this for files that the caller specified. Never open anything in the data folder in this scope.
+/// Switches to the user who ran the command, in order to access files that they specified. Never open anything in the
+/// data folder in this scope.
 struct AsCaller : PermissionScope {
     AsCaller() : PermissionScope{Of::caller} {}
 };
 struct AsOwner : PermissionScope {
     AsOwner() : PermissionScope{Of::owner} {}
 };
-/// Uses the caller's permissions for a target folder, and otherwise the owner's.
+/// Acts as the user who ran the command if `folder` was registered with add_target_folder(), and as the data folder's
+/// owner otherwise.
 struct PermissionsFor : PermissionScope {
     explicit PermissionsFor(const std::filesystem::path& folder);
 };
@@ -83,22 +87,23 @@ struct PermissionsFor : PermissionScope {
     return work();
 }
 
-/// Rewrites a path inside the data folder or a target to go through that folder's descriptor. This is needed because
-/// the owner may be unable to traverse the parent folders, or may be able to replace them. Other paths are returned
-/// unchanged. open_at() and status_at() do this automatically.
+/// Converts a path inside the data folder or a target folder to /proc/self/fd/N/..., where N is that folder's
+/// descriptor. This bypasses the parent folders, which the data folder's owner might be unable to access, or might
+/// maliciously replace. Other paths are returned unchanged. open_at() and status_at() do this automatically.
 [[nodiscard]] std::filesystem::path reachable(const std::filesystem::path& path);
 
-/// The openat() wrapper behind open_at(). If other users can modify a registered folder, this function neither follows
-/// links inside a folder nor blocks on pipes.
+/// The openat() wrapper behind open_at(). If other users can modify the data folder or a target folder, it refuses to
+/// follow symlinks inside folders, and does not block on named pipes.
 [[nodiscard]] int open_guarded(int folder, const char* name, int flags, mode_t mode);
-/// Wraps mkdir(). If other users can modify a registered folder, another user's link in the path may point only to that
-/// user's files.
+/// Wraps mkdir(). If other users can modify the data folder or a target folder, it follows another user's symlink only
+/// if that user also owns the destination.
 [[nodiscard]] int mkdir_guarded(const std::filesystem::path& path, mode_t mode);
 /// Whether open_guarded() refuses links.
 [[nodiscard]] bool refuses_links();
 
-/// Returns the folder's uid if it contains a ledger owned by the same user. The owner of a data folder can rename any
-/// subfolder to `.anel`, but cannot put another user's ledger into it.
+/// Returns the folder's owner, provided that the same user owns a `ledger` file in it. The file proves that this is a
+/// real ledger folder: an attacker could rename someone else's folder to `.anel`, but could not create a file that
+/// belongs to that user.
 [[nodiscard]] std::optional<uid_t> ledger_owner(int folder);
 
 /// Tightens the umask so that users who cannot read the output cannot read new files either. Use this in commands that

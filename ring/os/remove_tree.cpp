@@ -26,7 +26,8 @@ Result<void> remove_entry(int parent, const std::filesystem::path& path, Removal
         if (removal == Removal::ledgers_only)
             removal = ledger_owner(folder.get()) ? Removal::everything : Removal::empty_folders;
         auto names = ANEL_TRY(list_names(folder.get(), path.native()));
-        // Delete the ledger file last, so that a second attempt still recognises the folder.
+        // Delete the `ledger` file last, so that if we are interrupted, a retry still recognizes this as a ledger
+        // folder.
         std::ranges::partition(names, [](const auto& one) { return one != "ledger"; });
         for (const auto& one : names) ANEL_TRY(remove_entry(folder.get(), path / one, removal));
     } else if (removal == Removal::empty_folders) {

@@ -10,8 +10,9 @@ namespace anel {
 
 /// Recursively deletes `parent`/`name`, if it exists.
 ///
-/// Any user who can write `parent` can rename an entry to `name`. A privileged process that is not acting as that user
-/// therefore deletes a folder only if it contains a ledger or no files. Otherwise it fails with ENOTEMPTY.
+/// A user who can write to `parent` could trick root into deleting an unrelated folder by renaming it to `name`. When
+/// that is possible, a privileged process deletes the folder only if it contains a ledger or contains no files.
+/// Otherwise it fails with ENOTEMPTY.
 [[nodiscard]] Result<void> remove_tree(const std::filesystem::path& parent, const std::string& name);
 
 }  // namespace anel

@@ -23,7 +23,8 @@ inline constexpr auto unknown_address = "-";
     constexpr std::string_view prefix = "::ffff:";
     return numeric_host.substr(numeric_host.starts_with(prefix) ? prefix.size() : 0);
 }
-/// Returns this machine's address on its first network, preferring IPv4. Returns 127.0.0.1 if there is no network.
+/// Returns the address of the first active non-loopback interface, preferring IPv4. Returns 127.0.0.1 if there is no
+/// network.
 [[nodiscard]] std::string address_in_network();
 /// Whether this is a wildcard address, which is valid for listening but not for connecting.
 [[nodiscard]] bool is_any_host(const std::string& host);

@@ -6,8 +6,8 @@
 namespace anel {
 namespace {
 
-/// Builds a rejection with the request's client id and first sequence. It is empty if the request has no client id, or
-/// if the core will reject the request anyway.
+/// Builds a rejection with the request's client id and first sequence. These fields stay empty if the request has no
+/// client id or could not be decoded.
 Reject addressed_to_sender(const std::optional<ClientRequest>& request) {
     if (!request) return {};
     return std::visit(

@@ -21,11 +21,12 @@ struct KnownClient {
 struct ClientKeys {
     bool needed = false;                         ///< authentication is enabled, so every client needs a key
     std::map<std::string, KnownClient> clients;  ///< keyed by public key
-    /// The key pair that identifies all nodes to clients. Unset if authentication is off or the pair could not be read.
+    /// The server key pair, which all nodes share and use to authenticate themselves to clients. Unset if
+    /// authentication is off or the pair could not be read.
     std::optional<KeyPair> own;
-    bool certain = true;   ///< if false, changes may go unnoticed, so reload the keys soon
+    bool certain = true;   ///< false if we may not be notified of key changes, and must poll for them
     bool complete = true;  ///< if false, some files were unreadable, so an unknown key may be valid
-    /// The public status keys, which let anyone with read access to a node's folder query the status.
+    /// Public keys that allow only status requests. Anyone who can read a node's data folder can use its status key.
     std::set<std::string> status_keys{};
     /// The time at which these keys expire in a replicated ring. The node then rejects all clients, because the keys
     /// may be stale.

@@ -6,8 +6,8 @@ namespace anel {
 namespace {
 
 constexpr int messages_per_cycle = 256;
-/// Allow two connections per node, one for control messages and one for its status page, plus 32 for handshakes in
-/// progress.
+/// Each node needs two connections: one to send control messages and one to fetch metrics. Allow 32 more for handshakes
+/// in progress.
 constexpr std::size_t connections_max = 2 * limits::nodes_max + 32;
 
 }  // namespace
@@ -36,7 +36,7 @@ void ControlPort::receive(std::vector<Input>& inputs) {
         }
         ++counters_.received;
         if (auto* envelope = std::get_if<ControlEnvelope>(&*frame)) {
-            // Drop messages for another incarnation, which were meant for a node that previously had this address.
+            // Drop messages that were meant for an earlier process at this address.
             if (envelope->to != incarnation_ || envelope->from == self_) continue;
             inputs.push_back(ControlArrived{envelope->from, envelope->incarnation, std::move(envelope->message)});
         } else if (const auto* ask = std::get_if<AskMetrics>(&*frame)) {

@@ -1,4 +1,4 @@
-// The ROUTER socket for other nodes.
+// The ROUTER socket that receives control messages from other nodes.
 #pragma once
 
 #include <string>

@@ -7,8 +7,8 @@
 namespace anel {
 namespace {
 
-/// libzmq's receive buffers have this size, and small messages point into them. Holding on to a small message would pin
-/// its whole buffer.
+/// libzmq's receive buffers have this size, and small messages point into them. We copy small messages, because keeping
+/// a reference to one would keep its whole buffer allocated.
 constexpr std::size_t receive_buffer_bytes = 8192;
 
 /// A message may have millions of frames. Reading them in one call would stall the node for seconds.
@@ -22,16 +22,17 @@ const char* property_of(const zmq::message_t& message, const char* name, const c
     return text == nullptr ? if_absent : text;
 }
 
-/// The blob either owns the message or copies its bytes.
+/// Converts a message to a Blob. Small messages are copied, and large ones are moved.
 Blob to_blob(zmq::message_t&& message) {
     const BytesView view{static_cast<const std::byte*>(message.data()), message.size()};
     if (message.size() < receive_buffer_bytes) return Blob::copy(view);
-    // The bytes of a large message are outside the message object, so they do not move with it.
+    // `view` stays valid after the move, because a large message stores its bytes on the heap.
     auto owner = std::make_shared<zmq::message_t>(std::move(message));
     return {std::move(owner), view};
 }
 
-/// libzmq releases its reference on its own thread once the bytes are sent.
+/// Creates a message that shares a large blob's bytes instead of copying them. libzmq's I/O thread releases the
+/// reference after sending the message.
 zmq::message_t sharing_message(const Blob& blob) {
     if (blob.size() < receive_buffer_bytes) return to_message(blob.bytes());
     // libzmq takes a non-const pointer, but does not modify the data.
@@ -61,7 +62,7 @@ std::optional<Received> receive_frames(Socket& socket, std::size_t frames_max, s
             // Read ZMQ_SRCFD as the string property "__fd", because the numeric accessor is deprecated.
             received.descriptor = parse_number<int>(property_of(message, "__fd")).value_or(-1);
             if (lookup != Lookup::nothing) received.address = property_of(message, "Peer-Address", unknown_address);
-            // The ZAP handler has attached the key under this name.
+            // ZapHandler stores the peer's public key in the "User-Id" property.
             if (lookup == Lookup::address_and_key) received.key = property_of(message, "User-Id");
         }
         bytes += message.size();

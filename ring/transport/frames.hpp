@@ -52,8 +52,8 @@ inline constexpr std::size_t envelope_bytes_max = 512;
     const auto id = received.frames.front().text();
     return id.size() != 5 || id.front() != 0;
 }
-/// Extracts the sender and its request. The request is the frame after the routing id, or the frame after an envelope,
-/// which ends with an empty frame. Returns nullopt for any other layout.
+/// Extracts the sender and its request. The expected frames are [routing id, request] or [routing id, envelope...,
+/// empty frame, request]. Returns nullopt for any other layout.
 [[nodiscard]] std::optional<ClientArrived> request_of(Received&& received);
 
 /// Sends without blocking. Returns false if the queue is full or the ROUTER's peer has disconnected.

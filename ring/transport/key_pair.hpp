@@ -1,5 +1,5 @@
-// The keys that nodes use to authenticate each other. Each incarnation of a node generates a pair and publishes its
-// public key in the registry.
+// The keys that nodes use to authenticate each other. A node generates a new pair each time it starts, and publishes
+// the public key in the registry.
 #pragma once
 
 #include <zmq.h>

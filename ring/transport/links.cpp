@@ -44,7 +44,8 @@ Links::Links(zmq::context_t& context, Guard& guard, LinkOptions options)
 Links::~Links() = default;
 
 std::optional<std::uint16_t> Links::bind_to_any_port(Link& link, const std::string& own_host) {
-    // The peer connects to the address that we give it, so no other address needs to be bound.
+    // For "localhost", bind only the advertised address instead of both 127.0.0.1 and ::1, since the peer uses only
+    // that address.
     const auto& host = options_.bind_host == "localhost" ? own_host : options_.bind_host;
     const auto [first, last] = options_.ports;
     for (int attempt = first; attempt <= last; ++attempt) {
@@ -68,7 +69,7 @@ std::string Links::bind(LinkId id, const std::string& own_host) {
         links_[id] = std::move(link);
         return tcp_address(own_host, *port) + " " + options_.key.public_key;
     } catch (const zmq::error_t&) {
-        return {};  // no socket is available now; the core tries again
+        return {};  // the socket could not be created; the core will retry
     }
 }
 

@@ -1,4 +1,5 @@
-// This node's links, which are PAIR sockets. A link never reconnects, so it ends when its connection closes.
+// Manages links, the PAIR sockets that carry the token between neighboring nodes. A link never reconnects, so it ends
+// when its connection closes.
 #pragma once
 
 #include <cstdint>
@@ -62,7 +63,9 @@ private:
     zmq::context_t& context_;
     Guard& guard_;
     LinkOptions options_;
-    Mailbox<LinkId> left_;  ///< bound links whose peer disconnected. Declared before the links, whose ports write to it
+    /// Incoming links whose peer has disconnected. This is declared before `links_` so that it outlives the ports that
+    /// write to it.
+    Mailbox<LinkId> left_;
     bool some_left_ = false;
     std::map<LinkId, std::unique_ptr<Link>> links_;
     std::set<LinkId> dropped_;  ///< links that failed while sending or connecting. The next receive() reports them

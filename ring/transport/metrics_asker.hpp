@@ -17,8 +17,8 @@ namespace anel {
 [[nodiscard]] std::map<NodeId, std::string> ask_metrics(zmq::context_t& context, const KeyPair& key,
                                                         const Registrations& nodes, std::chrono::milliseconds timeout);
 
-/// Returns a timeout for ask_metrics(), derived from the token timeout. Connecting takes six round trips, and we assume
-/// that the token timeout covers at least twenty.
+/// Returns a timeout for ask_metrics(), derived from the token timeout. Half the token timeout is enough, because
+/// connecting takes six network round trips and we assume that the token timeout allows for at least twenty.
 [[nodiscard]] std::chrono::milliseconds metrics_timeout(std::chrono::milliseconds least, Duration token_timeout);
 
 }  // namespace anel

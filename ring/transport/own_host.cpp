@@ -14,7 +14,8 @@ constexpr Duration again_after = std::chrono::milliseconds{500};
 }  // namespace
 
 void OwnHost::found(const std::string& numeric) {
-    // Ignore an address of a different family or scope, because the ports are not bound to it.
+    // Ignore a change between IPv4 and IPv6, or between loopback and non-loopback, because the ports would not be
+    // listening on the new address.
     if (numeric.empty() || is_ipv6(numeric) != is_ipv6(numeric_) || is_loopback(numeric) != is_loopback(numeric_))
         return;
     numeric_ = numeric;

@@ -15,8 +15,8 @@ class OwnHost {
 public:
     /// @param name  the advertised name, or empty to use the machine's address
     /// @param numeric  the address at the time when the ports were bound
-    /// @param landmark  a numeric host. The local address on the route to this host is used, or the machine's first
-    ///     address if this is empty
+    /// @param landmark  the IP address of another host. If `name` is empty, we advertise the local address that is used
+    ///     to reach this host. If both are empty, we advertise the machine's first address
     OwnHost(std::string name, std::string numeric, std::string landmark = {})
         : name_{std::move(name)}, numeric_{std::move(numeric)}, landmark_{std::move(landmark)} {}
 
@@ -25,7 +25,7 @@ public:
     /// Starts resolving the name in the background, since that can take seconds. The link currently being set up still
     /// uses the old address. If that link fails, the next one uses the new address.
     void look_up(Instant now);
-    /// Applies the result of a lookup. An empty result means that the name did not resolve, and keeps the last address.
+    /// Applies the result of a lookup. If the lookup failed, `numeric` is empty and the previous address is kept.
     void found(const std::string& numeric);
 
     void watch(PollSet& set) { set.add(answers_->descriptor(), ready_); }
@@ -35,7 +35,7 @@ private:
     std::string name_;
     std::string numeric_;
     std::string landmark_;
-    // Shared with the threads, which may outlive this object: a look-up cannot be cancelled.
+    // A DNS lookup cannot be cancelled, so its thread may outlive this object and must share ownership of the mailbox.
     std::shared_ptr<Mailbox<std::string>> answers_ = std::make_shared<Mailbox<std::string>>();
     bool under_way_ = false;
     std::optional<Instant> last_;

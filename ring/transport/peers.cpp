@@ -42,7 +42,7 @@ void Peers::send(Peer& peer, Bytes bytes) {
         try {
             peer.line = std::make_unique<Line>(context_, std::move(*socket));
         } catch (const zmq::error_t&) {
-            return;  // no socket is available for the monitor now
+            return;  // the monitor's socket could not be created
         }
     }
     auto& line = *peer.line;
@@ -81,7 +81,7 @@ std::chrono::milliseconds Peers::read_events(Line& line, std::chrono::millisecon
         const auto took = Clock::now() - std::exchange(line.tries_since, Clock::now());
         if (std::exchange(line.is_up, false)) next = handshake_timeout_min;
         else if (happened->event == ConnectionEvent::closed &&
-                 took > timeout / 2)  // a late close indicates a timeout rather than a rejection
+                 took > timeout / 2)  // the handshake probably timed out, since a rejection would be quick
             next = std::min(2 * timeout, handshake_timeout_max);
     }
     return next;

@@ -19,9 +19,9 @@ namespace anel {
                                                     const KeyPair& own, std::chrono::milliseconds handshake_timeout,
                                                     Heartbeat heartbeat = {});
 
-/// The handshake timeout starts at one second and doubles each time it expires. It starts short because a peer that
-/// does not know our key yet does not respond, and we need to retry soon. It grows because handshakes take longer on
-/// slow links and overloaded machines.
+/// The handshake timeout starts at one second and doubles each time it expires. The initial timeout is short because a
+/// peer ignores us until it has learned our key, so we need to retry quickly. Doubling allows for slow networks and
+/// overloaded machines.
 class Peers {
 public:
     Peers(zmq::context_t& context, NodeId self, Incarnation incarnation, KeyPair key, Heartbeat heartbeat)
@@ -36,7 +36,7 @@ public:
     /// Processes connection events.
     void receive();
 
-    /// Sets how long queued messages may still be sent after the sockets are closed.
+    /// Sets how long libzmq keeps trying to deliver queued messages after the sockets are closed.
     void finish(std::chrono::milliseconds linger);
 
 private:
@@ -50,7 +50,7 @@ private:
         Socket socket;
         Monitor monitor;
         Clock::time_point tries_since = Clock::now();  ///< when the current connection attempt started
-        std::vector<Bytes> queued;  ///< duplicates of the messages queued in the socket while it connects
+        std::vector<Bytes> queued;  ///< messages sent while connecting, kept for resending if the socket is reopened
         bool is_up = false;
         bool has_events = false;
     };

@@ -1,4 +1,4 @@
-// Asks the kernel about routes. Nothing is sent.
+// Queries the kernel's routing table without sending any packets.
 #pragma once
 
 #include <optional>

@@ -69,8 +69,8 @@ void set_queues(zmq::socket_t& socket, int in, int out) {
     socket.set(zmq::sockopt::rcvhwm, in);
     socket.set(zmq::sockopt::sndhwm, out);
 }
-/// Accepts only peers whose keys the ZAP handler approves. Without an enforced domain, libzmq accepts everyone when no
-/// handler is running.
+/// Accepts only peers whose keys the ZAP handler approves. ZMQ_ZAP_ENFORCE_DOMAIN is needed because libzmq would
+/// otherwise accept all peers while no handler is running.
 void admit(zmq::socket_t& socket, const KeyPair& own, const char* whom) {
     socket.set(zmq::sockopt::curve_server, true);
     socket.set(zmq::sockopt::curve_secretkey, own.secret);
@@ -93,7 +93,7 @@ void set_heartbeat(zmq::socket_t& socket, Heartbeat heartbeat) {
 }
 /// Sets the options shared by all ROUTER ports.
 void make_port(zmq::socket_t& socket) {
-    // A message to a peer that is gone fails, instead of being dropped silently.
+    // Report an error when sending to a disconnected peer, instead of silently dropping the message.
     socket.set(zmq::sockopt::router_mandatory, true);
     socket.set(zmq::sockopt::router_handover, true);  // lets a peer reconnect with the same routing id
     socket.set(zmq::sockopt::tcp_keepalive, 1);
@@ -190,7 +190,7 @@ void cut_connection(int descriptor, std::uint16_t port) {
 void reset_connection(int descriptor, std::uint16_t port) {
     if (!belongs_to(descriptor, port)) return;
     sockaddr nowhere{};
-    nowhere.sa_family = AF_UNSPEC;  // see connect(2)
+    nowhere.sa_family = AF_UNSPEC;  // connecting to AF_UNSPEC resets a TCP connection; see connect(2)
     if (connect(descriptor, &nowhere, sizeof nowhere) != 0) shutdown(descriptor, SHUT_RDWR);
 }
 

@@ -20,9 +20,9 @@ namespace anel {
 /// The number of libzmq I/O threads: one for the token, and one for everything else.
 inline constexpr int socket_threads = 2;
 
-/// The handshake timeout only cleans up dead connections, so it is generous enough for slow links and overloaded
-/// machines. The connecting side decides when to give up, and the guard limits unauthenticated peers. Before 4.3.5,
-/// libzmq also disconnects working ZMTP 2 clients, such as JeroMQ 0.3.6, after this time.
+/// This timeout is long, to allow for slow networks and overloaded machines. It only needs to clean up dead
+/// connections, because connecting peers have their own timeouts and the Guard limits unauthenticated connections.
+/// Before 4.3.5, libzmq also disconnects working ZMTP 2 clients, such as JeroMQ 0.3.6, after this time.
 inline constexpr std::chrono::milliseconds handshake_timeout_max{30'000};
 
 enum class SocketKind {
@@ -30,8 +30,8 @@ enum class SocketKind {
     feed_port,     ///< ROUTER for readers of the output
     control_port,  ///< ROUTER for other nodes
     control_peer,  ///< DEALER to one node's control port
-    link_in,       ///< PAIR, bound; the predecessor connects
-    link_out,      ///< PAIR to the successor
+    link_in,       ///< PAIR that the previous node in the ring connects to
+    link_out,      ///< PAIR that connects to the next node in the ring
     zap_handler,   ///< REP for libzmq's authentication requests
 };
 
@@ -42,8 +42,9 @@ enum class SocketKind {
 /// sleeping, unless its last operation was a receive that found nothing.
 ///
 /// For example, two messages arrive and the thread reads one. The descriptor is no longer readable, so poll() would
-/// miss the second message. Because `drained_` is false, PollSet queries the socket first. It skips drained sockets
-/// because each query costs a system call or two, and a token hop uses only two of a node's twenty sockets.
+/// miss the second message. Because `drained_` is false, PollSet queries the socket first. PollSet does not query
+/// sockets that are known to be empty, because each query costs a system call or two and most of a node's sockets are
+/// idle.
 class Socket {
 public:
     explicit Socket(zmq::socket_t socket) : socket_{std::move(socket)}, descriptor_{socket_.get(zmq::sockopt::fd)} {}
@@ -53,7 +54,7 @@ public:
         drained_ = false;
         return socket_;
     }
-    /// @return whether there was a frame. Throws zmq::error_t.
+    /// @return true if a frame was received. Throws zmq::error_t.
     [[nodiscard]] bool receive(zmq::message_t& frame) {
         drained_ = !socket_.recv(frame, zmq::recv_flags::dontwait).has_value();
         in_message_ = !drained_ && frame.more();
@@ -85,9 +86,10 @@ private:
     bool in_message_ = false;
 };
 
-/// Closes connections to unresponsive peers. Detection does not need to be fast, because the token timeouts already
-/// catch failed nodes. Only the connecting side sends heartbeats, which carry the timeout for the other side. Enabling
-/// them on a bound socket can crash libzmq.
+/// The settings for ZeroMQ heartbeats, which detect and close connections to unresponsive peers. Detection does not
+/// need to be fast, because the token timeouts already catch failed nodes. Only the connecting side sends heartbeats,
+/// because enabling them on a bound socket can crash libzmq. Each heartbeat includes the timeout, so the bound side can
+/// detect a dead peer too.
 struct Heartbeat {
     std::chrono::milliseconds every{1000};
     std::chrono::milliseconds timeout{3000};
@@ -120,7 +122,7 @@ std::uint16_t listen_at(Socket& socket, const Endpoint& at);
 [[nodiscard]] std::uint16_t bound_port(const zmq::socket_t& socket);
 
 /// Closes a TCP connection to one of this node's ports. libzmq owns the descriptor, and may have just closed and reused
-/// it. In that case, the new connection is closed only if it belongs to the same port.
+/// it. To avoid closing an unrelated connection, this does nothing unless the descriptor still belongs to `port`.
 void cut_connection(int descriptor, std::uint16_t port);
 /// Like cut_connection(), but also discards the kernel's receive buffer, which can hold megabytes per connection.
 void reset_connection(int descriptor, std::uint16_t port);
@@ -148,7 +150,8 @@ struct MonitorEvent {
     int descriptor = -1;  ///< the TCP descriptor, which a later connection may reuse
 };
 
-/// Monitors the connections of one socket. It must always be drained, and be destroyed before the socket.
+/// Monitors the connections of one socket. The caller must keep reading its events, and must destroy the monitor before
+/// the socket.
 class Monitor {
 public:
     Monitor(zmq::context_t& context, zmq::socket_t& of);

@@ -38,19 +38,20 @@ struct TransportOptions {
 
 class Transport {
 public:
-    /// Opens both ports. Fails with `address_in_use`, or with `bad_configuration` for any other bind error.
+    /// Opens the client port and the control port. Fails with `address_in_use`, or with `bad_configuration` for any
+    /// other bind error.
     [[nodiscard]] static Result<std::unique_ptr<Transport>> open(zmq::context_t& context,
                                                                  const TransportOptions& options);
 
     /// Returns this node's current registry entry.
     [[nodiscard]] Registration registration() const;
-    /// Updates the live nodes and their addresses. Only they may connect as nodes.
+    /// Updates the live nodes and their addresses. Other peers cannot connect to the control port or to links.
     void nodes_are(const Registrations& nodes) {
         admission_.nodes_are(nodes);
         peers_.nodes_are(nodes);
     }
-    /// Whether a peer with an unknown key is trying to connect as a node. It may have started since the registry was
-    /// read, so it is not accepted or rejected until the next nodes_are().
+    /// Whether a peer with an unknown key is trying to connect as a node. The peer may be a node that started after we
+    /// last read the registry, so its handshake is put on hold until the next call to nodes_are().
     [[nodiscard]] bool newcomer_waits() const { return admission_.waits_for_register(); }
 
     /// Updates the client keys. After an error, the client port stays closed until a later call succeeds.
@@ -68,7 +69,8 @@ public:
 
     /// Collects messages from other nodes, and link events.
     void receive_from_ring(std::vector<Input>& inputs);
-    /// Returns the next client request. Clients are served after the ring, a few requests at a time.
+    /// Returns the next client request. Only a limited number are returned per loop cycle, so that clients cannot delay
+    /// messages from other nodes.
     [[nodiscard]] std::optional<ClientArrived> next_from_client() { return clients_.next(); }
     [[nodiscard]] bool clients_waiting() const { return clients_.readable(); }
 
@@ -86,7 +88,7 @@ public:
     [[nodiscard]] bool metrics_asked() const { return control_.metrics_asked(); }
     void send_metrics(const std::string& json) { control_.send_metrics(json); }
 
-    /// Sets how long queued messages may still be sent after the sockets are closed.
+    /// Sets how long libzmq keeps trying to deliver queued messages after the sockets are closed.
     void finish(std::chrono::milliseconds linger) {
         clients_.finish(linger);
         peers_.finish(linger);
@@ -97,8 +99,8 @@ public:
     /// Shared with the feed port.
     [[nodiscard]] Guard& guard() { return guard_; }
 
-    /// Throws zmq::error_t; callers use open(). @param binding  set to the address that is being bound, so that open()
-    /// can say which one failed
+    /// Use open() instead of this constructor, which throws zmq::error_t.
+    /// @param binding  set to each address before it is bound, so that open() can report which one failed
     Transport(zmq::context_t& context, const TransportOptions& options, Endpoint& binding);
 
 private:
@@ -110,7 +112,8 @@ private:
     ClientPort clients_;
     Peers peers_;
     Links links_;
-    /// Constructed after the ports, because a context allows only one handler and open() may try several ports.
+    /// Declared after the ports so that it is created only once they are bound. open() retries construction if a port
+    /// is in use, and a ZeroMQ context allows only one ZAP handler.
     ZapHandler admission_;
     OwnHost own_host_;
     PollSet set_;

@@ -36,13 +36,15 @@ void ZapHandler::send(const Question& question, std::string_view status, std::st
         socket_, {Blob::copy("1.0"), question.id, Blob::copy(status), Blob::copy(text), Blob::copy(user), Blob{}});
 }
 
-/// Each message of the client will carry its key, as the property "User-Id".
+/// Accepts or rejects a client or reader. If it is accepted, libzmq attaches its key to each of its messages as the
+/// "User-Id" property.
 void ZapHandler::answer_about_client(const Question& question) {
     const bool known = clients_.clients.contains(question.key);
     const bool may = (question.domain == zap_clients ? clients_.at_client_port(question.key)
                                                      : clients_.at_feed(question.key)) != nullptr;
     if (may) return send(question, "200", "OK", question.key);
-    const bool may_be_good = !known && !clients_.complete;  // if so, the client is told to retry
+    // If some key files could not be read, an unknown key may still be valid, so tell the client to retry.
+    const bool may_be_good = !known && !clients_.complete;
     const auto* why = may_be_good ? "the keys cannot be read now"
                       : known     ? "the key lacks this permission"
                                   : "the key is unknown";

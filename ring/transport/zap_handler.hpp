@@ -1,5 +1,5 @@
-// Authenticates nodes, and clients and readers that need a key. libzmq consults this handler during each such handshake
-// (ZAP, ZeroMQ RFC 27), and accepts no peer without its approval.
+// Authenticates peers by their public keys. libzmq consults this handler during every CURVE handshake (ZAP, ZeroMQ RFC
+// 27), and accepts only the peers that it approves.
 //
 // For example, node 3 has just started and connects with a key that this node does not know yet. The request waits
 // until the registry has been read again, and node 3 is then accepted.

@@ -39,8 +39,8 @@ enum class OnClose {
 /// stored in the order in which they were pushed. If the node is down, unresponsive or unable to accept messages, the
 /// client fails over to the next one. It retries forever; to give up, use the timeout of flush() or close().
 ///
-/// The first node that responds determines the ring, and nodes of other rings are skipped. After a few messages, the
-/// client reconnects to the token holder (see Options::stay).
+/// The client uses the ring of the first node that responds, and skips any nodes that belong to a different ring. After
+/// a few messages, the client reconnects to the token holder (see Options::stay).
 ///
 /// A Client does not persist anything. For exactly-once delivery across restarts of your program, use a Producer.
 class Client {

@@ -29,7 +29,7 @@ enum class Code {
     unsupported,   ///< the node is newer than this client; the text contains its reply
     unreachable,   ///< a node cannot be reached, or does not answer
     handshake,     ///< the ring requires a key and this client has none, or vice versa
-    would_block,   ///< the window is full
+    would_block,   ///< too many messages are queued or in flight (see Options::window_messages)
     timeout,       ///< the call timed out, but the client keeps retrying
     closed,        ///< the client was closed, or has given up
     cannot_start,  ///< the options or the key cannot be used, or the process has run out of threads or descriptors

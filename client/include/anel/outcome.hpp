@@ -16,12 +16,12 @@ struct Durable {
     /// The message's sequence number in the ledger. It may be missing if the message was resent or an ack was lost,
     /// because the ring only remembers the sequence of each client's last message. If present, it is always correct.
     std::optional<Sequence> sequence;
-    Round acked_round;  ///< the round in the ack; the message itself may be in an earlier round
+    Round acked_round;  ///< the round reported by the ack; the message may have been written earlier
     friend bool operator==(const Durable&, const Durable&) = default;
 };
 
-/// The message was not stored, and will not be unless you push it again. If the client gave up, `code` is the last
-/// error code received from a node, or `closed` if there was none.
+/// The message was not stored, and the client will not retry it. If the client gave up, `code` is the last error code
+/// received from a node, or `closed` if there was none.
 struct Refused : ClientError {};
 
 /// The message may or may not be stored: it was sent, but no node has reported its outcome.
@@ -40,8 +40,8 @@ struct Lost {
     friend bool operator==(const Lost&, const Lost&) = default;
 };
 
-/// Numbers the messages pushed to one Client object, starting at 1. This is different from the protocol's client
-/// sequence, which can only be assigned after a node has reported the state of the session.
+/// A message's position among all messages pushed to one Client object, starting at 1. This is different from the
+/// protocol's client sequence, which can only be assigned after a node has reported the state of the session.
 using Ordinal = Strong<struct OrdinalTag>;
 
 /// The range of messages that one call accepted.

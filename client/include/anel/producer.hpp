@@ -19,8 +19,8 @@ namespace anel::client {
 struct ProducerOptions {
     /// The state that the program last saved, or an empty string on the first run. A state is one short line of ASCII.
     std::string state{};
-    /// Must replace the saved state with the given one, and must not return until it is durable. On failure, return an
-    /// error message. resume() calls this function up to twice, on the caller's thread.
+    /// A function that saves the given state in place of the previous one. It must not return until the state is
+    /// durable. On failure, return an error message. resume() calls this function up to twice, on the caller's thread.
     std::function<tl::expected<void, std::string>(const std::string& state)> save_state{};
     /// The highest message number that earlier runs could have posted, if known. If the ring has more messages than
     /// this, resume() fails with `state_stale` and does not take over the session, so a producer with newer data can
@@ -34,8 +34,7 @@ struct Progress {
     std::uint64_t count = 0;  ///< messages 1 through `count` are durable
     Sequence last_sequence;   ///< the ledger sequence of the last acked message, or 0 if unknown
     /// Save this periodically, so that the next run can detect whether a restore has lost these messages. If your
-    /// program deletes messages after sending them, it must save a state that includes them before deleting them, or in
-    /// the same transaction.
+    /// program deletes its messages once they are acked, save this state first or in the same transaction.
     std::string state;
 };
 
@@ -67,7 +66,7 @@ public:
     /// the client id in the first ring that responds, and returns `count`.
     [[nodiscard]] static std::string state_at(std::uint64_t count);
 
-    /// Takes over the session from the previous run, which can no longer write afterwards.
+    /// Takes over the session from the program's previous run. After this, the previous run can no longer write.
     /// @return the number of the program's messages that the ring has stored. On `timeout`, call resume() again;
     /// last_error() reports the cause. All other errors are permanent:
     /// - `session_retired`: the session has expired, so the count is unknown.
@@ -79,8 +78,8 @@ public:
     /// Queues a message without waiting for its ack. Options::when_full controls whether a full window blocks the call.
     /// @param number  the previous message's number plus one; initially, the result of resume() plus one
     /// @param timestamp  the sort key within a round; by convention, microseconds since 1970
-    /// @return on failure, `out_of_order`, `too_large`, `would_block`, or the error that stopped the producer. A failed
-    /// call does not consume the number.
+    /// @return on failure, `out_of_order`, `too_large`, `would_block`, or the error that stopped the producer. After a
+    /// failure, use the same number for the next call.
     [[nodiscard]] tl::expected<void, Refused> post(std::uint64_t number, std::string_view payload, Timestamp timestamp);
     /// Queues several messages, numbered from `first`, and stops at the first one that is too large.
     /// @return the number of messages queued.

@@ -62,9 +62,9 @@ struct ReadMessage {
     Timestamp timestamp = 0;
 };
 
-/// No node can provide the next message, so the reader does not advance. The code is `removed`, `damaged`,
-/// `other_ledger`, `other_history` or `name_refused` (docs/PROTOCOL.md, section 3.3). The text lists the affected
-/// sequences.
+/// The error returned when no node can provide the next message. The reader stays at its current position. The code is
+/// `removed`, `damaged`, `other_ledger`, `other_history` or `name_refused` (docs/PROTOCOL.md, section 3.3). The text
+/// lists the affected sequences.
 struct Unreadable : ClientError {
     std::optional<Sequence> resume;  ///< to skip the lost messages, open a new reader at this sequence
 };
@@ -87,8 +87,9 @@ public:
     /// Returns the next message, or nullopt on timeout. After a timeout, check last_error() to see if the nodes are
     /// reachable.
     [[nodiscard]] tl::expected<std::optional<ReadMessage>, Unreadable> next(std::chrono::milliseconds timeout);
-    /// Commits all messages returned so far. Call this before closing a named reader, or the next run will receive the
-    /// last few messages again. Returns false if the commit was not confirmed within `timeout`.
+    /// Marks all messages returned so far as processed, by committing the reader's cursor. Call this before closing a
+    /// named reader, or the next run will receive the last few messages again. Returns false if the commit was not
+    /// confirmed within `timeout`.
     [[nodiscard]] tl::expected<bool, Unreadable> done(std::chrono::milliseconds timeout);
     /// Returns the most recent connection or commit error, or nullopt if the reader is healthy.
     [[nodiscard]] std::optional<ClientError> last_error() const;

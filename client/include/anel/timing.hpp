@@ -8,7 +8,8 @@ namespace anel::client {
 /// All timeouts are derived from `answer_timeout`. See docs/reference/limits.md.
 struct Timing {
     static constexpr int probes_per_answer_timeout = 16;
-    /// The maximum time to wait for a node's reply while other nodes are responsive. It is extended for large frames.
+    /// The maximum time to wait for a node's reply before switching to another node, if one is available. It is
+    /// extended for large frames.
     std::chrono::microseconds answer_timeout = std::chrono::seconds{2};
 
     /// If a new connection gets no reply within this time, the client also tries the next node.

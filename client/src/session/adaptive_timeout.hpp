@@ -15,7 +15,7 @@ public:
 
     [[nodiscard]] Duration get() const { return value_; }
     void grow() { value_ = std::min(2 * value_, max_); }
-    /// Shrinks the timeout by a quarter if an answer has taken less than half of it.
+    /// Shrinks the timeout by a quarter if the response arrived in less than half the allowed time.
     void answered_in(Duration took) {
         if (took < value_ / 2) value_ = std::max(min_, value_ * 3 / 4);
     }

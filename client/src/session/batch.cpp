@@ -24,7 +24,7 @@ void append_text(Bytes& bytes, std::string_view text) {
     bytes.insert(bytes.end(), view.begin(), view.end());
 }
 
-// msgpack lead bytes, from its specification.
+// Type markers from the msgpack specification.
 constexpr std::uint8_t lead_bin8 = 0xc4;
 constexpr std::uint8_t lead_bin16 = 0xc5;
 constexpr std::uint8_t lead_bin32 = 0xc6;
@@ -32,7 +32,8 @@ constexpr std::uint8_t lead_uint64 = 0xcf;
 constexpr std::uint8_t lead_int64 = 0xd3;
 constexpr std::uint8_t lead_array16 = 0xdc;
 
-/// The start of [1, "push", client id, instance, first, messages], up to the length byte of the client id.
+/// A push is encoded as [1, "push", client id, instance, first, messages]. These are the constant bytes that precede
+/// the length of the client id.
 constexpr std::string_view push_prefix = "\x96\x01\xa4push\xd9";
 constexpr std::size_t number_field_bytes = 9;
 /// The header fields that frame() fills in: instance, first client sequence and count.

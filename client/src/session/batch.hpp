@@ -23,7 +23,7 @@ public:
     [[nodiscard]] std::size_t frame_bytes() const { return bytes_->size(); }
     /// Returns the encoded size of the messages, excluding the header.
     [[nodiscard]] std::size_t messages_bytes() const { return bytes_->size() - head_bytes_; }
-    /// The size of the largest payload. This reads all messages.
+    /// Returns the size of the largest payload, which requires scanning the whole batch.
     [[nodiscard]] std::size_t largest_payload() const;
     /// Returns an upper bound on the bytes that append() adds for a payload of this size.
     [[nodiscard]] static std::size_t bytes_for(std::size_t payload_bytes) { return payload_bytes + 15; }

@@ -10,8 +10,9 @@
 
 namespace anel::client {
 
-/// A claim pins a session to one instance and one session epoch. Its Nth message has client sequence `last` + N, where
-/// `last` comes from the first welcome. The session fails rather than skip a message or switch to a new instance.
+/// A Claim restricts a Session to a single instance and session epoch, so that a Producer can count its messages
+/// exactly. The Nth message gets client sequence `last` + N, where `last` is the last written sequence reported in the
+/// first welcome. The session fails rather than skip a message or switch to a new instance.
 struct Claim {
     enum class Purpose {
         probe,      ///< check whether this instance still owns the session, without changing the ledger
@@ -25,9 +26,9 @@ struct Claim {
 };
 
 struct SessionState {
-    bool welcomed = false;  ///< the next three fields are only confirmed by the ring once this is true
+    bool welcomed = false;  ///< a node has accepted the session; until then, the next three fields are unconfirmed
     Round session_epoch{};
-    ClientSequence durable{};       ///< the `last` of the first welcome, or of the last ack
+    ClientSequence durable{};       ///< the last client sequence that the ring has confirmed as stored
     std::size_t message_bytes = 0;  ///< the maximum message size that both the client and its node allow
     Cursor cursor{};
     std::set<LedgerId> former_ledgers{};

@@ -43,9 +43,9 @@ void Dialer::dial(Instant now, Actions& actions) {
     actions.emplace_back(OpenLink{current_, node()});
 }
 
-/// Returns how long to wait before trying the next node. We keep opening new connections, because TCP's own
-/// retransmissions soon back off to minutes. After the first pass, each node gets at most about one connection per
-/// answer timeout.
+/// Returns how long to wait before trying the next node. We retry with new connections instead of relying on TCP, whose
+/// retransmission interval soon grows to minutes. Once every node has been tried, we slow down to roughly one
+/// connection per node per `answer_timeout`, or fewer.
 Duration Dialer::length_of_turn() {
     if (failed_turns_ < nodes_.size()) return timing_.connect_timeout();
     const auto per_mille = 750 + static_cast<int>(random_() % 501);
@@ -109,7 +109,8 @@ void Dialer::end_turn() {
 }
 
 void Dialer::turn_to(const std::string& node) {
-    if (turn_ < nodes_.size() && nodes_[turn_] == node) return;  // keep the position in the list
+    // A node may be listed more than once, so do not jump back to its first entry.
+    if (turn_ < nodes_.size() && nodes_[turn_] == node) return;
     turn_ = static_cast<std::size_t>(std::ranges::find(nodes_, node) - nodes_.begin());
     if (turn_ == nodes_.size()) nodes_.push_back(node);
 }

@@ -40,20 +40,20 @@ public:
     /// Opens a link to the next node when it is due. Keep calling this while no link is chosen or the chosen link is
     /// unresponsive.
     void dial(Instant now, Actions& actions);
-    /// When dial() will open the next link.
+    /// Returns when dial() will open the next link.
     [[nodiscard]] Instant due() const { return due_; }
     /// Returns the current attempt if it has timed out, or null otherwise.
     [[nodiscard]] const Attempt* overdue(Instant now) { return now >= due_ ? find(current_) : nullptr; }
 
     /// Selects this link, and closes the previously chosen link and all newer attempts. Older attempts stay open, so
-    /// that a distant node still has a chance if this one rejects the client.
+    /// that we can fall back to a slower node if the chosen node rejects the client.
     void choose(LinkNumber link, Actions& actions);
     /// Closes the remaining attempts once the chosen node has accepted the client.
     void close_others(Actions& actions);
     /// Closes a failed link. The next node is tried immediately on the first pass through the list, and with backoff
     /// after that.
     void failed(LinkNumber link, Instant now, Actions& actions);
-    /// Closes all links. The next dial() opens one to node() at once.
+    /// Closes all links. The next call to dial() immediately reconnects to the current node.
     void close_all(Actions& actions);
     /// Makes `node` the current node, adding it to the list if necessary.
     void turn_to(const std::string& node);
@@ -64,9 +64,9 @@ public:
     /// Replaces the list of nodes, but always keeps the current node.
     void set_nodes(std::vector<std::string> nodes);
 
-    /// The chosen link; 0 if there is none.
+    /// Returns the chosen link, or 0 if there is none.
     [[nodiscard]] LinkNumber link() const { return chosen_; }
-    /// Null if this link is not open.
+    /// Returns the connection attempt for this link, or null if the link is not open.
     [[nodiscard]] Attempt* find(LinkNumber link);
     /// Returns the node that is being tried or has been chosen.
     [[nodiscard]] const std::string& node() const { return nodes_[turn_]; }

@@ -47,7 +47,7 @@ struct SendFrame {
     LinkNumber link;
     Blob frame;
 };
-/// Reports the first welcome of a session that has a Claim.
+/// Tells a Producer that a node has accepted its session for the first time.
 struct Welcomed {};
 /// The session's final action. Either the `bye` is durable, or the session has failed.
 struct Ended {

@@ -14,9 +14,9 @@
 
 namespace anel::client {
 
-/// For example, a client at node 2 gets eight acks that report node 0 as the holder, so node 0 becomes its target().
-/// Before its next message, the client calls begin_move() and connects there. It then calls arrived(), or abort_move()
-/// if that fails.
+/// Tracks which node the acks report as the token holder. For example, a client at node 2 gets eight acks that report
+/// node 0 as the holder, so node 0 becomes its target(). Before its next message, the client calls begin_move() and
+/// connects there. It then calls arrived(), or abort_move() if that fails.
 class HolderRedirect {
 public:
     /// A client redirects after this many acks report the same holder, regardless of the time between them.
@@ -32,16 +32,17 @@ public:
     void set_living_nodes(const std::vector<std::string>& living);
     /// Forgets the acks counted so far.
     void start_over();
-    /// Counts an ack from the node at `present`. @param holder  the holder's address as reported in the ack, or an
-    /// empty string
+    /// Counts an ack from the current node, whose address is `present`.
+    /// @param holder  the holder's address as reported in the ack, or an empty string
     void acked(const std::string& holder, const std::string& present, Instant now);
 
     /// Returns the address to reconnect to once no messages are in flight, or nullopt to stay.
     [[nodiscard]] const std::optional<std::string>& target() const { return target_; }
-    /// Records that the client is leaving `present` for the target.
+    /// Records that the client is switching from its current node, `present`, to target().
     void begin_move(const std::string& present, Instant now);
     void arrived() { came_from_.reset(); }
-    /// Records that the link to `failed` broke. @return the node to return to, if the client was moving.
+    /// Records a failed connection to the given address. If a redirect was in progress, returns the previous node's
+    /// address, so that the client can reconnect to it.
     [[nodiscard]] std::optional<std::string> abort_move(const std::string& failed);
 
 private:

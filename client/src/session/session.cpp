@@ -21,7 +21,8 @@ void report(Ordinal first, std::uint64_t count, Outcome outcome, Actions& action
     }
 }
 
-/// Reports durable messages whose sequences are known. Within one step, they all come from the same ack.
+/// Reports durable messages whose sequences are known. Adjacent ranges can be merged, because all messages reported in
+/// one step belong to the same ack.
 void report(Ordinal first, SequenceRun known, Round round, Actions& actions) {
     auto* run = actions.empty() ? nullptr : std::get_if<Settled>(&actions.back());
     if (run == nullptr || run->sequences.empty() || run->last.next() != first) {
@@ -48,7 +49,8 @@ Session::Session(Options options, std::function<Instance()> fresh_instance, cons
     ledger_ = cursor_.ledger;
     former_ledgers_ = claim->former_ledgers;
     session_epoch_ = claim->session_epoch;
-    // Pretend that we have pushed before, so that the probe's hello cannot create or take over a session.
+    // A probe must not change the ledger. Pretend that we have already pushed a message, because a node never creates
+    // or transfers a session for such a client.
     if (claim_ == Claim::Purpose::probe) sent_ = {1};
 }
 
@@ -57,7 +59,7 @@ bool Session::has_capacity() const {
 }
 
 std::optional<Refused> Session::refusal(std::string_view payload) const {
-    // Check the size before numbering the message, so that a rejected message leaves no gap.
+    // Check the size up front, so that an oversized message does not leave a gap in the sequence numbers.
     if (!fits(payload)) {
         return Refused{Code::too_large,
                        fmt::format("the message has {} bytes; the limit is {}", payload.size(), message_bytes())};
@@ -81,7 +83,7 @@ Ordinal Session::add(Timestamp timestamp, std::string_view payload) {
     return last_ordinal_;
 }
 
-/// Closes the open batch and begins a new one.
+/// Moves the batch that is being filled to the backlog, and starts a new one.
 void Session::seal_open() {
     const auto expected = open_.count() >= options_.batch_messages ? open_.messages_bytes() : 0;
     const Ordinal first{last_ordinal_.value - open_.count() + 1};
@@ -96,7 +98,7 @@ void Session::count_as_settled(const Entry& entry) {
     unsettled_bytes_ -= entry.batch.messages_bytes();
 }
 
-/// Reports the outcome of a batch that is not durable.
+/// Reports a batch as Refused or Unknown.
 void Session::settle(const Entry& entry, Outcome outcome, Actions& actions) {
     count_as_settled(entry);
     report(entry.ordinal, entry.batch.count(), std::move(outcome), actions);
@@ -135,7 +137,7 @@ void Session::settle_acked(const Ack& ack, Actions& actions) {
 /// Returns the index of the batch that contains this client sequence.
 std::optional<std::size_t> Session::find(ClientSequence sequence) const {
     if (sequence.value == 0 || sequence <= acked_ || sequence > assigned_) return std::nullopt;
-    // Numbered entries come first and in order (invariant 1).
+    // A binary search works, because batches with sequence numbers come first in the backlog and are sorted.
     const auto above = std::partition_point(backlog_.begin(), backlog_.end(), [&](const Entry& entry) {
         return entry.numbered() && entry.last() < sequence;
     });
@@ -161,7 +163,7 @@ void Session::cut_before(ClientSequence sequence) {
     split(*index, static_cast<std::uint32_t>(sequence.value - backlog_[*index].first.value));
 }
 
-/// Makes the batch at `index` the next to be sent, and recounts what is in flight.
+/// Makes the batch at `index` the next to be sent, and recomputes `in_flight_bytes_`.
 void Session::send_next_from(std::size_t index) {
     next_ = index;
     skipped_ = std::min(skipped_, next_);
@@ -199,7 +201,7 @@ void Session::refuse_entry(std::size_t index, const ClientError& error, Actions&
     backlog_.erase(backlog_.begin() + static_cast<std::ptrdiff_t>(index));
 }
 
-/// Reports all numbered messages as Unknown, because their outcome can no longer be determined.
+/// Reports all sent but unacked messages as Unknown, because their outcome can no longer be determined.
 void Session::settle_unknown(const ClientError& error, Actions& actions) {
     for (; has_numbered(); backlog_.pop_front()) settle(backlog_.front(), Unknown{error}, actions);
     send_next_from(0);

@@ -25,7 +25,7 @@ namespace anel::client {
 
 /// The state of the link to the current node.
 enum class LinkState {
-    connecting,  ///< no link has answered `nodes` yet
+    connecting,  ///< waiting for a node to answer the initial `nodes` request
     greeting,    ///< sent `hello`, and waiting for `welcome`
     pushing,     ///< sending batches
     paused,      ///< waiting for the retry delay in a `busy` reply
@@ -34,10 +34,10 @@ enum class LinkState {
 };
 
 /// Manages one client's pending messages and its connection. Invariants:
-/// 1. The batches in `backlog_` are in push order. Numbered batches come first, and their client sequences have no
-///    gaps.
-/// 2. Once sent, a client sequence always refers to the same message, unless the only node that received it rejected it
-///    permanently.
+/// 1. The batches in `backlog_` are in push order. A batch is assigned client sequences ("numbered") when it is first
+///    sent. Numbered batches come first, and their sequences have no gaps.
+/// 2. A client sequence is never reused for another message, unless the original was sent to just one node and that
+///    node rejected it permanently.
 /// 3. The outcome of each message is reported exactly once.
 /// 4. Nothing is pushed to a ledger that does not contain `cursor_`, unless the loss has been reported to the user.
 ///
@@ -86,7 +86,7 @@ public:
     [[nodiscard]] Ordinal last_ordinal() const { return last_ordinal_; }
     /// Returns the error that is blocking progress or that ended the session, if any.
     [[nodiscard]] const std::optional<ClientError>& last_error() const { return last_error_; }
-    /// These two accessors support sessions that have a Claim.
+    /// The next two accessors provide the state that a Producer needs (see claim.hpp).
     [[nodiscard]] bool was_welcomed() const { return was_welcomed_; }
     [[nodiscard]] SessionState snapshot() const;
 
@@ -100,7 +100,7 @@ private:
         [[nodiscard]] ClientSequence last() const { return {first.value + batch.count() - 1}; }
     };
 
-    /// Set while we check the other nodes after one has reported that its ledger does not contain `cursor_`.
+    /// Tracks one node's report that acked messages are missing, while we check whether the other nodes have them.
     struct SuspectedLoss {
         Instant since;
         std::size_t at;  ///< the value of Dialer::failed_turns() at `since`
@@ -186,7 +186,7 @@ private:
     std::set<LedgerId> former_ledgers_;  ///< superseded ledgers, which the client must never use again
     HolderRedirect redirect_{options_.nodes};
     std::optional<SuspectedLoss> suspected_loss_;
-    std::set<std::string> lacking_;   ///< nodes that do not have `cursor_` or that belong to another ring
+    std::set<std::string> lacking_;   ///< nodes that are missing our acked messages or belong to another ring
     std::size_t hellos_in_row_ = 0;   ///< hellos on this link since the last ack
     std::size_t final_refusals_ = 0;  ///< permanent rejections of resent messages since the last ack
     AdaptiveTimeout probe_timeout_{options_.timing.probe_timeout(), 256 * options_.timing.probe_timeout()};
@@ -214,7 +214,7 @@ private:
     Round session_epoch_{0};  ///< identifies the current session; 0 until the first welcome
     ClientSequence acked_{0};
     ClientSequence assigned_{0};       ///< the last client sequence assigned to a message
-    std::size_t in_flight_bytes_ = 0;  ///< size of the frames of the batches from skipped_ to next_
+    std::size_t in_flight_bytes_ = 0;  ///< total size of the batches from `skipped_` up to `next_`
     std::size_t unsettled_messages_ = 0;
     std::size_t unsettled_bytes_ = 0;
 };

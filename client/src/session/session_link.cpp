@@ -45,7 +45,8 @@ void Session::step(const Input& input, LinkNumber link, Instant now, Actions& ac
                        actions.emplace_back(SendFrame{link, Blob::of(encode(NodesRequest{}))});
                    },
                    [&](const Disconnected& gone) {
-                       if (gone.code == Code::unsupported) forget_suspected_loss();  // treated as a temporary rejection
+                       // A node whose reply we cannot parse may still have our messages.
+                       if (gone.code == Code::unsupported) forget_suspected_loss();
                        link_failed(link, {gone.code, gone.why}, now, actions);
                    },
                    [&](const Replied& replied) { take_reply(link, replied.reply, now, actions); },
@@ -54,8 +55,8 @@ void Session::step(const Input& input, LinkNumber link, Instant now, Actions& ac
                input);
 }
 
-/// Holds back new messages while a redirect is pending. Otherwise, they would have to be resent to the new node, and
-/// their acks might not include ledger sequences.
+/// Returns true if the batch can be sent now. New messages are held back if we are about to switch to the token holder.
+/// Otherwise, they would have to be resent to the new node, and their acks might not include ledger sequences.
 bool Session::may_send(const Entry& entry) const {
     if (!entry.numbered() && redirect_.target() && next_ > 0) return false;
     return in_flight_bytes_ == 0 || in_flight_bytes_ + entry.batch.frame_bytes() <= node_limits_.window_bytes;
@@ -128,7 +129,8 @@ void Session::heard_from_node(Instant now, Actions& actions) {
     const auto took = now - std::exchange(probed_at_, std::nullopt).value_or(now);
     slowest_probe_ = std::max(slowest_probe_, took);
     if (std::exchange(is_silent_, false)) {
-        // A longer delay indicates an outage, not a slow link.
+        // The node has answered after all, so increase the probe timeout. Skip this after a very long delay, which
+        // indicates an outage rather than a slow link.
         if (took <= timing.answer_timeout) probe_timeout_.grow();
         progress_deadline_ += took;
         dialer_.choose(link(), actions);
@@ -138,7 +140,8 @@ void Session::heard_from_node(Instant now, Actions& actions) {
     probe_deadline_ = now + std::clamp<Duration>(now - waiting_since_, timing.probe_after(), timing.answer_timeout / 2);
 }
 
-/// Uses a `nodes` request as the probe, because a node can answer it without involving the ring.
+/// Checks that the node is responsive by sending a `nodes` request, which the node can answer without involving the
+/// ring.
 void Session::probe(Instant now, Actions& actions) {
     const auto longest =
         options_.timing.answer_timeout + time_per_kib_max * static_cast<std::int64_t>(in_flight_bytes_ / 1024);
@@ -160,7 +163,8 @@ void Session::leave_link() {
     send_next_from(0);
 }
 
-/// A rejection is more informative than a connection failure, so we keep it until all other nodes have been tried.
+/// Updates last_error(). A rejection is more informative than a connection failure, so a connection failure only
+/// replaces it after all other nodes have been tried.
 void Session::record_error(const ClientError& error, const std::string& address) {
     const bool has_refusal = last_error_ && last_error_->code != Code::unreachable;
     const bool is_recent = dialer_.failed_turns() < last_error_at_ + dialer_.nodes().size();
@@ -169,7 +173,7 @@ void Session::record_error(const ClientError& error, const std::string& address)
     last_error_at_ = dialer_.failed_turns();
 }
 
-/// If a redirect to the holder fails, the client returns to its previous node.
+/// Records a failed connection. If the client was switching to the token holder, it returns to its previous node.
 void Session::record_failure(const Dialer::Attempt& attempt, const ClientError& error) {
     record_error(error, attempt.node);
     if (auto back = redirect_.abort_move(attempt.node)) dialer_.try_next(std::move(*back));
@@ -231,7 +235,7 @@ void Session::send_next(Actions& actions) {
 
 void Session::send_pending(Instant now, Actions& actions) {
     if (state_ != LinkState::pushing || redirect_to_holder(now, actions)) return;
-    // Restart the progress timeout only if no sent message is still unacked, because resending does not count as
+    // Restart the progress timeout only if all sent messages have been acked, because resending does not count as
     // progress.
     if (!has_numbered()) expect_progress(now);
     if (next_ == 0) expect_answer(now);

@@ -62,7 +62,7 @@ void Session::dispatch(const ClientReply& reply, Instant now, Actions& actions) 
 /// Adds discovered nodes to the list, so that a client configured with a single address can still fail over.
 ///
 /// Discovered nodes may be unreachable from this client, so they are tried last and interleaved with the configured
-/// ones. For example, if a is configured and b, c and d are discovered, the order is a, b, a, c, a, d.
+/// ones. For example, if node A is configured and B, C and D are discovered, the order is A, B, A, C, A, D.
 void Session::learn_nodes(const std::vector<std::string>& living) {
     redirect_.set_living_nodes(living);
     const auto& named = options_.nodes;
@@ -78,8 +78,8 @@ void Session::learn_nodes(const std::vector<std::string>& living) {
 }
 
 /// Verifies that the node belongs to our ring before we send it any messages. Another ring may have taken over the port
-/// of a stopped node. Or a node behind a tunnel may advertise 127.0.0.1:5000, where the client's machine runs a
-/// different ring.
+/// of a stopped node. Similarly, a node behind a tunnel may advertise 127.0.0.1:5000, which on the client's machine
+/// could belong to a different ring.
 void Session::on_reply(const NodesReply& ring, Instant now, Actions& actions) {
     if (cursor_.ledger == LedgerId{}) cursor_.ledger = ring.ledger;
     const auto other_ledger = [&](std::string_view what) {
@@ -94,8 +94,8 @@ void Session::on_reply(const NodesReply& ring, Instant now, Actions& actions) {
     } else {
         ledger_ = ring.ledger;
         living_ = ring.nodes;
-        // Accept the node list only from our own ledger. This node may be running on an adopted backup while the
-        // original ring still exists.
+        // Use the node list only if the ledger id matches ours. A node with a different id may be running on a restored
+        // backup while the original ring still exists.
         if (ledger_ == cursor_.ledger) learn_nodes(living_);
     }
 }
@@ -113,7 +113,8 @@ void Session::pass_over(const ClientError& error, Instant now, Actions& actions)
     fail_over(error, now, actions);
 }
 
-/// Discards earlier reports of data loss. Called when we find a node whose ledger may still contain our cursor.
+/// Discards earlier reports of data loss. Called when we find a node whose ledger may still contain our last acked
+/// message.
 void Session::forget_suspected_loss() {
     suspected_loss_.reset();
     lacking_.clear();
@@ -124,8 +125,9 @@ void Session::on_reply(const Welcome& welcome, Instant now, Actions& actions) {
     redirect_.arrived();
     dialer_.close_others(actions);
     node_limits_ = welcome.limits;
-    // We must not resend messages in a different session, because it could not deduplicate them. Nodes only welcome a
-    // client to the session that it requested, but this process may have been restored from a snapshot.
+    // We must not resend messages in a different session, because the ring could not detect duplicates there. A node
+    // only replies with the session that we requested, but a mismatch is still possible if this process was restored
+    // from a snapshot.
     if (session_epoch_to_name().value != 0 && welcome.session_epoch != session_epoch_) {
         leave_session({Code::session_retired, "the pending messages belong to a session that has ended"}, now, actions);
         return;
@@ -139,8 +141,8 @@ void Session::on_reply(const Welcome& welcome, Instant now, Actions& actions) {
         end({Code::conflict, "another process is pushing under this client id and instance"}, actions);
         return;
     } else if (welcome.last < acked_) {
-        // Acked messages are missing. The node normally detects this from our cursor, but cannot if its index is
-        // damaged.
+        // Acked messages are missing. The node normally detects this when it checks the cursor in our hello, but a
+        // damaged index can prevent that check.
         const auto text = fmt::format("the ledger no longer has the last {} acked to this client",
                                       plural(acked_.value - welcome.last.value, "message"));
         lose_history({std::nullopt, cursor_.sequence, text}, now, actions);
@@ -149,8 +151,8 @@ void Session::on_reply(const Welcome& welcome, Instant now, Actions& actions) {
     switch_ledger();
     forget_suspected_loss();
     if (claim_ && !std::exchange(was_welcomed_, true)) {
-        // Include the session epoch in all later hellos, even if nothing has been pushed. Otherwise, we could take the
-        // session back from another process, and our numbering would shift.
+        // Make `sent_` nonzero, so that later hellos can only resume this exact session. Otherwise, a reconnect could
+        // take the session back from another process, and our message numbers would no longer match the ring's.
         sent_ = std::max(welcome.last, ClientSequence{1});
         actions.emplace_back(Welcomed{});
     }
@@ -171,8 +173,8 @@ void Session::on_reply(const Welcome& welcome, Instant now, Actions& actions) {
     }
     skipped_ = next_;
     in_flight_bytes_ = 0;
-    // Keep the last rejection while messages are pending. A node with a full disk, for example, accepts the hello but
-    // rejects the next push.
+    // While messages are pending, keep reporting the last rejection, because a welcome does not mean that the problem
+    // is solved. A node with a full disk, for example, accepts the hello but rejects the next push.
     if (unsettled_messages_ == 0 || (last_error_ && last_error_->code == Code::unreachable)) last_error_.reset();
     if (unsettled_messages_ == 0) dialer_.reset_backoff();
     state_ = LinkState::pushing;
@@ -214,7 +216,7 @@ void Session::on_reply(const Busy& busy, Instant now, Actions& actions) {
 /// have already arrived, and messages from `sequence` onward will never be written. They can safely be resent by a new
 /// instance.
 void Session::lose_session(const Reject& reject, Instant now, Actions& actions) {
-    // Another instance claimed this client id in the same round. Retry, since its process may have exited by now.
+    // Another instance claimed this client id in the same round. Retry, since the other process may have exited by now.
     if (sent_.value == 0 && reject.code == RejectCode::conflict) {
         fail_over(error_of(reject), now, actions);
         return;
@@ -224,8 +226,8 @@ void Session::lose_session(const Reject& reject, Instant now, Actions& actions) 
     leave_session(error_of(reject), now, actions);
 }
 
-/// Continues as a new instance if the session merely expired and no message is in doubt. Otherwise, stops the client
-/// and reports the numbered messages as Unknown.
+/// Opens a new session if the old one simply expired and no sent message is still unacked. Otherwise, stops the client
+/// and reports the unacked messages as Unknown.
 void Session::leave_session(const ClientError& error, Instant now, Actions& actions) {
     if (error.code == Code::session_retired && !has_numbered() && !claim_) renew_instance(now, actions);
     else end(error, actions);
@@ -253,7 +255,8 @@ void Session::lose_history(const Lost& lost, Instant now, Actions& actions) {
     }
     actions.emplace_back(lost);
     switch_ledger();
-    // Later hellos still carry a cursor, without a hash, because an even older backup may be restored next.
+    // Move the cursor back to just before the lost messages, so that we can still detect a restore of an even older
+    // backup. We do not know the hash at that position.
     cursor_ = {.ledger = ledger_, .sequence = Sequence{lost.first ? lost.first->value - 1 : 0}};
     forget_suspected_loss();
     last_error_.reset();
@@ -261,8 +264,8 @@ void Session::lose_history(const Lost& lost, Instant now, Actions& actions) {
     renew_instance(now, actions);
 }
 
-/// Continues as a new instance with the unsent messages. Uses a new link, so that late replies to the old instance
-/// cannot be misattributed.
+/// Opens a new session under a new instance number, keeping the unsent messages. Also reconnects, so that late replies
+/// for the old session cannot be mistaken for new ones.
 void Session::renew_instance(Instant now, Actions& actions) {
     ANEL_ASSERT(!has_numbered());
     instance_ = fresh_instance_();
@@ -300,7 +303,7 @@ void Session::on_reply(const Reject& reject, Instant now, Actions& actions) {
             else greet(now, actions);
             return;
         case RejectCode::other_ledger: pass_over(error_of(reject), now, actions); return;
-        case RejectCode::busy:  // these two are only for plain text
+        case RejectCode::busy:  // nodes send `busy` and `unknown` rejections only to plain text clients
         case RejectCode::unknown:
         case RejectCode::no_ring:
         case RejectCode::too_many_sessions:
@@ -318,8 +321,8 @@ void Session::on_reply(const Reject& reject, Instant now, Actions& actions) {
 void Session::on_refused_batch(const Reject& reject, Instant now, Actions& actions) {
     const auto error = error_of(reject);
     if ((state_ == LinkState::greeting && reject.sequence.value == 0) || claim_) {
-        // Either the hello is invalid, so every node would reject it, or this is a Producer, which must not skip
-        // messages.
+        // Stop the client. If the hello was rejected as invalid, every other node would reject it too. If a Producer's
+        // message was rejected, we cannot continue, because a Producer must not skip messages.
         end(error, actions);
         return;
     }
@@ -340,8 +343,8 @@ void Session::on_refused_batch(const Reject& reject, Instant now, Actions& actio
     send_pending(now, actions);
 }
 
-/// Another node may have accepted the message, so its number cannot be reused. Tries every node twice before ending the
-/// session.
+/// Handles the rejection of a resent message. We cannot drop the message and reuse its number, because the previous
+/// node may have accepted it. Instead, we try every node twice, and then end the session.
 void Session::retry_elsewhere(const ClientError& error, Instant now, Actions& actions) {
     if (++final_refusals_ > 2 * dialer_.nodes().size()) end(error, actions);
     else fail_over(error, now, actions);

@@ -17,7 +17,7 @@ using SegmentNumber = Strong<struct SegmentNumberTag>;    ///< numbers the journ
 using ClientSequence = Strong<struct ClientSequenceTag>;  ///< numbers one client's messages, starting at 1
 using Instance = Strong<struct InstanceTag>;  ///< a random, nonzero id for the process that uses a client id
 using LedgerId = Strong<struct LedgerIdTag>;  ///< chosen at random when the ledger is created
-using CallId = Strong<struct CallIdTag>;      ///< a random id for one candidate's Call message
+using CallId = Strong<struct CallIdTag>;      ///< a random id for one attempt to form a ring
 
 /// A client-supplied time, by convention in microseconds since 1970. The ring uses it only to sort messages.
 using Timestamp = std::int64_t;

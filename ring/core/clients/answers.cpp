@@ -50,8 +50,8 @@ void Answers::owe(NodeClient& client, Round round, ClientReply answer) {
 
 /// Schedules an ack for everything the session has written, at most once per round.
 ///
-/// An instance never gets an ack for an earlier instance's messages. For example, if instance A wrote 1 to 5 and
-/// instance B took over the session, B gets no ack until it has written 6.
+/// A client that takes over a session is not sent acks for the previous instance's messages. For example, if instance A
+/// wrote 1 to 5 and instance B took over the session, B gets no ack until it has written 6.
 /// @param runs  the sequences assigned in the round, or empty if this node did not see that round
 void Answers::owe_ack(NodeClient& client, const SessionEntry& session, SequenceRuns runs) {
     if (session.last <= session.inherited || client.ack_owed_for >= session.round) return;

@@ -61,8 +61,8 @@ void Clients::judge_by_round(bool was_decided) {
 
 void Clients::add_copies(Wake& wake) const {
     queue_.add_copies(wake);
-    // If a hello is waiting, request the token itself. The hello needs an up-to-date session table, and ours falls
-    // behind while another node keeps the token and decides rounds.
+    // If a hello is waiting, ask the holder to send the token around. The hello needs an up-to-date session table, and
+    // ours falls behind while another node keeps the token and decides rounds.
     if (hellos_.any_waits()) wake.all = false;
 }
 
@@ -85,12 +85,13 @@ void Clients::bid_again() {
     ANEL_ASSERT(!queue_.has_bid());
     queue_.drop_waiting([this](const Pending& pending) { return answer_if_decided(pending); });
     hellos_.poll_again();
-    answers_.recheck_after({});  // poll now: there may be no DurableNotice for the previous epoch's rounds
+    // Check the ledger immediately, because we may never get a DurableNotice for the previous epoch's rounds.
+    answers_.recheck_after({});
     serve_own_client();
 }
 
-/// Returns false if no round has decided the request, in which case the caller must keep it for a later bid or reject
-/// it.
+/// Schedules the reply if the request has been committed. Otherwise, returns false, and the caller must either resubmit
+/// or reject the request.
 bool Clients::answer_if_decided(const Pending& pending) {
     return pending.kind == Pending::Kind::hello ? hellos_.answer_if_decided(pending)
                                                 : pushes_.answer_if_decided(pending);
@@ -101,8 +102,8 @@ void Clients::apply_round(RoundResult& result) {
     own_client_.record_sequences(result);
     pushes_.round_applied(result);
     hellos_.round_applied(result);
-    // Drop pushes that are already written, because we forwarded them in a wake message or the client resent them to
-    // another node.
+    // Drop queued pushes that are already written. This happens if we forwarded them in a wake message or the client
+    // resent them to another node.
     queue_.drop_front_while([this](const Pending& pending) {
         return pending.kind == Pending::Kind::push && pushes_.answer_if_decided(pending);
     });

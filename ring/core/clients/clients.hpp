@@ -21,7 +21,7 @@ namespace anel {
 /// 3. The holder decides round 9, which contains both messages. The token carries the result to node 1, where
 ///    apply_round() updates the session table and schedules a cumulative ack for message 5. The ack includes the ledger
 ///    sequences of both messages.
-/// 4. bid_round_closed() removes the batch from the queue, because the session table now covers it.
+/// 4. bid_round_closed() removes the batch from the queue, because the session table now shows it as written.
 /// 5. When the holder's sync completes, it sends node 1 a DurableNotice for round 9, and durable_raised() sends the
 ///    ack.
 ///
@@ -29,8 +29,8 @@ namespace anel {
 /// the wake message. The holder writes the copy and returns the result in the DurableNotice, and apply_round() removes
 /// the batch from the queue.
 ///
-/// If "tea" later resends 4 and 5, arrived() finds them in the session table and acks them again. That ack has no runs,
-/// because the table only stores the ledger sequence of the last message.
+/// If "tea" later resends 4 and 5, arrived() finds them in the session table and acks them again. This second ack
+/// reports only the ledger sequence of message 5, because the table does not store earlier ones.
 ///
 /// This class wires together the following components. Each depends only on those listed above it.
 ///
@@ -56,10 +56,11 @@ public:
     [[nodiscard]] bool has_bid() const { return queue_.has_bid() || proof_ == Proof::empty_bid; }
 
     /// Builds a bid from queued frames, up to `bid_bytes` (the first frame may exceed this). If the frames do not all
-    /// fit, senders take turns.
-    /// @param capacity  the bytes left on the token. An empty token accepts a first frame of any size.
-    /// @param is_opener  use opener_bid_bytes() as the limit instead
-    /// @return nullopt if there is no work or nothing fits, in which case the node votes "none".
+    /// fit, the space is divided equally among the senders.
+    /// @param capacity  the bytes left on the token. If the token has no bids yet, the first frame may exceed this
+    /// limit.
+    /// @param is_opener  true if this node opened the round, in which case opener_bid_bytes() replaces `bid_bytes`
+    /// @return nullopt if there is no work or nothing fits, in which case the node votes without bidding.
     [[nodiscard]] std::optional<Bid> make_bid(std::size_t capacity, bool token_is_empty, bool is_opener = false);
 
     /// Copies as many queued pushes as fit into a wake message, without dequeuing them.
@@ -68,12 +69,13 @@ public:
     /// Called after the round with this node's bid has been closed and applied. If `disk_full` is set, nothing was
     /// written.
     void bid_round_closed(bool disk_full);
-    /// Evaluates waiting hellos after bid_round_closed(). With a remote ledger, we use a round to confirm that the
-    /// session table is current. Polling would append a barrier to the log, which would make the holder's next append
-    /// fail. The round was appended after the bid was built, so the session table is up to date for all hellos that
-    /// arrived before the bid. A node that has only hellos submits an empty bid.
+    /// Evaluates waiting hellos after bid_round_closed(). A hello needs an up-to-date session table, but polling a
+    /// remote ledger adds a log entry, which makes the holder's next append fail. We therefore wait for a round that
+    /// contains our bid instead. Once we have applied that round, the table is recent enough for every hello that
+    /// arrived before the bid. If the node has nothing else to submit, it submits an empty bid for this purpose.
     void judge_by_round(bool was_decided);
-    /// Abandons the current bid when the epoch ends. The ledger will show later whether that bid was decided.
+    /// Abandons the current bid when the epoch ends. We find out whether the bid was written when we next read the
+    /// ledger.
     void epoch_left() {
         queue_.give_up_bid();
         hellos_.forget_poll();
@@ -84,22 +86,25 @@ public:
     void bid_again();
 
     /// Applies the next decided round to the session table, and schedules acks for its messages.
-    /// @param result  the runs of this node's clients are moved into their acks, since no other node needs them
+    /// @param result  modified in place: the sequence ranges for this node's clients are moved into their acks, since
+    /// no other node needs them
     void apply_round(RoundResult& result);
     /// Like apply_round(), but applies a checkpoint. Used when the journal no longer contains the missing rounds.
     void apply_snapshot(const Snapshot& snapshot);
     /// Sends the replies that are now due. Call this after `context.durable` advances.
     void durable_raised();
 
-    /// Returns true if this node should poll the segment for its last decided and durable rounds. Hellos need a poll to
-    /// confirm that the session table is up to date. Acks need a poll if a DurableNotice is overdue.
+    /// Returns true if this node should poll the segment for its last decided and durable rounds. We poll before
+    /// answering a hello, to confirm that the session table is up to date. We also poll if acks are waiting for an
+    /// overdue DurableNotice.
     [[nodiscard]] bool wants_segment_state() const;
-    /// Schedules a poll even if no client is waiting. A poll that is already scheduled for a client is not postponed.
+    /// Schedules a ledger poll even if no client is waiting. A poll that is already scheduled for a client is not
+    /// postponed.
     void poll_soon() {
         if (any_client_waits() && answers_.recheck_at()) return;
         answers_.recheck_after(context_.config.timing.durable_recheck);
     }
-    /// Marks the start of a poll. Hellos that arrive later must wait for the next poll.
+    /// Marks the start of a ledger poll. Hellos that arrive later must wait for the next poll.
     void segment_state_asked();
     /// Evaluates the hellos that arrived before the poll, provided that the session table has caught up with `decided`.
     /// @param decided  the last decided round, or nullopt if the ledger has moved on to another segment
@@ -144,7 +149,7 @@ private:
         none,
         bid,        ///< wait for the round that contains this node's bid
         empty_bid,  ///< like `bid`, but the bid was submitted only for this check
-        poll,       ///< fall back to a poll, because a 1.1 holder ignored the empty bid
+        poll,       ///< poll the ledger instead, because the holder runs Anel 1.1, which ignores empty bids
     };
     [[nodiscard]] bool may_begin_proof() const { return context_.config.remote_ledger && proof_ == Proof::none; }
     [[nodiscard]] bool hellos_need_round() const { return may_begin_proof() && hellos_.any_waits(); }

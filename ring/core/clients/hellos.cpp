@@ -48,20 +48,21 @@ void Hellos::arrived(const ClientArrived& arrived, const HelloRequest& hello,
     client->sent = hello.sent;
     client->dropping = false;
     client->has_moved = false;
-    // A repeated hello also needs a new poll, because the client may have written through another node.
+    // Check the ledger again even for a repeated hello, because the client may have written through another node.
     client->poll = polls_ + 1;
     if (client->greeting == NodeClient::Greeting::none || client->greeting == NodeClient::Greeting::welcomed) {
         judge_later(*client, NodeClient::Greeting::asking);
     }
 }
 
-/// Handles the connections that a new hello replaces. After a stall, a client may have hellos waiting on several
-/// connections. Only one is still open, but we cannot tell which, because libzmq does not deliver the hellos in arrival
-/// order. We therefore reply on all of them. The newest replaced connection (highest routing id) gets the same reply as
-/// the new hello if both hellos are identical. The others are asked to send a new hello.
+/// Handles a client's earlier connections when it sends a hello on a new one. After a stall, a client may have hellos
+/// waiting on several connections. Only one is still open, but we cannot tell which, because libzmq does not deliver
+/// the hellos in arrival order. We therefore reply on all of them. If the hellos are identical, the most recent of the
+/// earlier connections (the one with the highest routing id) gets the same reply as the new connection. On the others,
+/// we ask the client to repeat its hello.
 void Hellos::displace_connections(NodeClient& client, const Connection& by, bool is_same_hello) {
     auto rival = std::exchange(client.rival, std::nullopt);
-    if (client.references == 0 || client.greeting == NodeClient::Greeting::none) return;  // nobody is waiting
+    if (client.references == 0 || client.greeting == NodeClient::Greeting::none) return;  // no reply is pending
     const bool may_share = is_same_hello && client.greeting != NodeClient::Greeting::welcomed;
     if (rival && *rival < client.connection) std::swap(*rival, client.connection);
     for (const auto& displaced : {rival, std::optional{client.connection}}) {
@@ -107,11 +108,11 @@ void Hellos::polled(std::optional<Round> decided) {
         --client->references;
         judge_hello(*client);
     }
-    // Any remaining hellos are evaluated after the next round, or at the next recheck.
+    // Any remaining hellos are evaluated after the next round, or when the poll timer next fires.
     poll_due_ = more_came;
 }
 
-/// The session table must include every decided round.
+/// Accepts, queues or rejects a hello. The caller must have confirmed that the session table is up to date.
 void Hellos::judge_hello(NodeClient& client) {
     const auto* session = context_.sessions.find(client.client_id);
     const bool continues = client.continues.value != 0;
@@ -124,8 +125,8 @@ void Hellos::judge_hello(NodeClient& client) {
     else refuse_hello(client, session);
 }
 
-/// Returns false without replying if the session's last change is not yet durable, since power loss could still undo
-/// it.
+/// Sends the welcome. If the session's last change is not yet durable, returns false instead, because a power loss
+/// could still undo that change.
 bool Hellos::welcome(NodeClient& client, const SessionEntry& session) {
     if (context_.durable < session.round) {
         answers_.await_durable();
@@ -168,11 +169,11 @@ void Hellos::refuse_hello(NodeClient& client, const SessionEntry* session) {
     if (session && session->instance != client.instance) {
         answers_.reject(client, {}, RejectCode::conflict, refusal_text::another_instance(*session));
     } else if (has_pushed) {
-        // The client's session has ended. If this instance has another session, it was created by a stale hello on a
-        // paused node, and has no record of the client's pushes.
+        // The client's session has ended. Reject the hello even if the table has a newer session for this instance.
+        // Such a session can only come from a stale hello on a paused node, and has no record of the client's pushes.
         answers_.reject(client, {}, RejectCode::session_retired, refusal_text::no_session);
     } else if (may_add_session(sessions, of_family, context_.config.sessions)) {
-        // The session was created, but has already ended.
+        // The table has room, so the session must have been created and then ended before we could reply.
         answers_.reject(client, {}, RejectCode::hello_first, session_changed);
     } else {
         auto text = fmt::format("the ledger has {} sessions, and none is idle", sessions);
@@ -221,9 +222,9 @@ void Hellos::snapshot_applied() {
 /// Drops waiting hellos whose session has changed, and asks their clients to send a new hello.
 ///
 /// A stale hello looks exactly like a new one, but its client may have moved to another node or even ended its session.
-/// For example, "tea" sends a hello to node 1, which is frozen. It fails over to node 2, pushes messages 1 to 5, and
-/// sends bye. If node 1 then submitted the old hello, it would create an empty session, and a delayed duplicate of
-/// message 1 would be written again.
+/// For example, a client sends a hello to node 1, which is frozen. The client fails over to node 2, pushes messages 1
+/// to 5, and sends bye. If node 1 then submitted the old hello, it would create an empty session, and a delayed
+/// duplicate of message 1 would be written again.
 /// @param changed  returns true if the given client id's session may have changed
 void Hellos::drop_hellos(const std::function<bool(const std::string&)>& changed) {
     std::erase_if(to_judge_, [&](NodeClient* client) {
@@ -241,8 +242,8 @@ void Hellos::drop_hellos(const std::function<bool(const std::string&)>& changed)
 
 /// Rejects a hello whose session changed while it was waiting. Returns false if the hello can safely keep waiting.
 bool Hellos::refuse_overtaken(NodeClient& client) {
-    // The internal client's hello cannot be stale, because that client never uses another node or pushes before it is
-    // welcomed.
+    // The internal client's hello cannot be stale, because that client only uses this node, and always waits for the
+    // welcome before it pushes.
     if (client.connection == own_connection()) return false;
     const auto* session = context_.sessions.find(client.client_id);
     if (session && session->instance == client.instance) return false;

@@ -10,8 +10,9 @@
 
 namespace anel {
 
-/// A hello may only be evaluated against a session table that includes every decided round. The node confirms this by
-/// polling the segment's state. With a remote ledger, a round serves as the poll (see Clients::judge_by_round).
+/// Before answering a hello, the node must confirm that its session table is up to date. It does so with a "poll",
+/// which reads the number of the last decided round from the journal. With a remote ledger, the node waits for a new
+/// round instead (see Clients::judge_by_round).
 ///
 /// For example, a new client "tea" sends a hello:
 /// 1. arrived() defers the hello until the next poll.
@@ -30,20 +31,20 @@ public:
     /// Returns true if any hello is waiting to be evaluated.
     [[nodiscard]] bool any_waits() const { return !to_judge_.empty(); }
     [[nodiscard]] bool want_poll() const;
-    /// Asks for another poll, because a waiting hello may be acceptable now.
+    /// Requests another ledger poll, because it may now be possible to answer a waiting hello.
     void poll_again() { poll_due_ = true; }
-    /// Marks the start of a poll. Hellos that arrive later must wait for the next poll.
+    /// Marks the start of a ledger poll. Hellos that arrive later must wait for the next poll.
     void poll_begins();
     /// See Clients::segment_state_read().
     void polled(std::optional<Round> decided);
-    /// If the session table was behind at the last poll and has since caught up, returns the round reported by that
-    /// poll.
+    /// If the last ledger poll reported a round that this node was missing, returns that round once it has been
+    /// applied.
     [[nodiscard]] std::optional<Round> caught_up_to() const {
         return awaited_round_ && *awaited_round_ <= context_.tip.round ? awaited_round_ : std::nullopt;
     }
     void forget_poll() { awaited_round_.reset(); }
 
-    /// If a round has decided this queued hello, schedules the reply and returns true.
+    /// If this queued hello has been committed, schedules the reply and returns true.
     [[nodiscard]] bool answer_if_decided(const Pending& pending);
     /// Handles a hello that was in a bid but was left out of the round, and tells the client why.
     void refuse_untaken(const Pending& pending, bool disk_full);
@@ -71,7 +72,7 @@ private:
     bool poll_due_ = false;
     std::uint64_t polls_ = 0;  ///< the number of polls started so far
     /// A decided round that the last poll reported, but that has not been applied yet. We wait for this round instead
-    /// of polling again, because with a busy holder every poll would find us behind.
+    /// of polling again, because in a busy ring each new poll would report yet another round to wait for.
     std::optional<Round> awaited_round_;
 };
 

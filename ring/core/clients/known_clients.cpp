@@ -33,7 +33,8 @@ NodeClient* KnownClients::find_or_make(const HelloRequest& hello) {
     return &client;
 }
 
-/// Keeps the old sender while the client has queued requests, because changing the sender could reorder them.
+/// Sets the sender that the client's requests are charged to. Does nothing while the client has queued requests,
+/// because fair queuing could then reorder them.
 void KnownClients::set_sender(NodeClient& client, const Sender& sender) {
     if (client.pending_bytes > 0 || (client.share && client.share->sender == sender)) return;
     leave_share(client);

@@ -20,14 +20,14 @@ struct SenderShare {
     std::uint64_t turn = 0;  ///< Pending::turn of the sender's most recent request
 };
 
-/// One instance of a client id at this node.
+/// This node's state for one client, identified by its client id and instance.
 struct NodeClient {
     enum class Greeting {
         none,      ///< the client must send a hello
-        asking,    ///< waiting in Hellos for a poll before its session is looked up
+        asking,    ///< the hello is waiting until the session table is confirmed to be up to date
         proposed,  ///< its hello is in the queue or in a bid
-        decided,   ///< the hello's round is closed; waiting in Hellos for the next poll
-        welcomed,  ///< may push
+        decided,   ///< the round with the hello has finished, and the session table must be checked again
+        welcomed,  ///< the session is open, and the client may push
     };
 
     std::string client_id;
@@ -45,16 +45,16 @@ struct NodeClient {
     bool dropping = false;              ///< set after a rejection, to drop batches until the expected one arrives
     bool bye_waits = false;             ///< its bye is in the queue or in a bid
     bool has_moved = false;             ///< the client has written through another node since its last request here
-    std::uint64_t poll = 0;             ///< the first poll that can be used to evaluate the waiting hello
+    std::uint64_t poll = 0;             ///< the number of the first ledger poll that starts after the hello arrived
     Round ack_owed_for;                 ///< the last round for which an ack was scheduled
     Round end_owed_for;                 ///< the last round for which an end-of-session rejection was scheduled
     std::size_t pending_bytes = 0;
-    SenderShare* share = nullptr;          ///< the share that `pending_bytes` is charged to
+    SenderShare* share = nullptr;          ///< the per-sender total that includes `pending_bytes`
     std::size_t references = 0;            ///< counts references from RequestQueue, Answers and Hellos
     std::list<NodeClient>::iterator self;  ///< its position in KnownClients
 
-    /// Returns the client's session, or its final state if it has ended. Returns null if it ended during rounds that
-    /// this node skipped by loading a checkpoint.
+    /// Returns the client's session, or its final state if it has ended. Returns null if the final state is unknown,
+    /// because this node caught up from a checkpoint taken after the session ended.
     [[nodiscard]] const SessionEntry* session(const SessionTable& sessions) const {
         if (ended) return &*ended;
         const auto* found = sessions.find(client_id);

@@ -30,7 +30,7 @@ std::vector<Blob> OwnClient::text_arrived(const ClientArrived& arrived) {
                       fmt::format("the message has {} bytes; the limit is {}", text.size(), limits.message_bytes));
     }
     if (!is_utf8(text.text())) return refuse(RejectCode::malformed, "plain text must be UTF-8");
-    // As with pushes, a sender must leave at least as much space free as it is already using.
+    // To keep one sender from filling the queue, require at least as much free space as that sender already uses.
     const auto found = bytes_of_.find(sender);
     const auto has = found == bytes_of_.end() ? 0 : found->second;
     if (!waiting_.empty() && waiting_bytes_ + has + text.size() > limits.window_bytes)
@@ -128,8 +128,8 @@ void OwnClient::give_up(std::optional<ClientSequence> first_unbid, RejectCode co
         context_.act(ReplyClient{waiting.connection, is_unbid ? refused : unknown});
         release(waiting);
     }
-    // An earlier bid may still be decided, so we must not reuse its client sequences. The next welcome will tell us
-    // where to resume numbering.
+    // Messages that we have already submitted may still be written, so we must not reuse their sequence numbers. The
+    // next welcome will tell us where to resume numbering.
     greeting_ = Greeting::none;
 }
 
@@ -149,8 +149,9 @@ void OwnClient::release(const Waiting& waiting) {
     if (of_sender->second == 0) bytes_of_.erase(of_sender);
 }
 
-/// Rejects the unwritten messages starting at `first`. Their client sequences are reused, which is safe if the messages
-/// are not in any bid. Otherwise, the next welcome resets the numbering.
+/// Rejects the unwritten messages starting at `first`. Their sequence numbers are then reused, which is only safe if
+/// the messages can no longer be written. In all other cases, the client sends a new hello first to learn where to
+/// resume numbering.
 void OwnClient::refuse_from(ClientSequence first, RejectCode code, const std::string& why) {
     while (!waiting_.empty() && waiting_.back().written.value == 0 && waiting_.back().sequence >= first) {
         const auto& refused = waiting_.back();

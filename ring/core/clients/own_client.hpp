@@ -12,7 +12,7 @@
 
 namespace anel {
 
-/// Returns the id of a node's internal client. Each incarnation uses a different id.
+/// Returns the id of a node's internal client. The id changes every time the node restarts.
 [[nodiscard]] std::string anonymous_client_id(NodeId node, Incarnation incarnation);
 
 /// A placeholder connection. Replies sent to it are delivered to the internal client instead of a socket.
@@ -36,11 +36,12 @@ public:
     /// Records the ledger sequences that a round assigned to this client's messages.
     void record_sequences(const RoundResult& result);
     /// Fails all pending messages, because the node has no ring or is shutting down. A rejection guarantees that a
-    /// message will never be written, so messages that have been in a bid get `unknown` instead.
+    /// message will never be written, so messages that were already submitted to a round are reported as `unknown`
+    /// instead.
     ///
     /// For example, node 1 puts "hi" in a bid and is paused, and node 0 decides the round. When node 1 resumes, it has
     /// no ring and cannot tell whether "hi" is in the ledger.
-    /// @param first_unbid  the first message that has never been in a bid, if any
+    /// @param first_unbid  the first message that was never submitted to a round, if any
     void give_up(std::optional<ClientSequence> first_unbid, RejectCode code, const std::string& why);
 
 private:
@@ -51,7 +52,7 @@ private:
     };
     struct Waiting {
         Connection connection;
-        ClientSequence sequence;  ///< 0 until the welcome provides the starting number
+        ClientSequence sequence;  ///< 0 until the session is open and the message can be numbered
         Blob text;
         Sequence written;  ///< the ledger sequence, or 0 until the message is written
         Sender sender;

@@ -12,8 +12,8 @@ namespace {
 
 std::string expected_text(ClientSequence next) { return fmt::format("expected client sequence {}", next.value); }
 
-/// Returns the ledger sequences that a round assigned to a client. If the round also ended the session, the client has
-/// two changes, and the first one contains the sequences.
+/// Returns the ledger sequences that a round assigned to a client. If the round also ended the session, the result has
+/// two entries for the client, and the first one contains the sequences.
 SequenceRuns runs_of(const std::string& client_id, const RoundResult& result) {
     const auto change = std::ranges::find(result.changes, client_id, &SessionChange::client_id);
     return change == result.changes.end() ? SequenceRuns{} : change->runs;
@@ -28,7 +28,8 @@ void Pushes::arrived(const ClientArrived& arrived, const PushRequest& push, cons
     client->has_moved = false;
     const auto* session = client->session(context_.sessions);
     if (session) client->accepted = std::max(client->accepted, session->last);
-    // The client has been told where to resume, so ignore batches that were in flight before that rejection.
+    // We have rejected an earlier batch and told the client where to resume. Ignore any later batches that were already
+    // in flight.
     if (client->dropping && push.first > client->accepted.next()) return;
     if (session && push.first > session->inherited && push.last() <= session->last) {
         // The whole batch is a duplicate. Ack it again as soon as it is durable.
@@ -80,9 +81,9 @@ NodeClient* Pushes::find_welcomed(const Connection& connection, std::string_view
 bool Pushes::refuse_by_session(NodeClient& client, ClientSequence first) {
     const auto* session = client.session(context_.sessions);
     if (!session) {
-        // The session ended during rounds that this node skipped, so its last message is unknown. A regular client can
-        // find out what was written by sending a new hello. A plain text sender cannot, so we must tell it that the
-        // outcome is unknown.
+        // This node caught up from a checkpoint that no longer contains the session, so we do not know which of its
+        // messages were written. A regular client can find out what was written by sending a new hello. A plain text
+        // sender cannot, so we must tell it that the outcome is unknown.
         const bool own = client.connection == own_connection();
         answers_.reject(client, first, own ? RejectCode::unknown : RejectCode::hello_first,
                         "the session of this client id ended, and this node does not know the client's last written "
@@ -99,9 +100,9 @@ bool Pushes::refuse_by_session(NodeClient& client, ClientSequence first) {
     return true;
 }
 
-/// Replies to a request for an ended session whose last message is known. Later messages will never be written, because
-/// no node accepts this session epoch anymore. We therefore ack the written messages and reject the rest. Both replies
-/// are deferred until the end of the session is durable.
+/// Replies to a request whose session has ended. We know the last message that was written, and no node will accept any
+/// further messages for this session. We therefore ack the written messages and reject the rest. Both replies are
+/// deferred until the end of the session is durable.
 ///
 /// For example, a session expires after writing message 5, and the client then pushes 6. It receives `ack 5` and
 /// `reject 6, session_retired`, and can resend the message as a new instance.
@@ -109,7 +110,8 @@ void Pushes::refuse_after_end(NodeClient& client, const SessionEntry& ended) {
     const auto* session = context_.sessions.find(client.client_id);
     client.dropping = true;
     client.accepted = ended.last;
-    if (client.end_owed_for > context_.durable) return;  // do not pile up replies to retries while the disk is slow
+    // If a reply is already waiting for a sync, do not queue another one for each retry.
+    if (client.end_owed_for > context_.durable) return;
     client.end_owed_for = context_.tip.round;
     if (ended.last > ended.inherited) {  // resend the ack, which may have gone to an older connection
         answers_.owe(client, context_.tip.round, ack_of(client.client_id, ended));
@@ -144,8 +146,9 @@ void Pushes::round_applied(RoundResult& result) {
         if (client->pending_bytes > 0) {
             answers_.owe_ack(*client, *change.session, std::exchange(change.runs, {}));
         } else if (client->greeting == NodeClient::Greeting::welcomed && !client->has_moved) {
-            // Ack these messages in case the client pushed them to another node and then failed over to us. If the
-            // messages are newer than any that it told us about, it has moved to another node, so this is our last ack.
+            // Ack these messages in case the client pushed them to another node and then failed over to us. If they
+            // include messages that the client never mentioned to us, it must be using another node now, so stop
+            // sending acks after this one.
             answers_.owe_ack(*client, *change.session, change.runs);
             client->has_moved = change.session->last > std::max(client->sent, client->accepted);
         }
@@ -169,7 +172,7 @@ void Pushes::record_ended_sessions(const RoundResult& result) {
     }
 }
 
-/// A push needs no answer here: round_applied() has queued its ack.
+/// Only a bye needs a reply here, because round_applied() has already queued the ack for a push.
 bool Pushes::answer_if_decided(const Pending& pending) {
     auto& client = *pending.client;
     if (pending.kind == Pending::Kind::push) {

@@ -9,9 +9,9 @@
 
 namespace anel {
 
-/// This class relies only on the session table. A batch has been written if and only if the session's last client
-/// sequence has reached the end of the batch. It therefore does not matter which node submitted the batch, or in which
-/// epoch.
+/// This class uses only the session table to determine whether a push has succeeded. A batch has been written if and
+/// only if the session's last client sequence has reached the end of the batch. It therefore does not matter which node
+/// submitted the batch, or in which epoch.
 class Pushes {
 public:
     Pushes(Context& context, KnownClients& known, RequestQueue& queue, Answers& answers, Rates& rates)
@@ -23,7 +23,7 @@ public:
     /// Schedules acks after a round or a checkpoint has changed the session table.
     void round_applied(RoundResult& result);
     void snapshot_applied();
-    /// Returns true if a round has decided this queued push or bye, in which case its reply has been scheduled.
+    /// Returns true if this queued push or bye has been committed, in which case its reply has been scheduled.
     [[nodiscard]] bool answer_if_decided(const Pending& pending);
     /// Rejects a push or bye that was in a bid but was left out of the round. The rejection also applies to the
     /// client's later requests.
@@ -31,7 +31,8 @@ public:
     void start_over(NodeClient& client);
 
 private:
-    /// Returns the client if it was welcomed on this connection. Otherwise, replies `hello_first` and returns null.
+    /// Returns the client if it has completed the hello handshake on this connection. Otherwise, replies `hello_first`
+    /// and returns null.
     [[nodiscard]] NodeClient* find_welcomed(const Connection& connection, std::string_view client_id, Instance instance,
                                             ClientSequence first);
     [[nodiscard]] bool refuse_by_session(NodeClient& client, ClientSequence first);

@@ -31,7 +31,7 @@ public:
 
 private:
     using Fine =
-        /// Nanoseconds, because a small message may drain in less than 1 us.
+        /// Uses nanoseconds, because a small message may drain in less than 1 us.
         std::chrono::time_point<MonotonicTime, std::chrono::nanoseconds>;
     std::map<Sender, std::map<std::uint64_t, Fine>> empty_at_;  ///< changing a key's rate starts a new bucket
 };

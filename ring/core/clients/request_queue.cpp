@@ -12,7 +12,7 @@ namespace {
 /// them.
 constexpr std::size_t packed_below = 8 * 1024;
 
-/// The fixed cost of a message for fair queuing. Even an empty message produces a line of output.
+/// The overhead that fair queuing charges for each message, because even an empty message produces a line of output.
 constexpr std::size_t bytes_per_message = 64;
 
 /// Packs frames into a bid, keeping both the number of chunks and the amount of copying low.
@@ -83,7 +83,8 @@ std::optional<Bid> RequestQueue::make_bid(std::size_t capacity, bool token_is_em
     std::size_t messages = 0;
     while (has_work()) {
         auto& pending = queue_[in_bid_];
-        // Advance even if the request does not fit, so that small requests cannot starve it.
+        // Advance the fair queuing clock even if this request does not fit. Otherwise, newer small requests could keep
+        // overtaking it.
         turn_ = std::max(turn_, pending.turn);
         const std::size_t after = bytes + pending.frame.size();
         if (in_bid_ > 0 && after > limit) break;
@@ -103,13 +104,14 @@ std::optional<Bid> RequestQueue::make_bid(std::size_t capacity, bool token_is_em
     return bid;
 }
 
-/// Gives each sender an equal share of the bytes, using self-clocked fair queuing (Golestani, 1994). A request's turn
-/// is its cost plus the turn of the sender's previous request, or plus `turn_` if the sender was idle. The cost is the
-/// request's size plus `bytes_per_message` for each message. Each sender's requests stay in arrival order.
+/// Gives each sender an equal share of the bytes, using self-clocked fair queuing (Golestani, 1994). Requests are
+/// sorted by `turn`, which is a virtual finish time. We compute it by adding the request's cost to the `turn` of the
+/// sender's previous request, or to `turn_` if the sender was idle. The cost is the request's size plus
+/// `bytes_per_message` for each message. Each sender's requests stay in arrival order.
 ///
-/// For example, `turn_` is 0 and "bulk" pushes eighty 100,000-byte batches, which get turns 100,000 to 8,000,000. A bid
-/// takes five and stops at the sixth, at turn 600,000. Now "tea" pushes 100 bytes. Its turn is 600,100, so it comes
-/// second in the next bid instead of waiting for fifteen rounds.
+/// For example, `turn_` is 0 and sender A pushes eighty 100,000-byte batches, which get turns 100,000 to 8,000,000. A
+/// bid takes five and stops at the sixth, at turn 600,000. Now sender B pushes 100 bytes. That request gets turn
+/// 600,100, so it comes second in the next bid instead of waiting for fifteen rounds.
 void RequestQueue::order_by_turns() {
     const auto earlier = [](const Pending& left, const Pending& right) { return left.turn < right.turn; };
     const auto newcomers = std::is_sorted_until(queue_.begin(), queue_.end(), earlier);
@@ -122,12 +124,12 @@ bool RequestQueue::has_request_in_bid(const NodeClient& client) const {
                        [&](const Pending& pending) { return pending.client == &client; });
 }
 
-/// Only pushes are copied. A delayed push is harmless, because by then its session has ended, belongs to another
-/// instance, or already contains the messages. A delayed hello, however, could revive a session that its client has
-/// ended.
+/// Only pushes are attached, because the Wake message may be delayed. A stale push is harmless: it is ignored if its
+/// messages are already written, or if its session has ended or been taken over. A delayed hello, however, could revive
+/// a session that its client has ended.
 ///
-/// The internal client's pushes are not copied either. When a message is rejected because the disk is full, that client
-/// reuses its number, so a delayed copy could be written in place of the next message.
+/// Plain text messages are not attached either. If one is rejected because the disk is full, its sequence number is
+/// reused, so a delayed duplicate could be written in place of the next message.
 void RequestQueue::add_copies(Wake& wake) const {
     if (in_bid_ > 0) return;
     Bytes frames;
@@ -156,7 +158,7 @@ void RequestQueue::drop_waiting_of(const NodeClient& client) {
 }
 
 void RequestQueue::check_invariants() const {
-    // The bid is the front of the queue.
+    // The requests in the current bid are still in the queue.
     ANEL_ASSERT(in_bid_ <= queue_.size());
 }
 

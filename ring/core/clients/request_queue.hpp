@@ -1,4 +1,4 @@
-// Queues accepted requests until a round decides them, and builds bids from them.
+// Queues accepted requests until they are committed, and builds bids from them.
 #pragma once
 
 #include <deque>
@@ -16,14 +16,14 @@ struct Pending {
 
     NodeClient* client = nullptr;
     Kind kind = Kind::push;
-    /// The session in which the request was accepted. For a hello, this is the session that existed when it was
-    /// evaluated, or 0.
+    /// Identifies the client's session at the time when the node accepted this request. For a hello, this is the
+    /// session to be replaced, or 0 if there is none.
     Round session_epoch;
     ClientSequence first;
     ClientSequence last;
     Blob frame;
-    std::uint64_t turn = 0;  ///< requests with lower turns go first; see order_by_turns()
-    bool was_bid = false;    ///< the request has been in a bid, so another node may have decided it
+    std::uint64_t turn = 0;  ///< the fair queuing priority, lowest first; see order_by_turns()
+    bool was_bid = false;    ///< the request has been submitted, so another node may have committed it
     [[nodiscard]] std::size_t messages() const { return kind == Kind::push ? last.value - first.value + 1 : 0; }
     [[nodiscard]] std::size_t cost() const { return frame.size() + sizeof(Pending); }
 };
@@ -78,7 +78,7 @@ private:
     const NodeConfig& config_;
     std::deque<Pending> queue_;
     std::size_t in_bid_ = 0;  ///< the number of requests in the current bid
-    std::uint64_t turn_ = 0;  ///< the turn of the request at which the last bid stopped
+    std::uint64_t turn_ = 0;  ///< the virtual clock for fair queuing: the highest `turn` that a bid has reached
     std::size_t hellos_ = 0;  ///< the number of queued hellos
     std::size_t pending_bytes_ = 0;
     std::size_t pending_messages_ = 0;

@@ -7,8 +7,8 @@
 namespace anel {
 
 /// All requests that use the same key count as one sender, regardless of their connections and client ids. Without
-/// keys, each connection to the client port is a sender. The feed identifies senders by address instead, because a
-/// reader's connection carries only one request at a time.
+/// keys, each connection to the client port is a sender. Readers on the feed port are grouped by address instead,
+/// because each of their connections carries only one request at a time.
 struct Sender {
     std::string name;
     bool is_key = false;

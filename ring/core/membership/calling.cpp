@@ -7,7 +7,7 @@
 namespace anel {
 namespace {
 
-/// The maximum number of outstanding offers. Beyond this, the oldest offer is withdrawn.
+/// The maximum number of listening sockets that we keep open for candidates. Beyond this, the oldest is closed.
 constexpr std::size_t offers_max = 4;
 
 }  // namespace
@@ -57,11 +57,11 @@ void Calling::go_on() {
     }
 }
 
-/// Returns when it is this node's turn to call. For example, if node 0 is killed and the token timeout is 300 ms, node
-/// 1 calls immediately, node 2 after 20 ms and node 3 after 40 ms, unless they receive a call first.
+/// Returns when it is this node's turn to send a Call. For example, if node 0 is killed and the token timeout is 300
+/// ms, node 1 calls immediately, node 2 after 20 ms and node 3 after 40 ms, unless they receive a call first.
 ///
-/// A node whose grant failed on a full disk goes last, because another node may have space. Otherwise, that node would
-/// become the candidate every time, and no ring would ever form.
+/// A node that could not start an epoch because its disk was full goes last, since another node may have space.
+/// Otherwise, the same node would try and fail every time, and no ring would ever form.
 Instant Calling::calls_at() const {
     if (first_) return not_before_;
     std::int64_t rank = context_.now.steady < others_first_until_ ? std::ssize(living_) : 0;
@@ -71,7 +71,7 @@ Instant Calling::calls_at() const {
     return not_before_ + rank * context_.adapted(&Timing::call_stagger);
 }
 
-/// The nodes that are likely to answer a call.
+/// Returns the nodes that we expect in the next view, which are all live nodes that are not excluded.
 std::set<NodeId> Calling::expected() const {
     auto nodes = living_;
     nodes.insert(context_.config.self);
@@ -80,7 +80,8 @@ std::set<NodeId> Calling::expected() const {
     return nodes;
 }
 
-/// Binds the candidate's own link. Once its address is known, link_bound() sends the calls.
+/// Makes this node a candidate, and opens its listening socket. Once the socket's address is known, link_bound() sends
+/// a Call to every live node.
 void Calling::call() {
     phase_ = Phase::calling;
     first_ = false;
@@ -142,10 +143,11 @@ bool Calling::trusts_another(NodeId candidate) const {
 }
 
 void Calling::call_arrived(NodeId from, const Call& call) {
-    if (call.disk_full) disk_full_ = true;  // never clear it here: the candidate may not have tried a grant yet
+    // Only set the flag, because a candidate that reports no problem may not have tried to write yet.
+    if (call.disk_full) disk_full_ = true;
     if (phase_ == Phase::granting) return;
     if (phase_ == Phase::calling) {
-        if (from > context_.config.self) return;  // the lower id wins: that candidate will answer this node's call
+        if (from > context_.config.self) return;  // our lower id takes priority, so the sender will answer our Call
         again(context_.adapted(&Timing::answer_backoff));
     }
     if (const auto* offer = offer_by_call(call.call)) {
@@ -201,7 +203,8 @@ void Calling::answer_arrived(NodeId from, Incarnation incarnation, const Answer&
     else if (!had_most && most_answered()) answers_until_ = context_.after(&Timing::late_answers);
 }
 
-/// A single late node may have been frozen. If most nodes are late, the timeout is too short.
+/// Increases the timeouts if most nodes answer late. One late answer is not enough, because that node may have been
+/// frozen.
 void Calling::answer_came_late(NodeId from) {
     late_.insert(from);
     if (late_.size() < 2 || 2 * late_.size() < living_.size()) return;
@@ -247,7 +250,8 @@ void Calling::repeat_call(const Waiting& waiting) {
         context_.send(node, waiting);
         context_.send(node, Call{call_, granting_after_, disk_full_});
     }
-    if (!all_answered()) context_.act(SendHeartbeat{});  // nodes that we cannot reach can still see the register
+    // Write a heartbeat to the register, so that unreachable nodes do not form a ring of their own.
+    if (!all_answered()) context_.act(SendHeartbeat{});
     context_.act(ReadRegister{});
 }
 

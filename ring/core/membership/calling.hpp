@@ -1,4 +1,5 @@
-// Ring formation: finds the live nodes, picks a candidate to call the others, and requests an epoch from the ledger.
+// Ring formation. One live node, the candidate, invites the others with a Call message ("calls" them), and then
+// requests a new epoch from the ledger.
 #pragma once
 
 #include <deque>
@@ -13,17 +14,17 @@
 
 namespace anel {
 
-/// Runs from the end of one epoch until the node enters the next view.
+/// Looks for a new ring. This class is active from the end of one epoch until the node enters the next view.
 ///
 /// The register lists the live nodes, and a dead node disappears from it immediately, so no fixed quorum is needed. The
 /// rules are:
 /// 1. Live nodes send a Call in id order, 20 ms apart. Usually the first one calls and all the others answer.
 /// 2. Once all live nodes have answered, the candidate requests an epoch from the ledger.
 /// 3. Once a majority has answered, the remaining nodes get another 20 ms before they are left out.
-/// 4. Without a majority, the other nodes may have their own ring, which would write a heartbeat to the register every
-///    100 ms. The candidate therefore only requests an epoch after 600 ms without a heartbeat.
-/// 5. During a slow grant, the candidate repeats its call, and no other node calls. The view includes all nodes that
-///    are still answering when the grant completes.
+/// 4. If no majority answers, the unreachable nodes may have formed their own ring, which would write a heartbeat to
+///    the register every 100 ms. The candidate therefore only requests an epoch after 600 ms without a heartbeat.
+/// 5. If the ledger is slow to grant the epoch, the candidate keeps resending its Call so that the others wait. The
+///    view includes all nodes that are still answering when the grant completes.
 ///
 /// For example, nodes 0, 3 and 4 of a five-node ring are killed. Nodes 1 and 2 see their links drop, and find only
 /// themselves in the register. Node 1 calls, node 2 answers, and the new ring is complete. If the three nodes were
@@ -39,9 +40,9 @@ public:
 
     /// Starts looking for a ring, at startup or after leaving an epoch.
     void begin();
-    /// Retries after `wait`, once it is this node's turn.
+    /// Schedules another attempt to form a ring. After `wait`, the nodes again take turns in id order.
     void again(Duration wait);
-    /// Like begin(), but calls without waiting for this node's turn.
+    /// Like begin(), but sends a Call without waiting for this node's turn.
     void begin_first();
     /// Marks a node as alive after receiving a message from it.
     void heard_of(NodeId node) { living_.insert(node); }
@@ -49,18 +50,19 @@ public:
     void ring_lives() { silent_since_ = context_.now.steady; }
 
     void living_nodes(const LivingNodes& found);
-    /// Continues after the register has been read: keeps waiting for this node's turn, sends a call, or stops
-    /// collecting answers.
+    /// Called after the list of live nodes has been refreshed. Depending on the phase, keeps waiting for this node's
+    /// turn, sends a call, or stops collecting answers.
     void go_on();
     /// Handles another candidate's call while this node is not in an epoch.
     void call_arrived(NodeId from, const Call& call);
     void answer_arrived(NodeId from, Incarnation incarnation, const Answer& answer);
     void link_bound(LinkId link, const std::string& address);
     void grant_refused(const GrantRefused& refused);
-    /// During a slow grant, tells all live nodes to keep waiting, and checks that they are still responsive.
+    /// While we wait for the ledger to grant an epoch, tells all live nodes to keep waiting, and checks that they are
+    /// still responsive.
     void repeat_call(const Waiting& waiting);
-    /// Waits for another candidate's slow grant. For one token timeout, this node sends no calls and answers only that
-    /// candidate.
+    /// Called when another candidate is still waiting for the ledger to grant its epoch. For one token timeout, this
+    /// node does not try to form a ring, and ignores all other candidates.
     void wait_for_grant(NodeId candidate);
     [[nodiscard]] Instant granting_since() const { return granting_since_; }
     /// Saves a LinkHello from a predecessor that received the next view before this node did.
@@ -89,14 +91,15 @@ public:
     [[nodiscard]] const std::set<NodeId>& living() const { return living_; }
 
 private:
-    /// A link bound in response to one call. The candidate passes its address on to this node's predecessor.
+    /// A listening socket that this node opened in response to a Call. The candidate passes the socket's address on to
+    /// this node's predecessor.
     struct Offer {
         CallId call;
         NodeId candidate;
         LinkId link;
         std::string address;
         std::optional<LinkHello> early_hello;
-        Instant until;  ///< this node defers to the candidate until then
+        Instant until;  ///< until this time, we ignore candidates with a higher id than this one
     };
     void read_register();
     void call();
@@ -115,16 +118,18 @@ private:
     Context& context_;
     Exclusions& excluded_;
     Phase phase_ = Phase::seeking;
-    std::set<NodeId> living_;      ///< as last read from the register, plus the nodes heard from since
+    /// The registered nodes, plus any that have contacted us since we last read the register.
+    std::set<NodeId> living_;
     std::uint64_t beats_ = 0;      ///< the last heartbeat count read; it changes while a ring is active
     Instant silent_since_;         ///< when another ring was last seen to be active
     Instant not_before_;           ///< when the first candidate's turn starts
     Instant poll_at_;              ///< when to read the register next while seeking
     bool reads_register_ = false;  ///< a ReadRegister action is outstanding
     bool first_ = false;           ///< this node need not wait for its turn
-    bool disk_full_ = false;       ///< the last grant, ours or another candidate's, failed on a full disk
-    Instant others_first_until_;   ///< after our grant fails on a full disk, other nodes call first until this time
-    int asked_ = 0;                ///< the number of outstanding AskGrant actions
+    bool disk_full_ = false;       ///< the last attempt by any node to start an epoch failed because the disk was full
+    /// If our disk was too full to start an epoch, we let other nodes try first until this time.
+    Instant others_first_until_;
+    int asked_ = 0;  ///< the number of outstanding AskGrant actions
     CallId call_;
     Instant called_at_;  ///< when `call_` was last sent
     struct Answered {
@@ -133,10 +138,10 @@ private:
     };
     std::map<NodeId, Answered> answers_;
     Instant granting_since_;
-    /// The highest known epoch when the grant was requested. Repeated calls use this value, because a call that
-    /// mentions a newer epoch would make the members of that epoch leave it.
+    /// The highest epoch that we knew of when we requested a new one. Resent Calls keep this value, because a Call that
+    /// contained a newer epoch would make that epoch's members leave their ring.
     Epoch granting_after_;
-    NodeId awaited_;  ///< another candidate, whose grant is in progress
+    NodeId awaited_;  ///< another candidate that is waiting for the ledger to grant it an epoch
     Instant awaited_until_;
     std::set<NodeId> late_;  ///< nodes that answered late; reset when a majority answers in time
     Instant answers_until_;

@@ -13,9 +13,9 @@ namespace anel {
 /// Exponential backoff for nodes whose links have failed. Each node keeps its own list. The lists need not agree, since
 /// they only limit how often the ring retries.
 ///
-/// For example, node 3 answers calls, but a firewall blocks its link port, so every view that includes it fails. With a
-/// 300 ms timeout, node 3 is excluded for 300 ms, then for 600 ms, and so on up to 19 s. The backoff resets once it has
-/// been in a working ring.
+/// For example, node 3 responds to control messages, but a firewall blocks its link port, so every view that includes
+/// it fails. With a 300 ms timeout, node 3 is excluded for 300 ms, then for 600 ms, and so on up to 19 s. The backoff
+/// resets once node 3 has joined a working ring.
 class Exclusions {
 public:
     explicit Exclusions(NodeId self) : self_{self} {}
@@ -57,7 +57,7 @@ private:
     };
     NodeId self_;
     std::map<NodeId, Exclusion> nodes_;  ///< may include this node
-    std::optional<NodeId> accused_;      ///< the node that we have blamed since we were last in a ring
+    std::optional<NodeId> accused_;      ///< the successor that we failed to reach; cleared on joining a ring
 };
 
 }  // namespace anel

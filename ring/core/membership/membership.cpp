@@ -53,7 +53,7 @@ void Membership::seek() {
     go(Stage::searching);
     admit_at_.reset();
     beat_at_.reset();
-    callers_.clear();  // they will retry
+    callers_.clear();  // nodes whose Call we have not answered will send it again
     calling_.begin();
 }
 
@@ -67,8 +67,8 @@ void Membership::call_arrived(NodeId from, Incarnation incarnation, const Call& 
     if (excluded(from)) return;
     calling_.heard_of(from);
     if (in_epoch()) {
-        // A call from a member means that it has left this epoch. Checking `highest` rules out delayed calls from
-        // before the epoch.
+        // A member only sends a Call after it has left the epoch. Check `highest` to ignore a delayed Call that was
+        // sent before this epoch began.
         const bool left_it = view_->has(from, incarnation) && call.highest >= view_->epoch;
         if (left_it || call.highest > view_->epoch) {
             seek();
@@ -83,7 +83,7 @@ void Membership::call_arrived(NodeId from, Incarnation incarnation, const Call& 
     } else if (excluded(context_.config.self)) {
         return;  // our links are failing, so let the others form a ring without us
     }
-    // If we cannot read the ledger, we would never become ready, and would block any view that included us.
+    // Do not answer while our ledger access is hung. We could not catch up, so the new ring would be unable to start.
     if (context_.ledger_hangs()) return;
     context_.highest = std::max(context_.highest, call.highest);
     calling_.call_arrived(from, call);
@@ -103,13 +103,13 @@ void Membership::ring_works_arrived(NodeId from, Incarnation incarnation, const 
     if (works.coordinator == context_.config.self || phase() == Phase::granting || phase() == Phase::stopped) return;
     calling_.ring_lives();
     calling_.again(context_.adapted(&Timing::call_again));
-    // Comparing epoch numbers is not enough, because a ledger restored from a snapshot grants the same numbers again.
+    // Comparing epoch numbers is not enough, because they are reused after the ledger is restored from a snapshot.
     if (view_ && works.epoch == view_->epoch && works.coordinator == view_->coordinator &&
         view_->has(from, incarnation)) {
         // We have left this epoch, but the other members have not noticed. They would answer every Join with RingWorks,
         // so tell them to end the epoch instead.
         send_to_members(Suspect{view_->epoch, SuspectReason::join, context_.config.self});
-    } else if (!excluded(works.coordinator)) {  // this node would not answer the call of an excluded coordinator
+    } else if (!excluded(works.coordinator)) {  // do not try to join a coordinator that we have excluded
         // Joining pauses the ring until we have caught up with the ledger. To keep that pause short, catch up first,
         // and send Join afterwards from ask_to_join().
         const bool reads = std::exchange(coordinator_to_join_, works.coordinator).has_value();
@@ -134,8 +134,9 @@ void Membership::view_arrived(NodeId from, const View& view) {
     context_.act(CatchUp{context_.tip.round, view.epoch});
 }
 
-/// Returns true if `now` directly follows `before` and no member has left or restarted. This means that the suspected
-/// node was only slow. If a node missed a whole epoch, it really was unresponsive.
+/// Returns true if the view `now` immediately follows `before` and still contains all of its members. In that case, the
+/// node that timed out was merely slow. Views that are further apart do not count, because a node that missed a whole
+/// epoch really was unresponsive.
 bool Membership::nobody_is_gone(const View& before, const View& now) {
     if (now.epoch != before.epoch.next()) return false;
     return std::ranges::all_of(before.members,
@@ -188,7 +189,7 @@ void Membership::enter(const View& view) {
 }
 
 void Membership::caught_up() {
-    // A read that started before we entered the view may be missing rounds, so wait for the next one.
+    // A ledger read that started before we entered the view may have missed rounds, so wait for the next read.
     if (stage_ != Stage::entering || context_.ledger_wait.is_waiting() || context_.tip.epoch < view_->epoch) return;
     caught_up_ = true;
     context_.tip.epoch = view_->epoch;
@@ -366,11 +367,12 @@ void Membership::suspect_arrived(NodeId from, Incarnation incarnation, const Sus
     if (suspect.epoch != view_->epoch || !view_->has(from, incarnation)) return;
     record(suspect);
     if (!in_epoch()) return;
-    // The sender timed out waiting for the first token, but does not know which link failed. Check whether it was ours.
+    // The sender timed out waiting for the first token, but does not know which link failed. Check whether the link to
+    // our successor is the cause.
     const bool known_why =
         suspect.reason == SuspectReason::start_overdue && stage_ == Stage::entering && accuse_successor();
     if (!known_why) seek();
-    // The coordinator ended the epoch to admit a node, so wait for its call.
+    // The coordinator ended the epoch to admit a node, so give it time to invite us to the new ring.
     if (suspect.reason == SuspectReason::join && from == view_->coordinator) {
         calling_.again(context_.adapted(&Timing::call_stagger));
     }
@@ -387,9 +389,9 @@ void Membership::record(const Suspect& suspect) {
     if (link_failed && suspect.about != context_.config.self) leave_out(suspect.about);
 }
 
-/// If an established link drops, the neighbor is gone. If a link drops before it is established, the neighbor may still
-/// answer calls, and the link would fail again in the next view. We report that case as `link_failed` once our inbound
-/// link is up, which shows that the fault is not ours.
+/// If an established link drops, the neighbor is gone. If the link was never established, the neighbor may be alive but
+/// unreachable on that port, so the next view would fail too. We report that case as `link_failed`, but only after our
+/// inbound link has shown that our own network works.
 void Membership::link_dropped(LinkId link) {
     if (late_link_ && link == late_link_->link) late_link_.reset();
     if (is_inbound(link)) {
@@ -398,7 +400,7 @@ void Membership::link_dropped(LinkId link) {
         suspect({SuspectReason::link_dropped, successor().id});
     } else if (is_outbound(link) && !accuse_successor()) {
         outbound_failed_ = true;
-        send_to_members(Join{view_->epoch});  // if the others have moved on, they reply with the new epoch
+        send_to_members(Join{view_->epoch});  // if there is a newer epoch, the replies will tell us
     }
 }
 
@@ -420,7 +422,7 @@ void Membership::join_arrived(NodeId from, Incarnation incarnation) {
     if (*admit_at_ <= context_.now.steady) admit(from);
 }
 
-/// Ends the epoch to admit new nodes, and calls all live nodes.
+/// Ends the epoch to admit new nodes, and invites all live nodes to the next view.
 void Membership::admit(NodeId joiner) {
     suspect({SuspectReason::join, joiner});
     calling_.begin_first();

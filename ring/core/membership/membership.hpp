@@ -21,8 +21,9 @@ namespace anel {
 /// For example, nodes 0, 1 and 2 are in epoch 4, and node 0 is killed while it holds the token:
 /// 1. Nodes 1 and 2 lose their links to node 0 (link_dropped). Each sends the other a Suspect message, leaves the
 ///    epoch, and starts looking for a new ring (Calling).
-/// 2. Node 1 has the lowest live id, so it calls. Node 2 answers, and the ledger grants epoch 5 to node 1 (granted).
-///    The grant also syncs and writes out any rounds that node 0 had decided (ring/ledger/grant.cpp).
+/// 2. Node 1 has the lowest live id, so it invites the others to a new ring. Node 2 answers, and the ledger grants
+///    epoch 5 to node 1 (granted). The grant also syncs and writes out any rounds that node 0 had decided
+///    (ring/ledger/grant.cpp).
 /// 3. Both nodes enter the view {1, 2}, catch up with the ledger, and connect their new links (enter, caught_up).
 /// 4. Node 2 reports that it is ready, and node 1, the coordinator, creates the token (start_if_all_ready).
 ///
@@ -67,10 +68,10 @@ public:
     void suspect(const Suspicion& suspicion);
     /// Called when the token arrives. The first arrival in an epoch makes the node operational.
     void token_came();
-    /// Sends RingWorks to the nodes that called while we were checking whether the token was still alive.
+    /// Replies with RingWorks to each Call that we deferred while checking that the token holder is alive.
     void answer_callers();
-    /// Returns true once after each SendHeartbeat. The caller should then check whether the segment is sealed, because
-    /// nodes outside this ring may have started a newer epoch.
+    /// Returns true if a heartbeat was sent since the last call. The caller should then check whether the journal
+    /// segment is sealed, because nodes outside this ring may have started a newer epoch.
     [[nodiscard]] bool take_seal_check() { return std::exchange(may_be_over_, false); }
     /// Called when this process resumes after a pause.
     void was_asleep();
@@ -148,7 +149,7 @@ private:
         bool had_token = false;
         bool was_brief = false;  ///< the epoch lasted no longer than a few timeouts
     } ending_;
-    int brief_epochs_ = 0;  ///< short epochs that have timed out since the last healthy one
+    int brief_epochs_ = 0;  ///< the number of epochs that timed out quickly since the ring was last healthy
     std::optional<LinkId> inbound_;
     std::optional<LinkId> outbound_;
     bool inbound_works_ = false;
@@ -167,7 +168,7 @@ private:
     Instant notify_missing_at_;        ///< when to resend RingWorks to live nodes outside this ring
     bool may_be_over_ = false;
     std::optional<Instant> beat_at_;  ///< the next heartbeat; set while live nodes are outside this ring
-    std::set<NodeId> callers_;        ///< nodes that called while we were checking on the token
+    std::set<NodeId> callers_;        ///< nodes whose Call we will answer once the token holder responds
 };
 
 }  // namespace anel

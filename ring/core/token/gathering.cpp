@@ -7,7 +7,7 @@
 namespace anel {
 
 void Gathering::append_took(Duration took) {
-    // Let the estimate at most double, so that one stalled append does not cause a long wait.
+    // Limit the new estimate to twice the old one, so that one stalled append does not cause a long wait.
     append_ = std::clamp(took, remote_wait_min, 2 * append_.value_or(remote_wait_min));
     if (took < remote_wait_min) is_log_near_ = true;
 }
@@ -17,7 +17,7 @@ void Gathering::acks_sent(const Actions& actions, Instant now) {
     acked_at_ = now;
     expected_ = returning_ = 0;
     if (actions.size() < 2) return;
-    // A sync of several rounds may ack one client several times.
+    // Count each client once, although it may get several acks if the sync covered several rounds.
     std::vector<const Connection*> acked;
     acked.reserve(actions.size());
     for (const auto& action : actions) {

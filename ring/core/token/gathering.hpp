@@ -1,9 +1,9 @@
 // Group commit (DeWitt et al., 1984). Clients that are acked together tend to push again together, so the holder
 // briefly waits for all of them before closing a round.
 //
-// For example, one sync acks five clients, which push again between 60 and 150 us later. The holder closes the round
-// after the last push, so one sync serves all five. Without the wait, the first push would get its own sync, and the
-// other four would have to wait for two syncs.
+// For example, five clients are acked after the same sync, and push again between 60 and 150 us later. The holder
+// closes the round after the last push, so one sync serves all five. Without the wait, the first push would get its own
+// sync, and the other four would have to wait for two syncs.
 #pragma once
 
 #include <chrono>
@@ -18,8 +18,8 @@ class Gathering {
 public:
     /// The maximum wait after the first request. This is roughly the duration of a fast sync.
     static constexpr Duration wait_max = std::chrono::microseconds{200};
-    /// With a replicated log, the holder waits at most this long or the duration of one append, whichever is longer.
-    /// See wait_limit() for when the wait is shortened or skipped.
+    /// With a replicated log, the maximum wait is the latency of one append, but no less than this value. See
+    /// wait_limit() for when the wait is shortened or skipped.
     static constexpr Duration remote_wait_min = std::chrono::milliseconds{2};
     /// If no client pushes within this time after the acks, the holder no longer waits for that group of clients.
     static constexpr Duration expected_for = std::chrono::milliseconds{3};
@@ -28,7 +28,8 @@ public:
 
     /// Records the latency of an append to the replicated log.
     void append_took(Duration took);
-    /// Counts the clients that `actions` acks after a sync. If there are several, we expect each of them to push again.
+    /// Called after a sync. Counts the clients that receive an ack in `actions`. If there are several, we expect each
+    /// of them to push again.
     void acks_sent(const Actions& actions, Instant now);
     /// Records the arrival of a client request or a wake.
     void request_came(Instant now);
@@ -48,7 +49,7 @@ private:
     [[nodiscard]] Duration wait_limit() const;
 
     std::optional<Duration> append_;  ///< the approximate latency of the last append; unset for a local ledger
-    bool is_log_near_ = false;        ///< an append took less than `remote_wait_min`, so we may always wait that long
+    bool is_log_near_ = false;        ///< at least one append was faster than `remote_wait_min`
     bool are_clients_near_ = false;   ///< all clients in the last acked group pushed again within `append_`
     std::size_t returning_ = 0;       ///< clients in the last acked group that have not pushed again yet
     std::size_t expected_ = 0;

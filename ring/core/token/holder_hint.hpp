@@ -1,9 +1,9 @@
-// Chooses the member that this node recommends to clients as the token holder (docs/decisions/0041). This is only
-// a hint.
+// Chooses the member that this node recommends to clients as the token holder (docs/decisions/0041). A wrong choice
+// only affects performance.
 //
 // For example, nodes 1, 2 and 3 have busy clients and take turns writing. All three recommend the coordinator, node 0,
-// so the clients converge there and the token follows. If node 2 keeps the token instead, nodes 1 and 3 start
-// recommending it after 50 ms.
+// so the clients reconnect to node 0, which then keeps the token. If node 2 keeps the token instead, nodes 1 and 3
+// start recommending it after 50 ms.
 #pragma once
 
 #include <chrono>
@@ -16,7 +16,7 @@ namespace anel {
 
 class HolderHint {
 public:
-    /// The hint changes to a member once that member has written every round for this long.
+    /// A member is recommended once it has been the only writer for this long.
     static constexpr Duration settled_after = std::chrono::milliseconds{50};
 
     /// Resets the hint at the start of an epoch.

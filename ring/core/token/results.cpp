@@ -32,9 +32,9 @@ bool merge(RoundResult& result, const RoundResult& next) {
     for (auto& old : result.changes) {
         const auto change = std::ranges::lower_bound(newer, old.client_id, {}, &SessionChange::client_id);
         if (change == newer.end() || change->client_id != old.client_id) continue;
-        old.session.reset();  // marks it as replaced
-        // Runs are matched to messages by counting back from the last message. If the newer runs were removed, the
-        // older runs can no longer be matched.
+        old.session.reset();  // mark the old change for removal below
+        // Sequence ranges (runs) are matched to messages by counting back from the client's last message. If the newer
+        // change has no ranges, the older ones would be matched to the wrong messages, so drop them.
         if (change->runs.empty()) continue;
         for (const auto& run : change->runs) append_run(old.runs, run);
         change->runs = std::move(old.runs);

@@ -1,16 +1,17 @@
 // Merges the results of consecutive rounds, so that the token stays small no matter how long one node holds it.
 //
-// For example, "tea" writes message 4 in round 7 and message 5 in round 9, and "milk" writes message 2 in round 8. The
-// merged result states that after round 9, "milk" is at 2 and "tea" is at 5. Changes contain absolute state rather than
-// deltas, so a member can apply this result at round 6, 7 or 8. Runs are concatenated, so the change for "tea" includes
-// the ledger sequences of both messages.
+// For example, client A writes message 4 in round 7 and message 5 in round 9, and client B writes message 2 in round 8.
+// The merged result records that after round 9, A's last message is 5 and B's is 2. These are absolute values rather
+// than deltas, so a member can apply the result whether its last applied round is 6, 7 or 8. The result also keeps the
+// ledger sequence numbers of both of A's messages.
 #pragma once
 
 #include "ring/core/ledger.hpp"
 
 namespace anel {
 
-/// Estimates a result's encoded size as its number of runs, counting at least one per change.
+/// Estimates a result's encoded size by counting its ranges of sequence numbers. Every session change counts as at
+/// least one range.
 [[nodiscard]] std::size_t weight_of(const RoundResult& result);
 
 /// Extends `result` to cover the next round. Returns false and leaves it unchanged if the rounds must be applied

@@ -43,7 +43,7 @@ struct ClientShare {
 /// The messages of one client that are still to be written.
 struct Run {
     std::span<const Item> items;
-    std::size_t rank = 0;  ///< index of the client id among the sorted ids of the round
+    std::size_t rank = 0;  ///< the client's position when the round's clients are sorted by id
     std::string_view client_id;
     ClientShare* share = nullptr;
     /// The sort key of the first message.
@@ -87,8 +87,9 @@ private:
             if (chunk == bid.chunks.size() || entry.bytes > bid.chunks[chunk].size() - offset) return;
             const auto frame = bid.chunks[chunk].bytes().subspan(offset, entry.bytes);
             offset += entry.bytes;
-            // Only the writer decodes the frames, so members cannot disagree. If a newer node accepted a frame that we
-            // cannot decode, we skip it, and its client is told to resume after its last written message.
+            // Only the round's writer decodes the frames, so nodes running different versions cannot disagree about the
+            // round's contents. If a newer node accepted a frame that we cannot decode, we skip it, and its client is
+            // told to resume after its last written message.
             const auto request = decode_taken(frame);
             if (request) read(bid.node, entry, *request);
         }
@@ -100,8 +101,8 @@ private:
                 [&](const PushRequest& push) { read(node, entry, push); },
                 [&](const HelloRequest& hello) {
                     auto& share = share_of(hello.client_id);
-                    // The session must not have changed since the hello was evaluated. Otherwise, a stale hello from a
-                    // paused node could steal the session from a newer instance.
+                    // Accept the hello only if the session is the same as when the receiving node checked it.
+                    // Otherwise, a stale hello from a paused node could steal the session from a newer instance.
                     const bool judged_by_this =
                         entry.session_epoch == (share.session ? share.session->session_epoch : Round{});
                     if (!share.hello && hello.sent.value == 0 && judged_by_this) share.hello = hello.instance;
@@ -123,7 +124,8 @@ private:
         auto& share = share_of(push.client_id);
         const auto* session = share.session;
         if (!session || session->session_epoch != entry.session_epoch || session->instance != push.instance) return;
-        if (push.first <= session->inherited) return;  // an earlier instance has used these numbers
+        // An earlier instance of this client has already used these sequence numbers.
+        if (push.first <= session->inherited) return;
         share.batches.push_back({node, push});
     }
 
@@ -153,8 +155,8 @@ private:
         }
     }
 
-    /// Drops duplicates (the lowest node id wins) and everything after a gap. Then adjusts the sort keys so that no
-    /// message sorts before the client's previous one.
+    /// Drops duplicate messages, keeping the one from the lowest node id. Also drops all messages after a gap in the
+    /// client's sequence numbers. Then adjusts the sort keys so that no message sorts before the client's previous one.
     static void choose_messages(ClientShare& share) {
         list(share);
         auto& items = share.items;
@@ -202,7 +204,8 @@ private:
         while (!waiting.empty()) {
             auto* run = waiting.top();
             waiting.pop();
-            // Keep writing this client's messages while they sort first. This usually avoids most heap operations.
+            // To save heap operations, keep writing this client's messages until another client's message is next in
+            // order.
             do {
                 write_first(*run);
             } while (!run->items.empty() && (waiting.empty() || later(waiting.top(), run)));
@@ -237,8 +240,8 @@ private:
                 change.session->round = record_.round;
                 change.session->wall_us = record_.wall_us;
             }
-            // A session that writes messages and ends in the same round gets two changes. The first records its last
-            // message, so that the client can be acked, and the second ends the session.
+            // If a client writes messages and ends its session in the same round, record two separate changes. The
+            // first records its last message, so that the client can be acked, and the second ends the session.
             if (!ends || !share.items.empty()) record_.changes.push_back(std::move(change));
             if (!ends) continue;
             record_.changes.push_back({client_id, std::nullopt, {}});
@@ -260,7 +263,8 @@ private:
         const auto limit = context_.config.sessions;
         const auto of_family = size_of(family);
         if (!may_add_session(sessions_after_, of_family, limit)) {
-            // If evicting other families' sessions cannot bring this family within its quota, evict one of its own.
+            // Each family (client ids with the same prefix) has a quota. If evicting other families' sessions would not
+            // bring this family under its quota, evict a session from this family instead.
             if (!retire_idlest(may_add_session(of_family, of_family, limit) ? "" : family)) return false;
         }
         ++sessions_after_;
@@ -269,8 +273,8 @@ private:
         return true;
     }
 
-    /// Returns an upper bound on when a session was last used. If an incorrect clock dated the session in the future,
-    /// uses the next plausible timestamp in the list, which is ordered by last use.
+    /// Returns an upper bound on when a session was last used. If a wrong clock gave the session a future timestamp,
+    /// returns the first valid timestamp among the sessions that were used after it.
     [[nodiscard]] WallTime last_use(std::list<SessionTable::Entry>::const_iterator session) const {
         const auto end = context_.sessions.by_idleness().end();
         const auto known = std::find_if(
@@ -278,7 +282,7 @@ private:
         return known == end ? record_.wall_us : known->second.wall_us;
     }
 
-    /// Retires the least recently used session to free a slot. Clients with a request in this round are skipped.
+    /// Evicts the least recently used session to free a slot. Clients with a request in this round are skipped.
     /// @param family  if not empty, only sessions in this family are considered
     bool retire_idlest(const std::string& family) {
         const auto& sessions = context_.sessions.by_idleness();
@@ -300,8 +304,8 @@ private:
         return families_.try_emplace(family, context_.sessions.size_of(family)).first->second;
     }
 
-    /// Ends the internal client sessions left behind by members that have restarted, since their old processes can no
-    /// longer push.
+    /// Each node process has its own session for plain text messages. If a member has restarted, this deletes the
+    /// session of its old process.
     void retire_replaced_nodes() {
         for (const auto& client_id : context_.sessions.anonymous()) {
             const auto retired_already = [&](const SessionChange& change) { return change.client_id == client_id; };

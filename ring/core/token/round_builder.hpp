@@ -14,15 +14,15 @@ namespace anel {
 ///
 /// A message is included only if its session epoch is still current and its client sequence is the next one in that
 /// session. If several members submit the same message, the member with the lowest id wins. Messages are sorted by
-/// (timestamp, node, client id, client sequence). To preserve each client's own order, a message inherits the
-/// (timestamp, node) of the client's previous message if its own is lower.
+/// (timestamp, node, client id, client sequence). If a message would sort before an earlier message from the same
+/// client, it is given that message's timestamp and node for sorting. This keeps each client's messages in order.
 ///
-/// For example, node 0 submits messages 4 (time 100) and 5 (time 90) from "tea", and message 1 (time 95) from "rum".
-/// Message 5 must follow message 4, so it sorts as time 100. The order is: rum 1, tea 4, tea 5.
+/// For example, node 0 submits messages 4 (time 100) and 5 (time 90) from client A, and message 1 (time 95) from client
+/// B. Message 5 must follow message 4, so it sorts as time 100. The order is: B1, A4, A5.
 ///
-/// Omitted requests are not recorded. The bidder notices that the session table does not cover them, and notifies the
-/// client.
-/// @param view  used to end the old internal client sessions of members that have restarted (own_client.hpp)
+/// The record does not list the requests that were left out. The node that submitted them detects this from the session
+/// table, and notifies the client.
+/// @param view  used to detect restarted members, whose old plain text sessions are then deleted (own_client.hpp)
 /// @return nullopt if the bids contain nothing new and the ring does not need an empty round (Context::round_is_due)
 [[nodiscard]] std::optional<RoundRecord> build_round(const Context& context, const View& view, std::vector<Bid> bids);
 

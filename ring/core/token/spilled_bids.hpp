@@ -1,4 +1,4 @@
-// Large bids can be spilled instead of traveling with the token. The bidder writes the frames to a file that every
+// To keep the token small, a large bid can be "spilled" to disk. The bidder writes the frames to a file that every
 // member can read, and the token carries only their length and hash.
 //
 // A node has at most one outstanding bid, so it reuses a single file. Safety does not depend on that file: the member
@@ -12,7 +12,7 @@
 
 namespace anel {
 
-/// One node's access to the ring's bid files.
+/// The interface through which a node writes its own bid file and reads those of other nodes.
 class BidStore {
 public:
     BidStore() = default;
@@ -29,8 +29,8 @@ public:
 /// Moves the frames of this node's own bid from the token to its file.
 void spill_bid(Token& token, NodeId self, BidStore& store);
 
-/// Reads the frames back when the token is at the member that closes the round. A bid whose bytes do not match its hash
-/// is left without frames (Bid::is_away()).
+/// Loads the spilled bids from their files if this node is about to close the round. If a file does not match its hash,
+/// the bid stays empty and Bid::is_away() returns true.
 void fetch_bids(Token& token, NodeId self, BidStore& store);
 
 }  // namespace anel

@@ -7,15 +7,15 @@
 namespace anel {
 namespace {
 
-/// The holder hands the token over after this many consecutive rounds whose messages all came from the same other
+/// If one other member supplies all the messages for this many rounds in a row, the holder passes the token to that
 /// member. Client libraries wait longer than this before they switch nodes. With a single client, the token therefore
 /// moves to that client's node, and the client does not have to reconnect.
 constexpr unsigned hand_over_after = 6;
-/// The maximum total weight_of() of the results in a DurableNotice. A result of weight 1 takes at most 189 bytes plus
-/// its client id.
+/// Limits the size of the results in a DurableNotice, as measured by weight_of(). Each unit of weight needs at most 189
+/// bytes plus the length of a client id.
 constexpr std::size_t notice_weight_max = 256;
 static_assert(notice_weight_max * (limits::client_id_bytes_max + 189) < limits::control_bytes_max);
-/// The holder must forward the token once the total weight_of() of its undelivered results reaches this limit.
+/// The holder must forward the token once its undelivered results reach this size, as measured by weight_of().
 constexpr std::size_t held_weight_max = 4096;
 
 RoundResult result_of(const RoundRecord& record, SegmentNumber segment) {
@@ -65,17 +65,17 @@ void TokenHandler::start() {
 
 void TokenHandler::token_arrived(Token token) {
     if (token.epoch != view_.epoch || !outbound_) return;
-    if (has_seen(token.hop) || held_) return;  // a duplicate, which the caller acks
+    if (has_seen(token.hop) || held_) return;  // the caller acks duplicate tokens
     last_hop_ = token.hop;
     held_ = std::move(token);
-    sent_.reset();  // the token's return implicitly acks all earlier hops
+    sent_.reset();  // the token has come back, so there is no need to resend it
     const bool came_for_work = wait_.token_came();
     apply_closed_rounds();
     if (!suspicion_) serve(came_for_work && !clients_.has_work());
 }
 
-/// Applies the rounds that other members have closed. Our own rounds are removed from the token, since we applied them
-/// when we wrote them and they have now completed their lap.
+/// Applies the rounds that other members have closed. Rounds that this node wrote are removed from the token, because
+/// every member has now applied them.
 void TokenHandler::apply_closed_rounds() {
     std::erase_if(held_->closed, [&](const ClosedRound& round) { return round.writer == context_.config.self; });
     for (auto& round : held_->closed) {
@@ -98,7 +98,8 @@ void TokenHandler::apply_closed_rounds() {
     }
 }
 
-/// Switches to the last writer's segment. The next round must be decided there, no matter which member closes it.
+/// Switches to the journal segment that the previous round's writer used. The next round must go into that segment, no
+/// matter which member writes it.
 void TokenHandler::enter(SegmentNumber segment) {
     if (segment <= segment_) return;
     segment_ = segment;
@@ -114,7 +115,8 @@ void TokenHandler::apply_round(RoundResult& result, NodeId writer) {
         clients_.apply_round(rest);
     }
     hint_.round_of(writer, context_.now.steady);
-    // An estimate is enough, because it is only used to schedule segment rotations and checkpoints.
+    // Estimate how much the journal has grown. The size need not be exact, because it is only used to schedule segment
+    // rotations and checkpoints.
     const auto changes = std::max<std::uint64_t>(result.changes.size(), result.rounds);
     const auto journal_bytes = new_rounds * (256 + (result.output_bytes + 192 * changes) / result.rounds);
     segment_bytes_ += journal_bytes;
@@ -127,7 +129,7 @@ void TokenHandler::serve(bool handed_over) {
     } else if (held_->open) {
         wait_.holder_is(held_->open->opener);
         watch_holder();
-        // Drop the forwarded pushes, because their senders will bid in this round themselves.
+        // Discard the pushes that other members forwarded to us, because those members will add them to this round.
         reported_.forget_copies();
         const std::size_t bytes = bid_bytes();
         vote(context_.config.token_bytes - std::min(bytes, context_.config.token_bytes), bytes == 0);
@@ -141,16 +143,16 @@ void TokenHandler::serve(bool handed_over) {
     }
 }
 
-/// If all clients are connected to the holder, no other member would notice it freezing. Its successor therefore polls
-/// the segment after each lap that carries results. If the poll finds newer rounds, the successor requests the token
-/// and polls again later.
+/// If all clients are connected to the holder, no other member would notice it freezing. The holder's successor
+/// therefore checks the journal shortly after it receives results. If there are newer rounds, the successor requests
+/// the token, which tests whether the holder is responsive.
 void TokenHandler::watch_holder() {
     if (context_.config.remote_ledger || held_->closed.empty()) return;
     if (view_.predecessor(context_.config.self).id == held_->open->opener) clients_.poll_soon();
 }
 
 /// Handles a round that this node opened, after it has completed its lap. If there are no bids, the token is parked
-/// with the round still open, and the other members' "none" votes remain valid.
+/// with the round still open, so that the other members' votes can be used when a request arrives.
 ///
 /// For example, node 0 parks the token, and receives a push a minute later. It already has all the other votes, so it
 /// closes the round immediately, without another lap. The same applies if node 1 forwards the push in a wake message.
@@ -162,7 +164,7 @@ void TokenHandler::serve_own_round() {
     } else if (reported_.wants_token()) {
         open_round();
     } else if (!held_->closed.empty()) {
-        // Other members' results should have completed their lap by now. If any remain, forward them.
+        // Do not park a token that still carries results, because some members may not have seen them yet.
         held_->open.reset();
         forward();
     } else {
@@ -182,7 +184,7 @@ std::size_t TokenHandler::bid_bytes() const {
 }
 
 /// Adds this node's vote to the open round, with a bid if its clients have work. If the bid does not fit on the token,
-/// the vote is "none", and `full` is set to let another member open the next round.
+/// the node votes without bidding, and sets `full` to let another member open the next round.
 void TokenHandler::vote(std::size_t capacity, bool token_is_empty) {
     auto& open = *held_->open;
     if ((open.votes & bit_of(context_.config.self)) != 0) return;
@@ -190,7 +192,8 @@ void TokenHandler::vote(std::size_t capacity, bool token_is_empty) {
     if (auto bid = clients_.make_bid(capacity, token_is_empty, is_opener)) {
         open.bids.push_back(std::move(*bid));
         bid_in_ = open.opened;
-        // The opener may submit a larger bid, so ask for a turn as the opener.
+        // Some of our requests did not fit. Ask to open a later round, because the node that opens a round is allowed a
+        // larger bid.
         if (context_.config.remote_ledger && !is_opener && clients_.has_work()) open.full = true;
     } else if (clients_.has_work()) {
         open.full = true;
@@ -198,9 +201,9 @@ void TokenHandler::vote(std::size_t capacity, bool token_is_empty) {
     open.votes |= bit_of(context_.config.self);
 }
 
-/// The opener does not put its own bid on the token, but adds it when the round returns.
+/// Opens a round and forwards the token. This node adds its own bid later, when the token returns.
 void TokenHandler::open_round() {
-    reported_.forget_copies();  // the members will put these messages in their own bids on this lap
+    reported_.forget_copies();  // members will resubmit their forwarded pushes when the token reaches them
     wait_.holder_is(context_.config.self);
     held_->open = OpenRound{held_->hop, context_.config.self, 0, false, {}};
     reported_.forget_members();
@@ -263,7 +266,7 @@ void TokenHandler::output_full(RoundRecord record) {
 void TokenHandler::rotated(SegmentNumber segment) {
     if (!takes_answer()) return;
     enter(segment);
-    segment_bytes_ = 0;  // even if the segment is unchanged, as it is with a remote ledger
+    segment_bytes_ = 0;  // enter() skips this reset for a remote ledger, whose segment number does not change
     decide(*std::exchange(record_, std::nullopt));
 }
 
@@ -275,7 +278,8 @@ void TokenHandler::decide(RoundRecord record) {
     context_.act(DecideRound{segment_, std::move(record)});
 }
 
-/// Also handles a failed rotation. If there was no space for a new segment, the old one stays in use.
+/// Handles a failed commit or a failed segment rotation. If there was no space for a new segment, the old one stays in
+/// use.
 void TokenHandler::round_refused(DecideRefusal why) {
     if (!takes_answer()) return;
     result_.reset();
@@ -321,7 +325,8 @@ ClosedRound TokenHandler::closed_round() const {
     return {held_->open->opened, context_.config.self, segment_, false, std::nullopt};
 }
 
-/// Rounds decided while the token is held have the same `opened` hop, and can usually be merged into one entry.
+/// Adds a round's result to the token. To keep the token small, consecutive rounds that this node decided without
+/// forwarding the token are merged where possible.
 void TokenHandler::add_to_token(ClosedRound closed) {
     if (!held_->closed.empty()) {
         auto& last = held_->closed.back();
@@ -346,11 +351,11 @@ void TokenHandler::finish_round(ClosedRound closed) {
         clients_.judge_by_round(held_->closed.back().result.has_value());
     }
     // Choose who opens the next round:
-    // - If other members had bids, the ring is busy. The next member with work opens, so that members take turns
-    //   writing.
+    // - If other members had bids, the ring is busy. Let the next member with pending requests open the round, so that
+    //   members take turns writing.
     // - If all work comes from one other member, hand the token over to it. For example, a client pushes messages one
     //   at a time to node 2, which forwards each to node 0 in a wake. After six such rounds, node 0 lets node 2 open
-    //   the next one, so the seventh message needs no wake.
+    //   the next one, so node 2 can write the seventh message itself.
     // - Otherwise, keep the token and leave the round open, if may_hold() allows it.
     // - Failing that, open a new round even without any work, so that the lap that delivers the result also collects
     //   votes.
@@ -366,8 +371,8 @@ void TokenHandler::finish_round(ClosedRound closed) {
 }
 
 /// Returns true if we can keep the token even though it carries undelivered results. We must forward it if a member has
-/// work that did not fit in a wake. We must also forward it if a round contained only duplicates, because the member
-/// that sent them has missed a result.
+/// requests that did not fit in its Wake message. We must also forward it if a round contained only duplicates, because
+/// the member that sent them has missed a result.
 bool TokenHandler::may_hold(const OpenRound& open) const {
     if (solo()) return held_->closed.back().result.has_value();
     if (open.full || others_bid_ || reported_.wants_token() || !held_->closed.back().result) return false;
@@ -439,7 +444,7 @@ void TokenHandler::wake_arrived(NodeId from, const Wake& wake) {
     reported_.add(from, wake);
     gathering_.request_came(context_.now.steady);
     if (!held_) return;
-    // If the wake contained all of the member's work, the upcoming DurableNotice makes a WakeAck unnecessary.
+    // Skip the WakeAck if the member forwarded all of its requests, because it will soon get a DurableNotice.
     if (wake.all || context_.ledger_hangs()) return;
     context_.send(from, WakeAck{view_.epoch});
     if (context_.ledger_is_away()) context_.send(from, Waiting{view_.epoch, true});
@@ -557,15 +562,14 @@ std::optional<Instant> TokenHandler::next_wakeup() const {
 }
 
 void TokenHandler::check_invariants() const {
-    // The hold state is `none` while the token is elsewhere.
     ANEL_ASSERT(held_.has_value() || hold_ == Hold::none);
     // The token cannot be both held and in flight to the successor.
     ANEL_ASSERT(!held_ || !sent_);
-    // Only a parked or held token can linger.
+    // The `linger` timer only runs while the token is idle at this node.
     ANEL_ASSERT(!linger_until_ || hold_ == Hold::parked || hold_ == Hold::held);
-    // Only a parked or held token can wait for a group commit.
+    // The group commit timer only runs while the token is idle at this node.
     ANEL_ASSERT(!gathering_.until() || hold_ == Hold::parked || hold_ == Hold::held);
-    // A parked token carries no results or bids. It may carry our open round, in which the others have voted "none".
+    // A parked token carries no results or bids. It may still carry an empty round that this node opened.
     ANEL_ASSERT(hold_ != Hold::parked || held_->closed.empty());
     ANEL_ASSERT(hold_ != Hold::parked || !held_->open || held_->open->bids.empty());
 }

@@ -24,8 +24,8 @@ struct Suspicion {
 /// Handles the current epoch's token on one member.
 ///
 /// Three rules guarantee that an epoch has only one token, and safety depends on all of them (docs/DESIGN.md, section
-/// 3). The coordinator creates the token once. A member only accepts it on the current view's link. And the hop number
-/// must be higher than any that the member has seen.
+/// 3). First, the coordinator creates the token only once. Second, a member accepts a token only from its predecessor
+/// in the current view. Third, a member ignores a token unless its hop number is higher than any seen before.
 ///
 /// For example, node 0 sends hop 7 to node 1, which forwards the token as hop 8. Node 1 does not ack, because the
 /// token's return to node 0 proves that it arrived. If it does not return within 50 ms (a sixth of the timeout), node 0
@@ -38,14 +38,15 @@ struct Suspicion {
 ///    commit them. The outcome arrives through round_written() or round_refused().
 /// 4. finish_round() puts the result on the token and forwards it. If node 1 has more work, it opens the next round, so
 ///    a single lap both delivers the result and collects new bids.
-/// 5. If no other member had a bid, node 0 keeps the token (hold_here), and reuses their "none" votes for further
-///    rounds. A member that receives a push sends a copy to node 0 and gets the result back directly (wake_arrived,
+/// 5. If no other member had a bid, node 0 keeps the token (hold_here), and decides further rounds without collecting
+///    new votes. A member that receives a push sends a copy to node 0 and gets the result back directly (wake_arrived,
 ///    became_durable, results_arrived).
 ///
-/// If `linger` is set, an idle token waits that long after work arrives, and then collects all work in one lap.
+/// If `linger` is set, an idle holder waits that long after the first request arrives, and then sends the token around
+/// to collect all pending requests.
 ///
-/// This class only records failures, such as an overdue token or a fenced write (see take_suspicion). Membership ends
-/// the epoch.
+/// This class does not end the epoch itself. It records failures, such as an overdue token or a write that the ledger
+/// rejected, and the caller passes them to Membership (see take_suspicion).
 class TokenHandler {
 public:
     TokenHandler(Context& context, Clients& clients)
@@ -64,19 +65,21 @@ public:
     void wake_arrived(NodeId from, const Wake& wake);
     void wake_acked() { wait_.wake_acked(); }
     void request_arrived() { gathering_.request_came(context_.now.steady); }
-    /// Called once this step's actions include the acks for rounds that this node wrote.
+    /// Called after a sync, once the acks for the synced rounds have been added to the pending actions.
     void acks_sent() { gathering_.acks_sent(context_.actions, context_.now.steady); }
-    /// Processes queued work. The holder closes or opens a round, and any other member wakes the holder. Called after
-    /// every step that did not add work (see `work_waits_` in node.cpp).
+    /// Processes queued work. The holder closes or opens a round, and any other member wakes the holder. The node
+    /// defers this call while requests are still arriving, so that they share one round (see `work_waits_` in
+    /// node.cpp).
     void act_on_work();
     void ticked();
     /// Checks that the holder is still responsive.
     void probe();
-    /// Handles a sealed segment, which means that either the holder has rotated it or the epoch has ended.
+    /// Called when the current journal segment turns out to be sealed. Either the holder has started a new segment, or
+    /// the epoch has ended.
     void found_sealed();
 
-    // Handle the outcomes of ledger calls. An outcome that arrives after its epoch has ended is ignored, because the
-    // node rereads the ledger in the next epoch.
+    // The following methods handle the outcomes of ledger calls. An outcome that arrives after its epoch has ended is
+    // ignored, because the node rereads the ledger in the next epoch.
     void round_written(std::uint64_t hash = 0);
     void round_refused(DecideRefusal why);
     /// Rotates the output file, and then retries the round.
@@ -93,8 +96,8 @@ public:
     [[nodiscard]] bool token_is_alive() const { return held_ || wait_.token_is_alive(); }
     [[nodiscard]] const std::optional<Token>& held() const { return held_; }
     [[nodiscard]] bool holds() const { return held_.has_value(); }
-    /// Returns true if the token is idle or elsewhere, and all rounds that this node wrote are durable. Undelivered
-    /// results do not matter, because the next epoch reads them from the ledger.
+    /// Returns true if the token is idle or elsewhere, and all rounds that this node wrote are durable. It is safe to
+    /// leave with undelivered results, because the other nodes read them from the ledger in the next epoch.
     [[nodiscard]] bool may_leave() const {
         return (!held_ || hold_ == Hold::parked || hold_ == Hold::held) && undurable_.empty();
     }
@@ -123,13 +126,13 @@ private:
         rotating,  ///< waiting for the ledger to create a new segment
         deciding,  ///< waiting for the ledger to commit a round
         held,      ///< like `parked`, but the token carries results that must be delivered soon
-        parked,    ///< nobody has work; if the token has an open round, every other member has voted "none" in it
+        parked,    ///< the ring is idle; if a round is open, all other members have voted without adding requests
     };
 
     /// Takes the next step with the token: closes this node's round, votes, opens a round, parks the token, or forwards
     /// it.
-    /// @param handed_over  this node was waiting for the token, but its requests have since been written. It opens a
-    /// round anyway, so that the token ends up parked here.
+    /// @param handed_over  true if this node requested the token but no longer has anything to write. The node still
+    /// opens a round, so that the token is parked here for its next request.
     void serve(bool handed_over);
     void serve_own_round();
     void park();
@@ -150,7 +153,7 @@ private:
     void forward();
     void go_solo();
     void send();
-    /// Returns true if this node's bid on the outgoing token should be spilled to the shared volume.
+    /// Returns true if this node should pass its bid through a shared file instead of on the token (spilled_bids.hpp).
     [[nodiscard]] bool spills_bid() const;
     void enter(SegmentNumber segment);
     void apply_round(RoundResult& result, NodeId writer);
@@ -163,8 +166,8 @@ private:
     [[nodiscard]] bool elected() const;
     /// Records a response from the ledger. Returns false if the response belongs to an earlier epoch.
     [[nodiscard]] bool takes_answer() { return --asked_ == 0 && (hold_ == Hold::deciding || hold_ == Hold::rotating); }
-    /// Returns true if there is local work for a round: queued requests, copies from wakes, or a due rotation or
-    /// checkpoint.
+    /// Returns true if this node has a reason to write a round: its own queued requests, pushes forwarded by other
+    /// members, or a rotation or checkpoint that is due.
     [[nodiscard]] bool has_bids_here() const {
         return clients_.has_work() || reported_.has_copies() || context_.round_is_due();
     }
@@ -183,13 +186,13 @@ private:
     std::optional<Token> sent_;  ///< the forwarded token, kept for resending until it is acked or returns
     Instant sent_at_;
     Instant resend_at_;
-    std::optional<Instant> linger_until_;  ///< when to stop lingering and open a round
-    Instant hold_until_;                   ///< when the results on a held token must be delivered
+    std::optional<Instant> linger_until_;  ///< when the `linger` delay ends and a round is opened
+    Instant hold_until_;                   ///< the deadline for forwarding a token with undelivered results
     int asked_ = 0;                        ///< outstanding commits and rotations, including those of earlier epochs
     std::optional<RoundRecord> record_;    ///< a record that is waiting for a new segment
     std::optional<RoundResult> result_;    ///< the result of the round that is being decided
     std::uint64_t bidders_ = 0;            ///< members with a bid in the round that is being decided
-    bool others_bid_ = false;              ///< the token carried bids from other members for that round
+    bool others_bid_ = false;              ///< other members added bids to the round that is being decided
     std::optional<Hop> bid_in_;            ///< the open round that contains this node's bid
 
     TokenWait wait_;
@@ -197,10 +200,11 @@ private:
     Gathering gathering_;
     Instant deciding_since_;
     HolderHint hint_;
-    std::optional<NodeId> lone_bidder_;  ///< the member whose wakes supplied all messages in our recent rounds
+    std::optional<NodeId> lone_bidder_;  ///< set if all messages in our recent rounds came from one other member
     unsigned lone_rounds_ = 0;           ///< the number of consecutive rounds supplied by `lone_bidder_`
 
-    std::deque<std::pair<Round, std::uint64_t>> undurable_;  ///< our unsynced rounds, each with a mask of its bidders
+    /// The rounds that this node has written but not yet synced, each with a bit mask of the members that bid in it.
+    std::deque<std::pair<Round, std::uint64_t>> undurable_;
     std::uint64_t segment_bytes_ = 0;
     CheckpointBacklog backlog_;
     bool file_rotated_ = false;           ///< this node rotated output.txt, and no checkpoint covers the old file yet

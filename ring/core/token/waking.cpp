@@ -44,7 +44,8 @@ void TokenWait::wake_acked() {
 }
 
 void TokenWait::served() {
-    // Use the time spent waiting as an estimate of the servers' latency, since we may not have measured an append yet.
+    // This node may not have written to the remote ledger yet, so estimate the ledger's latency from how long we waited
+    // for the token.
     if (since_ && context_.config.remote_ledger)
         context_.ledger_wait.step_took(context_.now.steady - *since_ - context_.config.linger, context_.now.steady);
     last_heard_at_ = context_.now.steady;
@@ -61,7 +62,7 @@ bool TokenWait::ticked() {
     if (wake_at_ && now >= *wake_at_) {
         wake_at_ = context_.after(&Timing::wake_resend);
         auto message = wake();
-        message.all = false;  // the reply to the last wake may have been lost, so request the token itself
+        message.all = false;  // the holder's reply may have been lost, so ask it to send the token this time
         for (const auto& member : view_.members) {
             if (member.id != context_.config.self) context_.send(member.id, message);
         }

@@ -29,10 +29,11 @@ public:
 
     /// Records where the token is likely to be parked. Wakes are sent to this member first.
     void holder_is(NodeId node) { presumed_holder_ = node; }
-    /// Records that this node forwarded the token. If it carries bids, it will return with their result, so no wake is
-    /// needed.
+    /// Records that this node forwarded the token. If the token carries bids, it will come around again to deliver the
+    /// round's result, so we do not need to request it.
     void token_left(bool with_bids) { left_with_bids_ = with_bids; }
-    /// Records the token's arrival. Returns true if this node was waiting for it on behalf of clients.
+    /// Records the token's arrival. Returns true if this node was waiting for the token in order to submit client
+    /// requests.
     bool token_came();
 
     /// Starts waiting for the token if this node needs it and is not already waiting.
@@ -41,9 +42,9 @@ public:
     void probe();
     /// Records that the holder is alive and will forward the token.
     void wake_acked();
-    /// Ends the wait, because the holder has written this node's messages without forwarding the token.
+    /// Stops waiting for the token. Called when the holder has written this node's messages for us.
     void served();
-    /// Resends the wake when it is due. Returns false if the token is overdue.
+    /// Resends the Wake message when it is due. Returns false if the token is overdue.
     [[nodiscard]] bool ticked();
 
     /// Returns true if we have seen the token or heard from its holder within the last token timeout.
@@ -67,15 +68,16 @@ private:
     std::optional<Instant> wake_at_;  ///< when the next wake is due
 };
 
-/// The holder's record of received wakes: which members need the token, and the pushes that they attached.
+/// Collects the Wake messages that the holder receives. It tracks which members need the token, and stores any client
+/// pushes that were attached.
 class ReportedWork {
 public:
     void add(NodeId from, const Wake& wake);
 
-    /// Records that the member needs the token itself.
+    /// Records that the token must be sent around the ring to reach this member.
     void needs_token(NodeId member) { members_ |= bit_of(member); }
 
-    /// Returns true if a member has work that was not included in its wake.
+    /// Returns true if a member needs the token because its Wake message did not include all of its requests.
     [[nodiscard]] bool wants_token() const { return members_ != 0; }
     [[nodiscard]] bool by_others_than(NodeId node) const { return (members_ & ~bit_of(node)) != 0; }
     void forget_members() { members_ = 0; }

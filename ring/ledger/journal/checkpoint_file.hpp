@@ -46,8 +46,8 @@ struct Checkpoint {
 /// Returns the error to report when the newest checkpoint has a valid header but unreadable sessions.
 [[nodiscard]] tl::unexpected<Error> checkpoint_is_damaged(const Folders& folders);
 
-/// Deletes older checkpoints and turns obsolete segments into spares. No sync is needed: if a segment reappears after a
-/// power cut, the checkpoint shows that it is obsolete.
+/// Deletes the checkpoints before `mark`, and moves obsolete segments to the spare folder for reuse. No sync is needed:
+/// if a segment reappears after a power cut, the checkpoint shows that it is obsolete.
 [[nodiscard]] Result<void> trim_below(FileSystem& files, const Folders& folders, const CheckpointMark& mark);
 
 }  // namespace anel

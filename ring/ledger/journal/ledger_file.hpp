@@ -25,8 +25,8 @@ struct LedgerIdentity {
     FileIdentity output;              ///< identifies output.txt at the time the ledger was created
     FileIdentity file;                ///< identifies `.anel/ledger` itself, so that a copy can be detected
     std::uint64_t adopted_bytes = 0;  ///< the size of output.txt when the ledger was created
-    std::uint64_t base_offset = 0;    ///< where the first round starts, after any adopted text and its line feed
-    /// The size of the adopted text that Anel did not write, which has no sequences.
+    std::uint64_t base_offset = 0;    ///< the offset of the first round, on a new line after any existing text
+    /// The number of bytes at the start of the output that Anel did not write. This text has no sequence numbers.
     std::uint64_t unnumbered_bytes = 0;
     std::array<Ancestor, 16> ancestors{};  ///< the most recent ancestors, starting with the parent
 
@@ -57,8 +57,9 @@ public:
     /// Fails with `modified_externally` if the file was deleted or replaced.
     [[nodiscard]] Result<void> check_name(const Folders& folders) const;
 
-    /// Returns the highest segment number known to have been linked. If neither that segment nor a later one exists, it
-    /// was deleted externally. After a power cut, the value may be too low but never too high.
+    /// Returns the highest segment number known to have been added to the journal. If the journal ends before that
+    /// segment, another program has deleted files from it. After a power cut, the value may be too low but never too
+    /// high.
     [[nodiscard]] SegmentNumber named_segment() const;
     void raise_named_segment(SegmentNumber number);
 

@@ -18,7 +18,7 @@ namespace {
 constexpr std::uint32_t record_magic = 0x524c4e41;  // "ANLR"
 constexpr std::size_t crc_begins = offsetof(RecordHeader, length);
 
-// Sessions are stored on disk in their in-memory layout. This fails to compile if the fields are reordered.
+// SessionEntry is written to disk byte for byte. This fails to compile if the fields are reordered.
 constexpr SessionEntry in_order{.instance = {},
                                 .session_epoch = {},
                                 .last = {},

@@ -64,8 +64,9 @@ RecordHeader encode_record(const RoundRecord& record, const Position& before, By
 
 [[nodiscard]] RecordHeader decode_header(BytesView bytes);
 
-/// Adds or removes the on-disk tag derived from SegmentHeader::life. A header left over from an earlier use of the file
-/// ends up with a nonzero tag, and so fails its checksum. Does nothing if `life` is 0.
+/// XORs the header's tag with a hash seeded by `life` (see SegmentHeader::life). This is done once when writing and
+/// again when reading, which restores the tag to 0. A stale header in a reused file was written with a different seed,
+/// so its tag stays nonzero and its checksum fails. Does nothing if `life` is 0.
 [[nodiscard]] RecordHeader toggle_tag(RecordHeader header, std::uint64_t life);
 
 /// Verifies and decodes the body of a record whose header is valid. On failure, returns a description of the problem.

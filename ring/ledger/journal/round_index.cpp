@@ -85,7 +85,8 @@ Result<IndexReader> IndexReader::open(FileSystem& files, const Folders& folders,
     if (reader.fd_.valid()) return reader;
     reader.fd_ = ANEL_TRY(open_index(files, folders, last_name(file.number)));
     if (!reader.fd_.valid()) return reader;
-    Round round;  // protected by the entry's checksum
+    // A `.last` file stores the round number after its only entry. The entry's checksum covers it.
+    Round round;
     ANEL_TRY(read_at(reader.fd_.get(), std::as_writable_bytes(std::span{&round, 1}), index_entry_bytes, "an index"));
     reader.base_round_ = round.value - 1;
     return reader;

@@ -1,8 +1,8 @@
-// `.anel/index/<file>` has one entry for each round in an output file. It preserves the metadata that readers need
-// after the journal is trimmed, since lines in the `classic` format carry neither a sequence nor a time.
+// `.anel/index/<file>` has one entry for each round in an output file. Readers need it once the journal has been
+// trimmed, because lines in the `classic` format do not include a sequence number or commit time.
 //
-// The entries up to a checkpoint's round are written before the checkpoint is published. Their contents and offsets are
-// fixed, so a late writer is harmless. Entries after the newest checkpoint are ignored.
+// The entries up to a checkpoint's round are written before the checkpoint is published. All nodes write the same bytes
+// at the same offsets, so a delayed write does no harm. Entries after the newest checkpoint are ignored.
 //
 // Retention deletes an index along with its output file. It keeps the entry for the last deleted message in
 // `<file>.last`, so that a cursor just before the oldest remaining message can still be validated. The `.last` file
@@ -17,7 +17,7 @@ namespace anel {
 
 /// The on-disk layout matches this struct, except that `round` is implied by the entry's offset.
 struct IndexEntry {
-    Sequence first;  ///< the round's first sequence, or the next sequence if the round is empty
+    Sequence first;  ///< the first message's sequence number, or the next unused number if the round is empty
     WallTime wall_us = 0;
     std::uint64_t output_offset = 0;
     std::uint64_t hash = 0;  ///< the record's hash, which also covers all earlier records
@@ -29,7 +29,7 @@ struct IndexEntry {
     std::uint32_t crc = 0;  ///< checksum of all other fields, computed when the entry is written
     Round round;
 
-    /// The last message up to and including this round.
+    /// Returns the sequence number of the latest message as of this round.
     [[nodiscard]] Sequence last() const { return {first.value + count - 1}; }
     [[nodiscard]] std::uint64_t output_end() const { return output_offset + text_bytes; }
 };
@@ -72,7 +72,7 @@ private:
     std::uint64_t buffer_offset_ = 0;
 };
 
-/// The numbers of the files that have an index.
+/// Lists the output files that have an index, by number.
 [[nodiscard]] Result<std::vector<std::uint64_t>> list_indexed(FileSystem& files, const Folders& folders);
 
 /// Returns the entry for the last non-empty round in a rotated file, or nullopt if there is none or the index is
@@ -90,7 +90,7 @@ private:
 /// missing.
 [[nodiscard]] Result<Descriptor> hold_index(FileSystem& files, const Folders& folders, const OutputFile& file);
 
-/// Durably copies all existing indexes of the manifest's files to another ledger.
+/// Copies the index of each file in `manifest` to another ledger, and syncs the copies. Missing indexes are skipped.
 /// @param newest  the result of hold_index() for the manifest's last file
 [[nodiscard]] Result<void> copy_index(FileSystem& files, const Folders& from, const Folders& to,
                                       const Manifest& manifest, const Descriptor& newest);

@@ -26,7 +26,7 @@ constexpr std::size_t unused_counter = 2;
 /// Pinning slot N locks byte N of the file. Higher offsets are reserved for other locks.
 constexpr LockRange all_slots{1, off_t{1} << 40U};
 
-/// A read error must not be mistaken for the end of the records.
+/// Like read_at(), but lets tests inject an error, to check that callers do not mistake it for the end of the records.
 Result<std::size_t> read_record(int fd, std::span<std::byte> into, std::uint64_t offset) {
     if (const auto effect = fail_points::pass("record.read"); effect.error != 0) {
         return io_failure("read a record of the journal", effect.error);
@@ -34,7 +34,7 @@ Result<std::size_t> read_record(int fd, std::span<std::byte> into, std::uint64_t
     return read_at(fd, into, offset, "a record of the journal");
 }
 
-/// Caps a record's claimed `length` at the end of the file, since a header could claim 2 GiB in a tiny file. Small
+/// Limits `length` to the bytes left in the file, so that a corrupt header cannot make us allocate up to 2 GiB. Small
 /// lengths are trusted, which saves a system call per record.
 Result<std::uint64_t> bytes_to_read(int fd, std::uint64_t offset, std::uint64_t length) {
     constexpr std::uint64_t trusted_bytes_max = 8 * 1024 * 1024;
@@ -110,7 +110,8 @@ Result<void> Segment::touch_counters() {
 }
 
 Result<void> Segment::seal() {
-    // Readers rely on the sealed counter until the next segment exists, so it must cover all records.
+    // Raise the decided counter to the number of records while sealing. Until the next segment exists, readers use this
+    // counter to find the last round.
     const std::uint64_t records = ANEL_TRY(count_records());
     for (std::uint64_t seen = state(); (seen & sealed_bit) == 0;) {
         if (ANEL_TRY(counters_.exchange(0, seen, std::max(seen, records) | sealed_bit))) break;
@@ -120,11 +121,12 @@ Result<void> Segment::seal() {
 
 Result<std::uint64_t> Segment::complete(FileSystem& files) {
     const auto name = fmt::format(".anel/journal/{}", header_.number);
-    // Dirty the counter page, so that the sync below fails if the page is lost from now on. This does not detect an
-    // earlier loss of the seal.
+    // Dirty the counter page, so that the sync below fails if the page is lost from now on. The seal may already have
+    // been lost, so check it afterwards.
     ANEL_TRY(touch_counters());
     if (!sealed()) return epoch_must_end("{} has lost its seal", name);
-    // A holder that pins its slot after this point will see the seal and will not write its text.
+    // Find the slot, if any, whose text a token holder may still write (see pin()). Later pins do not matter, because
+    // that holder will find the segment sealed and write nothing.
     const auto pinned_slot = static_cast<std::uint64_t>(find_write_lock(fd(), all_slots).value_or(0));
     std::uint64_t slots = ANEL_TRY(count_records());
     if (slots < pinned_slot) {
@@ -133,16 +135,16 @@ Result<std::uint64_t> Segment::complete(FileSystem& files) {
                                    header_.base_round + pinned_slot),
                        "resume or kill that node");
     }
-    // Readers and candidates rely on the sealed counter, so it must not exceed the record count. Recount after lowering
-    // it, because another candidate may have rewritten a lost record.
+    // If records were lost, lower the decided counter to match, because readers and other candidates rely on it.
+    // Recount after lowering it, because another candidate may have rewritten a lost record.
     while (slots < decided()) {
         ANEL_TRY(counters_.store(0, slots | sealed_bit));
         slots = ANEL_TRY(count_records());
     }
     const std::uint64_t synced = durable();
     const auto records = ANEL_TRY(write_again(files, synced + 1, slots));
-    // It is safe for this process to die after dropping the cached pages. Only unacked records would be lost, which
-    // could also happen if the kernel evicted the pages.
+    // ensure_stored() may drop cached pages before rewriting them, and it is safe to crash in between. Only unacked
+    // records would be lost, which could also happen if the kernel evicted the pages.
     const auto end = ANEL_TRY(position_at(slots)).file_offset;
     ANEL_TRY(ensure_stored(files, fd(), records, end - records.size(), name));
     const auto effect = fail_points::pass(synced < slots ? "segment.sync" : "seal.sync");

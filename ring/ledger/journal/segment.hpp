@@ -6,10 +6,10 @@
 //
 // For example, counter 0 is 7 and the holder has written the record for slot 8. The holder decides the round with a
 // compare-and-set from 7 to 8. A node that wants a new epoch seals the segment with a compare-and-set from 7 to "7,
-// sealed". Whichever node comes second fails, and can see why.
+// sealed". Only one of the two operations can succeed, and the other node can tell from the counter what happened.
 //
-// The counters coordinate running processes, but they are not synced along with the records. If the page cache loses a
-// page, they may silently fall behind the records or run ahead of them. The number of rounds is therefore always
+// The counters coordinate running processes, but they are not synced along with the records. If an unsynced page is
+// lost, the counters may show more or fewer rounds than the file contains. The number of rounds is therefore always
 // determined by the records, never by a counter (docs/decisions/0057).
 #pragma once
 
@@ -27,7 +27,8 @@ namespace anel {
 using BootId = std::array<char, 40>;
 [[nodiscard]] Result<BootId> this_boot();
 
-/// Summarizes the ledger's state at the start of the segment. The header is synced before the segment is linked.
+/// Summarizes the ledger's state at the start of the segment. The header is synced before the file is added to the
+/// journal.
 struct SegmentHeader {
     std::array<char, 8> magic{};
     std::uint32_t version = 0;
@@ -41,7 +42,7 @@ struct SegmentHeader {
     std::uint64_t base_sequence = 0;
     std::int64_t base_wall_us = 0;
     std::uint64_t gap_begin = 0;    ///< the output offset at which the text of earlier rounds ends
-    std::uint64_t base_offset = 0;  ///< where this segment's text starts; any gap holds blanks and a line feed
+    std::uint64_t base_offset = 0;  ///< where this segment's text starts; bytes from `gap_begin` to here are padding
     std::uint64_t base_hash = 0;    ///< the hash of the last record before this segment
     OutputFile output;              ///< the output file that receives this segment's text
     /// A random value if the file is reused, or 0 if it is new. Records are tagged with this value to distinguish them
@@ -71,10 +72,10 @@ public:
     [[nodiscard]] Round base_round() const { return {header_.base_round}; }
     [[nodiscard]] const SegmentHeader& header() const { return header_; }
     [[nodiscard]] int fd() const { return fd_.get(); }
-    /// Returns the file's status, or nullopt if it is no longer linked under its number in `journal`.
+    /// Returns the file's status, or nullopt if it has been removed from the `journal` folder or replaced.
     [[nodiscard]] std::optional<FileStatus> status_in(int journal) const;
-    /// Whether the machine has rebooted since the segment was created, in which case it has no writer. Even without a
-    /// reboot, the page cache may have been lost.
+    /// Whether the machine has rebooted since the segment was created. If so, no process can still be writing to it.
+    /// Note that unsynced data can also be lost without a reboot.
     [[nodiscard]] bool from_earlier_boot() const { return from_earlier_boot_; }
 
     [[nodiscard]] std::uint64_t state() const { return counters_.load(0); }
@@ -82,30 +83,32 @@ public:
     [[nodiscard]] bool sealed() const { return (state() & sealed_bit) != 0; }
     /// At least this many slots are durable.
     [[nodiscard]] std::uint64_t durable() const { return counters_.load(1); }
-    /// Returns the size of the decided but unsynced records that this object has seen, whichever node wrote them.
+    /// Returns the total size of the records that are decided but not yet synced, including those written by other
+    /// nodes. Only records with cached offsets are counted.
     [[nodiscard]] std::uint64_t undurable_bytes() const {
-        const std::uint64_t slots = durable();  // read once: other nodes raise it
+        const std::uint64_t slots = durable();  // read only once, because other nodes may change the value
         return slots < starts_.size() ? end_.file_offset - starts_[slots] : 0;
     }
-    /// Dirties page 0. This allocates disk space for the counters, and ensures that the next full sync writes them even
-    /// if an earlier write failed. May fail with `disk_full`.
+    /// Marks the page that holds the counters as dirty. This allocates disk space for the counters, and ensures that
+    /// the next full sync writes them even if an earlier write failed. May fail with `disk_full`.
     [[nodiscard]] Result<void> touch_counters();
     /// Decides slot `slots` + 1. Returns false if the segment is sealed or the slot is taken. May fail with
     /// `disk_full`.
     [[nodiscard]] Result<bool> try_decide(std::uint64_t slots);
     /// Seals the segment, but only if exactly `slots` are decided and nobody has sealed it.
     [[nodiscard]] Result<bool> try_seal(std::uint64_t slots);
-    /// Seals the segment, however many slots are decided.
+    /// Seals the segment unconditionally.
     [[nodiscard]] Result<void> seal();
-    /// Counts the records in a sealed segment, and syncs them along with the seal. Two candidates may get different
-    /// counts, but both include every acked round. The candidate that links the next segment determines the final
-    /// count. Fails with `sync_failed`, `ledger_damaged` or `disk_full`, or with `epoch_must_end` if a pinned record
-    /// was lost.
+    /// Counts the records in a sealed segment, and syncs them along with the seal. Nodes that race to start the next
+    /// epoch may get different counts, but every count includes all acked rounds. The node that creates the next
+    /// segment stores its count there, which makes it final. Fails with `sync_failed`, `ledger_damaged` or `disk_full`,
+    /// or with `epoch_must_end` if a pinned record was lost.
     [[nodiscard]] Result<std::uint64_t> complete(FileSystem& files);
     void raise_durable(std::uint64_t slots);
 
-    /// Tells candidates that this slot's record is complete and that this process may still write its text. The pin is
-    /// a file lock, so it is released on exit and does not depend on the page cache. Returns false if locking fails.
+    /// Signals to any node starting a new epoch that it must keep this slot's record, because this process may still
+    /// write the text to the output. The pin is a file lock, so it is released on exit and does not depend on the page
+    /// cache. Returns false if locking fails.
     [[nodiscard]] bool pin(std::uint64_t slot);
     void unpin();
     /// Rewrites the records in these slots, so that the next sync covers them. See sync_thread.hpp.
@@ -115,12 +118,12 @@ public:
     /// Sets the final count of decided slots, which is in the header of the next segment.
     void set_final_slots(std::uint64_t slots) { final_slots_ = slots; }
     [[nodiscard]] std::optional<std::uint64_t> final_slots() const { return final_slots_; }
-    /// Counts the consecutive valid records. Records up to the durable counter or slot `known` are assumed to be
-    /// complete, and the call fails with `ledger_damaged` if they are missing.
+    /// Counts the consecutive valid records. The first max(durable(), known) records must exist, or the call fails with
+    /// `ledger_damaged`. Only their headers are verified.
     [[nodiscard]] Result<std::uint64_t> count_records(std::uint64_t known = 0);
     /// Counts how many of the first `slots` records are on disk, bypassing the page cache.
     [[nodiscard]] Result<std::uint64_t> count_stored(std::uint64_t known, std::uint64_t slots);
-    /// Returns the final slot count if it is known, and otherwise the count that the next grant will keep. A complete
+    /// Returns the final slot count if it is known. Otherwise, counts the valid records, as recovery would. A complete
     /// last record is included even if the counter does not show it as decided, because the counter update may have
     /// been lost.
     [[nodiscard]] Result<std::uint64_t> slots() { return final_slots_ ? *final_slots_ : count_records(); }
@@ -132,7 +135,8 @@ public:
     [[nodiscard]] Result<RecordHeader> header_at(std::uint64_t slot);
     /// Reads and verifies a record. Slots start at 1. The result points into `buffer`. May fail with `ledger_damaged`.
     [[nodiscard]] Result<Record> read(std::uint64_t slot, Bytes& buffer);
-    /// Reads and verifies the record after `before`, for sequential scans. The result points into `ahead`.
+    /// Reads and verifies the record that starts at the given position. Use this for sequential scans. The result
+    /// points into `ahead`.
     [[nodiscard]] Result<Record> read_after(const Position& before, ReadAhead& ahead) const;
     /// Adds a newly decided record to the cached offsets.
     void append(const RecordHeader& header);
@@ -147,7 +151,8 @@ private:
     [[nodiscard]] RecordHeader header_in(BytesView bytes) const {
         return toggle_tag(decode_header(bytes), header_.life);
     }
-    /// Reads a record into `buffer` and verifies only its header. If the record is truncated, so is `buffer`.
+    /// Reads a record into `buffer` and verifies only its header. If the file ends partway through the record, `buffer`
+    /// holds only the bytes that exist.
     [[nodiscard]] Result<RecordHeader> load(std::uint64_t slot, Bytes& buffer);
     /// Counts the valid records, scanning from `at` up to slot `last`.
     [[nodiscard]] Result<std::uint64_t> count_from(Position at, std::uint64_t last, const ReadAt& read) const;

@@ -28,7 +28,8 @@ std::vector<std::uint64_t> spares_in(const Descriptor& folder) {
     return list_numbers(folder.get(), ".anel/spare").value_or(std::vector<std::uint64_t>{});
 }
 
-/// A node may be paused inside FileSystem::has_alone. Without O_NONBLOCK we would wait 45 seconds for its lease.
+/// FileSystem::has_alone() briefly takes a lease on the file. If a node is paused while holding that lease, opening the
+/// file without O_NONBLOCK would block for 45 seconds.
 Descriptor open_without_waiting(FileSystem& files, int folder, const std::string& name) {
     return Descriptor{files.open(folder, name.c_str(), O_RDWR | O_NONBLOCK | O_NOFOLLOW | O_CLOEXEC, 0)};
 }
@@ -41,8 +42,8 @@ bool has_only_this_name(int fd, int folder, const std::string& name) {
     return status && status->names == 1 && status_if_same(folder, name.c_str(), status->inode);
 }
 
-/// A reused file gets its new header before it is linked into the journal. If it still has the old header, it has not
-/// become another segment.
+/// Whether the spare still has the header of segment `number`. If so, it has not been reused, because a node replaces
+/// the header before it adds the file to the journal.
 bool is_still_segment(int fd, std::uint64_t number) {
     const auto header = read_header<SegmentHeader>(fd, MappedPage::bytes, "a spare");
     return header && header->number == number;
@@ -85,7 +86,8 @@ std::optional<Spare> take_spare(FileSystem& files, const Folders& folders) {
         auto fd = open_without_waiting(files, folder.get(), name);
         if (!fd.valid() || !has_only_this_name(fd.get(), folder.get(), name)) continue;
         if (!files.has_alone(fd.get())) continue;
-        // Our descriptor now prevents other nodes from taking the spare, but one may already have taken it and exited.
+        // No other node can take the spare while we have it open. However, a node may have reused it earlier and exited
+        // before removing it from the spare folder.
         if (!is_still_segment(fd.get(), *number)) continue;
         drop_unchecked_pages(fd.get());
         fail_points::pass("spare.taken");

@@ -13,8 +13,9 @@
 
 namespace anel {
 
-/// A busy ring needs two spares, because its writers keep the last trimmed segment open. The other four are needed when
-/// checkpoints are late, or when idle nodes keep old segments open.
+/// The maximum number of spares to keep. A spare cannot be reused while any node has it open. A busy ring needs two,
+/// because the newest spare is usually still open. The rest allow for late checkpoints, and for idle nodes that keep
+/// old segments open.
 inline constexpr std::size_t spares_max = 6;
 /// Reused files never shrink, and a short segment overwrites only the start of its file. Without an age limit, a large
 /// file would keep its size and its old messages forever.
@@ -29,8 +30,8 @@ struct Spare {
 /// Hard-links a segment into the spare folder. Call this only after a durable checkpoint covers the segment.
 void keep_as_spare(FileSystem& files, const Folders& folders, SegmentNumber trimmed);
 
-/// Returns the newest spare that is not open, mapped or linked elsewhere. It stays in the spare folder until
-/// remove_spare() is called. Never blocks.
+/// Claims the newest spare that has no other hard links and that no other process has opened or mapped. It stays in the
+/// spare folder until remove_spare() is called. Never blocks.
 [[nodiscard]] std::optional<Spare> take_spare(FileSystem& files, const Folders& folders);
 
 /// Unlinks a spare. Returns true on success, or if it was already gone.

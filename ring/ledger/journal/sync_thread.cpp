@@ -52,8 +52,9 @@ std::vector<std::shared_ptr<void>> SyncThread::forget_before(const Segment& next
     return forgotten;
 }
 
-/// Returns true only if this node performed the segment's latest sync, and that sync was fast. Otherwise, a disk that
-/// has slowed down would stall the main loop of each holder in turn.
+/// Returns true only if this node performed the segment's latest sync, and that sync was fast. An older measurement
+/// could be out of date. If nodes relied on one after the disk had slowed down, each would block its main loop when it
+/// received the token.
 bool SyncThread::expects_quick_sync(SegmentNumber segment) const {
     const auto found = watched_.find(segment);
     return found != watched_.end() && found->second->quick_slots == found->second->segment->durable() &&
@@ -127,9 +128,9 @@ void SyncThread::answer(std::unique_lock<Mutex>& lock) {
     });
     const auto found = watched_.find(number);
     const auto watched = found == watched_.end() ? nullptr : found->second;
-    // If the segment is no longer watched, only the next segment's header shows which of its rounds survived. An ack
-    // requires exactly that header. A checkpoint can use any later header, because its round is also verified against
-    // the journal.
+    // If we have already closed the segment, use the newest segment's header to find the last round that was kept. For
+    // acks, this is safe only if the two segments are adjacent, because the number of a lost round may since have been
+    // reused. Checkpoints do not need this restriction, because they verify their round against the journal.
     const Round survived = number <= previous_.first ? previous_.second : Round{};
     if (!watched && number != previous_.first) to_report.reset();
     lock.unlock();
@@ -138,7 +139,8 @@ void SyncThread::answer(std::unique_lock<Mutex>& lock) {
         fail(durable.error());
     } else {
         if (to_report && *durable >= *to_report) callback_(*durable);
-        ledger_.wake_readers();  // even if another node synced, since it may have died before waking them
+        // Wake readers even if another node did the sync, since that node may have died before waking them.
+        ledger_.wake_readers();
     }
     lock.lock();
     for (const auto& request : waiting) *request.outcome = durable.value_or(Round{});
@@ -158,9 +160,9 @@ Result<Round> SyncThread::sync(Watched& watched, Round decided) {
     const auto older = std::min(slots, watched.slots_to_write_again);
     if (durable < older) {
         ANEL_TRY(segment.write_again(files_, durable + 1, older));
-        // If the segment is now sealed, do not report the rewritten records as durable. The candidate that sealed it
-        // may have missed a record that the page cache lost before we rewrote it. A candidate that seals it after this
-        // check will see every record.
+        // If the segment is now sealed, do not report the rewritten records as durable. The node that sealed it may
+        // have counted the records while one was missing from the page cache, and would then discard that round. A
+        // candidate that seals it after this check will see every record.
         if (segment.sealed()) return Round{segment.base_round().value + durable};
     }
     if (slots >= watched.slots_to_write_again) watched.slots_to_write_again = 0;
@@ -177,7 +179,8 @@ Result<Round> SyncThread::sync(Watched& watched, Round decided) {
     if (effect.error != 0 || files_.sync_tail(segment.fd(), *watched.records) != 0) {
         return sync_failure(name, errno);
     }
-    // Check for missing rounds only after the sync, so that a disk failure is not mistaken for a restore.
+    // Sync before checking for missing rounds. If a disk failure lost them, the sync reports it, and we do not wrongly
+    // report a rollback.
     if (last < decided) {
         return modified_externally(
             fmt::format("{} was rolled back to an earlier state while this node was running, and has lost round {}",
@@ -185,7 +188,8 @@ Result<Round> SyncThread::sync(Watched& watched, Round decided) {
             "run anel verify, and restart this node");
     }
     const auto took = env().now() - begun;
-    // Only a grant may drop the cached pages, because the holder may be appending a record to the last page.
+    // Fail instead of repairing the records. A repair must drop cached pages, which is unsafe until the segment is
+    // sealed, because the token holder may be appending to the last page.
     if (!has_reached_disk) return not_stored(name);
     watched.quick_slots = took <= quick ? std::optional{slots} : std::nullopt;
     if (took >= slow_sync_threshold) may_stall_until_ = begun + took + stall_counts_for;

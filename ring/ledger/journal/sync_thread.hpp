@@ -2,12 +2,12 @@
 // the next one.
 //
 // Linux reports a failed write-back only to descriptors that were open at the time, and only once to each. This class
-// therefore keeps its own descriptor for each segment. Any record that may predate that descriptor is rewritten through
-// it and read back from disk before the first sync is trusted.
+// therefore keeps its own descriptor for each segment. If a record may have been written before that descriptor was
+// opened, the first sync rewrites the record and reads it back from disk.
 //
-// Syncs skip the segment's first page. Its counters change with every round, and writing them made the sync of a small
-// round take a third longer. They need not be durable, because recovery relies on the records. (With memory pages
-// larger than 8 KiB, the counters share a page with the first records and are written anyway.)
+// Syncs skip the segment's first page. That page holds counters that change with every round, and including it made
+// small syncs about a third slower. The counters do not need to be durable, because recovery relies on the records.
+// (With memory pages larger than 8 KiB, the counters share a page with the first records and are written anyway.)
 #pragma once
 
 #include <chrono>
@@ -23,8 +23,8 @@
 
 namespace anel {
 
-/// Receives the last durable round, or an error after which no more rounds become durable. It may run on the sync
-/// thread, on the checkpoint thread, or inside SyncThread::request().
+/// Called with the last durable round, or with a fatal error. It may run on the sync thread, on the checkpoint thread,
+/// or inside SyncThread::request().
 using DurableCallback = std::function<void(tl::expected<Round, Error>)>;
 /// Receives the duration of each segment sync. It runs on the syncing thread, and is never called concurrently.
 using SyncTookCallback = std::function<void(std::chrono::microseconds)>;
@@ -39,8 +39,8 @@ public:
     /// Takes ownership of a segment that was opened exclusively for this thread.
     /// @param slots_to_write_again  the number of records that may have been written before it was opened
     void watch(std::unique_ptr<Segment> segment, std::uint64_t slots_to_write_again);
-    /// Stops watching the segments before `next`. Their rounds up to its base round are durable, and any later ones are
-    /// lost.
+    /// Stops watching the segments before `next`. Their rounds are durable up to `next.base_round()`, and any later
+    /// rounds in them have been discarded.
     /// @return objects that keep the segments open. Closing a deleted file can be slow, so the caller decides which
     ///     thread destroys them.
     [[nodiscard]] std::vector<std::shared_ptr<void>> forget_before(const Segment& next);
@@ -50,8 +50,8 @@ public:
     /// takes half as long as a round trip through the sync thread.
     void request(SegmentNumber segment, Round round, bool may_wait);
     /// Blocks until `round` is durable. Fails with `sync_failed`, `ledger_damaged` or `io_failed`. Fails with
-    /// `epoch_must_end` if this node cannot confirm durability, in which case the next grant determines whether the
-    /// round survives.
+    /// `epoch_must_end` if this node cannot confirm that the round is durable. The round is then either kept or
+    /// discarded when the next epoch starts.
     [[nodiscard]] Result<void> wait_durable(SegmentNumber segment, Round round);
     /// Returns the first error that occurred here or was passed to fail(). After an error, the node decides no more
     /// rounds.
@@ -63,14 +63,17 @@ private:
     struct Watched {
         std::unique_ptr<Segment> segment;
         std::uint64_t slots_to_write_again = 0;
-        /// Maps the segment's records; twice their size, to allow for growth.
+        /// A memory mapping of the records. It is created at twice the file's size, so that it rarely has to be
+        /// replaced as the file grows.
         std::optional<MappedTail> records;
-        std::optional<std::uint64_t> quick_slots{};  ///< the slot count covered by our last sync, if it was fast
+        /// The number of durable slots after our last sync. Unset if that sync was slow.
+        std::optional<std::uint64_t> quick_slots{};
     };
     struct Request {
         SegmentNumber segment;
         Round round;
-        std::shared_ptr<std::optional<Round>> outcome;  ///< set by wait_durable(); if null, the callback is used
+        /// Receives the result for wait_durable(). If null, the result goes to the callback.
+        std::shared_ptr<std::optional<Round>> outcome;
     };
     [[nodiscard]] bool expects_quick_sync(SegmentNumber segment) const;
     void run();

@@ -1,6 +1,6 @@
-// Checksums for text whose journal records have been trimmed. The index has one for each round, and the newest
-// checkpoint has one for each gap. A gap is text outside any round, such as filler or text accepted by `anel repair
-// --adopt`.
+// Checksums for verifying the output after its journal records have been deleted. The index stores a checksum for each
+// round, and the newest checkpoint stores one for each gap. A gap is text that belongs to no round, such as padding or
+// text accepted by `anel repair --adopt`.
 #pragma once
 
 #include "ring/ledger/journal/round_index.hpp"
@@ -8,7 +8,7 @@
 
 namespace anel {
 
-/// Checkpoints store this struct in its in-memory layout.
+/// The checksum of a range of the output. This struct is written to checkpoint files byte for byte.
 struct TextSum {
     ByteRange bytes;
     std::uint32_t crc = 0;
@@ -39,7 +39,7 @@ struct TextEnd {
 }
 
 struct IndexVisitor {
-    /// Called for each part in order. Together, the parts cover the file exactly once.
+    /// Called for each part in order. Every byte of the file belongs to exactly one part.
     std::function<Result<void>(const TextPart&)> part;
     /// Called for each round whose entry is missing, damaged or out of order. Its text is later reported as a gap.
     std::function<Result<void>(Round)> bad_entry;

@@ -18,16 +18,17 @@ Result<bool> LedgerView::is_trimmed(SegmentNumber number) const {
 Result<std::unique_ptr<Segment>> LedgerView::open_segment(SegmentNumber number, Access access) const {
     auto segment = Segment::open(files, folders.journal.get(), number, id(), boot, access);
     if (segment && !*segment) return nullptr;
-    // Check the checkpoint only after opening the file. If the segment is not trimmed by now, we opened the right file,
-    // and our descriptor prevents its reuse. If it is trimmed, the file may already have been reused, so ignore any
-    // error from opening it.
+    // The files of trimmed segments get reused, so open the file first and then check whether it was trimmed. If not,
+    // we have the right file, and holding it open prevents reuse. If so, ignore any error from opening it, since it may
+    // already hold another segment.
     if (ANEL_TRY(is_trimmed(number))) return nullptr;
     return segment;
 }
 
 Result<void> LedgerView::unless_superseded(const Segment& segment, Result<void> check) const {
     if (check || check.error().code != ErrorCode::modified_externally) return check;
-    // Check the file first and then the checkpoint, as open_segment() does.
+    // Look for the next segment before reading the checkpoint, so that we cannot miss a segment that is trimmed in
+    // between.
     const bool next = ANEL_TRY(is_named(folders.journal.get(), std::to_string(segment.number().next().value)));
     if (next || ANEL_TRY(is_trimmed(segment.number()))) return epoch_must_end("the ring has moved past this segment");
     return check;
@@ -42,7 +43,8 @@ tl::unexpected<Error> missing_segment(const Folders& folders, SegmentNumber numb
 Result<UntrimmedJournal> find_untrimmed_journal(const LedgerView& view) {
     const Folders& folders = view.folders;
     for (int attempt = 0; attempt < attempts_max; ++attempt) {
-        // Read this before listing the folder, so that the listing must contain this segment or a later one.
+        // Read the latest recorded segment number first, so the listing below is guaranteed to include that segment or
+        // a later one.
         const auto named = view.file.named_segment();
         const auto mark = ANEL_TRY(view.newest_mark());
         const auto numbers = ANEL_TRY(list_numbers(folders.journal.get(), ".anel/journal"));
@@ -53,8 +55,8 @@ Result<UntrimmedJournal> find_untrimmed_journal(const LedgerView& view) {
             return missing_segment(folders, {std::max(named.value, needed)});
         }
         if (newest == 0) return untrimmed;
-        // Older segments may still exist, either because they are being deleted or because a long-paused node has just
-        // created an obsolete one.
+        // Ignore segments before `needed`. They are either about to be deleted or were recreated by a node that resumed
+        // after a long pause.
         std::uint64_t lowest = newest;
         while (lowest > needed && std::binary_search(numbers.begin(), numbers.end(), lowest - 1)) {
             --lowest;
@@ -83,7 +85,8 @@ Result<Segment*> JournalWalk::next() {
         segment_->set_final_slots(successor_->header().previous_slots);
         return segment_.get();
     }
-    // There is no successor. Either this is the newest segment, or both have been trimmed since the scan began.
+    // There is no successor. Either this is the newest segment, or both it and its successor were trimmed during the
+    // scan.
     if (!segment_ || ANEL_TRY(view_.is_trimmed(segment_->number()))) {
         return try_again(fmt::format("segment {} was trimmed during the read", next_.value - 1));
     }

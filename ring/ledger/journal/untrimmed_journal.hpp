@@ -1,4 +1,4 @@
-// The live part of the journal, from the oldest segment that the latest checkpoint needs to the newest segment.
+// Accesses the part of the journal that is still needed, from the latest checkpoint to the newest segment.
 #pragma once
 
 #include "ring/ledger/journal/checkpoint_file.hpp"
@@ -22,11 +22,13 @@ struct LedgerView {
     ///
     /// For example, node 1 is paused just before it creates segment 9. Node 2 creates segment 9 instead, and a later
     /// checkpoint deletes everything before segment 12. Node 1 then resumes and creates another segment 9, because the
-    /// name is free again. The checkpoint tells every node, including node 1, to ignore that file.
+    /// name is free again. All nodes, including node 1, ignore that file because it is numbered below the checkpoint's
+    /// segment.
     [[nodiscard]] Result<std::unique_ptr<Segment>> open_segment(SegmentNumber number, Access access) const;
 
-    /// Returns the result of checking output.txt, but replaces `modified_externally` with `epoch_must_end` if the ring
-    /// has moved past `segment`. In that case, the ring itself changed the file while this node was paused.
+    /// Filters out false alarms from a check of output.txt. If a newer segment exists, other nodes may have changed the
+    /// file while this node was paused, so `modified_externally` is converted to `epoch_must_end`. Other results are
+    /// returned unchanged.
     [[nodiscard]] Result<void> unless_superseded(const Segment& segment, Result<void> check) const;
 };
 
@@ -39,7 +41,7 @@ struct UntrimmedJournal {
 /// Fails with `ledger_damaged` if a segment is missing.
 [[nodiscard]] Result<UntrimmedJournal> find_untrimmed_journal(const LedgerView& view);
 
-/// The error for a missing segment that no checkpoint covers.
+/// Returns the error to report when a segment is missing but still needed.
 [[nodiscard]] tl::unexpected<Error> missing_segment(const Folders& folders, SegmentNumber number);
 
 /// Iterates over the segments, oldest first. A segment's final round count is stored in its successor, so the successor
@@ -47,7 +49,8 @@ struct UntrimmedJournal {
 class JournalWalk {
 public:
     JournalWalk(const LedgerView& view, SegmentNumber first) : view_{view}, next_{first} {}
-    /// Returns the next segment, read-only, or null after the newest. Fails with `try_again` if it was just trimmed.
+    /// Opens the next segment for reading, or returns null at the end of the journal. Fails with `try_again` if it was
+    /// just trimmed.
     [[nodiscard]] Result<Segment*> next();
     /// Whether the segment last returned by next() had no successor.
     [[nodiscard]] bool at_newest() const { return at_newest_; }

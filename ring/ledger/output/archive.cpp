@@ -84,8 +84,8 @@ Result<void> ArchiveReader::read_table(int fd) {
     std::vector<Start> starts{Start{}};
     Start next;
     for (std::uint64_t frame = 0; frame < frames; ++frame) {
-        // Never skip a frame that the table lists as empty, so that `anel verify` sees everything that `zstdcat`
-        // prints.
+        // A frame that the table lists as empty could still contain text, which `zstdcat` would print. Do not add a
+        // seek point right after such a frame, or `anel verify` could miss that text.
         if (next.in_text > starts.back().in_text && next.in_text < text_bytes_) starts.push_back(next);
         const auto frame_bytes = table.number<std::uint32_t>();
         if (frame_bytes == 0) return {};

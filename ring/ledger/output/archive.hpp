@@ -17,8 +17,8 @@ struct ZSTD_DCtx_s;
 
 namespace anel {
 
-/// The uncompressed size of a frame. Reading one message decompresses a whole frame, but smaller frames compress less
-/// well.
+/// The uncompressed size of a frame. Larger frames compress better but slow down random access, because reading one
+/// message decompresses its whole frame.
 inline constexpr std::size_t archive_frame_bytes = 256 * 1024;
 
 struct FreeZstd {
@@ -33,7 +33,7 @@ public:
     /// Compresses up to `archive_frame_bytes` of text into one frame. The result is valid until the next call. Fails
     /// with `io_failed` if memory runs out.
     [[nodiscard]] Result<BytesView> frame(BytesView text);
-    /// The seek table, which ends the archive.
+    /// Returns the seek table, which must be written after the last frame.
     [[nodiscard]] Bytes table() const;
 
 private:
@@ -44,12 +44,14 @@ private:
 
 /// Describes how an archive ends.
 struct ArchiveEnd {
-    std::uint64_t text_bytes = 0;  ///< the uncompressed size; only a lower bound if it exceeds the expected size
-    bool is_clean = false;         ///< the file ends with a whole frame
+    /// The uncompressed size. Counting stops once it exceeds the expected size.
+    std::uint64_t text_bytes = 0;
+    bool is_clean = false;  ///< the file ends with a whole frame
     bool has_table = false;
 };
 
-/// Provides random access to an archive's text. The caller passes a descriptor for the same file to each call.
+/// Provides random access to an archive's text. The reader does not keep the archive open, so each call takes a
+/// descriptor for it.
 ///
 /// Each frame is decompressed only once, provided that read offsets never decrease.
 class ArchiveReader {
@@ -60,7 +62,7 @@ public:
 
     /// Like read_at(), but also stops at a damaged frame. Later frames remain readable if there is a seek table.
     [[nodiscard]] Result<std::size_t> read(int fd, std::span<std::byte> into, std::uint64_t offset);
-    /// Decompresses the last frame, or the whole archive if there is no seek table.
+    /// Checks how the archive ends. This decompresses the last frame, or the whole archive if there is no seek table.
     [[nodiscard]] Result<ArchiveEnd> end(int fd);
     /// Whether the archive ends cleanly and has the expected uncompressed size.
     [[nodiscard]] Result<bool> is_complete(int fd);
@@ -80,8 +82,8 @@ private:
     [[nodiscard]] Result<void> read_table(int fd);
     [[nodiscard]] std::uint64_t position() const { return text_begin_ + text_.size(); }
     void restart(const Start& start);
-    /// Decompresses until `text_` includes `offset`, discarding text before `keep`. Returns false if `offset` is
-    /// unreachable.
+    /// Decompresses until `text_` includes `offset`, discarding text before `keep`. Returns false if the archive ends
+    /// or is damaged before `offset`.
     [[nodiscard]] Result<bool> reach(int fd, std::uint64_t offset, std::uint64_t keep);
     /// Appends the rest of the current frame to `text_`, or just one chunk if the frame is large.
     [[nodiscard]] Result<void> unpack_piece(int fd);

@@ -43,7 +43,7 @@ std::optional<std::uint64_t> chunk_in(std::string_view name) {
     return is_ours && chunk == chunk_of(chunk) ? std::optional{chunk} : std::nullopt;
 }
 
-/// The range of live chunks.
+/// The first and last chunks that are still in use.
 struct Chunks {
     std::uint64_t first = first_chunk;
     std::uint64_t last = 0;  ///< 0 if there are no chunks
@@ -77,16 +77,16 @@ Result<Manifest> read_chunks(FileSystem& files, int anel, const Chunks& chunks) 
         for (std::uint64_t at = 0; at + sizeof(Entry) <= got; at += entry_bytes) {
             Entry entry;
             std::memcpy(&entry, bytes.data() + at, sizeof entry);
-            // A power cut may tear the last entry, but nothing depends on that entry yet. A bad entry followed by a
-            // good one indicates corruption.
+            // Skip an invalid last entry, which a power cut may have left half-written. Nothing depends on it yet. A
+            // bad entry followed by a good one indicates corruption.
             if (entry.crc != entry_of(entry.file).crc || entry.file.number != chunk + at / entry_bytes) continue;
             if (entry.file.number != next) return damaged();
             manifest.push_back(entry.file);
             ++next;
         }
     }
-    // Chunks are trimmed only up to the one that lists a deleted file. The first remaining chunk must therefore have at
-    // least two entries: that file and its successor.
+    // Trimming always keeps the entry of one deleted file, and a newer file always follows it. A trimmed manifest with
+    // fewer than two entries is therefore damaged.
     if (chunks.first > first_chunk && next < chunks.first + 2) return damaged();
     return manifest;
 }

@@ -1,9 +1,11 @@
-// `.anel/manifest.*` records where each output file starts. Segment headers hold the same data, but segments get
-// trimmed. In the functions below, `anel` is the descriptor of `.anel`, and is invalid if that folder is missing.
+// `.anel/manifest.*` records where each output file starts. Segment headers contain the same information, but old
+// segments are deleted. In the functions below, `anel` is the descriptor of `.anel`, and is invalid if that folder is
+// missing.
 //
-// Entries are stored in chunks of 32, each named after its first file: `manifest.2`, `manifest.34` and so on. Before
-// retention deletes old chunks, it creates an empty marker such as `manifest.34.first`. Chunks below the highest marker
-// are ignored, so it is harmless if a paused node or a power cut brings one back.
+// The manifest is split into chunk files of 32 entries each. A chunk is named after the first output file that it
+// lists: `manifest.2`, `manifest.34` and so on. Before retention deletes old chunks, it creates an empty marker such as
+// `manifest.34.first`. Chunks numbered below the highest marker are ignored. A deleted chunk therefore does no harm if
+// it reappears after a power cut, or if a node recreates it after a long pause.
 #pragma once
 
 #include <algorithm>
@@ -25,7 +27,7 @@ public:
     void push_back(const OutputFile& file) { files_.push_back(file); }
     void pop_back() { files_.pop_back(); }
 
-    /// The lowest number that has an entry; 2 if nothing was trimmed.
+    /// Returns the lowest file number that has a stored entry. This is initially 2, because file 1 never has one.
     [[nodiscard]] std::uint64_t first_entry() const { return files_.size() > 1 ? files_[1].number : 2; }
     [[nodiscard]] bool is_trimmed(std::uint64_t number) const { return first_entry() > 2 && number < first_entry(); }
     /// @param number  must not exceed the number of the newest file
@@ -58,7 +60,7 @@ private:
 /// Fails with `ledger_damaged` if a damaged or missing entry is followed by valid ones.
 [[nodiscard]] Result<Manifest> read_manifest(FileSystem& files, int anel);
 
-/// The error for missing entries.
+/// Returns the error to report when the manifest has lost entries.
 [[nodiscard]] tl::unexpected<Error> manifest_is_cut(const std::filesystem::path& folder);
 
 /// Writes and syncs a file's entry. All nodes derive it from the same segment header, so they write identical bytes.
@@ -67,7 +69,8 @@ private:
 /// Writes and syncs the whole manifest for a new ledger.
 [[nodiscard]] Result<void> write_manifest(FileSystem& files, int anel, const Manifest& manifest);
 
-/// Deletes the chunks before the one that lists `removed`. On `disk_full`, they are kept.
+/// Deletes all chunks that precede the one containing file `removed`. If the disk is full, fails with `disk_full` and
+/// deletes nothing.
 /// @param removed  a file that retention has durably deleted, along with all earlier files
 [[nodiscard]] Result<void> trim_manifest(FileSystem& files, int anel, std::uint64_t removed);
 

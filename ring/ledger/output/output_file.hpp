@@ -20,9 +20,9 @@ struct OutputFile {
     std::uint64_t base = 0;     ///< the total size of all earlier files
     std::uint64_t base_round = 0;
     std::int64_t begun_us = 0;  ///< the time of the round that started this file, or 0 for file 1
-    FileIdentity identity{};    ///< unset for file 1, whose identity is in .anel/ledger
-    std::uint64_t tag = 0;      ///< the random number in its hidden name
-    Sequence base_sequence{};   ///< the last message before this file
+    FileIdentity identity{};    ///< unset for file 1; see LedgerIdentity::output
+    std::uint64_t tag = 0;      ///< the random part of the file's temporary name
+    Sequence base_sequence{};   ///< the sequence number of the last message before this file
     friend bool operator==(const OutputFile&, const OutputFile&) = default;
 };
 
@@ -32,16 +32,17 @@ inline constexpr const char* output_name = "output.txt";
 [[nodiscard]] inline std::string rotated_name(std::uint64_t file) { return fmt::format("output.{:06d}.txt", file); }
 /// The name of a rotated file after compression.
 [[nodiscard]] inline std::string archive_name(std::uint64_t file) { return rotated_name(file) + ".zst"; }
-/// Parses the number in a rotated file's or archive's name, with optional leading zeros. Returns nullopt for other
-/// names.
+/// Extracts the file number from the name of a rotated file or archive. Leading zeros are optional. Returns nullopt for
+/// other names.
 [[nodiscard]] std::optional<std::uint64_t> rotated_number(std::string_view name);
 /// The unique hidden name of a new file before it becomes output.txt.
 [[nodiscard]] inline std::string waiting_name(const OutputFile& file) {
     return fmt::format(".output.{:06d}.{:016x}", file.number, file.tag);
 }
-/// The temporary name of a new archive. Deleting that file is always safe, because the uncompressed file is then kept.
+/// The temporary name of a new archive. The temporary file is always safe to delete, because the original is kept until
+/// the archive has its final name.
 [[nodiscard]] inline std::string temporary_archive_name(std::uint64_t file) { return waiting_name({.number = file}); }
-/// The folder in `.anel` that holds the indexes. After retention deletes a file, only its last entry remains, in
+/// The folder in `.anel` that holds the indexes. When retention deletes an index, it saves the last entry in
 /// `<number>.last` (see journal/round_index.hpp).
 inline constexpr const char* index_folder = "index";
 inline constexpr std::string_view last_ending = ".last";

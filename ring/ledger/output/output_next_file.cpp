@@ -1,8 +1,8 @@
 // Rotates the output to a new file.
 //
-// For example, node 1 creates the hidden file .output.000002.<random>, and then segment 9, whose header refers to that
-// file. From then on, any node may rename the file to output.txt. The first rename succeeds, and later attempts find
-// nothing to rename.
+// For example, node 1 creates the hidden file .output.000002.<random>. It then creates segment 9 and records the hidden
+// file in the segment's header. From then on, any node may rename the file to output.txt. The first rename succeeds,
+// and later attempts find nothing to rename.
 #include <fcntl.h>
 #include <fmt/format.h>
 
@@ -78,8 +78,8 @@ Result<void> OutputWriter::rename_next(const OutputFile& next) {
         }
         fail_points::pass("output.renamed");
     }
-    // Sync after the rename. The delay also gives programs that tail the output time to open the new file while it is
-    // still empty. Sync even if another node did the rename, since that node may not have synced yet.
+    // Sync the folder even if another node did the rename, since that node may not have synced yet. The sync also gives
+    // programs that tail the output time to open the new file while it is still empty.
     ANEL_TRY(open_up_to(next));
     static_cast<void>(show_move());  // on failure, the next write retries and reports the error
     ANEL_TRY(fsync_folder(*files_, data_, "the data folder"));
@@ -98,13 +98,13 @@ Result<void> OutputWriter::show_move() {
     const bool is_empty = ANEL_TRY(size()) == newest().base;
     const auto rotated = is_empty ? ANEL_TRY(open_rotated(rotated_name(newest().number - 1), O_RDWR)) : Descriptor{};
     if (rotated.valid()) {
-        // Name the temporary link with the next file's number. If a crash leaves the link behind, it is then deleted by
-        // a checkpoint for the next file, and not before.
+        // Checkpoints delete leftover hidden files up to the current file number. Give the temporary link the next
+        // number, so that it is not deleted while in use but is eventually cleaned up after a crash.
         const auto hidden = [&] { return waiting_name({.number = newest().number + 1, .tag = env().random()}); };
         const auto first = hidden();
         const auto second = hidden();
-        // Two link failures are harmless. If the file was just deleted, watchers see the deletion instead. If another
-        // user restored the file, no program has been tailing it.
+        // Ignore ENOENT and EPERM. ENOENT means that the file was just deleted, which notifies watchers anyway. EPERM
+        // means that another user restored the file, so no program has been tailing it.
         if ((files_->link(rotated.get(), data_, first.c_str()) != 0 ||
              files_->rename(data_, first.c_str(), second.c_str()) != 0) &&
             errno != ENOENT && errno != EPERM) {

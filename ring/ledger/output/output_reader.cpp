@@ -42,8 +42,8 @@ Result<std::uint64_t> OutputReader::size() const {
 
 Result<OutputFile> OutputReader::oldest() const {
     if (!ANEL_TRY(is_removed(manifest_.file(1)))) return manifest_.file(1);
-    // Search the folder rather than the manifest, which may be much longer because it still lists manually deleted
-    // files.
+    // List the folder instead of checking every manifest entry. The manifest can be much longer, because it still
+    // includes files that were deleted by hand.
     std::uint64_t lowest = newest().number;
     const auto names = ANEL_TRY(list_names(data_, "the data folder"));
     for (const auto& one : names) {
@@ -77,7 +77,7 @@ Result<std::size_t> OutputReader::read(std::span<std::byte> into, std::uint64_t 
 
 Result<bool> OutputReader::ends_with_line_feed() const {
     const auto bytes = ANEL_TRY(size());
-    if (bytes == newest().base) return true;  // every file starts on a new line
+    if (bytes == newest().base) return true;  // rotation never splits a line
     std::array<std::byte, 1> last{};
     ANEL_TRY(read(last, bytes - 1));
     return last[0] == std::byte{'\n'};
@@ -107,7 +107,7 @@ Result<bool> OutputReader::waits(const OutputFile& file) const {
 
 void OutputReader::set_manifest(Manifest manifest) {
     manifest_ = std::move(manifest);
-    // The offset of a trimmed file is no longer known, so nothing may be read or written through its descriptor.
+    // Close any files that are no longer in the manifest. Without their starting offsets, we cannot read or write them.
     std::erase_if(open_, [&](const auto& one) { return manifest_.is_trimmed(one.first); });
 }
 
@@ -121,14 +121,15 @@ Result<bool> OutputReader::open_newest() {
         if (!ANEL_TRY(status_of(fd.get(), output_name)).is_regular) {
             return unusable(fmt::format("{} is not a regular file", (path_ / output_name).string()), "move it away");
         }
-        // A new file is added to the manifest before it is renamed. If the manifest did not change during the open, we
-        // know which file we opened.
+        // A rotation updates the manifest before it replaces output.txt. Check that neither step happened while we were
+        // opening the file, so that we know which manifest entry describes it.
         const auto manifest_now = ANEL_TRY(read_manifest(*files_, anel_));
         const bool waiting_now = ANEL_TRY(waits(manifest.back()));
         if (waiting != waiting_now || manifest.back() != manifest_now.back()) continue;
-        if (waiting) manifest.pop_back();  // the file has no rounds yet
+        if (waiting) manifest.pop_back();  // the last entry's file has not become output.txt yet
         set_manifest(std::move(manifest));
-        // Keep an existing descriptor, because it reports write errors that a new one would miss.
+        // If the file is already open, keep the old descriptor, because a new one would not report earlier write
+        // errors.
         open_.try_emplace(newest().number,
                           OpenFile{.fd = std::move(fd), .identity = identity, .reservation = {}, .vouches = writable_});
         return true;
@@ -147,13 +148,15 @@ Result<void> OutputReader::open_up_to(const OutputFile& file) {
     if (file.number > newest().number && !ANEL_TRY(open_newest())) {
         return modified_externally("output.txt was removed while the ring was running");
     }
-    // At most one file can be missing from the manifest, because each file is added before the next one is started.
+    // Each file is added to the manifest before the next one is created. If the manifest is more than one file behind,
+    // it has lost entries.
     return file.number > newest().number + 1 ? manifest_is_cut(path_) : Result<void>{};
 }
 
 void OutputReader::forget_below(std::uint64_t offset) {
     std::erase_if(open_, [&](const auto& one) { return end_of(one.first) <= offset; });
-    if (unpacker_ && unpacker_->has_met_damage()) unpacker_.reset();  // the archive may be repaired in place
+    // Discard a decoder that found damage, because the archive may be repaired before the next read.
+    if (unpacker_ && unpacker_->has_met_damage()) unpacker_.reset();
 }
 
 }  // namespace anel

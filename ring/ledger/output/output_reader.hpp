@@ -1,4 +1,4 @@
-// Reads the output: one sequence of bytes across several files.
+// Reads the output files as one continuous stream of bytes.
 #pragma once
 
 #include <limits>
@@ -24,7 +24,7 @@ public:
 
     /// Returns nullopt if output.txt is missing.
     [[nodiscard]] static Result<std::optional<OutputReader>> open(FileSystem& files, const Folders& folders);
-    /// Opens an output whose output.txt is missing, and treats that file as empty.
+    /// Use this instead of open() when output.txt is missing. The missing file is treated as empty.
     [[nodiscard]] static Result<OutputReader> open_without_newest(FileSystem& files, const Folders& folders);
 
     [[nodiscard]] bool has_newest() const { return open_.rbegin()->second.fd.valid(); }
@@ -36,7 +36,7 @@ public:
     /// oldest() returns the oldest existing file, and begin() returns its starting offset.
     [[nodiscard]] Result<OutputFile> oldest() const;
     [[nodiscard]] Result<std::uint64_t> begin() const { return ANEL_TRY(oldest()).base; }
-    /// Whether this byte belongs to a file before output.txt.
+    /// Whether this offset is in a rotated file rather than in output.txt.
     [[nodiscard]] bool is_rotated(std::uint64_t offset) const { return offset < newest().base; }
     /// Whether retention has deleted this file and its index. Such a file is ignored even if it is restored, because
     /// its messages can no longer be located.
@@ -46,28 +46,32 @@ public:
     [[nodiscard]] Result<bool> is_removed(const ByteRange& range) const;
     /// Returns the uncompressed size of a rotated file, or nullopt if it was deleted.
     [[nodiscard]] Result<std::optional<std::uint64_t>> size_of(const OutputFile& file) const;
-    /// Returns the descriptor of the file's archive, if it is read from one. The descriptor is valid until the next
-    /// call.
+    /// Returns the descriptor of the file's archive, or nullopt if the text is not read from an archive. The descriptor
+    /// is valid until the next call.
     [[nodiscard]] std::optional<int> archive_of(const OutputFile& file) const;
-    /// Describes the end of the file's archive, if it has one.
+    /// Returns the uncompressed size of the file's archive and whether it ends cleanly, or nullopt if there is no
+    /// archive.
     [[nodiscard]] Result<std::optional<ArchiveEnd>> archive_end(const OutputFile& file) const;
     /// Returns the name of the plain file or archive that holds the text.
     [[nodiscard]] std::string name_of(const OutputFile& file) const;
     /// Returns the offset at which a file ends, or UINT64_MAX for the newest file.
     [[nodiscard]] std::uint64_t end_of(std::uint64_t file) const;
 
-    /// Returns a short count at the end of the output, at a missing or truncated file, or at a damaged archive.
+    /// Returns the number of bytes read. Reading stops early at the end of the output, or if a file is missing,
+    /// truncated or cannot be decompressed.
     [[nodiscard]] Result<std::size_t> read(std::span<std::byte> into, std::uint64_t offset) const;
     /// Whether the last line is complete. True for an empty output.
     [[nodiscard]] Result<bool> ends_with_line_feed() const;
-    /// Whether the bytes at `offset` could be the remains of a lost round. They must start like a round's text, except
-    /// that lost pages read as zeros. Anything else was written by another program.
+    /// Whether the bytes at `offset` could have been left by a round that was lost in a crash. Such bytes start with
+    /// the format's usual prefix, or with zeros if the page never reached the disk. Anything else was written by
+    /// another program.
     [[nodiscard]] Result<bool> has_torn_round_at(std::uint64_t offset, OutputFormat format) const;
     /// Returns the XXH3 of up to 64 KiB before `end` in output.txt, or 0 if `end` is in a rotated file. Fails with
     /// `modified_externally` if output.txt is too short.
     [[nodiscard]] Result<std::uint64_t> tail_hash(std::uint64_t end) const;
 
-    /// Catches up with rotations that have already happened. Renames nothing, so readers may call it.
+    /// Reopens output.txt if `file` is newer than the open file. This does not modify the folder, so it is safe for
+    /// read-only callers.
     [[nodiscard]] Result<void> open_up_to(const OutputFile& file);
     /// Closes all files that end at or before `offset`.
     void forget_below(std::uint64_t offset);
@@ -96,14 +100,14 @@ protected:
     /// Reads the manifest and opens the current output.txt. Returns false if it is missing.
     [[nodiscard]] Result<bool> open_newest();
     void set_manifest(Manifest manifest);
-    /// @param access  the open mode to try if the output is writable
+    /// @param access  the preferred open() mode; ignored by read-only instances
     [[nodiscard]] Result<Descriptor> open_rotated(const std::string& file, int access) const;
     /// Returns the file with this number, opening it if necessary, or null if it was deleted.
     [[nodiscard]] Result<OpenFile*> opened(std::uint64_t number) const;
     [[nodiscard]] Result<bool> waits(const OutputFile& file) const;
 
     FileSystem* files_;
-    int data_;  ///< this and `anel_` are borrowed folder descriptors
+    int data_;  ///< `data_` and `anel_` are directory descriptors that this class does not own
     int anel_;
     std::filesystem::path path_;  ///< the data folder, for error messages
     Manifest manifest_;
@@ -113,15 +117,16 @@ private:
     [[nodiscard]] std::uint64_t bytes_of_file(std::uint64_t number) const {
         return end_of(number) - manifest_.file(number).base;
     }
-    /// Opens the plain file or its archive, preferring a complete one. The descriptor is invalid if neither exists.
+    /// Opens a rotated file in plain or compressed form. If both exist, prefers whichever is complete. The descriptor
+    /// is invalid if neither exists.
     [[nodiscard]] Result<OpenFile> open_text(std::uint64_t number) const;
     [[nodiscard]] Result<ArchiveReader*> unpacker_of(const OpenFile& file) const;
     [[nodiscard]] Result<std::size_t> read_file(std::uint64_t number, std::span<std::byte> into,
                                                 std::uint64_t at) const;
 
     bool writable_;
-    /// The decoder for the most recently read archive. It outlives the descriptor, which readers close after each
-    /// batch.
+    /// The decoder for the most recently read archive. It is stored separately from the descriptor, so that its state
+    /// survives when readers close the file between batches.
     mutable std::optional<ArchiveReader> unpacker_;
     mutable WhichArchive unpacked_;
 };

@@ -1,7 +1,7 @@
 // Locates the text of a rotated file, in either a plain file or an archive.
 //
-// An archive is linked before its plain file is deleted. A reader that checks for the plain file first and the archive
-// second therefore cannot miss both.
+// Compression creates the archive before it deletes the plain file. By looking for the plain file first and then the
+// archive, a reader is guaranteed to find one of them.
 #include <fcntl.h>
 #include <unistd.h>
 
@@ -92,8 +92,9 @@ std::string OutputReader::name_of(const OutputFile& file) const {
 Result<bool> OutputReader::is_expired(std::uint64_t file) const {
     if (manifest_.is_trimmed(file)) return true;
     if (file >= newest().number || status_at(data_, index_name(file).c_str())) return false;
-    // A missing index means either that retention deleted the file or that the file has no checkpoint yet. To tell
-    // which, look for the `.last` file that retention leaves. Retention always deletes files in order.
+    // The index is missing either because retention deleted it or because no checkpoint has created it yet. Retention
+    // deletes files in order and leaves a `<number>.last` marker, so look for a marker with this number or a higher
+    // one.
     const auto folder = ANEL_TRY(open_existing(*files_, anel_, index_folder, O_RDONLY | O_DIRECTORY));
     if (!folder.valid()) return false;
     const auto names = ANEL_TRY(list_names(folder.get(), ".anel/index"));

@@ -54,7 +54,7 @@ Result<void> OutputWriter::write(std::string_view text, std::uint64_t offset) {
     const int fd = file->fd.get();
     const std::uint64_t at = offset - one.base;
     const auto bytes = as_bytes(text);
-    // Split the write only in tests, which may need to stop halfway.
+    // In tests, split the write in two so that a failure can be injected halfway through.
     const std::size_t cut = fail_points::hook != nullptr ? bytes.size() / 2 : 0;
     if (cut > 0) {
         ANEL_TRY(write_all(*files_, fd, {bytes.first(cut)}, at, "output.first_half", output_name));
@@ -92,7 +92,7 @@ Result<void> OutputWriter::write_filler(std::uint64_t begin, std::uint64_t end) 
     if (begin == end) return {};
     ANEL_TRY(reserve(begin, std::min(end, end_of(manifest_.with_offset(begin).number))));
     return for_each_filler(begin, end, [this](std::string_view part, std::uint64_t offset) -> Result<void> {
-        // Split the filler at file boundaries, which it crosses only during a repair.
+        // During a repair, the padding can span several files, so write each file's part separately.
         while (!part.empty()) {
             const auto& one = manifest_.with_offset(offset);
             const auto here = part.substr(0, std::min<std::uint64_t>(part.size(), end_of(one.number) - offset));
@@ -126,7 +126,8 @@ Result<void> OutputWriter::make_durable(std::uint64_t from) {
 
 void OutputWriter::evict_old_text(std::uint64_t begin, std::uint64_t end) const {
     const auto old_part_at = [this](std::uint64_t durable) {
-        constexpr std::uint64_t folio_bytes_max = 2 * 1024 * 1024;  // the kernel evicts only whole folios
+        // The kernel evicts only whole folios (groups of pages), so align the range to the largest folio size.
+        constexpr std::uint64_t folio_bytes_max = 2 * 1024 * 1024;
         const auto bytes = durable - std::min(durable, newest().base + cached_bytes);
         return static_cast<off_t>(bytes / folio_bytes_max * folio_bytes_max);
     };

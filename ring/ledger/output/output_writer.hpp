@@ -7,13 +7,14 @@
 
 namespace anel {
 
-/// Each thread that syncs needs its own writer. Reads and writes use the same descriptors.
+/// Each thread that syncs the output needs its own OutputWriter. The inherited read functions share the writer's
+/// descriptors.
 class OutputWriter : public OutputReader {
 public:
-    /// Write-back starts each time this many bytes have been written. Otherwise, a checkpoint would flush all the text
-    /// at once and delay the journal's syncs.
+    /// Ask the kernel to start flushing the output each time this many bytes have been written. Otherwise, a checkpoint
+    /// would flush all the text at once and delay the journal's syncs.
     static constexpr std::uint64_t write_back_bytes = 512 * 1024;
-    /// This much durable text stays in the page cache for readers that lag slightly.
+    /// How much synced text to keep in the page cache, for readers that are slightly behind.
     static constexpr std::uint64_t cached_bytes = 64 * 1024 * 1024;
 
     /// Returns nullopt if output.txt is missing.
@@ -31,33 +32,32 @@ public:
     /// Writes only if the existing bytes differ, because backup tools and log shippers treat a modified rotated file as
     /// new.
     [[nodiscard]] Result<void> write_if_missing(std::string_view text, std::uint64_t offset);
-    /// Fills bytes [begin, end) with blanks and a line feed at the end.
+    /// Pads the range [begin, end) with spaces, using a newline as the last byte.
     [[nodiscard]] Result<void> write_filler(std::uint64_t begin, std::uint64_t end);
     /// Truncates the output at offset `end`.
     [[nodiscard]] Result<void> cut_off(std::uint64_t end);
     /// Makes all text after `from` durable.
     [[nodiscard]] Result<void> make_durable(std::uint64_t from);
-    /// Call this when [begin, end) becomes durable, to evict the same amount of old text from the page cache. Otherwise
-    /// the cache would fill memory with text that nobody reads, and writes would be slower because they could not reuse
-    /// recently freed pages.
+    /// Call this when [begin, end) becomes durable, to evict the same amount of old text from the page cache. This
+    /// keeps unused text from filling memory. It also speeds up writes, which can reuse the freed pages.
     void evict_old_text(std::uint64_t begin, std::uint64_t end) const;
-    /// Records that the current descriptors will report write errors for all rounds after `round`. Linux reports a
-    /// failed write-back only to descriptors that were open at the time.
+    /// Records that the files were opened before any round later than `round` was written, so a sync will report write
+    /// errors for those rounds. Linux reports a failed write-back only to descriptors that were open at the time.
     void opened_before(Round round);
     /// Returns the last round whose text may have been written before this writer opened output.txt.
     [[nodiscard]] Round opened_after() const { return open_.rbegin()->second.opened_after; }
     /// Whether make_durable() would report a failed write-back of this round's text. If not, the text has to be
     /// written again first.
     [[nodiscard]] Result<bool> reports_write_errors(Round round, std::uint64_t offset) const;
-    /// Whether this offset may be in a page whose write-back failed before this writer opened the file. A successful
-    /// sync cannot be trusted for such a page, even for newer text (see drop_cache()).
+    /// Whether the page at this offset may have been written before this writer opened the file. If that earlier write
+    /// failed, a sync can succeed without storing the page, even after new text is added to it (see drop_cache()).
     [[nodiscard]] Result<bool> is_suspect(std::uint64_t offset) const;
     /// Like read(), but bypasses the page cache and stays within one uncompressed file.
     [[nodiscard]] Result<std::size_t> read_stored(std::span<std::byte> into, std::uint64_t offset) const;
     /// Whether the disk matches the page cache from `offset` onward.
     [[nodiscard]] Result<bool> is_stored_from(std::uint64_t offset) const;
-    /// Drops the cached pages of the file containing `offset` and all later files. Their unsynced text must still be in
-    /// the journal.
+    /// Drops the cached pages of the file containing `offset` and all later files. This can discard unsynced text, so
+    /// the caller must be able to restore that text from the journal.
     [[nodiscard]] Result<void> drop_cache_from(std::uint64_t offset) const;
 
     /// Takes over the newer files that another writer has open.
@@ -75,13 +75,13 @@ public:
     [[nodiscard]] Result<void> check_next() const;
 
     // --- output_next_file.cpp --------------------------------------------------------------------
-    /// Creates the next file under a hidden name. It becomes output.txt once a segment refers to it. May fail with
-    /// `disk_full`.
+    /// Creates the next file under a hidden name. The file is renamed to output.txt after it has been recorded in a
+    /// segment header. May fail with `disk_full`.
     [[nodiscard]] Result<OutputFile> prepare_next() const;
     /// Renames the hidden file to output.txt, unless another node already has. May fail with `modified_externally`.
     [[nodiscard]] Result<void> rename_next(const OutputFile& file);
-    /// Notifies programs that watch the old file's inode of the rotation. Runs once for each new file, while that file
-    /// is still empty. Call it again after `disk_full`.
+    /// Triggers inotify events on the rotated file, so that programs tailing it reopen output.txt. This happens once
+    /// per rotation, and only while the new file is empty. If the call fails with `disk_full`, retry it later.
     [[nodiscard]] Result<void> show_move();
 
 private:
@@ -99,7 +99,7 @@ private:
     std::uint64_t shown_ = 1;  ///< the newest file for which show_move() has completed
 };
 
-/// Generates the filler for [begin, end) and passes it to `piece` in chunks.
+/// Generates the padding that write_filler() would write for [begin, end), and passes it to `piece` in chunks.
 [[nodiscard]] Result<void> for_each_filler(std::uint64_t begin, std::uint64_t end,
                                            const std::function<Result<void>(std::string_view, std::uint64_t)>& piece);
 

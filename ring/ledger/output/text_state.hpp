@@ -1,4 +1,5 @@
-// Decides when the journal's text may replace the bytes in the output. Readers, backups and audits share this rule.
+// Decides whether a mismatch between the output and the journal is an unfinished write or an external change. Readers,
+// backups and audits share this rule.
 #pragma once
 
 #include <algorithm>
@@ -14,16 +15,16 @@ enum class TextState {
     foreign,    ///< something other than the ring changed the output
 };
 
-/// Situations in which the next grant will overwrite the text, whatever the output contains now.
+/// Cases in which recovery will overwrite the text when the next epoch starts, so a mismatch is harmless.
 struct PendingRewrite {
-    /// Every grant rewrites the last round, because its holder may have stopped before writing the text.
+    /// Recovery always repairs the last round, because the token holder may have died before writing its text.
     bool is_last_round = false;
     /// After a power cut, the unsynced part of a file may contain arbitrary bytes.
     bool is_after_reboot = false;
 };
 
-/// Compares `found`, read from the output, with a round's `text`. An incomplete or lost write may end early and may
-/// leave zeros. Any other difference is foreign, unless a rewrite is pending.
+/// Compares the bytes in the output (`found`) with the round's expected `text`. Missing or zeroed bytes indicate an
+/// unfinished write. Any other difference counts as an external change, unless a flag in `pending` is set.
 [[nodiscard]] inline TextState classify_text(BytesView found, std::string_view text, PendingRewrite pending = {}) {
     if (as_text(found) == text) return TextState::intact;
     if (pending.is_last_round || pending.is_after_reboot) return TextState::unwritten;

@@ -1,4 +1,4 @@
-// A ring on one machine: all nodes share the data folder.
+// The backend for a ring on one machine, where all nodes share the data folder.
 #include "common/try.hpp"
 #include "ring/ledger/register_files.hpp"
 #include "ring/node/backend/backends.hpp"

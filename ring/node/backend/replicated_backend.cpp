@@ -1,4 +1,5 @@
-// A ring on several machines: the servers of ANEL_LEDGER store the log, and the data folder is this node's replica.
+// The backend for a ring on several machines. The NATS servers listed in ANEL_LEDGER store the log, and each node keeps
+// a replica in its data folder.
 #include <fmt/format.h>
 
 #include "common/endpoint.hpp"
@@ -19,8 +20,8 @@
 namespace anel {
 namespace {
 
-/// Falls back to the folder's rotation policy if the servers do not respond. This is safe, because the policy only
-/// affects where the output is split into files.
+/// Fetches the ring's rotation policy from the servers, or uses the one in the local folder if they do not respond.
+/// This is safe, because the policy only affects where the output is split into files.
 Result<OutputRotation> rotation_of_ring(SharedValue& value, const Folders& folders) {
     constexpr int attempts = 3;
     auto shared = share_rotation(value, folders);
@@ -55,7 +56,8 @@ public:
         return Opened{self_, format, rotation_};
     }
 
-    /// The registry is on the servers, so the node also registers in its folder, where `anel doctor` looks.
+    /// Registers the node in its data folder as well as on the servers, because `anel doctor` looks for nodes in the
+    /// folder.
     Result<void> record_address(const std::string& bind_host, const Registration& own) override {
         auto nearby = own;
         for (auto* address : {&nearby.nodes, &nearby.clients}) {
@@ -80,8 +82,8 @@ public:
     OutputRotation reload_rotation() override { return rotation_; }
     OutputRotation rotation_for(const OutputSettings&) const override { return rotation_; }
 
-    /// Also collects other nodes' warnings about their keys. A node that rejects all clients cannot report its warning
-    /// itself.
+    /// Also collects other nodes' warnings about their keys. A node with a key problem rejects all clients, so the
+    /// other nodes must report the problem on its behalf.
     ClientKeys read_keys() override {
         auto keys = key_sync_->read();
         for (NodeId node{0}; node.value < limits::nodes_max; node = node.next()) {

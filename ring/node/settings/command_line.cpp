@@ -25,8 +25,8 @@ Exit codes: 0 clean shutdown, 2 invalid settings, 10 sync failed, 11 ledger dama
 13 port in use, 14 another node with this id is running, 15 ledger servers unreachable.
 )";
 
-/// Returns the defaults, with the memory limit lowered to the cgroup's limit if necessary. It is never raised, because
-/// other processes may share the cgroup.
+/// Returns the defaults, with the memory limit lowered to the cgroup's limit if necessary. A higher cgroup limit does
+/// not raise the default, because other processes may share the cgroup.
 Settings defaults_here() {
     Settings settings;
     if (const auto limit = cgroup_memory_limit(); limit && *limit < settings.memory_bytes) {
@@ -55,7 +55,8 @@ Result<CommandLine> read_command_line(const std::vector<std::string>& arguments,
     }
     const auto request = parse_arguments(options, arguments);
     if (!request) {
-        auto what = request.error().message();  // may quote the value of a mistyped flag
+        // The error may quote a mistyped flag whose value is a URL with a password.
+        auto what = request.error().message();
         if (what.find("://") != what.npos) what = hide_passwords(what);
         return failure(ErrorCode::bad_configuration, fmt::format("{}; see aneld --help", what));
     }

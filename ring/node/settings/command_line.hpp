@@ -1,4 +1,4 @@
-// The command line of `aneld`. In order of precedence: flags, the environment, the file, the defaults.
+// The command line of `aneld`. Flags override environment variables, which override the configuration file.
 #pragma once
 
 #include <string>

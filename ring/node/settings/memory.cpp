@@ -12,14 +12,15 @@ namespace {
 // Measured memory usage, rounded up.
 constexpr std::uint64_t idle_bytes = std::uint64_t{24} << 20U;
 constexpr std::uint64_t session_bytes = 512;
-/// A client may reconnect, so a node remembers more clients than it has connections.
+/// A node keeps state for disconnected clients in case they reconnect, so it tracks more clients than connections.
 constexpr std::size_t clients_per_connection = 4;
 constexpr std::uint64_t connection_bytes = (64 + clients_per_connection) * 1024;
 constexpr std::uint64_t for_clients_least = std::uint64_t{64} << 20U;
-/// A round needs this multiple of its size in memory: once for the received token, once for the sent token, and up to
-/// six times for the escaped text.
+/// A round can use eight times its size in memory. The received and sent tokens each hold one copy, and escaping can
+/// make the output text six times as large.
 constexpr std::uint64_t times_round = 8;
-/// A remote ledger also buffers unread entries, rounds queued for the replica, and the round being appended.
+/// The extra memory that a replicated ledger needs for unread log entries, rounds queued for the replica, and the round
+/// being appended.
 constexpr std::uint64_t replicated_bytes = std::uint64_t{256 + 16 + 48} << 20U;
 
 /// Descriptors reserved for the ledger, for other nodes, and for client connections that are about to be closed.
@@ -36,7 +37,7 @@ Result<void> share_memory(Settings& settings) {
     const auto own = idle_bytes + node.sessions * session_bytes +
                      (node.token_bytes + client.batch_bytes) * times_round +
                      (node.remote_ledger ? replicated_bytes : 0);
-    // Reserve one eighth for data that arrives between two memory checks.
+    // Memory usage is checked only periodically, so leave one eighth as headroom for data that arrives between checks.
     settings.cut_above_bytes = settings.memory_bytes / 8 * 7;
     const auto least = own + std::max<std::uint64_t>(for_clients_least, 8 * client.window_bytes);
     if (settings.cut_above_bytes < least) {

@@ -57,14 +57,14 @@ std::optional<std::uint64_t> parse_quantity(std::string_view text, std::span<con
     auto decimals = text.substr(0, digits);
     const auto whole = parse_number(take_until('.', decimals));
     const auto thousandths = parse_number(fmt::format("{:0<3}", decimals));
-    // "1.000" could mean one thousand, so decimals require a unit.
+    // Allow a decimal point only if there is a unit, because in some countries "1.000" means one thousand.
     const bool has_point = text.find('.') != text.npos;
     if (has_point && (digits == text.size() || decimals.empty() || decimals.size() > 3)) return std::nullopt;
     if (!whole || !thousandths || *whole >= std::numeric_limits<std::uint64_t>::max() / factor) return std::nullopt;
     return *whole * factor + *thousandths * factor / 1000;
 }
 
-/// Returns an empty string if no unit divides the value.
+/// Formats the value in the largest unit that divides it evenly. Returns an empty string if there is no such unit.
 std::string exact_text(std::uint64_t value, std::span<const Unit> units) {
     for (const auto& [factor, names] : units) {
         if (value != 0 && value % factor == 0)

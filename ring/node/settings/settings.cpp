@@ -24,8 +24,8 @@ tl::unexpected<Error> wrong(std::string text) { return failure(ErrorCode::bad_co
 void compute(Settings& settings) {
     auto& node = settings.node;
     auto& client = node.client_limits;
-    // A push must fit the largest message and its frame, and a client should be able to send the next push while the
-    // node is still writing the previous one.
+    // A batch must have room for the largest message plus its encoding overhead. The window holds two batches, so that
+    // a client can send one while the node is writing the other.
     client.batch_bytes = 4 * client.message_bytes;
     client.window_bytes = 2 * client.batch_bytes;
     // Any push must fit on the token. For example, message_bytes = 2 MiB allows 8 MiB pushes, which need an 8 MiB
@@ -42,7 +42,7 @@ void compute(Settings& settings) {
 
     if (settings.ledger.empty()) return;
     node.remote_ledger = true;
-    node.spill_bids_from = 0;  // the nodes share no folder
+    node.spill_bids_from = 0;  // messages must travel on the token, because there is no shared folder
     if (settings.bind.empty()) settings.bind = "*";
 }
 

@@ -26,15 +26,16 @@ enum class ReadAccess {
 };
 
 struct Settings {
-    NodeConfig node;                      ///< `self`, `format` and `rotation` are known once the ledger is open
-    std::optional<NodeId> id;             ///< defaults to the lowest free id
-    std::string advertise;                ///< the name or address for others to connect to; detected if empty
-    std::size_t nodes_expected = 0;       ///< a ring with fewer members is degraded; 0 disables the check
-    std::uint16_t port = 0;               ///< 0 selects the first free port from 5000 up
-    std::uint16_t cluster_port = 0;       ///< 0 selects any free port
-    std::uint16_t http_port = 0;          ///< 0 disables the status page
-    std::string http_bind = "localhost";  ///< separate from `bind`, because the page exposes the output
-    std::uint16_t feed_port = 0;          ///< 0 disables the feed
+    NodeConfig node;                 ///< `self`, `format` and `rotation` are known once the ledger is open
+    std::optional<NodeId> id;        ///< defaults to the lowest free id
+    std::string advertise;           ///< the name or address for others to connect to; detected if empty
+    std::size_t nodes_expected = 0;  ///< a ring with fewer members is degraded; 0 disables the check
+    std::uint16_t port = 0;          ///< 0 selects the first free port from 5000 up
+    std::uint16_t cluster_port = 0;  ///< 0 selects any free port
+    std::uint16_t http_port = 0;     ///< 0 disables the status page
+    /// The status page has its own listen address because it displays the contents of messages.
+    std::string http_bind = "localhost";
+    std::uint16_t feed_port = 0;  ///< 0 disables the feed
     ReadAccess read_access = ReadAccess::open;
     std::string data = "shared_data";
     std::string ledger;  ///< the address of a replicated ledger (engine_address.hpp); empty for a local ledger

@@ -30,7 +30,7 @@ void narrow(int folder, const std::string& name, mode_t allowed) {
 }
 
 /// Recursively restricts the named entries in `copy` to the permissions that they have in `original`.
-/// @param usual  the limit for files that do not exist in the original
+/// @param usual  the permissions to allow for files that do not exist in the original
 void narrow_all(int original, int copy, const std::vector<std::string>& names, mode_t usual) {
     std::vector<mode_t> allowed;
     allowed.reserve(names.size());
@@ -158,7 +158,7 @@ Result<void> make_empty_folder(FileSystem& files, const std::filesystem::path& t
         // An existing folder must not have wider permissions than the original.
         const mode_t allowed = permissions_of(AT_FDCWD, original) | S_IRWXU;
         narrow(AT_FDCWD, target, allowed);
-        // Another user may own the folder, in which case chmod failed.
+        // chmod fails if another user owns the folder. In that case, use the umask to protect the files that we create.
         if ((permissions_of(AT_FDCWD, target) & ~allowed) != 0) restrict_umask_to(original);
     } else {
         const auto parent = ANEL_TRY(open_folder_to_read(target / ".."));

@@ -42,7 +42,7 @@ struct BackupReport {
                                                  const std::filesystem::path& target,
                                                  const Progress& progress = no_progress, bool verifies = false);
 
-// backup() consists of this function and the next one.
+// make_empty_folder() and copy_ledger() are the main steps of backup(). migrate() uses them too.
 //
 // Creates `target` with permissions no wider than those of `original`. Fails with `bad_configuration` if it is not
 // empty.

@@ -19,7 +19,7 @@ public:
         : files_{from.files}, from_{from}, output_{output}, old_{old}, output_end_{output_end}, progress_{progress} {}
 
     Result<Healed> run(bool verifies) {
-        // If the list is damaged, run a full check. This update will then write a new list.
+        // If the backup's list of contents is damaged, verify all files. This update will then write a new list.
         const auto listed = read_contents(files_, folders_);
         if (listed && *listed) contents_ = **listed;
         healed_.series = contents_.series;

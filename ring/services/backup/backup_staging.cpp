@@ -59,8 +59,8 @@ public:
 private:
     [[nodiscard]] bool is_rotated() const { return manifest_.back().number > old_file_.number; }
 
-    /// Returns the start of the old backup's journal. Later text has been checked against the journal, but not yet
-    /// against the index.
+    /// Returns the start of the old backup's journal. Verification resumes there, because earlier runs checked the text
+    /// after that point against the journal but not against the index.
     Result<TextEnd> old_journal_begin() {
         const LedgerView view = backup_.view(files_);
         const auto untrimmed = ANEL_TRY(find_untrimmed_journal(view));
@@ -93,7 +93,8 @@ private:
         return files_.fdatasync(file.get()) == 0 ? Result<void>{} : sync_failure(name, errno);
     }
 
-    /// The old backup ignores entries after its checkpoint, so new entries can safely go into the shared index files.
+    /// Hard-links the index files into the staging folder and appends the new entries. This also changes the old
+    /// backup's files, which is safe because it ignores entries after its checkpoint.
     Result<void> stage_index() {
         const auto folder = ANEL_TRY(make_folder(files_, to_, to_.anel.get(), index_folder));
         const auto old =
@@ -121,7 +122,8 @@ private:
         };
         if (!is_rotated()) return append(to_.data.get(), output_name, read, snapshot_.end.output_end - old_file_.base);
         const auto archive = with_permissions_for(from_.folders.path, [&] { return output_.archive_of(old_file_); });
-        // Adopted text has no checksum, so an archive that contains it could not be verified.
+        // Use the archive only if it contains no text from before the ledger was created. Such text may have no
+        // checksum, so we could not verify the archive.
         if (archive && old_file_.base >= backup_.file.identity().adopted_bytes) {
             if (checked_from_.offset > old_file_.base) checked_from_ = end_before(old_file_);
             return copy_whole(files_, *archive, to_.data.get(), archive_name(old_file_.number));
@@ -132,8 +134,8 @@ private:
         return fsync_folder(files_, to_.data.get(), staging_folder);
     }
 
-    /// After a rotation, segments are copied rather than shared, because the old backup's last round must not change
-    /// while its output is rotated.
+    /// Appends new records to the old backup's segments where possible. If the output has rotated, copies the segments
+    /// instead, because the old backup must not gain rounds until its output has been rotated too.
     Result<void> stage_journal() {
         for (std::size_t at = 0; const auto& segment : snapshot_.segments) {
             const auto& end = snapshot_.ends[at++];
@@ -149,8 +151,8 @@ private:
         return fsync_folder(files_, to_.journal.get(), ".anel/journal");
     }
 
-    /// The source discards gap checksums for deleted files. The backup still has those files, so preserve their
-    /// checksums.
+    /// Copies the checkpoint, which holds the checksums for text between rounds. The source drops those checksums for
+    /// deleted files, but the backup still has the files, so merge them in from the old checkpoint.
     Result<void> stage_checkpoint() {
         ANEL_TRY(copy_checkpoint(files_, snapshot_, to_));
         if (!snapshot_.untrimmed.mark || !backup_.mark) return {};
@@ -167,7 +169,8 @@ private:
         return write_checkpoint(files_, to_, from_.id(), *checkpoint);
     }
 
-    /// Every update copies the keys and settings again. A damaged file must not replace a working one.
+    /// Every update copies the keys and settings again. Fail if that would replace a good file in the backup with a
+    /// damaged one.
     Result<void> check_side_files() {
         const auto damaged = [&](const std::string& name) {
             return modified_externally(

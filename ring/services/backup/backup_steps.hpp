@@ -26,7 +26,8 @@ struct Healed {
     std::vector<std::string> damage;
     bool is_verified = true;  ///< false if damage remains that only a full check can detect
 };
-/// Replaces a backup's missing or wrongly sized text and index files, provided that they are intact in the source.
+/// Repairs a backup's output and index files if they are missing or have the wrong size. A file can be repaired only if
+/// it is still intact in the source.
 /// @param output_end  the offset at which the backup's last round ends
 /// @param verifies  also read all text and replace corrupt files
 [[nodiscard]] Result<Healed> heal_backup(const LedgerView& from, OutputReader& output, DurableRounds& old,
@@ -48,7 +49,7 @@ struct Healed {
 /// `clients` folder were lost, for example, the restored ring would accept any client.
 [[nodiscard]] Result<void> fill_empty_folders(FileSystem& files, const Folders& copy);
 
-/// Restricts the permissions of the copy's folder, output and ledger to those of the original.
+/// Removes any group or other permissions from the copy that the original does not grant.
 void narrow_permissions(const Folders& original, const Folders& copy);
 
 }  // namespace anel

@@ -22,7 +22,8 @@ namespace {
 
 namespace fs = std::filesystem;
 
-/// This marker exists in `.anel` during the first run. It tells the next run that the partial contents may be deleted.
+/// This marker exists in `.anel` while the initial backup is being written. If that run is interrupted, the marker
+/// tells the next run that it is safe to delete the partial backup.
 constexpr const char* first_run = "first-backup";
 
 constexpr const char* new_target = "keep this backup, and back up into a new folder";
@@ -49,7 +50,8 @@ Result<Original> hold_original(FileSystem& files, const fs::path& folder) {
     return original;
 }
 
-/// Rejects any fault, because later updates will not read this text again.
+/// Fails if the audit found any fault in the new data. This check is strict because later updates normally do not
+/// reread that data.
 Result<void> check_sound(const BackupReport& report, const fs::path& folder, const fs::path& target) {
     const auto fault = std::ranges::find_if(report.check.findings, &AuditFinding::is_fault);
     if (fault == report.check.findings.end() && report.check.last_round == report.last_round) return {};
@@ -150,8 +152,8 @@ Result<void> check_no_gap(const Original& original, const DurableRounds& old) {
         new_target);
 }
 
-/// Returns the source's index entry for `round`. If it was the last round of a file that retention has deleted, only
-/// the entry for the file's last message remains, and is returned instead.
+/// Returns the source's index entry for `round`. When retention deletes a file, it keeps only the entry for the file's
+/// last message. If `round` was the last round of such a file, returns that entry instead.
 Result<std::optional<IndexEntry>> entry_of_original(FileSystem& files, Original& original, Round round) {
     const PermissionsFor reading{original.opened.folders.path};
     if (const auto entry = ANEL_TRY(original.rounds->first_intact(round, round))) return entry;
@@ -175,7 +177,8 @@ Result<bool> is_lagging_replica(const Original& original, DurableRounds& old) {
     return !ours || ours->hash == end.hash;
 }
 
-/// A round's hash covers all earlier rounds, so comparing one round compares the whole history.
+/// Checks that the backup's rounds are a prefix of the source's. Comparing the hash of the backup's last round is
+/// enough, because it depends on all earlier rounds.
 Result<void> check_same_history(FileSystem& files, Original& original, DurableRounds& old) {
     const auto& source = original.opened.folders;
     const auto manifest = manifest_of(original.snapshot, original.opened.output);
@@ -234,8 +237,8 @@ Result<void> commit(FileSystem& files, const fs::path& target, const BackupRepor
     if (healed.is_verified) ANEL_TRY(put_verified_marker(files, staged.anel.get()));
     auto contents = contents_for(report);
     contents.text = healed.text;
-    // Give a damaged backup a new series id, so that its off-site snapshots do not cause older, intact snapshots to
-    // expire.
+    // Keep the series id only if the backup is intact. Off-site snapshots expire within each series, so a new id
+    // prevents damaged snapshots from displacing good ones.
     if (healed.damage.empty()) contents.series = healed.series;
     return write_contents(files, staged, staged.anel.get(), std::move(contents));
 }
@@ -270,8 +273,8 @@ Result<BackupReport> update(FileSystem& files, const fs::path& folder, const Fol
     return report;
 }
 
-/// Creates the files and folders needed to open a backup. An object store may have dropped the empty folders of a 1.0
-/// backup. A missing output.txt is created empty, and later repaired like any truncated file.
+/// Creates the files and folders needed to open a backup. A version 1.0 backup may have lost its empty folders if it
+/// was kept in an object store. A missing output.txt is created empty, and later repaired like any truncated file.
 Result<void> create_missing_names(FileSystem& files, const fs::path& target) {
     auto folders = ANEL_TRY(open_folder_to_read(target));
     ANEL_TRY(open_inner_folders(folders));

@@ -14,8 +14,9 @@
 namespace anel {
 namespace {
 
-/// Opens output.txt and its index. During a rotation, this may be the file before the snapshot's newest. Returns false
-/// if the ring may have rotated the file since, because retention could then have deleted it.
+/// Opens output.txt and its index. If a rotation is in progress, output.txt may still be the file that precedes
+/// snapshot.newest_file(). Returns false if another rotation may have happened during the call, because retention could
+/// then have deleted the files before we opened them.
 Result<bool> hold_newest_file(const LedgerView& view, OutputReader& output, LedgerSnapshot& snapshot) {
     const auto& file = snapshot.segments.back()->header().output;
     ANEL_TRY(output.open_up_to(file));
@@ -46,7 +47,8 @@ Result<LedgerSnapshot> take_snapshot(const LedgerView& view, OutputReader& outpu
         if (!segment && segment.error().code != ErrorCode::try_again) return forward_error(segment);
         if (!segment || !ANEL_TRY(hold_newest_file(view, output, snapshot))) continue;
         for (const auto& one : snapshot.segments) snapshot.end = snapshot.ends.emplace_back(ANEL_TRY(one->tip()));
-        // A pending output file may have been renamed and received rounds in the meantime.
+        // Retry if a rotation has finished in the meantime and the snapshot includes rounds in the new file, which we
+        // have not opened.
         const bool is_held = output.newest().number == snapshot.segments.back()->header().output.number;
         if (is_held || snapshot.end.slots == 0) return snapshot;
     }
@@ -91,7 +93,8 @@ Result<void> copy_output(const LedgerSnapshot& snapshot, const LedgerView& from,
     const std::uint64_t begin = std::max(ANEL_TRY(output.begin()), manifest.file(first).base);
     const std::uint64_t total = snapshot.end.output_end - std::min(begin, snapshot.end.output_end);
     std::uint64_t done = 0;
-    // Copy the newest file first. If the oldest files are deleted concurrently, the copy starts later but has no gap.
+    // Copy the newest file first. If retention deletes files while we copy, the backup then lacks only the oldest files
+    // and has no gap in the middle.
     for (auto next = manifest.end(); next != manifest.begin() && std::prev(next)->number >= first; --next) {
         const auto& one = *std::prev(next);
         const bool last = next == manifest.end();

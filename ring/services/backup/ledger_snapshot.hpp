@@ -8,7 +8,7 @@
 
 namespace anel {
 
-/// Keeps its files open, so that they stay readable if the ring deletes them.
+/// A snapshot holds the ledger's files open, so they stay readable even if the ring deletes them.
 struct LedgerSnapshot {
     UntrimmedJournal untrimmed;
     Descriptor checkpoint;
@@ -25,8 +25,8 @@ struct LedgerSnapshot {
 
 /// Takes a snapshot that includes all decided rounds.
 [[nodiscard]] Result<LedgerSnapshot> take_snapshot(const LedgerView& view, OutputReader& output);
-/// Drops rounds that the source could still lose in a power cut. A backup that contained such a round would then
-/// diverge from the source.
+/// Removes unsynced rounds from the snapshot. If the source lost such a round in a power cut, the backup would no
+/// longer match the source's history.
 /// @param durable  a round that is known to be durable
 [[nodiscard]] Result<void> keep_durable_rounds(LedgerSnapshot& snapshot, Round durable);
 
@@ -39,7 +39,7 @@ struct LedgerSnapshot {
 /// Copies the output from file `first` up to the last round, skipping deleted files.
 [[nodiscard]] Result<void> copy_output(const LedgerSnapshot& snapshot, const LedgerView& from, OutputReader& output,
                                        std::uint64_t first, const Folders& to, const Progress& progress);
-/// Fills in the copy's unwritten text from the journal, using the same rule as readers (see classify_text).
+/// Copies text from the journal for any rounds that the ring had not fully written to the output (see classify_text).
 [[nodiscard]] Result<void> complete_output(FileSystem& files, const LedgerSnapshot& snapshot, const Folders& to);
 /// Copies settings, keys and named readers, and then `.anel/ledger`.
 [[nodiscard]] Result<void> copy_rest(const LedgerSnapshot& snapshot, const LedgerView& from, const Folders& to);

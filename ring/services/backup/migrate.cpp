@@ -123,7 +123,7 @@ Result<MigrationReport> migrate(const std::filesystem::path& folder, const std::
         ANEL_TRY(put_marker(files, copy, Marker::newcomer));
         if (is_first) ANEL_TRY(put_marker(files, copy, Marker::founder));
     }
-    // This order ensures that the source and a target are never writable at the same time.
+    // Mark the source as moved before enabling the targets, so that they are never writable at the same time.
     const auto names = ANEL_TRY(names_of_copies(files, targets));
     ANEL_TRY(put_marker(files, source.folders, Marker::moved, names));
     const AsCaller writing;

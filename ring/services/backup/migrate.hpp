@@ -10,16 +10,18 @@
 namespace anel {
 
 struct MigrationReport {
-    BackupReport copy;  ///< applies to every target
-    /// The source was itself a copy or a replica, so its ledger may still be in use elsewhere. The targets therefore
-    /// got a new ledger, as with `anel repair --adopt`.
+    BackupReport copy;  ///< describes the copied ledger, which is the same in every target
+    /// True if the targets were given a new ledger id, as with `anel repair --adopt`. This happens when the source is
+    /// itself a copy or a replica, because its ledger may still be in use elsewhere.
     bool is_adopted = false;
-    /// An earlier call had completed everything except enabling the targets. The other fields are unset in this case.
+    /// True if an interrupted call had already made the copies, so this call only removed their `unfinished` markers.
+    /// The other fields are unset in this case.
     bool was_copied_before = false;
 };
 
-/// Copies `folder` to each target, and then marks it as moved. Until then, no node can start on a target. Only the
-/// first target may create the replicated log. After a failure or interruption, call this again with the same targets.
+/// Copies `folder` to each target, and then marks `folder` as moved. Until then, no node can start on a target. Only
+/// the first target may create the replicated log. After a failure or interruption, call this again with the same
+/// targets.
 ///
 /// Fails before copying with `folder_unusable` if a node is running or the folder is moved or unfinished, and with
 /// `bad_configuration` if a target is not empty. Fails with `modified_externally` if a copy does not pass its audit.

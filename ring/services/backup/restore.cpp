@@ -26,7 +26,7 @@ bool is_part_of_backup(const std::string& name) {
            name == staging_folder;
 }
 
-/// Reads the backup with the caller's permissions, and writes with those of the new folder's owner.
+/// Reads the backup as the user who ran the command, and writes as the owner of the new folder.
 class Restorer {
 public:
     explicit Restorer(const RestoreOptions& options) : options_{options} {}

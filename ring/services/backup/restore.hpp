@@ -2,8 +2,8 @@
 //
 // The backup is never modified. It is copied file by file, and the remaining steps work on the copy: finishing or
 // rolling back an interrupted update, verifying all text, and adopting the ledger. The `unfinished` marker prevents
-// nodes from starting until these steps are done. The marker remains after a failure, because a node would start a new
-// log in an empty folder.
+// nodes from starting until these steps are done. If the restore fails, the marker is left in place so that a node does
+// not start a new, empty log in the folder.
 #pragma once
 
 #include "ring/services/inspect/repair.hpp"
@@ -14,9 +14,10 @@ struct RestoreOptions {
     std::filesystem::path backup;
     std::filesystem::path folder;  ///< must be new, empty, or left by an unfinished restore
     bool accept_loss = false;
-    bool as_replica = false;  ///< skip adoption, so that the node can rejoin its replicated log
+    bool as_replica = false;  ///< keep the existing ledger, so that the node can rejoin its replicated log
     Progress progress = no_progress;
-    /// Called after copying, with the caller's permissions, so that it can change the owner.
+    /// A hook for changing the owner of the copied files. It runs with the permissions of the user who started the
+    /// restore.
     std::function<void()> copied = [] {};
 };
 

@@ -1,9 +1,10 @@
-// A replica may end before a reader's cursor for two reasons: it is lagging, or all replicas were restored to an older
-// state. Only the replicated log can tell which.
+// A reader's cursor can be past the end of this replica for two reasons: the replica is lagging, or all replicas were
+// restored to an older state. This class queries the replicated log to distinguish the two cases.
 //
-// For example, a reader's cursor is at sequence 50, and the folder ends at 30. The feed returns no messages, and asks
-// the log for its last round. By the next request, the folder contains that round but still ends at 30. The reader
-// received message 50 before the log was asked, so that message has been lost.
+// For example, a reader's cursor is at sequence 50, and the replica ends at 30. The feed returns no messages, and asks
+// the log for its last round. By the next request, the replica contains that round but still ends at 30. Message 50
+// existed before the query, so the replica would contain it by now if it were still in the log. The message has
+// therefore been lost.
 #pragma once
 
 #include <functional>

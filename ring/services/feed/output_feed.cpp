@@ -26,7 +26,7 @@ constexpr std::chrono::seconds open_again_after{1};
 /// An idle feed closes the folder. Otherwise, deleted files would keep using disk space.
 constexpr std::chrono::seconds close_folder_after{1};
 
-/// Truncates a batch to the fewest messages that contain at least `bytes` of text.
+/// Drops messages from the end of a batch, keeping just enough of them to total at least `bytes` bytes.
 void shorten(ReadBatch& batch, std::size_t bytes) {
     for (auto round = batch.rounds.begin(); round != batch.rounds.end(); ++round) {
         if (round->text.size() >= bytes) {
@@ -39,8 +39,8 @@ void shorten(ReadBatch& batch, std::size_t bytes) {
     }
 }
 
-/// The number of bytes queued in libzmq for one sender (see sender.hpp). The counter is shared because queued responses
-/// may outlive the feed.
+/// The number of bytes queued in libzmq for one group of readers (see sender.hpp). The counter is a shared_ptr because
+/// queued responses may outlive the feed.
 using BytesInFlight = std::shared_ptr<std::atomic<std::uint64_t>>;
 
 Blob counted(Bytes bytes, BytesInFlight& in_flight) {
@@ -107,7 +107,8 @@ private:
         if (wakeup && options_.now() < refresh_at_) {
             wakeup = std::min(*wakeup, refresh_at_);
         } else if (wakeup && (watch_.descriptor() < 0 || readers_.lacks_capacity())) {
-            // No event signals free capacity, or new output if inotify is unavailable, so poll..
+            // Poll, because nothing wakes this thread when buffer space is freed. The same is true of new output if
+            // inotify is unavailable.
             wakeup = std::min(*wakeup, options_.now() + RoundWatch::poll_interval);
         } else if (wakeup) {
             polled_.add(watch_.descriptor(), woken);

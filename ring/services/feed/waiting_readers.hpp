@@ -3,8 +3,9 @@
 // Only requests are stored; messages are read when the answer is sent. A reader's new request replaces its previous
 // one.
 //
-// No sender (sender.hpp) can starve another. A sender is served only while the free capacity exceeds its bytes in
-// flight. If too many readers are waiting, we reject a reader from the sender that has the most.
+// Readers are grouped by key or by address (see Sender in sender.hpp), and no group can starve another. A group is
+// served only while it occupies less buffer space than remains free. If too many readers are waiting, we reject one
+// from the largest group.
 #pragma once
 
 #include <deque>
@@ -34,7 +35,7 @@ public:
         Instant until;
     };
     using BytesOf = std::map<Sender, std::uint64_t>;
-    /// Answers a request. @return the size of the answer
+    /// Answers a request, and returns the size of the response in bytes.
     using Serve = std::function<std::size_t(const Waiting&)>;
 
     explicit WaitingReaders(std::size_t readers_max = limits::feed_readers_max) : readers_max_{readers_max} {}
@@ -45,8 +46,9 @@ public:
                                                      Instant now);
 
     /// Serves the requests that are due, in order of arrival, and removes them.
-    /// @param end  the last durable message   @param capacity  how many bytes may be sent now
-    /// @param in_flight  bytes that were sent before and are still in memory
+    /// @param end  the sequence number of the last durable message
+    /// @param capacity  how many bytes may be sent now
+    /// @param in_flight  the size of the earlier responses that are still buffered for each group of readers
     /// @return the readers that timed out waiting for capacity
     [[nodiscard]] std::vector<Refusal> serve_due(Sequence end, std::uint64_t capacity, BytesOf in_flight, Instant now,
                                                  const Serve& serve);

@@ -18,10 +18,10 @@ namespace {
 namespace http = boost::beast::http;
 using Clock = std::chrono::steady_clock;
 
-/// This also limits how far a connection reads ahead of its parser.
+/// The size limit for request headers. It also limits how much unparsed input a connection buffers.
 constexpr std::uint32_t header_bytes_max = 32'768;
-/// An upload is considered stalled if it transfers less than this within `upload_step_timeout`. That is half the
-/// documented minimum rate.
+/// An upload is considered stalled if it transfers fewer than this many bytes within `upload_step_timeout`. This
+/// corresponds to half of the documented minimum upload rate.
 constexpr std::size_t upload_step_bytes = 131'072;
 constexpr std::chrono::seconds upload_step_timeout{4};
 /// The shorter timeout that applies to peers during shutdown.
@@ -32,11 +32,11 @@ constexpr std::chrono::seconds drain_timeout{2};
 class Connections::Connection final : public HttpExchange, public std::enable_shared_from_this<Connection> {
 public:
     enum class Phase {
-        headers,    ///< waits for the next request, or for the rest of its headers
-        body,       ///< the router has accepted the headers
+        headers,    ///< waiting for the next request, or for the rest of its headers
+        body,       ///< reading the body of a request that the router has accepted
         queued,     ///< the rest of the body is not read until memory is reserved for it
         handled,    ///< the handler is running; reading continues only to detect a disconnect
-        answering,  ///< writes the response
+        answering,  ///< writing the response
         /// The final response was sent. Discards input until the peer closes. Closing a socket with unread input resets
         /// the connection, and the peer could then lose the response.
         lingering,
@@ -107,8 +107,8 @@ public:
     void admit_upload() {
         reserved_bytes_ = upload_bytes();
         all_.reserved_bytes_ += reserved_bytes_;
-        // If the peer did not fill our read-ahead buffer while queued, we were not slowing it down, so keep its
-        // original deadline.
+        // If a read is still pending, our input buffer never filled up, so being queued did not slow the client down.
+        // In that case, keep the original deadline instead of restarting the timeout.
         const auto due = std::max(step_due_, Clock::now() + std::chrono::milliseconds{100});
         enter(Phase::body);
         if (is_reading_) step_due_ = due;
@@ -183,7 +183,7 @@ private:
         if (!parser_) {
             parser_.emplace();
             parser_->header_limit(header_bytes_max);
-            // take_headers() and take_body() enforce the limit after routing.
+            // Disable Beast's body size limit. take_headers() and take_body() check the size after routing.
             parser_->body_limit(UINT64_MAX);
             is_head_ = false;
         }
@@ -257,7 +257,7 @@ private:
 
     // --- writing ---------------------------------------------------------------------------------
 
-    /// Queues the text if a `100 Continue` is still being written.
+    /// Sends the text, or queues it if an earlier write (a `100 Continue`) is still in progress.
     void write(std::string_view text) {
         unsent_ += text;
         if (!sending_.empty()) return;
@@ -308,8 +308,8 @@ private:
 Connections::Connections(asio::io_context& io, HttpOptions options, HttpRouter router)
     : options_{std::move(options)}, router_{std::move(router)}, timer_{io}, upload_timer_{io} {}
 
-/// Allow eviction only if enough connections are waiting for their peers. Otherwise, even the oldest may be so new that
-/// it has had no time to send a request.
+/// At the limit, allow eviction only if at least a fifth of the connections are waiting for their peers. With fewer
+/// candidates, we might evict a connection that has just been opened and has had no time to send its request.
 bool Connections::can_add() const {
     if (count() < options_.connections_max) return true;
     return waiting_.size() >= options_.connections_max / 5 &&
@@ -353,8 +353,8 @@ void Connections::watch_deadlines() {
     });
 }
 
-/// Prioritize the user with the least reserved memory, and then the smallest upload. This keeps ordinary batches from
-/// queuing behind a fleet of senders that are catching up.
+/// Admits queued uploads, starting with the user who has the least memory reserved. Ties go to the smallest upload.
+/// This keeps small batches from waiting behind senders that are uploading a large backlog.
 void Connections::admit_uploads() {
     std::map<std::string, std::size_t> reserved;
     for (const auto& one : waiting_) reserved[one->user()] += one->reserved_bytes();

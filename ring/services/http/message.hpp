@@ -27,7 +27,8 @@ struct HttpResponse {
     std::string body{};
     HttpHeaders headers{};  ///< in addition to the server's default headers
     /// Streams a body that is too large to keep in memory. Each call returns the next chunk, or an empty string at the
-    /// end. A copy of the function must return the same chunks.
+    /// end. The server runs a copy of this function first to compute Content-Length, so copies must return the same
+    /// chunks.
     std::function<std::string()> rest{};
 };
 

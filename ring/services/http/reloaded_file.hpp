@@ -11,7 +11,8 @@ class ReloadedFile {
 public:
     explicit ReloadedFile(std::string path) : path_{std::move(path)} {}
 
-    /// Reads the file again. This takes only microseconds, whereas checking the modification time could miss a change.
+    /// Reads the whole file again, which takes only microseconds. We do not rely on the modification time, because it
+    /// could miss a change.
     /// @return whether text() has changed
     bool reload();
     /// The result of the last reload(). The error is `bad_configuration` if the file is unreadable, is not a regular

@@ -72,7 +72,8 @@ private:
         if (!acceptor.is_open()) return;
         acceptor.async_wait(Acceptor::wait_read, [this, &acceptor](error_code) { accept_if_room(acceptor); });
     }
-    /// Checks the limit only once a peer is waiting, because an evictable connection may become protected at any time.
+    /// Call this only when a client is waiting to be accepted. An earlier check of the connection limit could be out of
+    /// date, because an idle connection can no longer be evicted once its request arrives.
     void accept_if_room(Acceptor& acceptor) {
         if (!acceptor.is_open()) return;
         if (!connections_.can_add()) return accept_later(acceptor);

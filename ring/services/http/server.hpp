@@ -39,16 +39,17 @@ struct HttpRoute {
 using HttpRouter = std::function<HttpRoute(const HttpRequest&)>;
 
 struct HttpOptions {
-    /// At this limit, new connections wait in the kernel if more than 80% of the open ones have a request being
-    /// handled.
+    /// The connection limit. When it is reached, a new connection normally evicts an idle one. If more than 80% of the
+    /// connections are waiting for a handler, new connections stay in the listen backlog instead.
     std::size_t connections_max = 0;
     /// The timeout for each step: receiving the headers, receiving 128 KiB of the body, or sending the response.
     std::chrono::seconds timeout{};
     std::size_t body_bytes_max = 0;     ///< larger request bodies get a 413
-    std::size_t uploads_bytes_max = 0;  ///< reserved for all uploads together
-    /// An upload waits while this returns false. Needed if `body_bytes_max` allows uploads.
+    std::size_t uploads_bytes_max = 0;  ///< the total memory that concurrent uploads may reserve
+    /// A user's uploads stay queued while this callback returns false. It must be set if `body_bytes_max` exceeds
+    /// `small_body_bytes`.
     std::function<bool(const std::string& user)> accepts_upload{};
-    std::vector<int> sockets{};  ///< listening TCP sockets to take over; they replace the hosts and the port
+    std::vector<int> sockets{};  ///< existing listening sockets to use instead of binding to the hosts and port
     bool keep_alive = false;
     std::string_view headers{};  ///< added to every response; each line ends with CRLF
     /// PEM files for TLS, or empty for plain HTTP. They are reloaded for each connection, so they can be replaced at
@@ -72,7 +73,7 @@ public:
 
     /// Serves on the calling thread, until stop() is called or drain() finishes.
     virtual void run() = 0;
-    /// These two functions are thread-safe. The task runs on the server's thread.
+    /// post() runs the task on the server's thread. Both post() and stop() are thread-safe.
     virtual void post(std::function<void()> task) = 0;
     virtual void stop() = 0;
 

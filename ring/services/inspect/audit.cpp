@@ -105,8 +105,8 @@ private:
                             at_.round.value, untrimmed_.mark->round.value, view_.folders.path.string()),
                 hints::good_copy);
         }
-        // One differing round may be an edit. If several differ and none matches, this may be the wrong file, and a
-        // repair must not overwrite it.
+        // A single mismatched round could be a manual edit. If several rounds differ and none match, output.txt may be
+        // the wrong file, so fail before a repair can overwrite it.
         if (!has_own_text_ && foreign_rounds_ > 1) {
             return modified_externally(
                 fmt::format(
@@ -127,8 +127,9 @@ private:
         return {};
     }
 
-    /// A round is decided before its text is written. We read the size first, so if no new round has appeared since,
-    /// any extra text did not come from the ring, even if the ring is running.
+    /// Checks for extra text after the last round. A running ring always writes a round's record before its text. We
+    /// therefore read the output size first and then look for new records. If there are none, the extra text cannot
+    /// belong to a new round.
     Result<void> check_end(Segment* newest) {
         const ByteRange after{at_.output_end, ANEL_TRY(output_.size())};
         if (after.end <= after.begin) return {};
@@ -148,7 +149,8 @@ private:
             (newest != nullptr ? newest->number() : SegmentNumber{})) {
             return {};
         }
-        // This text could be forged, so it remains a fault until a node has blanked it.
+        // Text that looks like the remains of a lost round could also be forged. Report it as a fault until a node has
+        // overwritten it with spaces.
         if (ANEL_TRY(output_.has_torn_round_at(after.begin, view_.file.identity().format))) {
             report_.awaits_recovery = is_torn_.value_or(true);
             report_.add({.kind = FindingKind::trailing,
@@ -206,8 +208,8 @@ private:
         return {};
     }
 
-    /// Whether a record is part of the ledger. An undecided last record is excluded if a restored output.txt contains
-    /// different text at that record's offset.
+    /// Whether a record is part of the ledger. In a restored folder, the last record is ignored if it was never marked
+    /// as decided and output.txt has different text at its offset.
     Result<bool> counts(const Segment& segment, std::uint64_t slot, const Record& record) {
         const bool certain = segment.final_slots() || slot <= segment.decided();
         if (certain || !report_.is_restored() || ANEL_TRY(output_.size()) <= record.header.output_offset) return true;
@@ -228,16 +230,17 @@ private:
         }
         const BytesView actual =
             found ? ANEL_TRY(text_.get(read_, header.output_offset, record.text.size())) : as_bytes(record.text);
-        // Report bytes that the ring did not write, even in the last round, where readers tolerate them.
+        // Unlike a reader, the audit reports unexpected bytes even in the last round.
         const bool is_foreign = classify_text(actual, record.text) == TextState::foreign;
         if (!found || at_.output_end <= ANEL_TRY(output_.size())) {
             has_own_text_ = has_own_text_ || !is_foreign;
             foreign_rounds_ += is_foreign ? 1 : 0;
         }
         if (!found) return {};
-        // A paused or dead holder leaves only incomplete text. Different bytes can result only from a power cut.
+        // Track whether all mismatches could be lost writes. A lost write leaves missing or zeroed bytes, and can
+        // affect only rounds after the checkpoint.
         is_torn_ = is_torn_.value_or(true) && !is_foreign && at_.round > report_.checkpoint.value_or(Round{});
-        // A backup was synced and read back, so a reboot cannot explain differences in it.
+        // Backups are synced and verified when written, so a mismatch cannot be due to a reboot.
         const PendingRewrite pending{.is_after_reboot = segment.from_earlier_boot() && !report_.is_backup};
         report_.last_round_pending = last && classify_text(actual, record.text, pending) != TextState::foreign;
         report_.add({.kind = FindingKind::differs,
@@ -326,7 +329,7 @@ private:
     std::uint64_t retained_from_ = 0;  ///< the output before this offset was removed
     bool has_own_text_ = false;        ///< at least one round's text is at its expected offset
     unsigned foreign_rounds_ = 0;      ///< the number of rounds that were overwritten with other text
-    std::optional<bool> is_torn_;  ///< whether the loss of unsynced writes explains all differences, if there are any
+    std::optional<bool> is_torn_;      ///< whether all mismatches could be lost writes; unset if there are none
     ReadAhead records_;
     ReadAhead text_;
     ReadAt read_ = [this](std::span<std::byte> into, std::uint64_t at) { return output_.read(into, at); };

@@ -23,11 +23,11 @@ enum class FindingKind {
     file_extra,       ///< a rotated file contains more text than the ledger recorded
     file_expired,     ///< a rotated file was restored after retention deleted it and its index
     differs,          ///< the text differs from the journal
-    changed,          ///< text older than the journal fails its checksum
-    unchecked,        ///< text older than the journal has no checksum, or is part of a truncated round
-    lost,             ///< text older than the journal is missing
+    changed,          ///< text that is no longer in the journal fails its checksum
+    unchecked,        ///< text that is no longer in the journal cannot be verified by checksum
+    lost,             ///< text is missing from the output and is no longer in the journal
     appended,         ///< another program wrote after the last round
-    trailing,         ///< a power cut, volume failure or restore may have left text after the last round
+    trailing,         ///< there is text after the last round, probably left by a crash or restore
     index_differs,    ///< index entries are damaged or missing, but can be rebuilt from the journal
     index_lost,       ///< older index entries are damaged or missing, so their rounds are unreadable
     word_index,       ///< an archive's word index is damaged or does not match its messages
@@ -79,8 +79,8 @@ struct AuditReport {
     bool is_backup = false;            ///< the folder is a backup, so it is expected to be a copy
     bool has_contents = false;         ///< the backup has a list of contents (backup_contents.hpp)
     bool is_of_replica = false;        ///< the backup may have been taken from a replica
-    bool last_round_pending = false;   ///< the last round is decided, but the next holder has yet to write its text
-    bool awaits_recovery = false;      ///< a power cut or volume failure explains all differences
+    bool last_round_pending = false;   ///< the last round is in the journal, but not yet in the output
+    bool awaits_recovery = false;      ///< all differences could be due to a power cut or disk failure
 
     /// Adds a finding, merging it into the previous one if they are adjacent.
     void add(AuditFinding finding);
@@ -102,8 +102,8 @@ struct AuditReport {
 
 enum class AuditScope {
     all,
-    all_of_any_copy,  ///< like `all`, but a copied folder is not a fault
-    checksums,        ///< like `all`, but trusts word indexes with valid checksums, so it misses forged ones
+    all_of_any_copy,  ///< like `all`, but does not treat it as an error if the folder is a copy
+    checksums,        ///< like `all`, but verifies word indexes by checksum instead of rebuilding them
     journal,          ///< checks only the text that is still in the journal
 };
 /// Audits the ledger in a folder. Problems with the ledger are reported as findings. An error means that no audit was
@@ -113,7 +113,7 @@ enum class AuditScope {
 /// Audits an open ledger, which the ring may have extended since it was opened.
 [[nodiscard]] Result<AuditReport> audit(const LedgerView& view, OutputReader& output,
                                         AuditScope scope = AuditScope::all, const Progress& progress = no_progress);
-/// Like AuditScope::all_of_any_copy, but skips text that precedes both `from` and the journal.
+/// Audits with AuditScope::all_of_any_copy, but skips text before `from` unless it is still in the journal.
 /// @param from  must be the end of a round
 [[nodiscard]] Result<AuditReport> audit_copy_from(const LedgerView& view, OutputReader& output, const TextEnd& from,
                                                   const Progress& progress);

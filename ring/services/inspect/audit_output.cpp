@@ -13,13 +13,13 @@
 namespace anel {
 namespace {
 
-/// Checks the old text of one file.
+/// Verifies one output file against its checksums, for text that is no longer in the journal.
 class FileAudit {
 public:
     FileAudit(const OutputReader& output, const OutputFile& file, std::uint64_t size, AuditReport& report)
         : output_{output}, file_{file}, file_end_{file.base + size}, report_{report} {}
 
-    /// @param must_have_sum  false until the first checkpoint has computed the checksum of adopted text
+    /// @param must_have_sum  whether to report a missing checksum; none exist before the first checkpoint
     Result<void> check(const TextPart& part, bool must_have_sum) {
         const auto [begin, end] = part.bytes;
         const std::uint64_t there = std::clamp(file_end_, begin, end);
@@ -46,10 +46,11 @@ private:
 
     const OutputReader& output_;
     const OutputFile& file_;
-    std::uint64_t file_end_;  ///< based on the file's current size
+    std::uint64_t file_end_;  ///< the output offset at which the file actually ends
     AuditReport& report_;
     ReadAhead ahead_;
-    /// Never reads past this file. Opening the next file would close this one, which may have been deleted by then.
+    /// Keeps read-ahead within this file. Reading from the next file would close this one, and retention might delete
+    /// it before we could reopen it.
     ReadAt read_ = [this](std::span<std::byte> into, std::uint64_t at) {
         return output_.read(into.first(std::min<std::uint64_t>(into.size(), output_.end_of(file_.number) - at)), at);
     };
@@ -118,9 +119,9 @@ Result<void> audit_manifest(const Folders& folders, const OutputReader& output, 
                         .text = (report.is_backup ? describe_rotated(manifest, *missing) : rotated_name(*missing)) +
                                 " is missing, although older and newer files exist",
                         .hint = "restore it, or remove all older files too"});
-            report.removed_files = report.removed_bytes = 0;  // count only files deleted from the start
+            report.removed_files = report.removed_bytes = 0;  // files in a gap are missing, not removed
         }
-        // A file may be too short after a power cut, until the ring restarts. The text check reports that case.
+        // Check only for files that are too long. Short files are reported later, when their contents are checked.
         if (const auto end = ANEL_TRY(output.archive_end(file))) {
             ++report.archives;
             report.slow_archives += end->has_table ? 0 : 1;
@@ -151,7 +152,8 @@ Result<void> audit_older_text(const LedgerView& view, const OutputReader& output
         const bool is_newest = file.number == output.newest().number;
         const bool is_older = output.end_of(file.number) <= journal_begin.offset;
         const auto end = is_older ? end_before(output.manifest().after(file.number)) : journal_begin;
-        // Open the index first, because retention deletes the text before the index.
+        // Open the index first. Retention deletes it after the output file, so if the file still exists below,
+        // retention cannot have deleted the index before we opened it.
         auto index = ANEL_TRY(IndexReader::open(view.files, view.folders, file));
         const auto size =
             is_newest ? std::optional{ANEL_TRY(output.size()) - file.base} : ANEL_TRY(output.size_of(file));

@@ -20,7 +20,8 @@ namespace anel {
 /// Compares each word index with the messages in its archive. Missing indexes are not reported.
 void audit_word_indexes(const LedgerView& view, AuditScope scope, const Progress& progress, AuditReport& report);
 
-/// Adds messages and hints to the text and index findings. Drops findings about indexes that retention has deleted.
+/// Fills in the description and hint for each finding about an output file or index. Drops findings about indexes that
+/// retention has deleted.
 [[nodiscard]] Result<void> explain_findings(const LedgerView& view, const OutputReader& output, AuditReport& report);
 
 }  // namespace anel

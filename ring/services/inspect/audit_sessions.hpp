@@ -1,4 +1,5 @@
-// Audits the sessions. Each client's messages must appear once and in order, and their totals must match the rounds.
+// Audits the sessions. Each client's messages must appear once and in order, and the per-client counts must add up to
+// each round's message count.
 #pragma once
 
 #include <map>
@@ -10,7 +11,7 @@ namespace anel {
 
 class SessionAudit {
 public:
-    /// @param complete  true if the journal starts at round 1, so that an unseen client cannot have a session
+    /// @param complete  true if the journal starts at round 1, so that the audit sees every session from its start
     explicit SessionAudit(bool complete) : complete_{complete} {}
 
     /// Applies the next round's session changes. Returns a description of any inconsistency.

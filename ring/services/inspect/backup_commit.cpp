@@ -25,7 +25,8 @@ Result<bool> is_committed(const Folders& folders, const char* ledger) {
     return is_named(folders.data.get(), fmt::format("{}/{}", ledger, name_of(Marker::backup)));
 }
 
-/// Also syncs the file itself, because FAT does not persist a renamed file's location and size until then.
+/// Renames a file and syncs both the file and its folder. On FAT, syncing the folder alone does not persist the file's
+/// location and size.
 Result<void> rename_durably(FileSystem& files, const Folders& folders, const std::string& from, const std::string& to) {
     if (files.rename(folders.data.get(), from.c_str(), to.c_str()) != 0) {
         return io_failure(fmt::format("rename {} to {}", from, to), errno);
@@ -35,8 +36,8 @@ Result<void> rename_durably(FileSystem& files, const Folders& folders, const std
     return fsync_folder(files, folders.data.get(), "the backup");
 }
 
-/// The deletion must be durable. Otherwise, a power cut on FAT could leave an entry that points to another file's
-/// blocks.
+/// Deletes a ledger folder and syncs the deletion. Without the sync, a power cut on FAT could leave a directory entry
+/// that points to another file's blocks.
 Result<void> remove_ledger(FileSystem& files, const Folders& folders, const char* name) {
     if (!ANEL_TRY(is_named(folders.data.get(), name))) return {};
     // Retry, because FUSE processes close() asynchronously. Until it finishes, a deleted file remains under a hidden
@@ -86,7 +87,8 @@ Result<void> keep_text_from(FileSystem& files, const OpenedLedger& old, std::uin
                       permissions_of(old.folders.data.get(), output_name));
 }
 
-/// Truncates everything that the update appended. Records go first, because they depend on their text.
+/// Truncates everything that the update appended. The journal is truncated first, so that an interruption cannot leave
+/// records whose text is missing.
 Result<void> roll_back(FileSystem& files, const std::filesystem::path& backup, CutText text) {
     const auto old = ANEL_TRY(open_to_read(files, backup));
     const auto end = ANEL_TRY(old_end(old.view(files)));
@@ -108,8 +110,8 @@ Result<void> roll_back(FileSystem& files, const std::filesystem::path& backup, C
 Result<void> move_in(FileSystem& files, const Folders& staged, const std::string& name) {
     auto file = ANEL_TRY(open_existing(files, staged.anel.get(), name, O_RDONLY));
     if (!file.valid()) return {};
-    // Only a rename can replace a file. After an interruption, both names may refer to the same file, in which case the
-    // rename leaves both in place.
+    // link() cannot overwrite a file, so link to a temporary name and then rename it. If an interrupted run already put
+    // the file in place, rename() does nothing, so we must delete the temporary name ourselves.
     const int data = staged.data.get();
     const auto hidden = ".output.update";
     files.unlink(data, hidden);
@@ -128,8 +130,8 @@ Result<void> move_in(FileSystem& files, const Folders& staged, const std::string
     return fsync_folder(files, staged.anel.get(), staging_folder);
 }
 
-/// Rotates the old backup's output until it reaches the new backup's newest file. The entries added to the old manifest
-/// contain no rounds, so the old ledger sees the new files as extra text after its last round.
+/// Moves the new output files into the backup, one rotation at a time. Each file is added to the old manifest without
+/// any rounds. If we are interrupted, the old ledger is still valid and treats the new files as trailing text.
 Result<void> rotate_old_backup(FileSystem& files, const std::filesystem::path& backup, const Folders& staged) {
     std::optional old = ANEL_TRY(open_to_read(files, backup));
     const auto end = ANEL_TRY(old_end(old->view(files)));
@@ -152,7 +154,8 @@ Result<void> rotate_old_backup(FileSystem& files, const std::filesystem::path& b
     return move_in(files, staged, output_name);
 }
 
-/// Updates the counters of the extended segment, because version 1.0 relies on them instead of counting records.
+/// Updates the segment counters to include the appended records, because version 1.0 trusts the counters instead of
+/// scanning the records.
 Result<void> count_appended_records(FileSystem& files, const Folders& staged) {
     const auto ledger = ANEL_TRY(LedgerFile::open(files, staged, false));
     if (!ledger) return failure(ErrorCode::ledger_damaged, fmt::format("{}/ledger is missing", staging_folder));
@@ -181,16 +184,16 @@ Result<void> roll_forward(FileSystem& files, const std::filesystem::path& backup
 Result<void> settle(FileSystem& files, const std::filesystem::path& backup, CutText text) {
     const auto folders = ANEL_TRY(open_folder_to_read(backup));
     const int data = folders.data.get();
-    // Require the backup marker. Without it, the folder has been adopted, and leftovers from an update must not affect
-    // its ledger.
+    // Proceed only if the folder is still marked as a backup. Otherwise, it has become a live data folder, and leftover
+    // staging files must not be applied to it.
     if (ANEL_TRY(is_committed(folders, ledger_folder)) && ANEL_TRY(is_named(data, staging_folder))) {
         const bool is_staged = ANEL_TRY(is_committed(folders, staging_folder));
         ANEL_TRY(is_staged ? roll_forward(files, backup) : roll_back(files, backup, text));
         ANEL_TRY(is_staged ? rename_durably(files, folders, staging_folder, unfinished_ledger)
                            : remove_ledger(files, folders, staging_folder));
     }
-    // As during an adoption, `.anel` does not exist between these two renames. Any version of `anel repair` can finish
-    // the swap.
+    // `.anel` does not exist between the two renames below. `anel repair --adopt` swaps ledgers in the same way, so any
+    // version of `anel repair` can finish an interrupted swap.
     if (ANEL_TRY(is_committed(folders, unfinished_ledger))) {
         ANEL_TRY(fsync_folder(files, data, "the backup"));
         if (ANEL_TRY(is_committed(folders, ledger_folder))) {

@@ -6,18 +6,18 @@
 // A file must not be open while it is renamed, replaced or deleted. SMB rejects the operation, and NFS and FUSE keep
 // the file under a hidden name, which prevents deleting its folder.
 //
-// Version 1.0 is unaware of updates but can still restore the backup. After every step, the folder holds either the new
-// backup or the old one with extra text after its last round.
+// Version 1.0 is unaware of updates but can still restore the backup. Wherever an update is interrupted, the folder
+// contains either the new backup or the old one, possibly with extra text at the end.
 #pragma once
 
 #include "ring/os/folder.hpp"
 
 namespace anel {
 
-/// Relative to the backup folder.
+/// The subfolder of the backup in which an update is prepared.
 inline constexpr const char* staging_folder = ".anel.update";
 
-/// Opens the staging folder in place of the backup's `.anel`, creating any missing folders.
+/// Opens the backup so that Folders::anel refers to the staging folder. Creates any missing folders.
 [[nodiscard]] Result<Folders> open_staged_ledger(FileSystem& files, const std::filesystem::path& backup);
 
 /// Completes a committed update, or rolls back an uncommitted one. Safe to interrupt. Does nothing if the folder is not
@@ -25,8 +25,8 @@ inline constexpr const char* staging_folder = ".anel.update";
 [[nodiscard]] Result<void> settle_update(FileSystem& files, const std::filesystem::path& backup);
 
 /// Like settle_update(), for a backup that is about to become a data folder. This variant takes the lock itself and
-/// saves any truncated text in `.anel/unfinished-text`. It also recreates empty folders that an object store dropped
-/// from a 1.0 backup.
+/// saves any truncated text in `.anel/unfinished-text`. It also recreates empty folders, which a version 1.0 backup
+/// loses when it is kept in an object store.
 [[nodiscard]] Result<void> settle_restored_backup(FileSystem& files, const std::filesystem::path& backup);
 
 /// Whether this link() error means that hard links are unsupported, as on FAT and some network shares.

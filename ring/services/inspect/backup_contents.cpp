@@ -145,8 +145,9 @@ Result<void> check_restorable(const AuditReport& report) {
     std::vector<std::string> faults;
     for (const auto& finding : report.findings) {
         using enum FindingKind;
-        // These faults can be repaired without loss. The exception is `differs` in a backup that has a list of
-        // contents. Such a backup was written with all its text, so any difference indicates damage.
+        // Allow faults that the restore can repair without losing data. Output that differs from the journal is allowed
+        // only in older backups, which have no list of contents. Newer backups are written with complete output, so a
+        // difference means damage.
         const bool is_repairable = finding.kind == index_differs || finding.kind == word_index ||
                                    (finding.kind == differs && !report.has_contents);
         if (finding.is_fault && !is_repairable) faults.push_back(finding.text);

@@ -1,8 +1,9 @@
 // A backup's list of contents. It is stored in the `.anel/backup` marker, which is written last.
 //
-// Without the list, a missing oldest file would look like normal retention, and a missing key would look revoked. The
-// journal, checkpoint and index are not listed, because they validate each other and must reach the listed last round.
-// Versions 1.0 and 1.1 write the marker without a list, even when updating a backup that had one.
+// The list lets us detect lost files. Without it, we could not tell a lost output file from one that retention deleted,
+// or a lost key from a revoked one. The journal, checkpoint and index do not need entries. They are checked against
+// each other, and against the last round recorded in the list. Versions 1.0 and 1.1 write the marker without a list,
+// even when updating a backup that had one.
 #pragma once
 
 #include <map>
@@ -14,14 +15,15 @@ namespace anel {
 struct BackupContents {
     struct File {
         std::uint64_t bytes = 0;
-        std::uint32_t crc = 0;  ///< CRC32C; 0 for text, whose checksums are in the index
+        std::uint32_t crc = 0;  ///< CRC32C, or 0 for output files, whose checksums are in the index
         friend bool operator==(const File&, const File&) = default;
     };
     using Files = std::map<std::string, File>;
 
     bool is_of_replica = true;  ///< true if the source was a replica, or if that is unknown
-    std::uint64_t series = 0;   ///< a random id that survives updates and groups this backup's off-site snapshots
-    Sequence first;             ///< 0 if the backup has no list
+    /// A random id that stays the same across updates. Off-site snapshots are grouped by this id.
+    std::uint64_t series = 0;
+    Sequence first;  ///< the first message in the backup, or 0 if there is no list
     TextEnd end;
     Files text;        ///< the rotated files and archives
     Files side_files;  ///< keys and settings, keyed by path relative to `.anel`
@@ -32,22 +34,22 @@ struct BackupContents {
     }
 };
 
-/// This file in `.anel` records that all the backup's text passed its last check. Only `anel backup --update` creates
-/// it.
+/// A marker file in `.anel` that indicates that the last verification found no damage in the backup's output. Only
+/// `anel backup --update` creates it.
 inline constexpr const char* verified_marker = "verified";
 
 /// Returns nullopt if the folder is not a backup. Fails with `ledger_damaged` if the list is corrupt.
 [[nodiscard]] Result<std::optional<BackupContents>> read_contents(FileSystem& files, const Folders& backup);
 
-/// Durably marks a ledger as a complete backup. The stored list consists of `contents`, the side files in `backup`, and
-/// the rotated files in the folder `text`.
+/// Durably marks a ledger as a complete backup. The marker stores `contents`, plus entries for the keys and settings in
+/// `backup` and for the rotated files in the directory `text`.
 [[nodiscard]] Result<void> write_contents(FileSystem& files, const Folders& backup, int text, BackupContents contents);
 
 /// Adds an `incomplete` finding for each listed item that is missing, except files deleted by `anel prune`.
 /// @param report  must already contain the journal's last round
 [[nodiscard]] Result<void> audit_contents(const LedgerView& view, const OutputReader& output, AuditReport& report);
 
-/// For example, "output.000002.txt (sequences 51 to 100)".
+/// Describes a rotated file for error messages, for example "output.000002.txt (sequences 51 to 100)".
 [[nodiscard]] std::string describe_rotated(const Manifest& manifest, std::uint64_t number);
 
 inline constexpr const char* accept_loss_hint =

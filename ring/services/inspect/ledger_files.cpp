@@ -17,7 +17,7 @@ namespace anel {
 namespace {
 
 /// Preserves the time of the last backup, so that the stale-backup alert still fires after a restore or adoption. The
-/// alert matters then, because the old backup can no longer be updated.
+/// operator needs that reminder, because the new ledger requires a new backup.
 Result<void> copy_backup_time(const LedgerView& from, const Folders& to) {
     auto time = read_last_backup(from.files, from.folders);
     struct statx updated{};
@@ -57,7 +57,7 @@ Result<void> copy_text_metadata(const LedgerView& from, const Folders& to, const
 Result<void> copy_side_files(const LedgerView& from, const Folders& to, CopyPurpose purpose, Sequence end) {
     ANEL_TRY(copy_settings(from.files, from.folders, to));
     ANEL_TRY(copy_backup_time(from, to));
-    // Without the keys, the ring would serve every client, even those without a key.
+    // The keys must be copied, because a ring that has no keys accepts any client.
     ANEL_TRY(copy_keys(from.files, from.folders, to));
     if (purpose != CopyPurpose::adoption) ANEL_TRY(copy_shared_keys(from.files, from.folders, to));
     // Omit named readers from a replica's backup. It will be restored on another machine, where their cursors would

@@ -1,4 +1,5 @@
-// The files in `.anel` that each kind of copy includes. Add any new file to this table and to docs/reference/DISK.md.
+// This table shows which files in `.anel` are copied for each CopyPurpose. Add any new file to this table and to
+// docs/reference/DISK.md.
 //
 //                                     backup                   adoption       take-over by a replica
 //     manifest.*, index/, settings    copied                   copied         copied
@@ -27,7 +28,7 @@ namespace anel {
 /// Returns the permission bits of a file or folder, or 0 if it does not exist.
 [[nodiscard]] mode_t permissions_of(int folder, const std::string& name);
 
-/// Builds a page of counters from pairs of index and value.
+/// Builds the first page of a segment or ledger file from (counter index, value) pairs.
 [[nodiscard]] Bytes counter_page(std::initializer_list<std::pair<std::size_t, std::uint64_t>> counters);
 /// Builds the first page for a copy of `segment` that contains `slots` records.
 [[nodiscard]] Bytes counter_page_for(const Segment& segment, std::uint64_t slots);
@@ -35,11 +36,11 @@ namespace anel {
 enum class CopyPurpose {
     backup,
     adoption,   ///< the copy gets a new id
-    take_over,  ///< a replica continues in a copied folder, under the same id
+    take_over,  ///< a replica node starts on a copied folder and keeps the ledger id
 };
 
-/// Copies the manifest and the index. Call this before copying the text. Retention deletes text before its index, so
-/// any text that still exists afterwards will have an index in the copy.
+/// Copies the manifest and the index. Call this before copying the text. Retention deletes an output file before its
+/// index, so this order guarantees that every copied file has an index.
 /// @param newest_index  the result of hold_index() for the manifest's last file
 [[nodiscard]] Result<void> copy_text_metadata(const LedgerView& from, const Folders& to, const Manifest& manifest,
                                               const Descriptor& newest_index);

@@ -70,7 +70,8 @@ Result<std::vector<TextSum>> accept_output(const LedgerView& old, const Folders&
             ANEL_TRY(accept_text(old.files, fresh, output, file, file_end, gaps));
             continue;
         }
-        // Keep the gap checksums, because the file may be restored later.
+        // This file was deleted but may be restored later, so keep the existing checksums for its gaps (see
+        // text_sums.hpp).
         std::ranges::copy_if(end.gaps, std::back_inserter(gaps), [&](const TextSum& gap) {
             return gap.bytes.begin >= file.base && gap.bytes.end <= file_end.offset;
         });

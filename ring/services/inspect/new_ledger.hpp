@@ -1,7 +1,7 @@
 // Replaces a ledger that no longer matches output.txt with a new ledger that continues from its last round.
 //
-// The result looks like an ordinary ledger just after trimming: one empty segment, and a checkpoint with the last round
-// and all sessions. Nodes therefore need no special handling for it.
+// The new ledger has one empty segment and a checkpoint, just like an ordinary ledger whose old segments have been
+// deleted. Nodes therefore need no special handling for it.
 #pragma once
 
 #include "ring/ledger/journal/round_index.hpp"

@@ -43,8 +43,8 @@ public:
         for (const auto kind : {lost, changed, unchecked})
             std::ranges::copy(report_.ranges(kind), back_inserter(in_doubt));
         ANEL_TRY(unpack(in_doubt));
-        // Make the blanks durable before text is written after them: a power cut must not leave a hole that looks like
-        // text.
+        // Replace lost text with spaces, and sync them before writing anything further on. Otherwise, a power cut could
+        // leave a range of zeros that a later repair would accept as text.
         for (const auto& range : report_.ranges(lost)) ANEL_TRY(output_.write_filler(range.begin, range.end));
         if (report_.has(lost)) ANEL_TRY(output_.make_durable(report_.removed_bytes));
         auto end = ANEL_TRY(write_journal());
@@ -66,7 +66,8 @@ private:
         const auto checkpoint = ANEL_TRY(newest_checkpoint(view_.files, view_.folders, view_.id()));
         SessionTable sessions;
         if (checkpoint) sessions.reset(checkpoint->snapshot);
-        // An adoption writes all text again: if an earlier write-back failed, the text may be only in the page cache.
+        // When adopting, rewrite the text even if it looks correct. After a failed write-back, it may exist only in the
+        // page cache.
         const auto put = [this](std::string_view text, std::uint64_t offset) {
             return report_.adopted ? output_.write(text, offset) : output_.write_if_missing(text, offset);
         };
@@ -78,8 +79,8 @@ private:
         for (JournalWalk walk{view_, untrimmed.lowest}; untrimmed.newest.value != 0 && !walk.at_newest();) {
             Segment& segment = *ANEL_TRY(walk.next());
             const auto& header = segment.header();
-            // Conservatively assume that the clock went backward before this point. This costs only one extra step in a
-            // search by time.
+            // We do not know whether earlier timestamps are in order, so start a new ascending run here (see
+            // IndexEntry::rising_from). At worst, a search by time takes one extra step.
             if (segment.number() == untrimmed.lowest) end.entry.rising_from = segment.base_round().next();
             ANEL_TRY(for_each_filler(header.gap_begin, header.base_offset, put));
             const auto slots = std::min(ANEL_TRY(segment.slots()), report_.last_round.value - header.base_round);
@@ -104,8 +105,9 @@ private:
         return end;
     }
 
-    /// Ensures that output.txt ends with a complete line. Text left after the last round by a power cut was never
-    /// acked, so it is blanked. Any other text is kept. Returns the number of bytes kept after the last round.
+    /// Ensures that output.txt ends with a complete line. If a power cut left text after the last round, that text was
+    /// never acked and is overwritten with spaces. Any other text is kept. Returns the number of bytes kept after the
+    /// last round.
     Result<std::uint64_t> end_output() {
         const auto size = ANEL_TRY(output_.size());
         if (report_.has(FindingKind::trailing) && !report_.is_restored()) {
@@ -127,7 +129,8 @@ Result<void> finish_rotation(const LedgerView& view, OutputWriter& output, Repai
     if (untrimmed.newest.value == 0) return {};
     const auto newest = ANEL_TRY(view.open_segment(untrimmed.newest, Access::read));
     if (!newest) return missing_segment(view.folders, untrimmed.newest);
-    // After a reboot, the previous file may be torn. Leave it to the ring to repair that file and finish the rotation.
+    // After a reboot, the previous output file may be incomplete. Leave it to the ring to repair that file and finish
+    // the rotation.
     if (newest->from_earlier_boot() && mode != RepairMode::adopt) return {};
     return output.rename_next(newest->header().output);
 }

@@ -1,7 +1,7 @@
 // `anel repair` fixes a data folder that was modified externally, or accepts the folder as it is.
 //
-// A plain repair writes only data from decided records, so it is safe to interrupt and rerun. With `adopt`, the current
-// output.txt becomes authoritative, and a new ledger continues from its end (docs/decisions/0018).
+// By default, a repair only rewrites data from the journal, so it is safe to interrupt and rerun. With `adopt`, the
+// current output.txt becomes authoritative, and a new ledger continues from its end (docs/decisions/0018).
 #pragma once
 
 #include <filesystem>
@@ -22,12 +22,12 @@ enum class RepairMode {
 struct RepairOptions {
     std::filesystem::path folder;
     RepairMode mode = RepairMode::rewrite;
-    bool dry_run = false;      ///< only check; nodes may be running
+    bool dry_run = false;      ///< report problems without fixing them; safe while nodes are running
     bool accept_loss = false;  ///< adopt a backup even if it is incomplete
     bool keep_id = false;      ///< keep the ledger id, because the folder will rejoin its replicated log
     /// The format to use if the folder has text but no ledger. Defaults to `jsonl` if the text starts with a brace.
     std::optional<OutputFormat> format{};
-    OutputSettings settings{};  ///< also used only if the folder has no ledger
+    OutputSettings settings{};  ///< the initial settings, if the folder has no ledger
     Progress progress = no_progress;
 
     // For tests.
@@ -41,7 +41,7 @@ struct RepairReport : AuditReport {
 
     std::vector<std::string> archives_put_aside;  ///< the new names of damaged archives that were unpacked
     bool is_bound_to_log = false;                 ///< the folder is a replica, so it cannot be adopted
-    bool adopted = false;                         ///< a new ledger was created, or would be without `dry_run`
+    bool adopted = false;                         ///< a new ledger was created (in a dry run: would be created)
     std::optional<std::string> old_ledger;        ///< the folder to which the old ledger was moved
     std::optional<OutputFormat> first_ledger;     ///< the new ledger's format, if the folder had no ledger before
 
@@ -49,12 +49,13 @@ struct RepairReport : AuditReport {
     [[nodiscard]] bool needs_rewrite() const {
         return has(FindingKind::differs, FindingKind::index_differs, FindingKind::word_index);
     }
-    /// Whether a repair without adoption may write to the output. Such a repair writes only to the ledger's original
-    /// file. It never writes beyond missing text, because that would leave a hole that the next check would overlook.
+    /// Whether the output can be rewritten without `--adopt`. The files must be the originals rather than copies, and
+    /// no older text may be missing. Writing past missing text would extend the file and hide the loss from later
+    /// checks.
     [[nodiscard]] bool may_rewrite() const {
         return !is_restored() && !has(FindingKind::output_missing, FindingKind::lost);
     }
-    /// Whether there are problems that only adoption can resolve.
+    /// Whether there are problems that require `--adopt`.
     [[nodiscard]] bool needs_adoption() const {
         return !has_all_text() || is_restored() || has(FindingKind::appended, FindingKind::sessions);
     }

@@ -47,7 +47,8 @@ Result<std::vector<std::string>> unpack_archives(FileSystem& files, const Folder
             return write_all(files, plain.fd(), {part}, at, "repair.write", name);
         };
         ANEL_TRY(for_each_frame(output, text, write_part));
-        ANEL_TRY(plain.replace(name));  // any existing plain file is incomplete
+        // Overwriting is safe. If a complete plain file existed, we would not be reading the archive.
+        ANEL_TRY(plain.replace(name));
         put_aside.push_back(archive_name(file.number) + ".damaged");
         if (files.rename(data, archive_name(file.number).c_str(), put_aside.back().c_str()) != 0) {
             return io_failure("rename " + archive_name(file.number), errno);

@@ -1,4 +1,4 @@
-// A repair cannot write into an archive, so it turns a damaged one into a plain file first.
+// Archives cannot be modified in place, so a damaged archive must be decompressed before it is repaired.
 #pragma once
 
 #include <string>

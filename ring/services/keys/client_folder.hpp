@@ -15,7 +15,8 @@ public:
 
     /// Readable when a key may have been added, changed or removed.
     [[nodiscard]] int descriptor() const { return watch_.descriptor(); }
-    /// Reloads the keys and logs any unusable files. Such files grant no access, but still enable authentication.
+    /// Reloads the keys and logs any unusable key files. An unusable file grants no access, but its presence still
+    /// means that clients must authenticate.
     [[nodiscard]] ClientKeys read();
 
 private:

@@ -26,7 +26,7 @@ Result<void> copy_key(FileSystem& files, int from, const Folders& to, int folder
     return {};
 }
 
-/// If another process creates the file first, its key wins.
+/// Creates the key file unless it exists. If another process creates the file first, that file is kept.
 Result<void> write_missing_key(FileSystem& files, int folder, const std::string& name, std::string_view text) {
     if (!ANEL_TRY(is_named(folder, name))) ANEL_TRY(write_key_file(files, folder, name, text));
     return {};
@@ -42,7 +42,7 @@ std::string file_of(const std::string& name) { return fmt::format("{}{}", name, 
 
 /// Rejects unknown metadata fields, because a misspelled `rights` would leave the key unrestricted.
 Result<void> check_metadata(const Certificate& certificate) {
-    // The names after the first four are written by CZMQ's zmakecert.
+    // Anel uses the first four fields. The others are accepted because CZMQ's zmakecert writes them.
     constexpr std::array known{"ids",   "rights",       "rate",       "server",      "name",
                                "email", "organization", "created-by", "date-created"};
     for (const auto& [name, value] : certificate.metadata) {
@@ -159,7 +159,8 @@ std::filesystem::path server_secret_path(const Folders& folders) {
 
 Result<Certificate> server_certificate(FileSystem& files, const Folders& folders, const Certificate& fresh) {
     const auto path = server_secret_path(folders);
-    // If only the secret key is missing, generating a new pair would lock out every client.
+    // Generate a key pair only if there is no public key yet. Clients rely on the existing public key, so replacing it
+    // would lock them all out.
     if (path != secret_ring_key && !ANEL_TRY(is_named(folders.anel.get(), server_public)))
         ANEL_TRY(write_missing_key(files, folders.anel.get(), server_secret, text_of(fresh)));
     auto pair = ANEL_TRY(read_stored_certificate(path));
@@ -241,8 +242,8 @@ Result<bool> add_key(FileSystem& files, const Folders& folders, const std::strin
         return write_key_file(files, folder.get(), file_of(name), text_of(certificate));
     };
     if (ANEL_TRY(is_named(anel, clients_folder))) return write_into(clients_folder);
-    // This folder enables authentication, so create it atomically with its first key. Otherwise a crash could lock out
-    // all clients.
+    // Authentication is enabled as soon as the clients folder exists. Write the first key into a temporary folder and
+    // rename that folder, so that a crash cannot leave an empty folder that locks out all clients.
     const auto hidden = fmt::format(".{}.{:016x}", clients_folder, env().random());
     const auto written = write_into(hidden);
     if (written && files.rename(anel, hidden.c_str(), clients_folder) == 0) {

@@ -77,7 +77,7 @@ struct ClientFile {
     std::filesystem::path path;
     bool is_secret;                 ///< the file is in `secret_clients_folder`, which Anel cannot modify
     std::string key{};              ///< the public key; empty if the file is unreadable
-    Result<ClientRights> rights{};  ///< on `malformed` or `io_failed`, the file grants no access
+    Result<ClientRights> rights{};  ///< an error (`malformed` or `io_failed`) means that the file grants no access
 };
 /// Reads the client key files, followed by the mounted secrets. If several contain the same key, only the first is
 /// used.

@@ -24,7 +24,7 @@ inline constexpr std::string_view closing_entry = ".";
 struct KeyEntry {
     std::string name;      ///< the client's name, or `closing_entry`
     std::string server;    ///< the ring's public key, as known to this client
-    std::string rights{};  ///< this and the next two fields use the key file's syntax; empty if unset
+    std::string rights{};  ///< `rights`, `rate` and `ids` use the same syntax as in a key file, and are empty if unset
     std::string rate{};
     std::string ids{};
     friend bool operator==(const KeyEntry&, const KeyEntry&) = default;
@@ -53,7 +53,7 @@ struct KeySet {
     void merge(const KeySet& other);
 };
 
-/// The last report of a node that may be serving clients.
+/// The status that a node last published. As long as this entry exists, the node may be serving clients.
 struct KeyHolder {
     std::uint64_t node = 0;     ///< for display only, since a partitioned node and a new node can share an id
     std::uint64_t version = 0;  ///< the version of the keys that the node enforces

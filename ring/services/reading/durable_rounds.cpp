@@ -50,7 +50,7 @@ Result<std::optional<std::uint64_t>> DurableRounds::text_end() {
     for (Bytes text; at < end; at += text.size()) {
         text.resize(std::min<std::uint64_t>(end - at, 256 * 1024));
         text.resize(ANEL_TRY(output().read(text, at)));
-        // The ring never writes zero bytes, so they indicate a lost page.
+        // The output never contains NUL bytes, so finding one means that a page was lost.
         if (as_text(text).find('\0') != std::string_view::npos) return std::nullopt;
         if (text.empty()) return at >= last_.output_offset ? std::optional{end} : std::nullopt;
     }
@@ -74,7 +74,7 @@ Result<void> DurableRounds::sync(const Segment& segment) {
 
 Result<void> DurableRounds::begin_at_checkpoint() {
     const auto untrimmed = ANEL_TRY(find_untrimmed_journal(view_));
-    if (untrimmed.newest.value == 0) return {};  // nothing was ever decided
+    if (untrimmed.newest.value == 0) return {};  // the journal is empty
     newest_ = ANEL_TRY(view_.open_segment(untrimmed.lowest, Access::read));
     if (!newest_) return try_again(fmt::format("segment {} was trimmed during the read", untrimmed.lowest.value));
     const auto mark = untrimmed.mark.value_or(CheckpointMark{});
@@ -102,7 +102,8 @@ Result<void> DurableRounds::tail_journal(Evidence evidence) {
             ANEL_TRY(take_slots(segment, slots));
             return opened_.output.open_up_to(segment.header().output);
         }
-        if (last_.round > next->base_round()) {  // version 1.0 drops undecided records
+        // A version 1.0 node may discard a record that we have already read, if the counter did not show it as decided.
+        if (last_.round > next->base_round()) {
             return modified_externally(fmt::format("the ring has continued without round {}", last_.round.value),
                                        "read again");
         }
@@ -122,13 +123,14 @@ Result<std::uint64_t> DurableRounds::readable_slots(Evidence evidence) {
     const bool takes_all = reach_ == Reach::decided || ANEL_TRY(is_replica(opened_.folders));
     if (!takes_all && !needs_records) return known;
     std::uint64_t slots = ANEL_TRY(segment.count_records(known));
-    // Check the seal after counting, so that a node that seals later will find all these records. Whether a record
-    // written after the seal is valid is decided when the next epoch is granted.
+    // Records written after the segment was sealed may still be discarded, so do not read them yet. Check the seal
+    // after counting: if it is not set by now, any node that seals the segment later will keep all the records that we
+    // counted.
     if (segment.sealed() && !segment.from_earlier_boot()) slots = std::max(known, std::min(slots, segment.decided()));
     if (takes_all || slots == known) return slots;
-    // A successful sync does not prove that the records were written, so read them back. The read may be served from
-    // the disk's volatile cache, so it must come before the sync. Retry once, since the first sync may report an old
-    // error.
+    // A successful sync does not prove that the records were written, so read them back. Do this before the sync,
+    // because the data that we read may still be in the drive's volatile write cache. Retry once, since the first sync
+    // may report an old error.
     auto stored = segment.count_stored(known, slots);
     if (sync(segment)) return stored;
     stored = segment.count_stored(known, slots);

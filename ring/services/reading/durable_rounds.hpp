@@ -1,11 +1,11 @@
-// Looks up durable rounds by number, using the index up to a checkpoint and the journal after it. Works read-only,
-// without a running node.
+// Looks up durable rounds by number. Rounds up to the checkpoint come from the index, and newer ones from the journal.
+// This needs neither write access nor a running node.
 //
-// A segment's durable counter is only a lower bound. The page cache may have lost a newer value, so later records may
-// also have been acked. The reader accepts those records once it has synced them and read them back from disk.
+// A segment's durable counter is only a lower bound. An update to the counter can be lost in a crash, so records beyond
+// it may also have been acked. The reader accepts those records once it has synced them and read them back from disk.
 //
-// A different boot id means either that the machine has rebooted, or that the ring runs under another kernel and shares
-// the folder with us. If the counters keep changing, the reader assumes the latter and relies on the counters alone.
+// If a segment's boot id differs from ours, either the machine has rebooted or the ring runs on another host or VM that
+// shares the folder. If the counters keep changing, the reader assumes the latter and relies on the counters alone.
 //
 // In a replica, all decided rounds are readable, because they are durable in the replicated log. After a power cut, the
 // replica may be behind its readers until its node has caught up.
@@ -19,10 +19,12 @@
 
 namespace anel {
 
-/// Limits which rounds are visible. Only a reader that delivers no messages may use `decided`.
+/// Limits which rounds are visible. `decided` includes unsynced rounds that could still be lost, so never use it to
+/// deliver messages.
 enum class Reach { durable, decided };
 
-/// Selects how a refresh finds new rounds. The counters need no I/O, and are enough to keep up with a running ring.
+/// Selects how a refresh finds new rounds. Reading the segment's counters needs no I/O, and is enough while the ring is
+/// running. Scanning the records also finds rounds that the counters have missed.
 enum class Evidence { counters, records };
 
 class DurableRounds {
@@ -36,19 +38,19 @@ public:
 
     /// Loads newly durable rounds. Fails with `ledger_damaged`, `modified_externally` or `io_failed`.
     [[nodiscard]] Result<void> refresh(Evidence evidence = Evidence::records);
-    /// Whether the folder must be reopened because it was restored or adopted, or because the journal was trimmed past
-    /// the last refresh.
+    /// Whether the folder must be reopened, because the ledger was replaced or the segment that we were reading has
+    /// been deleted.
     [[nodiscard]] bool is_stale();
-    /// If another kernel has synced new rounds that our mappings and caches do not show, returns its boot id. The
-    /// caller must then reopen the folder.
+    /// Checks whether another host or VM has synced rounds that are not visible through our open files. If so, returns
+    /// that host's boot id. The caller must then reopen the folder.
     [[nodiscard]] std::optional<BootId> remote_writer() const;
 
     [[nodiscard]] const OpenedLedger& ledger() const { return opened_; }
     [[nodiscard]] const OutputReader& output() const { return opened_.output; }
     [[nodiscard]] Round last_round() const { return last_.round; }
     [[nodiscard]] Sequence last_sequence() const { return last_.last(); }
-    /// Returns the offset up to which the output is final, although the last round may still be being written. Returns
-    /// nullopt if text may have been lost from the page cache and no node has repaired it yet.
+    /// Returns the offset at which the text of the known rounds ends. The last round's text may not be fully written
+    /// yet. Returns nullopt if text may have been lost from the page cache and no node has repaired it yet.
     [[nodiscard]] Result<std::optional<std::uint64_t>> text_end();
     /// Whether other readers may have seen more rounds than the last refresh found. This can happen in a replica, or
     /// during an epoch change, before the number of valid records is final.
@@ -59,7 +61,8 @@ public:
     /// Returns the output file that contains this round.
     [[nodiscard]] const OutputFile& file_of(Round round) const { return output().manifest().with_round(round); }
     [[nodiscard]] Round last_round_of(const OutputFile& file) const;
-    /// Returns the latest round known to precede this message, without consulting the index.
+    /// Returns a round that is known to precede this message, or 0. This gives searches a lower bound without reading
+    /// the index.
     [[nodiscard]] Round round_before(Sequence sequence) const {
         return !recent_.empty() && sequence >= recent_.front().first ? last_indexed() : Round{};
     }

@@ -95,8 +95,9 @@ ReadResult<ReadBatch> FolderReader::read(const Cursor& cursor, std::size_t bytes
     if (!rounds_ || cursor.sequence > end()) ANEL_TRY(refresh(cursor.sequence));
     auto batch = read_after(cursor, bytes);
     if (!batch && batch.error().fault == ReadFault::damaged) {
-        // Retry after a refresh. Our output.txt may since have been rotated and deleted along with its index, or a
-        // checkpoint may have just written the missing text and trimmed its record.
+        // Retry after a refresh. Two races can look like damage. Retention may have deleted the file that we opened as
+        // output.txt, along with its index. Or a checkpoint may have written the missing text and deleted the journal
+        // record before we could read it.
         ANEL_TRY(refresh());
         batch = read_after(cursor, bytes);
     }
@@ -148,7 +149,8 @@ ReadResult<Cursor> FolderReader::check(const Cursor& cursor) {
                                         "earlier ones may have too; the ledger ends with {}",
                                         was_restored, at, end().value));
     }
-    // Retention has deleted the index. If the next message is gone too, the next read will report an error.
+    // The cursor cannot be verified because its file was deleted, so accept it. If the next message is gone too, the
+    // next read will report an error.
     if (cursor.sequence <= end() && ANEL_TRY(rounds_->output().is_removed(file_of(cursor.sequence)))) return found;
     if (cursor.sequence <= end()) {
         return read_failure(ReadFault::damaged,
@@ -199,7 +201,8 @@ Result<void> FolderReader::load(const IndexEntry& first, std::size_t bytes) {
     for (Round round = first.round.next(); round <= last; round = round.next()) {
         if (entries_.back().output_end() - first.output_offset >= bytes) break;
         const auto entry = ANEL_TRY(rounds_->first_intact(round, round));
-        // Stop at a gap. The next call skips it if it is filler, and reports an error otherwise.
+        // Stop if the next round is not contiguous with this one. The next read will skip any padding, or report an
+        // error if messages are missing.
         if (!entry || entry->output_offset != entries_.back().output_end()) break;
         if (entry->first != entries_.back().last().next()) break;
         if (entry->count > 0) entries_.push_back(*entry);
@@ -234,7 +237,7 @@ Result<Sequence> FolderReader::next_readable(Sequence after) {
         if (entry->count == 0) continue;
         ANEL_TRY(load(*entry, 0));
         if (!loaded_.empty()) return entry->first;
-        // A file that cannot be opened is reported as a separate error.
+        // End the damaged range here if this file cannot be opened. The next read reports that problem separately.
         const auto& file = rounds_->file_of(entry->round);
         if (!rounds_->output().size_of(file).value_or(std::nullopt)) return entry->first;
     }

@@ -19,16 +19,17 @@ struct NameUser {
     std::string key{};        ///< the name of the caller's key; if empty, the caller may use any reader name
 };
 
-/// Opens the folder on first use, and reopens it after a restore or adoption. Not thread-safe.
+/// Opens the folder on first use, and reopens it if a restore or `anel repair --adopt` replaces the ledger. Not
+/// thread-safe.
 class FolderReader {
 public:
     explicit FolderReader(std::filesystem::path folder, Reach reach = Reach::durable)
         : folder_{std::move(folder)}, reach_{reach} {}
 
-    /// Loads newly durable rounds. It normally relies on the counters, but scans the records on opening, once a second,
-    /// and whenever the counters fall short of `needed`.
+    /// Loads newly durable rounds. Most calls only read the segment's counters. The counters can lag, so the records
+    /// are also scanned on the first call, once a second, and whenever message `needed` has not been found.
     [[nodiscard]] ReadResult<void> refresh(Sequence needed = {});
-    /// Refreshes, and then searches.
+    /// Calls refresh(), and returns the range of messages within the search's time and offset limits.
     [[nodiscard]] ReadResult<Bounds> find(const Search& search);
     /// Like MessageSource::read(), but never waits, and returns only messages that were durable at the last refresh. A
     /// batch always ends at a round boundary, however large the round is.
@@ -37,7 +38,7 @@ public:
     [[nodiscard]] ReadResult<CommittedCursor> commit_cursor(const CommitCursor& request, const NameUser& user = {});
     /// Closes all files, so that deleted ones stop using disk space. The next call reopens the folder.
     void close() { rounds_.reset(); }
-    /// Whether the ring may run under another kernel, which shares the folder with ours.
+    /// Whether the ring may be running on another host or VM that shares this folder with us.
     [[nodiscard]] bool is_remote() const { return remote_boot_ || is_on_share(folder_); }
 
     // The following functions require a successful refresh, and reflect the state at that time.
@@ -54,8 +55,8 @@ public:
     [[nodiscard]] const OutputReader& output() const { return rounds_->output(); }
     /// Returns the entry for the round that contains this durable message, or nullopt if it is missing from the index.
     [[nodiscard]] Result<std::optional<IndexEntry>> round_of(Sequence sequence);
-    /// Returns the last sequence in a chunk of about `bytes` that starts with the round containing `first`. A chunk
-    /// consists of whole rounds from one file.
+    /// Returns the last sequence number in a chunk of roughly `bytes` bytes. The chunk starts with the round that
+    /// contains message `first`. A chunk consists of whole rounds from one file.
     [[nodiscard]] Result<Sequence> end_of_chunk(Sequence first, std::uint64_t bytes);
     /// See search.hpp.
     [[nodiscard]] Result<std::optional<Round>> first_round_out_of_order();
@@ -78,7 +79,7 @@ private:
     Reach reach_;
     FileSystem files_;
     std::optional<DurableRounds> rounds_;  ///< unset while the folder is closed
-    std::optional<BootId> remote_boot_;    ///< the boot id of another kernel seen writing to the folder
+    std::optional<BootId> remote_boot_;    ///< set once another host or VM is seen writing to the folder
     Env::Time check_records_at_;
     std::vector<IndexEntry> entries_;
     std::string text_;

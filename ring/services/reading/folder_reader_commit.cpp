@@ -1,4 +1,4 @@
-// Commits the cursor of a named reader, and checks who may create a name or move its cursor, and how far.
+// Commits the cursor of a named reader, after checking the caller's permissions and the new position.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -15,7 +15,8 @@ tl::unexpected<ReadError> refuse_name(const std::string& name, std::string_view 
     return read_failure(ReadFault::name_refused, fmt::format("the reader {} {}", name, why));
 }
 
-/// Each named reader can delay retention, so clients without write access to the folder may create fewer of them.
+/// Limits the number of named readers, because each one can keep retention from deleting files. The limit is lower for
+/// clients that connect through the feed.
 ReadResult<void> check_name_limit(const std::string& name, const std::vector<ReaderName>& all, const NameUser& user) {
     constexpr auto hint = "anel reader list shows them, and anel reader remove deletes one";
     const auto most = user.is_at_feed ? limits::reader_names_feed_max : limits::reader_names_max;
@@ -27,8 +28,8 @@ ReadResult<void> check_name_limit(const std::string& name, const std::vector<Rea
     return refuse_name(name, fmt::format("cannot be created: the key {} has {} names; {}", user.key, own, hint));
 }
 
-/// Builds the error for a failed commit. On a node, the failure may be temporary. For a local program that lacks write
-/// access, the error includes a hint.
+/// Builds the error for a failed commit. For feed clients, or if the disk is full, the error is reported as temporary.
+/// For a local program that lacks write access, the error includes a hint.
 tl::unexpected<ReadError> cannot_commit(const std::string& name, const Error& error, const NameUser& user) {
     if (error.code == ErrorCode::modified_externally) return read_failure(ReadFault::name_refused, error.message());
     if (user.is_at_feed || error.code == ErrorCode::disk_full)
@@ -53,11 +54,12 @@ ReadResult<CommittedCursor> FolderReader::commit_cursor(const CommitCursor& requ
     if (found && found->committed_to > end() && !ANEL_TRY(rounds_->may_be_behind())) {
         return tl::unexpected{ends_before({.sequence = found->committed_to}, end())};
     }
-    if (request.done) ANEL_TRY(read(*request.done, 0));  // checks that the cursor belongs to this history
-    // A reader that comes from another replica may be ahead of this one.
+    if (request.done) ANEL_TRY(read(*request.done, 0));  // a zero-byte read validates the cursor
+    // Cap the cursor at our last message, because the reader may have switched from a replica that is further ahead.
     const Sequence done = std::min(request.done.value_or(Cursor{}).sequence, end());
-    // A committed cursor has no hash, so it cannot detect a diverged history. It must therefore never be ahead of its
-    // folder, even after a power cut.
+    // Sync the rounds before storing the cursor, so that a power cut cannot leave it pointing past the end of the
+    // ledger. A stored cursor has no hash, so we could not tell if different messages later reused those sequence
+    // numbers.
     if (request.done && (!found || done > found->committed_to)) {
         if (const auto synced = rounds_->make_durable_here(); !synced) return cannot_commit(name, synced.error(), user);
     }
@@ -65,7 +67,8 @@ ReadResult<CommittedCursor> FolderReader::commit_cursor(const CommitCursor& requ
     if (!found && request.done && request.may_make) {
         const auto all = ANEL_TRY(list_readers(files_, folders));
         ANEL_TRY(check_name_limit(name, all, user));
-        // A cursor in a removed file would block retention forever.
+        // Start no earlier than the oldest remaining file. A cursor in a deleted file could never advance, and would
+        // block retention forever.
         const Sequence first = std::max(done, std::min(ANEL_TRY(rounds_->output().oldest()).base_sequence, end()));
         const auto made = make_reader(files_, folders, {name, first, user.key});
         if (!made) return cannot_commit(name, made.error(), user);
@@ -77,7 +80,8 @@ ReadResult<CommittedCursor> FolderReader::commit_cursor(const CommitCursor& requ
                                        "remove {1}",
                                        user.key, name));
     }
-    // Sync the name before the reader starts, because the process that created it may have died before syncing.
+    // Make the reader's file durable before reading starts, because the process that created it may have died before
+    // syncing the folder.
     if (found && (!request.done || request.may_make)) {
         if (const auto synced = sync_reader_names(files_, folders); !synced)
             return cannot_commit(name, synced.error(), user);

@@ -7,7 +7,7 @@ namespace anel {
 template <class Answer>
 ReadResult<std::optional<Answer>> FolderSource::unless_cached(ReadResult<Answer> answer,
                                                               std::chrono::milliseconds wait) {
-    // Shared file systems cache each file's size and name separately for about a second.
+    // Allow enough time for stale metadata to expire. Shared file systems typically cache it for about a second.
     constexpr std::chrono::seconds cache_timeout{3};
     const auto since = std::exchange(failing_since_, std::nullopt);
     if (answer) return std::move(*answer);

@@ -20,8 +20,9 @@ public:
 private:
     [[nodiscard]] ReadResult<ReadBatch> read_or_wait(const Cursor& cursor, std::size_t bytes,
                                                      std::chrono::milliseconds wait);
-    /// On a shared folder, a mix of fresh and cached files can look like corruption, so errors are reported only if
-    /// they persist. Until then, this closes the folder, waits, and returns nullopt.
+    /// Suppresses transient errors on a network or VM share, where stale cached files can look like corruption. After
+    /// an error, this closes the folder, waits, and returns nullopt so that the caller retries. The error is returned
+    /// only if it persists for a few seconds.
     template <class Answer>
     [[nodiscard]] ReadResult<std::optional<Answer>> unless_cached(ReadResult<Answer> answer,
                                                                   std::chrono::milliseconds wait);

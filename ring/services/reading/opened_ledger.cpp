@@ -11,7 +11,7 @@ Result<OpenedLedger> open_to_read(FileSystem& files, const std::filesystem::path
     const bool inner = ANEL_TRY(open_inner_folders(folders));
     auto file = inner ? ANEL_TRY(LedgerFile::open(files, folders, false)) : std::nullopt;
     if (!file) {
-        // A container may mount only output.txt, which is enough for `tail`.
+        // Detect a container that mounts output.txt alone. That works for `tail`, but we also need `.anel`.
         if (is_mount(folders.data.get(), output_name)) {
             return unusable(fmt::format("{} is a separate mount, and a reader needs the ledger too",
                                         (folder / output_name).string()),

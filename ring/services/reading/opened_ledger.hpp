@@ -11,8 +11,8 @@ struct OpenedLedger {
     LedgerFile file;
     std::optional<CheckpointMark> mark;  ///< the newest checkpoint, read before the output was opened
     OutputReader output;
-    BootId boot;             ///< the boot id of the kernel whose mapped counters are trusted
-    bool is_remote = false;  ///< another kernel may be writing, and its changes appear only after reopening
+    BootId boot;             ///< the boot id of the kernel that the ring is assumed to run on
+    bool is_remote = false;  ///< the ring may run on another host or VM, so reopen files to see changes
     [[nodiscard]] LedgerView view(FileSystem& files) const { return {files, folders, file, boot}; }
 };
 

@@ -1,8 +1,9 @@
 // `.anel/readers/<name>` stores the committed cursor of a named reader (docs/guides/RETENTION.md).
 //
-// The file is published with link(), and the cursor is a memory-mapped counter that only increases. A process that
-// resumes after a pause can therefore neither rewind a reader nor revive a deleted name, and commits work on a full
-// disk. Only retention syncs the counter, so after a power cut a cursor may be older and messages may be redelivered.
+// The file is created atomically with link(), and the cursor is a memory-mapped counter that only increases. A delayed
+// commit therefore cannot move the cursor back or recreate a deleted reader. Commits also work on a full disk. The
+// counter is synced only when retention runs, so a power cut may undo recent commits and cause messages to be delivered
+// again.
 #pragma once
 
 #include <cstddef>
@@ -15,14 +16,15 @@
 
 namespace anel {
 
-/// The prefix of signers' reader names, and the default name for `anel sign`. A node warns when a reader with this
-/// prefix falls behind. docs/reference/audit.md documents the convention, which is stable throughout 1.x.
+/// The default reader name for `anel sign`. Any reader whose name starts with this prefix is assumed to be a signer. A
+/// node warns when a reader with this prefix falls behind. docs/reference/audit.md documents the convention, which is
+/// stable throughout 1.x.
 inline constexpr std::string_view signer_name_prefix = "signer";
 
 namespace limits {
 
 inline constexpr std::size_t reader_names_max = 128;        ///< per data folder
-inline constexpr std::size_t reader_names_feed_max = 64;    ///< the feed creates no names beyond this total
+inline constexpr std::size_t reader_names_feed_max = 64;    ///< feed clients cannot add readers once this many exist
 inline constexpr std::size_t reader_names_of_key_max = 16;  ///< per client key
 
 }  // namespace limits
@@ -48,14 +50,15 @@ struct ReaderName {
                                                             const std::string& name);
 /// Durably creates a reader. Does nothing if it already exists.
 [[nodiscard]] Result<void> make_reader(FileSystem& files, const Folders& folders, const ReaderName& reader);
-/// Syncs the set of reader names, but not their cursors.
+/// Syncs the `readers` folder, so that newly created readers survive a power cut. Does not sync their cursors.
 [[nodiscard]] Result<void> sync_reader_names(FileSystem& files, const Folders& folders);
 /// Advances a committed cursor. Returns its new value, or nullopt if the reader does not exist.
 [[nodiscard]] Result<std::optional<Sequence>> raise_reader(FileSystem& files, const Folders& folders,
                                                            const std::string& name, Sequence committed_to);
 /// Durably deletes a reader. Returns false if it did not exist.
 [[nodiscard]] Result<bool> remove_reader(FileSystem& files, const Folders& folders, const std::string& name);
-/// Durably copies all readers to another ledger, capping their cursors at `end`, that ledger's last message.
+/// Copies all named readers to another ledger and syncs them. `end` is that ledger's last message, and any cursor
+/// beyond it is moved back to `end`.
 [[nodiscard]] Result<void> copy_readers(FileSystem& files, const Folders& from, const Folders& to, Sequence end);
 
 }  // namespace anel

@@ -1,5 +1,5 @@
-// The hint appended to a reader's error about modified text. Signature audits omit it, because a repair would destroy
-// evidence.
+// The hint appended to a reader's error about modified text. It is not shown when verifying signatures, because a
+// repair would destroy evidence of tampering.
 #pragma once
 
 #include <string_view>

@@ -14,7 +14,8 @@ RoundWatch::RoundWatch(const std::filesystem::path& folder) : file_{folder / led
 
 void RoundWatch::rearm() {
     watch_.clear();
-    is_armed_ = watch_.add(reachable(file_), IN_ACCESS);  // a restore or repair may have replaced the file
+    // Add the watch again each time, because a restore or repair may have replaced the file.
+    is_armed_ = watch_.add(reachable(file_), IN_ACCESS);
     armed_at_ = std::chrono::steady_clock::now();
 }
 

@@ -10,7 +10,7 @@ namespace anel {
 
 class RoundWatch {
 public:
-    /// The minimum time between refreshes. On a busy ring, this batches many rounds into one wake-up at little cost.
+    /// The minimum time between refreshes. On a busy ring, this short delay lets one refresh pick up many rounds.
     static constexpr std::chrono::milliseconds refreshes_apart{1};
     /// The polling interval to use when the user's inotify limits are exhausted.
     static constexpr std::chrono::milliseconds poll_interval{10};
@@ -21,7 +21,7 @@ public:
     void rearm();
     /// Returns a descriptor that becomes readable on a notification, or -1 if the caller must poll instead.
     [[nodiscard]] int descriptor() const { return is_armed_ ? watch_.descriptor() : -1; }
-    /// Waits until a refresh is due, `most` has passed, or a signal arrives.
+    /// Waits until new rounds may be available, the timeout `most` expires, or a signal arrives.
     void wait(std::chrono::milliseconds most) const;
 
 private:

@@ -21,10 +21,11 @@ Result<Sequence> sequence_before(DurableRounds& rounds, Round round) {
     return entry ? entry->last() : rounds.file_of(round).base_sequence;
 }
 
-// Round times go backward only if a clock was off by minutes (see time_of_round). Each ascending run is searched
-// separately, newest first. For example, rounds 1 to 6 were written at 9:00, 10:00, 23:00, 11:00, 12:00 and 13:00.
-// Round 6 records that its run starts at round 4, and round 3 records that its run starts at round 1. A search from
-// 10:00 to 12:00 finds rounds 4 and 5, and then round 2.
+// Round timestamps normally increase, but can jump backward if a clock was off by minutes (see time_of_round). We
+// therefore split the rounds into runs with ascending timestamps, and binary-search each run, newest first. For
+// example, rounds 1 to 6 were written at 9:00, 10:00, 23:00, 11:00, 12:00 and 13:00. Round 6 records that its run
+// starts at round 4, and round 3 records that its run starts at round 1. A search from 10:00 to 12:00 finds rounds 4
+// and 5, and then round 2.
 Result<std::optional<SequenceRange>> find_by_time(DurableRounds& rounds, const Search& search) {
     const auto is_not_early = [&](const IndexEntry& entry) { return !search.is_early(entry.wall_us); };
     const auto is_late = [&](const IndexEntry& entry) { return search.is_late(entry.wall_us); };
@@ -45,7 +46,7 @@ Result<std::optional<SequenceRange>> find_by_time(DurableRounds& rounds, const S
 
 Result<std::optional<Round>> first_round_out_of_order(DurableRounds& rounds) {
     std::optional<IndexEntry> before;
-    Round went_back_after;  // 0 if time never went backward
+    Round went_back_after;  // the round before the latest backward jump in time, or 0
     while (const auto entry =
                ANEL_TRY(rounds.first_intact(before ? before->round.next() : Round{1}, rounds.last_round()))) {
         if (before && entry->wall_us < before->wall_us) went_back_after = before->round;

@@ -11,12 +11,13 @@
 
 namespace anel {
 
-/// Returns the first round in [from, to] that satisfies `is_reached`, or `to` + 1 if none does. The predicate must also
-/// hold for all later rounds. A damaged entry is treated like the next intact one.
+/// Returns the first round in [from, to] that satisfies `is_reached`, or `to` + 1 if none does. Once the predicate is
+/// true for a round, it must be true for all later rounds. A damaged entry is treated like the next intact one.
 [[nodiscard]] Result<Round> first_round_that(DurableRounds& rounds, Round from, Round to,
                                              const std::function<bool(const IndexEntry&)>& is_reached);
 
-/// Returns the last sequence before this round, or a lower bound if the index entry is unavailable.
+/// Returns the sequence number of the last message before this round. The result may be too low if the index entry is
+/// missing.
 [[nodiscard]] Result<Sequence> sequence_before(DurableRounds& rounds, Round round);
 
 struct SequenceRange {
@@ -26,7 +27,8 @@ struct SequenceRange {
 /// Returns the first and last message whose round falls within the search's time range, or nullopt if there are none.
 [[nodiscard]] Result<std::optional<SequenceRange>> find_by_time(DurableRounds& rounds, const Search& search);
 
-/// Scans all entries, and returns the first round that violates the ordering these searches rely on, if any.
+/// Checks that sequence numbers and timestamps are ordered as these searches expect. Returns the first round that is
+/// out of order, if any.
 [[nodiscard]] Result<std::optional<Round>> first_round_out_of_order(DurableRounds& rounds);
 
 }  // namespace anel

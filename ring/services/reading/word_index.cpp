@@ -1,5 +1,5 @@
-// See docs/reference/DISK.md for the layout. The audit rebuilds each index and compares the bytes, so the encoding must
-// never change. A new layout requires a new folder.
+// See docs/reference/DISK.md for the layout. The encoding must never change, because `anel verify` checks an index by
+// rebuilding it and comparing the bytes. A new layout requires a new folder.
 #include "ring/services/reading/word_index.hpp"
 
 #include <fcntl.h>
@@ -28,10 +28,10 @@ constexpr int filter_probes = 8;
 constexpr std::array<char, 8> words_magic{'A', 'N', 'E', 'L', 'W', 'R', 'D', '2'};
 
 struct WordsHeader {
-    std::uint32_t crc = 0;          ///< covers the rest of the file
-    std::uint32_t archive_crc = 0;  ///< covers the archive's tail, including its seek table and last frame checksum
+    std::uint32_t crc = 0;          ///< checksum of the rest of the index file
+    std::uint32_t archive_crc = 0;  ///< checksum of the archive's last 8 KiB, to detect a replaced archive
     std::uint64_t archive_bytes = 0;
-    // Everything from here on depends only on the messages.
+    // The rest of the file does not depend on how the archive was compressed.
     std::array<char, 8> magic = words_magic;
     std::uint64_t ledger = 0;
     std::uint64_t base_sequence = 0;
@@ -62,7 +62,8 @@ std::uint64_t word_mask(const char* text) {
     return mask;
 }
 
-/// Calls `each(byte, mask)` for the bits of a key, by double hashing (Kirsch and Mitzenmacher, 2006).
+/// Calls `each(byte, mask)` for every Bloom filter bit that represents `key`. The bits are chosen by double hashing
+/// (Kirsch and Mitzenmacher, 2006).
 void for_each_probe(WordKey key, std::size_t filter_bytes, const auto& each) {
     const WordKey step = std::rotl(key, 32);
     for (int probe = 0; probe < filter_probes; ++probe, key += step) {
@@ -71,7 +72,8 @@ void for_each_probe(WordKey key, std::size_t filter_bytes, const auto& each) {
     }
 }
 
-/// Gathers the distinct keys of a block. Most words repeat, and this is several times faster than sorting them all.
+/// Builds a block's Bloom filter. Most words occur many times, so duplicate keys are removed with a hash table, which
+/// is several times faster than sorting.
 class FilterBuilder {
 public:
     void add(WordKey key) {
@@ -82,7 +84,7 @@ public:
         if (std::exchange(slot_of(key), key) == 0) keys_.push_back(key);
     }
 
-    /// Appends the block, and begins the next one.
+    /// Appends the block's header and filter to `index`, and resets the builder for the next block.
     void finish(Bytes& index, const RoundText& last) {
         const std::size_t bytes = keys_.size() * filter_bits_per_key / 8 + 8;
         ByteWriter{index}.number(BlockHeader{last.last().value, last.hash, bytes});
@@ -136,9 +138,9 @@ void append_word_keys(std::vector<WordKey>& keys, std::string_view text) {
     }
 }
 
-/// Calls `each(address, core)` for every dotted quad. The core omits all but the innermost digit of the first and last
-/// number, so the core of `192.0.2.17` is `2.0.2.1`. A search without `-w` can rely only on the core, because more
-/// digits may precede or follow the search text.
+/// Calls `each(address, core)` for everything that looks like an IPv4 address. The core runs from the digit before the
+/// first dot to the digit after the last dot, so the core of `192.0.2.17` is `2.0.2.1`. Substring searches look up the
+/// core, because `92.0.2.1` must also match `192.0.2.17`.
 void for_each_address(std::string_view text, const auto& each) {
     const auto is_digit_at = [&](std::size_t at) { return at < text.size() && text[at] >= '0' && text[at] <= '9'; };
     for (auto dot = text.find('.', 1); dot != text.npos; dot = text.find('.', dot + 1)) {
@@ -282,7 +284,8 @@ std::optional<WordIndex> WordIndex::load(FolderReader& reader, std::uint64_t fil
     }
     if (end.sequence != reader.manifest().after(file).base_sequence) return std::nullopt;
     if (index.blocks_.empty()) return index;
-    // The hash of a round covers all rounds before it.
+    // Check that the index was built from these messages. Comparing the last round's hash is enough, because it depends
+    // on all earlier rounds.
     const auto last = reader.round_of(end.sequence).value_or(std::nullopt);
     if (!last || last->hash != end.hash) return std::nullopt;
     return index;

@@ -1,7 +1,7 @@
 // `.anel/words2/<file>` indexes the words, IPv4 addresses and client ids in an archive.
 //
-// Messages are grouped into blocks of whole rounds, each with a Bloom filter. A search reads only the blocks whose
-// filters contain all its keys. The index is optional: without a usable one, the search reads every block.
+// Consecutive rounds are grouped into blocks, and each block has a Bloom filter. A search skips any block whose filter
+// shows that a search term is absent. The index is optional: without a usable one, the search reads every block.
 #pragma once
 
 #include <functional>
@@ -10,7 +10,8 @@
 
 namespace anel {
 
-/// The hash of a word, an address, a client id or a client id prefix. It is always odd, and therefore never 0.
+/// The hash of a word, an address, a client id or a client id prefix. The lowest bit is always set, so that 0 can mark
+/// an empty hash table slot.
 using WordKey = std::uint64_t;
 
 /// Whether the index treats this byte as part of a word: an ASCII letter, a digit or `_`.
@@ -25,18 +26,19 @@ struct WordQuery {
 
     /// Requires the payload to contain this text, ignoring case, either before or after JSON escapes are decoded.
     void require_text(std::string_view text, bool whole_words);
-    /// A client id must match one of these globs.
+    /// Requires the message's client id to match at least one of these globs.
     void require_one_client(std::span<const std::string> globs);
-    /// Whether the index can rule anything out.
+    /// Whether the query has any keys. If it has none, the index cannot be used to skip blocks.
     [[nodiscard]] bool is_selective() const { return !all_of.empty() || !any_of.empty(); }
 };
 
 /// Larger archives are not indexed, because nodes and readers hold the whole index in memory.
 inline constexpr std::uint64_t indexed_text_bytes_max = std::uint64_t{4} << 30U;
 
-/// Relative to `.anel`.
+/// The subfolder of `.anel` that contains the word indexes.
 inline constexpr const char* words_folder = "words2";
-/// Indexes from version 1.1 would miss matches with `-i` or inside JSON escapes, so they are deleted and never read.
+/// The folder that version 1.1 used. Its indexes do not support case-insensitive search or JSON escapes, so they are
+/// deleted without being read.
 inline constexpr const char* old_words_folder = "words";
 /// The path of a file's word index, relative to the data folder.
 [[nodiscard]] std::string word_index_name(std::uint64_t file);
@@ -50,8 +52,8 @@ public:
         [[nodiscard]] bool may_have(const WordQuery& query) const;
     };
 
-    /// Loads a file's index, provided that it is intact and was built from this exact archive and history. Returns
-    /// nullopt otherwise, including on any error or if the file is not compressed.
+    /// Loads a file's word index if it is intact and matches both the archive and the ledger. Returns nullopt
+    /// otherwise, including on any error or if the file is not compressed.
     [[nodiscard]] static std::optional<WordIndex> load(FolderReader& reader, std::uint64_t file);
     [[nodiscard]] const std::vector<Block>& blocks() const { return blocks_; }
 

@@ -1,4 +1,4 @@
-// The interface to the engine that stores a replicated ledger.
+// The interface to the engine, which is the external service (NATS JetStream) that stores a replicated ledger.
 #pragma once
 
 #include <memory>

@@ -87,7 +87,7 @@ std::string hide_passwords(std::string_view text) {
     const auto scheme = text.substr(0, text.find('@')).find(scheme_end);
     std::string shown{text.substr(0, scheme == text.npos ? 0 : scheme + scheme_end.size())};
     text.remove_prefix(shown.size());
-    // If an @ appears later, redact the whole list item, because it may be part of a password that contains a comma.
+    // A password may contain commas, so any list item before the last @ could be part of one. Redact them all.
     while (text.find('@') != text.npos) {
         const auto server = take_until(',', text);
         shown += "***";

@@ -115,7 +115,7 @@ Result<StartInLog> find_start_in(LogSearch& search, ReplicatedLog::Range range, 
 }  // namespace
 
 Result<StartInLog> find_start(ReplicatedLog& log, const LogStart& start, const ReplicaEnd& replica) {
-    // Only an append reveals the true end of the log, because a partitioned server may be stale.
+    // Find the end of the log by appending a barrier. A query could return a stale position from a partitioned server.
     std::optional<std::uint64_t> end;
     while (!(end = log.append(encode(LogEntry{})))) env().sleep(ask_again_after);
     LogSearch search{log, LogSearch::Node::starts};

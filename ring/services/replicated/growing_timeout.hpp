@@ -1,6 +1,6 @@
-// An adaptive timeout for the ledger's servers. It starts short, because requests sent during an election are never
-// answered and must be retried. Distant or overloaded servers need longer, so repeated timeouts increase it, slowly
-// enough that an election has little effect.
+// An adaptive timeout for the ledger's servers. It starts short, because requests sent during a leader election are
+// never answered and must be retried. Distant or overloaded servers need more time, so the timeout grows when requests
+// keep timing out. It grows slowly, so that a brief election has little effect on it.
 //
 // For example, suppose that the timeout is 0.5 s and responses take 1 s. Eight requests time out after 0.5 s each.
 // After that, the timeout is one eighth of the total time waited so far, so a request succeeds after about 9 s. The

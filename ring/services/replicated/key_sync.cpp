@@ -18,7 +18,7 @@ namespace {
 // How many times the keys are read and written per lease period.
 constexpr int key_reads_per_hold = 60;
 constexpr int key_writes_per_hold = 6;
-/// The space in the shared value that is reserved for the nodes' reports.
+/// The number of bytes in the shared value that are reserved for SharedKeys::nodes.
 constexpr std::size_t holders_bytes = 32 * 1024;
 constexpr std::chrono::seconds start_quietly_for{2};
 
@@ -29,8 +29,9 @@ Result<std::string> public_key_by(Find find, FileSystem& files, const Folders& f
     return ANEL_TRY(find(files, folders, Certificate{fresh.public_key, fresh.secret, {}})).public_key;
 }
 
-/// Returns the index of this folder's report. A restarted node replaces its old report, so other nodes do not wait for
-/// that report to expire. The index is unique even among nodes with the same id or on clones of the folder or disk.
+/// Returns the key of this node's entry in SharedKeys::nodes. The key stays the same when the node restarts, so the
+/// node overwrites its old entry and nobody has to wait for that entry to expire. Nodes get different keys even if they
+/// have the same id, or run on clones of the same folder or disk.
 Result<std::uint64_t> index_of(const Folders& folders) {
     const auto boot = ANEL_TRY(this_boot());
     const auto status = ANEL_TRY(status_of(folders.data.get(), "the data folder"));
@@ -137,7 +138,8 @@ Result<bool> KeySync::cycle() {
     auto after = before;
     after.set.merge(known_);
     const bool went_back = after.set != before.set;
-    // Import a folder's keys only if the ring has never had any. An old backup must not add keys.
+    // Import the folder's own keys only if the ring has never had any keys. Otherwise, starting a node on an old backup
+    // could grant access to former clients.
     if (after.set == KeySet{}) after.set.merge(brought_);
     known_ = after.set;
     if (known_ != stored_.set) store({stored_.version, known_, stored_.nodes}, {});
@@ -145,8 +147,8 @@ Result<bool> KeySync::cycle() {
     const auto changes = key_changes(folders_).value_or(std::map<std::string, KeySet>{});
     const auto secrets = secret_client_files().value_or(std::vector<ClientFile>{});
     add_changes(after, changes, secrets);
-    // Startup also increments the version, which all nodes must confirm. This removes the reports of dead nodes even if
-    // the keys never change.
+    // Increment the version at startup too. Dead nodes never confirm the new version, so their entries are eventually
+    // removed even if the keys never change.
     if (after.set != before.set || !started_) ++after.version;
     after.nodes[index_] = own_line(after);
     drop_silent_nodes(after);
@@ -157,7 +159,8 @@ Result<bool> KeySync::cycle() {
         if (!ANEL_TRY(value_.replace(seen.position, to_text(after)))) return false;
         if (went_back) log_warning("the servers had older keys than this folder, and have now been updated");
         known_ = after.set;
-        // Only one write succeeds at a time, so on slow servers, leave time for every other node to write once.
+        // Concurrent writes conflict. If the servers are slow, delay our next lease renewal so that every other node
+        // has time to renew its own.
         const auto all_writes = (Clock::now() - begun) * (std::ssize(after.nodes) + 1);
         renew_at_ =
             begun + std::clamp<Clock::duration>(all_writes, options_.hold / key_writes_per_hold, options_.hold / 2);
@@ -223,7 +226,7 @@ bool KeySync::hand_over(const SharedKeys& keys, const std::vector<ClientFile>& s
     ClientKeys next;
     next.needed = keys.set.is_closed() || !secrets.empty();
     next.own = pair_;
-    next.complete = pair_.has_value();  // without the pair, clients are told to retry
+    next.complete = pair_.has_value();  // if the ring's key pair is missing, clients are told to retry
     std::vector<std::string> secret_keys;
     for (const auto& file : secrets) {
         secret_keys.push_back(file.rights ? file.key : "");
@@ -259,7 +262,8 @@ void KeySync::hold_until(Clock::time_point until) {
 
 void KeySync::store(const SharedKeys& keys, const std::map<std::string, KeySet>& changes) {
     const auto stored = [&]() -> Result<void> {
-        // Write this file first. Without it, the next startup would mistake the ring's key files for local ones.
+        // Write `.anel/keys` before the client key files. If we crashed with only the client files written, the next
+        // startup would assume that those keys had been created locally.
         ANEL_TRY(write_shared_keys(files_, folders_, keys));
         const auto changed = ANEL_TRY(show_keys(files_, folders_, keys.set));
         if (!changed.empty() && keys.set == stored_.set) {
@@ -284,7 +288,8 @@ void KeySync::store(const SharedKeys& keys, const std::map<std::string, KeySet>&
     options_.warnings->set("keys in the folder", warning);
 }
 
-/// If this fails, the next key change waits for this node's lease to expire.
+/// Removes this node's entry from the shared value. If this fails, the next key change has to wait for this node's
+/// lease to expire.
 void KeySync::leave() {
     constexpr int tries_max = 10;
     for (int tries = 0; tries < tries_max; ++tries) {

@@ -1,9 +1,9 @@
 // Synchronizes this node's keys with those of its replicated ring (docs/decisions/0036).
 //
-// Twice a second, the node reads the ring's keys, merges in its local state and any changes from `anel key`, and
-// applies the result to its ports. If anything changed, it writes the value back with a report of the version that it
-// enforces. It also writes every five seconds, because only a successful write proves that the value it read was
-// current.
+// Twice a second, the node reads the ring's keys from the servers, merges in its local state and any changes from `anel
+// key`, and applies the result to its ports. If anything changed, the node writes the keys back, along with a report
+// that states which version it enforces. Reads can be stale, so the node also writes every five seconds. A successful
+// write proves that the node has the latest keys, and renews its lease to serve clients.
 //
 // For example, alice is removed in version 8 while node 2 is frozen. Nodes 0 and 1 report version 8. Node 2's lease
 // expires within 30 s, so it rejects all clients if it wakes up later. The other nodes then drop its report. All
@@ -34,7 +34,8 @@ public:
         NodeId self;
         /// The lease period, which must be the same on all nodes; other intervals derive from it.
         std::chrono::milliseconds hold = keys_hold_for;
-        std::shared_ptr<Warnings> warnings = std::make_shared<Warnings>();  ///< set if the keys cannot be stored
+        /// Receives a warning if the keys cannot be saved in the folder.
+        std::shared_ptr<Warnings> warnings = std::make_shared<Warnings>();
     };
     /// Blocks until it has the ring's current keys, and logs the reason for any delay. Fails with `folder_unusable` or
     /// `io_failed` if the local keys cannot be read.
@@ -77,9 +78,9 @@ private:
     Options options_;
     FileSystem files_;
     Folders folders_;
-    std::uint64_t index_ = 0;  ///< the index of this node's report
-    KeySet brought_;           ///< the keys that the folder had before its first key sync with a ring
-    KeySet known_;             ///< the merge of every key set that this folder has seen
+    std::uint64_t index_ = 0;  ///< the key of this node's entry in SharedKeys::nodes
+    KeySet brought_;           ///< the keys that the folder had before it joined a replicated ring
+    KeySet known_;             ///< the result of merging all key sets received so far
     SharedKeys stored_;        ///< last written to the folder
     SharedKeys handed_;        ///< last applied to the ports
     std::vector<std::string> handed_secrets_;
@@ -87,7 +88,7 @@ private:
     std::map<std::uint64_t, Lagging> lagging_;
     Clock::time_point renew_at_{};
     Clock::time_point warn_at_;  ///< failed cycles are logged after this time
-    std::string engine_error_;   ///< this and the next member hold the last logged errors
+    std::string engine_error_;   ///< the last server error that was logged, kept to avoid repeating it
     std::string pair_error_;
     bool engine_answers_ = false;
     bool started_ = false;

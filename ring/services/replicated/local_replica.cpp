@@ -58,17 +58,18 @@ Result<bool> LocalReplica::is_whole_copy(const std::filesystem::path& folder, st
     auto options = taking_over(folder, boot);
     options.dry_run = true;
     auto found = repair(options);
-    if (!found && found.error().code == ErrorCode::io_failed) return forward_error(found);  // the folder may be intact
+    // An I/O error does not mean that the copy is damaged.
+    if (!found && found.error().code == ErrorCode::io_failed) return forward_error(found);
     return found && found->is_whole_copy();
 }
 
-/// A single-machine ledger rejects a copied folder, because both rings would assign the same sequences. Replicas are
-/// safe to copy, because the log decides for all of them.
+/// On a single machine, a copied folder is rejected, because the original and the copy would assign the same sequence
+/// numbers to different messages. Replicas are safe to copy, because they all get their rounds from the same log.
 Result<bool> LocalReplica::take_over() const {
     FileSystem files;
     ANEL_TRY(settle_restored_backup(files, options_.folder));
     if (!ANEL_TRY(is_whole_copy(options_.folder, options_.boot))) return false;
-    // Write the marker first. Without it, the folder could continue as a standalone ledger.
+    // Mark the folder as a replica first, so that it cannot be started as a standalone ledger if we crash.
     const auto opened = ANEL_TRY(open_to_read(files, options_.folder));
     ANEL_TRY(put_marker(files, opened.folders, Marker::replica));
     const auto taken = ANEL_TRY(repair(taking_over(options_.folder, options_.boot)));
@@ -134,7 +135,7 @@ Result<void> LocalReplica::bind_to_log() const {
 }
 
 Result<void> LocalReplica::write(LoggedRound next) {
-    // The previous run may have created the file without writing the round.
+    // Do not rotate an empty output file. The node may have rotated for this round just before it was restarted.
     const bool begins_file = next.begins_file && end_.fill.bytes > 0;
     if (begins_file || segment_bytes_ >= 2 * options_.checkpoint_bytes) {
         const auto new_output = begins_file ? std::optional{next.header.wall_us} : std::nullopt;
@@ -148,7 +149,8 @@ Result<void> LocalReplica::write(LoggedRound next) {
     segment_bytes_ += next.header.length;
     backlog_.add(next.header.length, 1);
     end_ = ANEL_TRY(ledger_->end());
-    // The session table already includes this round, so it must not be saved in an earlier round's checkpoint.
+    // Stop if the disk has lost the round. The session table already includes the round's changes, so a checkpoint
+    // written now would be inconsistent.
     if (round().value != next.header.round) return round_was_lost({next.header.round});
     if (backlog_.is_due(options_, begins_file)) checkpoint();
     return {};

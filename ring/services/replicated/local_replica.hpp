@@ -22,7 +22,7 @@ public:
     struct Options {
         std::filesystem::path folder;
         LedgerId id;  ///< the id of the existing or new ledger
-        /// These two apply only to a new folder.
+        /// `format` and `settings` apply only to a new folder.
         OutputFormat format = OutputFormat::classic;
         OutputSettings settings{};
         /// A checkpoint is due after this many journal bytes or rounds. A segment may hold twice as many bytes.
@@ -79,13 +79,14 @@ private:
     SessionTable sessions_;  ///< the sessions as of the last round, used for checkpoints
     SegmentNumber segment_;
     FileLedger::End end_;
-    // Record bytes written since the last sync, segment rotation and checkpoint, respectively.
+    // The number of bytes written since the last sync, segment rotation and checkpoint, respectively.
     std::uint64_t unsynced_bytes_ = 0;
     std::uint64_t segment_bytes_ = 0;
     CheckpointBacklog backlog_;
 };
 
-/// Replaces the error's hint with one that suits a replica. FileLedger does not know that it is working on one.
+/// Replaces the error's hint with the variant for replicas, if there is one. FileLedger cannot choose the hint itself,
+/// because it does not know whether its folder is a replica.
 [[nodiscard]] Error with_hint_for_replica(Error error);
 
 /// Builds the error for a replica that has lost a round after writing it.

@@ -12,7 +12,8 @@ namespace anel {
 /// The layout version. All entries in a log have the same version.
 inline constexpr std::uint8_t entry_format = 5;
 
-/// Identifies an entry and, through the hash chain, all valid entries before it. All zeros marks the start of the log.
+/// Identifies an entry. Entries form a hash chain, so a link also identifies all valid entries before it. A link whose
+/// fields are zero refers to the start of the log.
 struct LogLink {
     std::uint64_t position = 0;
     std::uint64_t hash = 0;  ///< the hash of the entry's fields
@@ -22,27 +23,28 @@ struct LogLink {
 struct LogEntry {
     enum class Kind : std::uint8_t {
         grant = 1,    ///< starts an epoch; later entries from older epochs are ignored
-        part = 2,     ///< part of a round, which is valid only if all its parts precede the next grant
-        barrier = 3,  ///< an empty entry; a node that has read its own barrier has read all earlier entries
+        part = 2,     ///< one piece of a round; the round is discarded if a grant comes before its last piece
+        barrier = 3,  ///< an empty entry that a node appends to find the current end of the log
     };
     Kind kind = Kind::barrier;
     Epoch epoch;                ///< the writer's current epoch, or the new epoch for a grant
-    std::uint64_t granted = 0;  ///< position of that epoch's grant
+    std::uint64_t granted = 0;  ///< the log position of the grant that started the writer's current epoch
     /// For a grant, a random number that identifies the writer. For a part, the hash of its record.
     std::uint64_t writer = 0;
-    Round round;  ///< for a part, its round; otherwise the last round that the writer had read
-    /// For a part, the hash of the previous round's record (record.hpp). For other entries, the hash of the record of
-    /// `round`.
+    Round round;  ///< the round that a part belongs to; for other entries, the last round that the writer had read
+    /// The record hash (see record.hpp) of the last complete round. For a part, this is the round before `round`. For
+    /// other entries, it is `round` itself.
     std::uint64_t hash = 0;
     bool begins_file = false;  ///< the round starts a new output file
     bool exact = false;        ///< the barrier's writer had read all earlier entries, and no round was incomplete
     bool compressed = false;   ///< `bytes` is a Zstandard frame
-    std::uint32_t part = 0;    ///< zero-based
+    std::uint32_t part = 0;    ///< the zero-based index of this part within its round
     std::uint32_t parts = 0;
     BytesView bytes{};  ///< a part's slice of the record
     LogLink after{};    ///< the last valid entry known to the writer
-    /// A new random value for each append. Without it, an entry from a lost log could land at the same position in the
-    /// replacement log. It would be invalid there, but links to it would appear to match.
+    /// A random value that makes each append unique. Without it, a retry after a rollback could store an identical
+    /// entry at the same position in the restored log. That entry would be invalid, but links to the original entry
+    /// would still match it.
     std::uint64_t nonce = 0;
 
     /// A barrier without `exact` may be appended at any position, so it is never part of the chain of valid entries.

@@ -34,8 +34,8 @@ constexpr unsigned quiet_polls_max = 10;
 constexpr auto start_again = "restart this node so that it compares its folder with the log";
 
 /// Only the token holder appends rounds, so a conflicting round means that this process was rolled back to an earlier
-/// state. The node must exit, because if it continued in a new epoch, it would mistake the plain text messages in that
-/// round for the ones now pending.
+/// state. The node must exit. If it continued in a new epoch, it would wrongly conclude that the conflicting round
+/// contains its pending plain text messages.
 Error decided_twice(Round round) {
     return {ErrorCode::unreachable,
             fmt::format("the replicated log already has a different round {}, so this process was probably restored "
@@ -96,8 +96,8 @@ void LogLedger::replicate() {
     Lock lock{mutex_};
     std::optional<PollStamp> asked;
     for (unsigned quiet_polls = 0; check();) {
-        // The log may have been restored during the interruption, so verify it again before trusting this or any later
-        // entry.
+        // After a reconnect or a long pause, the log may have been restored from a snapshot. Verify the log again
+        // before applying any more entries.
         const bool had_break = !is_recent(std::exchange(asked, stamp()));
         if (had_break) sure_at_.reset();
         const auto position = position_;
@@ -122,7 +122,8 @@ Result<void> LogLedger::take_delivered(Lock& lock, const ReplicatedLog::Entry& e
     }
     // Our own entries may already have been applied when the engine acked them.
     if (entry.position <= position_) return {};
-    // The entry's writer saw a different log than we did, so one of us is out of date.
+    // If the next entry does not link to our last valid entry, either its writer or this node has an outdated view of
+    // the log. Force a verification to find out which.
     const auto decoded = decode_log_entry(entry.bytes.bytes());
     if (decoded && decoded->is_anchor() && decoded->after != link_ && entry.position == position_ + 1) sure_at_.reset();
     if (entry.position == position_ + 1) ANEL_TRY(verify_log_identity(lock));
@@ -186,8 +187,8 @@ Result<void> LogLedger::take_part(const LogEntry& part) {
 
 void LogLedger::fail(Error error) {
     if (!check()) return;
-    // No other node writes this replica, so it can be fenced only by external changes to its files. Report the error
-    // here, before any call returns it, so that the core never mistakes it for an undecided round.
+    // No other node writes to this replica, so `epoch_must_end` means that its files were changed externally. Convert
+    // it to a fatal error before any call returns it. Otherwise, the core would assume that the round was not decided.
     if (error.code == ErrorCode::epoch_must_end) {
         error = {ErrorCode::modified_externally,
                  fmt::format("{} was rolled back to an earlier state while this node was running ({})",
@@ -228,8 +229,8 @@ Result<bool> LogLedger::try_append(Lock& lock, std::size_t count,
                                    const std::function<Blob(std::size_t, const LogLink&)>& entry_after) {
     const auto before = position_;
     const auto link = link_;
-    // After an idle period, verify_log_identity() must reread the last entry. Doing that while the servers sync adds no
-    // latency.
+    // After an idle period, we must read the last entry again to verify the log. Do so while waiting for the append's
+    // ack, so that the check adds no latency.
     const bool reads_meanwhile = sure_at_ && !is_recent(sure_at_) && link.position == before;
     const auto begun = stamp();
     lock.unlock();
@@ -307,13 +308,14 @@ Result<void> LogLedger::commit(SegmentNumber segment, RoundRecord&& record) {
             const auto part_after = [&](std::size_t at, const LogLink& after) { return parts->entry(at, after); };
             went_on = ANEL_TRY(try_append(lock, parts->count(), part_after));
         } else if (!parts->fits(log_->entry_bytes_max())) {
-            // The round cannot be split again in this epoch, because an old part still in flight could be joined with
-            // the new parts.
+            // We cannot split the round into smaller parts in this epoch. One of the original parts may still be in
+            // flight, and other nodes could combine it with the new parts.
             return failure(ErrorCode::cancelled, "the entries of this round exceed the servers' new size limit");
         } else {
-            // Append the missing parts one at a time, because a pipelined retry could fail forever. If a barrier takes
-            // the position intended for part 1, part 2 is still appended, but is invalid. That entry would then take
-            // the position intended for the retry of part 1, and so on.
+            // Append the missing parts one at a time, because pipelined retries could fail forever. Suppose that a
+            // barrier takes the position intended for part 1. Part 1 is rejected, but part 2 is still stored, as an
+            // invalid entry. That entry takes the position intended for the retry of part 1, so the same failure
+            // repeats.
             went_on = ANEL_TRY(try_append(lock, parts->entry(next_part_, link_)));
         }
         if (!went_on) read_on(lock, before, failed_attempts);
@@ -342,15 +344,16 @@ Result<Grant> LogLedger::grant(Epoch highest_named) {
 // --- calls from the core -------------------------------------------------------------------------
 
 Result<void> LogLedger::catch_up(Lock& lock) {
-    // Rate-limit barriers, because each one forces the holder to append its round again.
+    // Rate-limit barriers, because each one can make the holder's conditional append fail and force a retry.
     while (env().now() < next_barrier_) {
         ANEL_TRY(check());
         moved_.wait_until(lock, next_barrier_);
     }
     next_barrier_ = env().now() + barriers_apart;
-    // In an idle ring, the barrier lands right after our position, so there is nothing left to read.
+    // Try a conditional append first. If it succeeds, as it does in an idle ring, we have already read the whole log.
     auto exact = entry(LogEntry::Kind::barrier);
-    exact.exact = next_part_ == 0;  // a node that started reading mid-round would miss that round
+    // Nodes can start reading at an exact barrier, so a barrier in the middle of a round must not be marked exact.
+    exact.exact = next_part_ == 0;
     if (ANEL_TRY(try_append(lock, encode(exact)))) return {};
     while (check()) {
         const auto end = append_barrier(lock);
@@ -381,14 +384,15 @@ Result<History> LogLedger::read(Round applied) {
 Result<History> LogLedger::read_until(Round applied, Epoch epoch) {
     Lock lock{mutex_};
     ANEL_TRY(await_entry(lock, [&] { return epoch_ >= epoch; }));
-    sure_at_.reset();  // a restored log reuses epoch numbers
+    sure_at_.reset();  // force a verification, because a restored log may have reused this epoch number
     ANEL_TRY(verify_log_identity(lock));
     return history_after(applied);
 }
 
 Result<History> LogLedger::history_after(Round applied) {
     auto history = ANEL_TRY(replica_.read(applied));
-    // The history comes from the disk, which may have lost rounds that the log has. The core must not decide them again.
+    // The history is read from the local disk. If the disk has lost rounds that are in the log, fail so that the core
+    // does not decide those rounds a second time.
     if (history.tip.round != replica_.end().round) {
         fail(round_was_lost(history.tip.round.next()).value());
         return tl::unexpected{check().error()};

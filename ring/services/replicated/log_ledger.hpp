@@ -19,13 +19,13 @@
 
 namespace anel {
 
-/// Calls wait for the engine indefinitely, so no outcome depends on a timeout. stop() cancels them.
+/// Calls wait indefinitely for the servers, so a timeout never leaves their outcome unknown. Use stop() to cancel them.
 class LogLedger final : public Ledger {
 public:
     struct Options {
         OutputRotation rotation;
         DurableCallback durable;  ///< called with an error if the replica can no longer follow the log
-        /// After this long, the node verifies the log's identity again, even if it has stayed connected.
+        /// How long a successful verify_log_identity() remains valid if the connection stays up.
         std::chrono::milliseconds sure_for{1000};
     };
     /// Resumes from the end of the replica. See find_start() for the errors.
@@ -47,9 +47,9 @@ public:
     }
     [[nodiscard]] Result<void> commit(SegmentNumber segment, RoundRecord&& record) override;
     [[nodiscard]] std::uint64_t committed_hash() const override { return committed_hash_; }
-    /// A decided round is already durable.
+    /// Does nothing, because a round is already durable when it is decided.
     void sync(SegmentNumber, Round, bool) override {}
-    /// Each replica writes its own checkpoints.
+    /// Does nothing, because each replica writes its own checkpoints.
     void checkpoint(Snapshot) override {}
     [[nodiscard]] bool has_free_space(std::size_t bytes) override;
     [[nodiscard]] Result<SegmentState> segment_state(SegmentNumber segment) override;
@@ -80,7 +80,8 @@ private:
     /// Waits until we have read past `before`, or it is time to retry the append.
     /// @param failed_attempts  counts consecutive waits without progress
     void read_on(Lock& lock, std::uint64_t before, unsigned& failed_attempts);
-    /// Appends a barrier unconditionally, and fails the ledger if the log is shorter than what we have read.
+    /// Appends a barrier unconditionally. If it is stored at a position that we have already read, the log was rolled
+    /// back, which is a fatal error.
     /// @return the barrier's position, or nullopt on timeout
     std::optional<std::uint64_t> append_barrier(Lock& lock);
     /// Reads everything that was in the log when this was called.
@@ -100,12 +101,14 @@ private:
     [[nodiscard]] PollStamp stamp() const { return {env().now(), log_->connections()}; }
     /// Whether we are still on the same connection and less than `sure_for` has passed.
     [[nodiscard]] bool is_recent(const std::optional<PollStamp>& then) const;
-    /// Call this before applying an entry or an ack. After a reconnect or an idle period, or if `sure_at_` is unset, it
-    /// rereads the last entry and fails the ledger if that entry has changed.
+    /// Checks that the log has not been rolled back or replaced, by reading the last applied entry again. A mismatch is
+    /// a fatal error. The read is skipped if the log was recently verified on the same connection. Call this before
+    /// applying an entry or trusting an ack.
     [[nodiscard]] Result<void> verify_log_identity(Lock& lock);
-    /// Fails the ledger if the log is shorter than what we have read.
+    /// Reports a fatal error if the log now ends before the last position that we have read.
     void check_end(Lock& lock);
-    /// Fails the ledger with an error that describes which local messages the log lacks.
+    /// Reports a fatal error because the log was replaced. The error explains which local messages may be missing from
+    /// the new log.
     void leave_other_log(Lock& lock);
 
     std::unique_ptr<ReplicatedLog> log_;
@@ -118,12 +121,12 @@ private:
     ReplicaThread replica_;
     std::uint64_t position_ = 0;  ///< the position of the last applied entry
     Epoch epoch_;                 ///< the epoch of the last applied grant
-    std::uint64_t granted_ = 0;   ///< that grant's position, which the core uses as the segment number
-    std::uint64_t writer_ = 0;    ///< that grant's random writer id
+    std::uint64_t granted_ = 0;   ///< the log position of the last grant; the core uses it as the segment number
+    std::uint64_t writer_ = 0;    ///< the random number that identifies the writer of the last grant
     Bytes pieces_;                ///< the parts received so far of an incomplete round
     std::uint32_t next_part_ = 0;
     std::uint64_t committed_hash_ = 0;  ///< used only by the thread that calls commit()
-    WallTime own_us_ = 0;               ///< as in OutputFill
+    WallTime own_us_ = 0;               ///< the timestamp of the last round that this node committed
     std::optional<LoggedRound> own_;    ///< the round being appended, kept to avoid decoding it again
     LogLink link_;                      ///< the last valid entry up to `position_`
     /// When the log's identity was last verified. Unset if it must be verified again.

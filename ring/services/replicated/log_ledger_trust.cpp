@@ -1,10 +1,11 @@
-// Verifies that the log is still the one that this node has read. Its servers may have been restored from a snapshot,
-// and the log may have grown again since, so positions alone prove nothing (promise S7, docs/decisions/0034).
+// Verifies that the log still contains the entries that this node has read. Comparing positions is not enough, because
+// the servers may have been restored from a snapshot and then accepted new entries at the same positions (promise S7,
+// docs/decisions/0034).
 //
-// For example, node 0 has read up to position 40 and is paused. The log is rolled back to 30, and the other nodes fill
-// it up to 40 again. Node 0 wakes and appends a round, which gets position 41. That entry links to an entry 40 that the
-// other nodes have never seen, so they ignore it. Node 0 reads position 40 again, finds a different entry, and exits
-// without sending an ack.
+// For example, node 0 has read up to position 40 and is paused. The log is rolled back to position 30, and the other
+// nodes append ten new entries. Node 0 resumes and appends a round at position 41. That round links to the old entry
+// 40, so the other nodes ignore it. Node 0 reads position 40 again, finds a different entry, and exits without sending
+// an ack.
 #include <fmt/format.h>
 
 #include <utility>
@@ -19,7 +20,7 @@ constexpr std::chrono::milliseconds read_again_after{50};
 
 }  // namespace
 
-// The clock alone is not enough, because it stops while a virtual machine is suspended.
+// Check for a reconnect as well as for elapsed time, because the clock stops while a virtual machine is suspended.
 bool LogLedger::is_recent(const std::optional<PollStamp>& then) const {
     const auto now = stamp();
     return then && now.connection == then->connection && now.at < then->at + options_.sure_for;
@@ -43,7 +44,7 @@ Result<void> LogLedger::verify_log_identity(Lock& lock) {
             moved_.wait_for(lock, read_again_after, [&] { return !check(); });
         }
     }
-    // The other thread may still be diagnosing the cause.
+    // If another thread has detected that the log was replaced, wait until that thread has recorded the error.
     if (is_other_log_) moved_.wait(lock, [&] { return !check(); });
     sure_at_ = asked_at;
     return check();
@@ -54,16 +55,16 @@ void LogLedger::check_end(Lock& lock) {
     lock.unlock();
     const auto range = log_->range();
     const bool is_shorter = range && range->last < position;
-    // Another ledger's log does not accept our barriers.
+    // Check whether the log now belongs to a different ledger, because the barrier below could not be appended to it.
     const bool is_foreign = is_shorter && log_->ledger().value_or(start_.id) != start_.id;
     lock.lock();
     if (!is_shorter || !check()) return;
     if (is_foreign) return leave_other_log(lock);
-    append_barrier(lock);  // a partitioned server may be stale, so confirm with a barrier
+    append_barrier(lock);  // the range may come from a stale server, so append a barrier to find the real end
 }
 
-// The token may announce a round that the log loses before this node reads it. The replica then matches the log, but
-// the core's session state does not.
+// The core can learn about a round from the token before this node reads it from the log. If the log then loses that
+// round, the replica still matches the log, but the core's session table does not. This function detects that case.
 Result<void> LogLedger::check_contains(const Tip& known) {
     Lock lock{mutex_};
     ANEL_TRY(await_entry(lock, [&] { return replica_.end().round >= known.round; }));

@@ -14,7 +14,7 @@ constexpr std::chrono::milliseconds search_again_after{20};
 constexpr int read_tries = 3000;
 /// Retry for only a second if the entry is past the end, since the log was probably rolled back.
 constexpr int read_tries_after_end = 50;
-/// After this many consecutive entries, switch from single reads to a subscription.
+/// After fetching this many consecutive entries individually, switch to a subscription.
 constexpr std::uint64_t long_row = 16;
 
 }  // namespace

@@ -1,7 +1,7 @@
 // Searches a replicated log by reading single entries.
 //
-// Anchors are entries that record the latest round and its hash: grants, first parts and exact barriers.
-// For example, a replica has 7 rounds:
+// An anchor is an entry that records the number and hash of the last complete round. Grants, the first part of each
+// round, and barriers with the `exact` flag are anchors. For example, suppose that a replica ends at round 7:
 //
 //   position   40         41         42      43         44
 //              round 7    round 7  barrier   round 8    round 8
@@ -26,13 +26,13 @@ struct FoundEntry {
 };
 using MaybeFound = Result<std::optional<FoundEntry>>;
 
-/// Fails with `folder_unusable` if the entry was stored at a position that its append did not allow. The log is then
-/// permanently unusable. On the affected server, rounds acked after that entry appear invalid, so a node that resumed
-/// there would reuse their sequence numbers.
+/// Fails with `folder_unusable` if the entry was stored even though its expected-position condition was not met. The
+/// log is then permanently unusable. On the affected server, all later rounds appear invalid although they were acked.
+/// A node that resumed from that server would reuse their sequence numbers.
 [[nodiscard]] Result<void> check_placed(const ReplicatedLog::Entry& entry);
 
 /// Calls fail with `unreachable` if an entry cannot be read now, `ledger_damaged` if it cannot be decoded, or an error
-/// from check_placed(). An expired entry is assumed to match the links that refer to it.
+/// from check_placed(). A link to an entry that has expired from the log cannot be verified, so it is assumed valid.
 class LogSearch {
 public:
     enum class Node {
@@ -44,8 +44,8 @@ public:
     [[nodiscard]] Result<ReplicatedLog::Range> range();
     /// Whether the log matches what a node has read, meaning that `link` is the last valid entry up to `position`.
     [[nodiscard]] Result<bool> holds(const LogLink& link, std::uint64_t position);
-    /// Returns the last valid anchor in the range that satisfies `is_known`. The predicate must also hold for all
-    /// earlier anchors.
+    /// Returns the last valid anchor in the range that satisfies `is_known`. This is a binary search, so if `is_known`
+    /// is true for an anchor, it must be true for all earlier anchors.
     [[nodiscard]] MaybeFound last_anchor(ReplicatedLog::Range within,
                                          const std::function<bool(const LogEntry&)>& is_known);
     /// Returns the last part of the round that starts at this anchor, or nullopt if it is not found by position `last`.
@@ -53,12 +53,12 @@ public:
 
 private:
     using Wanted = std::function<Result<bool>(const FoundEntry&)>;
-    /// Returns nullopt if the entry has expired. No other entry is ever skipped.
-    /// @param read  the result of the first attempt
+    /// Decodes the entry at `position`, reading it again if necessary. Returns nullopt only if the entry has expired.
+    /// @param read  the result of the caller's attempt to read the entry
     [[nodiscard]] MaybeFound decode_at(std::uint64_t position, std::optional<ReplicatedLog::Entry> read);
     /// Returns the first entry in [position, end) that satisfies `wanted`.
     [[nodiscard]] MaybeFound find_entry(std::uint64_t position, std::uint64_t end, const Wanted& wanted);
-    /// Whether any entry between `link` and `end` links to it.
+    /// Whether any entry before position `end` has `link` as its predecessor.
     [[nodiscard]] Result<bool> is_continued(const LogLink& link, std::uint64_t end);
     /// Whether this entry is valid: its predecessor is in the log, and no earlier entry links to the same predecessor.
     [[nodiscard]] Result<bool> counts(const FoundEntry& found);

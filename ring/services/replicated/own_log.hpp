@@ -1,5 +1,5 @@
-// Opens the log that belongs to a node's folder. Only an empty folder or the first target of `anel migrate` may create
-// a log.
+// Opens the replicated log for a node's folder. A node may create a new log only if its folder is empty, or is the
+// first copy made by `anel migrate`.
 #pragma once
 
 #include "ring/services/replicated/engine.hpp"
@@ -9,7 +9,7 @@ namespace anel {
 
 /// Explains why a node's folder does not match the ledger on the servers.
 struct Mismatch {
-    std::string text;     ///< includes the hint
+    std::string text;     ///< the error message, including a suggested fix
     bool passes = false;  ///< the node should wait, because another node is about to create the log
     ErrorCode code = ErrorCode::folder_unusable;
 };

@@ -52,7 +52,7 @@ void ReaderHomes::run(const std::stop_token& stop) {
 
 ReadResult<std::unique_lock<std::mutex>> ReaderHomes::admit(const CommitCursor& request) {
     const auto& name = request.name;
-    if (!check_reader_name(name)) return {};  // the folder will reject the name
+    if (!check_reader_name(name)) return {};  // invalid names are rejected later, when the cursor is stored
     FileSystem files;
     if (ANEL_TRY(find_reader(files, folders_, name))) return {};
     std::unique_lock lock{mutex_};
@@ -69,7 +69,8 @@ Result<std::optional<NodeId>> ReaderHomes::update(const std::string& name, bool 
     FileSystem files;
     const auto readers = ANEL_TRY(list_readers(files, folders_));
     const auto identity = ANEL_TRY(identity_of(folders_.anel.get(), ledger_folder));
-    // `.anel` gets the same inode number on every new volume, so fall back to the node id if there is no birth time.
+    // The inode number alone is not unique, because `.anel` gets the same number on every new volume. Combine it with
+    // the creation time, or with the node id if the file system does not record creation times.
     const auto created = identity.created_ns != 0 ? identity.created_ns : self_.value;
     const ReaderHome own{fmt::format("{:x}.{:x}", identity.inode, created), self_};
     for (int attempt = 0; attempt < attempts_max; ++attempt) {
@@ -77,16 +78,16 @@ Result<std::optional<NodeId>> ReaderHomes::update(const std::string& name, bool 
         auto homes = parse_homes(seen.text);
         std::erase_if(homes, [&](const auto& one) { return one.second.folder == own.folder; });
         for (const auto& reader : readers) {
-            // A folder that was moved has a new identity. If a reader name exists on two nodes, the node that
-            // registered it first remains its home.
+            // Update entries that have our node id, because a folder's identity changes when it is moved. If a reader
+            // exists on two nodes, keep the entry of the node that registered it first.
             auto& home = homes.try_emplace(reader.name, own).first->second;
             if (home.node == self_) home = own;
         }
         const auto found = homes.find(name);
         const bool is_elsewhere = found != homes.end() && found->second.folder != own.folder;
         if (claims_it && !is_elsewhere) homes[name] = own;
-        // Before responding, write the list even if it is unchanged, because only a successful write proves that it was
-        // current.
+        // When looking up a reader, write the list back even if it is unchanged. Reads can be stale, and only a
+        // successful compare-and-set proves that we read the latest list.
         const auto text = homes_text(homes);
         if ((!name.empty() || text != seen.text) && !ANEL_TRY(list_.replace(seen.position, text))) continue;
         return is_elsewhere ? std::optional{found->second.node} : std::nullopt;

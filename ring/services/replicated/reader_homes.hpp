@@ -1,9 +1,9 @@
 // Tracks which machine's folder stores each named reader.
 //
 // A reader that connects through a single address, such as a Kubernetes Service, may get a different node each time.
-// That node would not know the reader's name, so the reader would start over and leave a second cursor that blocks
-// retention. To prevent this, the servers record each name's home folder. A node creates a name only if no other folder
-// is its home.
+// Only one node has the reader's cursor. On any other node, the reader would start over and create a second cursor,
+// which would block retention. To prevent this, the servers record which folder stores each reader (its "home"). A node
+// creates a named reader only if that reader has no home yet.
 #pragma once
 
 #include <condition_variable>
@@ -16,8 +16,8 @@
 
 namespace anel {
 
-/// Every few seconds, registers this folder as the home of its readers. This handles names that were created locally or
-/// by release 1.0, names that were removed, and a list that the servers have lost.
+/// Publishes this folder's named readers to the servers every few seconds. This adds readers that were created locally
+/// or by release 1.0, drops deleted readers, and rebuilds the list if the servers have lost it.
 class ReaderHomes {
 public:
     /// @param list, folders  must outlive this object
@@ -27,13 +27,14 @@ public:
     /// Checks that this folder may serve the request, and claims the name if the request will create it. For an unknown
     /// name, this queries the servers and may block for a few seconds. All errors are retryable, so the reader tries
     /// other nodes.
-    /// @return a lock to hold until the name is created, so that the periodic update does not drop the claim
+    /// @return a lock that the caller must hold until it has created the reader. Otherwise, the periodic update would
+    ///     unregister the name.
     [[nodiscard]] ReadResult<std::unique_lock<std::mutex>> admit(const CommitCursor& request);
 
 private:
     void run(const std::stop_token& stop);
-    /// @param name  an optional name that the folder lacks. It is claimed if `claims_it` is set and it has no other
-    ///     home
+    /// @param name  a reader to look up that is not in this folder, or an empty string
+    /// @param claims_it  whether to register `name` for this folder if no other folder stores that reader
     /// @return the node last known to store `name`, if it is stored elsewhere
     [[nodiscard]] Result<std::optional<NodeId>> update(const std::string& name, bool claims_it);
 

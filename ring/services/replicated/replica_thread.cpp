@@ -3,13 +3,13 @@
 namespace anel {
 namespace {
 
-/// How often the replica is synced. It may share its disk with an engine server, which syncs every append.
+/// How often the replica is synced. Syncing more often would slow down a NATS server that uses the same disk.
 constexpr std::chrono::milliseconds sync_every{100};
-/// Sync immediately once this much is pending. This is a good time, because the engine server does not use the disk
-/// during the token's next lap.
+/// Sync immediately once this many bytes are unsynced. Right after a large round, the NATS server leaves the disk idle
+/// while the token collects the next round.
 constexpr std::uint64_t sync_from_bytes = 1024 * 1024;
-/// How long the thread sleeps when idle, which is also the maximum delay for readers. Waking it for every small round
-/// would slow down acks.
+/// After emptying the queue, the thread sleeps for this long, so readers may see a round slightly later. Waking the
+/// thread for every small round would slow down acks.
 constexpr std::chrono::milliseconds rest{1};
 
 }  // namespace

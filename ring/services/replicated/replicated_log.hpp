@@ -18,8 +18,8 @@ public:
     struct Entry {
         std::uint64_t position = 0;
         Blob bytes;
-        /// The append required a different position, so the server should have rejected it. The engine's replicas
-        /// diverge from this entry on.
+        /// Whether the server stored this entry even though its expected-position condition was not met. If so, the
+        /// servers' replicas differ from this entry onward.
         bool misplaced = false;
     };
     /// The entries that can still be read; `last` is below `first` if there are none.
@@ -35,7 +35,8 @@ public:
 
     /// The engine's current entry size limit. Operators can change it at any time.
     [[nodiscard]] virtual std::size_t entry_bytes_max() const = 0;
-    /// The number of connections opened so far. Restoring the servers always forces a new connection.
+    /// The number of connections opened so far. If it has not changed, the servers cannot have been restored from a
+    /// snapshot, because a restore always breaks the connection.
     [[nodiscard]] virtual std::uint64_t connections() const = 0;
     /// Starts an append that succeeds only if the log ends at `position`. Entries arrive in call order, but are checked
     /// independently, so one may be accepted even though the previous one was rejected.
@@ -45,8 +46,8 @@ public:
     /// For example, nodes 0 and 1 both append after position 7. Node 1 loses the race, so its call returns 0. Node 0's
     /// call also returns 0 if the ack is lost. Node 0 then retries until it has read position 8, which shows whose
     /// entry was stored.
-    /// @return the number of leading appends that succeeded. The others may already be stored, be stored later, or be
-    ///     lost.
+    /// @return the number of appends that were confirmed before the first failure or timeout. The outcome of the
+    ///     remaining appends is unknown, and they may still be stored later.
     [[nodiscard]] virtual std::size_t finish_appends() = 0;
     /// Appends the entry unconditionally. Returns its position, or nullopt if the outcome is unknown.
     [[nodiscard]] virtual std::optional<std::uint64_t> append(const Blob& entry) = 0;

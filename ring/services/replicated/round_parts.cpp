@@ -10,7 +10,7 @@
 namespace anel {
 namespace {
 
-/// An engine usually limits its entries to 1 MiB.
+/// Chosen to fit within NATS's default message size limit of 1 MiB.
 constexpr std::size_t piece_bytes_max = 960 * 1024;
 /// The first piece must contain the whole record header.
 constexpr std::size_t piece_bytes_min = 1024;
@@ -20,8 +20,8 @@ constexpr std::size_t field_bytes_max = 256;
 /// Smaller pieces are not worth compressing, because they already fit in one disk block.
 constexpr std::size_t compress_from = 4096;
 
-/// The engine sends and writes each byte about ten times, so compression pays off. Returns nullopt if the piece would
-/// barely shrink.
+/// Compression pays off because replication copies each byte about ten times, counting network and disk writes. Returns
+/// nullopt if compression would save too little space.
 std::optional<Bytes> compress(BytesView piece) {
     if (piece.size() < compress_from) return std::nullopt;
     constexpr int quickest_level = 1;

@@ -1,7 +1,7 @@
 // Splits a round into log entries, and reassembles it.
 //
-// For example, a record of 2 MB is split into three pieces. Each is compressed separately, so the engine can work on
-// the first while the holder compresses the second.
+// For example, a 2 MB record is split into three pieces. Each is compressed separately, so the servers can store the
+// first piece while this node compresses the second.
 #pragma once
 
 #include "ring/ledger/journal/record.hpp"
@@ -9,7 +9,7 @@
 
 namespace anel {
 
-/// A whole round of the log.
+/// A complete round, before it is split or after it is reassembled.
 struct LoggedRound {
     RecordHeader header;
     RoundRecord record;
@@ -20,13 +20,14 @@ struct LoggedRound {
 class RoundParts {
 public:
     /// @param round  the round after `before`; this constructor fills in its header
-    /// @param part  supplies the epoch and its grant
+    /// @param part  a template for the entries, with the epoch and the position of its grant filled in
     /// @param entry_bytes_max  see ReplicatedLog::entry_bytes_max()
     RoundParts(LoggedRound& round, const Position& before, const LogEntry& part, std::size_t entry_bytes_max);
-    /// Returns false if this limit requires smaller pieces.
+    /// Whether the existing pieces are small enough for this entry size limit.
     [[nodiscard]] bool fits(std::size_t entry_bytes_max) const;
     [[nodiscard]] std::size_t count() const { return entries_.size(); }
-    /// Builds a new entry for each append attempt, but compresses each piece only once. `number` is zero-based.
+    /// Returns the log entry for piece `number` (zero-based). Each call builds a new entry, but reuses the compressed
+    /// data from earlier calls.
     [[nodiscard]] const Blob& entry(std::size_t number, const LogLink& after);
 
 private:

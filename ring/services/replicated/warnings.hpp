@@ -17,8 +17,8 @@ namespace anel {
 class Warnings {
 public:
     using Clock = std::chrono::steady_clock;
-    /// How long a reported warning lasts. Rejected requests are retried much sooner, so an ongoing problem keeps its
-    /// warning active.
+    /// How long a warning from report() stays active. Rejected requests are retried more often than this, so the
+    /// warning does not expire while the problem persists.
     static constexpr std::chrono::seconds lasts_for{5};
 
     using Say = std::function<void(const std::string&)>;

@@ -25,7 +25,7 @@ namespace {
 
 tl::unexpected<Error> cancelled(const char* why) { return failure(ErrorCode::cancelled, why); }
 
-/// After a failure, wait for this multiple of the attempt's duration, and at least `backoff_min`.
+/// After a failure, wait this many times as long as the failed attempt took, but at least `backoff_min`.
 constexpr int backoff_factor = 50;
 constexpr std::chrono::seconds backoff_min{2};
 
@@ -67,8 +67,8 @@ private:
         plain_ = ANEL_TRY(std::move(found));
         const int fd = plain_.get();
         if (!plain_.valid()) return cancelled("the file was removed");
-        // A reader's lock must not block compression. Several nodes may then compress the file, but their archives are
-        // equivalent.
+        // If we cannot get the lock only because a reader holds a shared lock, continue without it. Several nodes may
+        // then compress the same file, which is harmless because they produce equivalent archives.
         if (lock_range(fd, LockKind::exclusive, compression_byte) != Lock::taken &&
             is_write_locked(fd, compression_byte)) {
             return cancelled("another process is compressing the file");
@@ -80,12 +80,13 @@ private:
     Result<void> check_other_archive() {
         const auto other = ANEL_TRY(open_existing(files_, data_, archive_name_, O_RDONLY | O_NONBLOCK));
         if (!other.valid()) return {};
-        // `unzstd --rm` is about to delete the archive, so we must keep the file that it extracted.
+        // If the plain file is newer than the archive, someone has extracted it. Keep the plain file, because `unzstd
+        // --rm` may be about to delete the archive.
         const auto plain_created = ANEL_TRY(identity_of(plain_.get(), plain_name_)).created_ns;
         if (plain_created > ANEL_TRY(identity_of(other.get(), archive_name_)).created_ns)
             return cancelled("the file was unpacked from its archive");
-        // Another `zstd` process may be writing this file. Do not replace it, because if that process is interrupted,
-        // it deletes whichever file has this name.
+        // If the existing archive is incomplete, `zstd` may still be writing it. Do not replace it, because `zstd`
+        // deletes its output path when interrupted, which would delete our archive.
         auto reader = ANEL_TRY(ArchiveReader::open(other.get(), archive_name_, bytes_));
         if (ANEL_TRY(reader.is_complete(other.get()))) return {};
         return modified_externally(fmt::format("{} is in the way, and is not complete", path_of(archive_name_)),
@@ -144,8 +145,9 @@ private:
         return walk_index(index, file_, end_, gaps_, {compare, no_sum});
     }
 
-    /// The temporary name keeps a deleted file from reappearing. If this process freezes before the rename and
-    /// retention deletes the plain file, retention also deletes the temporary name, so the rename fails.
+    /// Links the archive under a temporary name, and then renames it. Using two steps keeps deleted output from
+    /// reappearing. If retention deletes the plain file while this process is paused, it also deletes the temporary
+    /// archive, so the rename fails.
     Result<void> name_archive() {
         const auto hidden = temporary_archive_name(file_.number);
         files_.unlink(data_, hidden.c_str());  // may be left over from a crash
@@ -182,7 +184,8 @@ private:
     /// Checks that the compression should continue.
     Result<void> check_wanted() {
         if (!go_on_()) return cancelled("the caller is stopping");
-        return check_named(plain_.get(), plain_name_);  // a deleted file uses space while it is open
+        // Stop if the file was deleted, because keeping it open wastes disk space.
+        return check_named(plain_.get(), plain_name_);
     }
 
     Result<void> check_named(int fd, const std::string& name) const {
@@ -250,7 +253,7 @@ Result<CompressReport> compress_rotated(FileSystem& files, const std::filesystem
         const auto done = Compression{files, ledger, number, go_on}.run(waits_for_others);
         if (done) report.archived.push_back(number);
         if (done || done.error().code == ErrorCode::cancelled) continue;
-        // The file and its checksums were deleted.
+        // Ignore the error if the file was deleted while we were compressing it.
         if (!status_at(folders.data.get(), rotated_name(number).c_str())) continue;
         const auto now = env().now();
         backoff[number] = now + std::max<Env::Time::duration>(backoff_min, (now - begun) * backoff_factor);

@@ -17,13 +17,13 @@ using Backoff = std::map<std::uint64_t, Env::Time>;
 struct CompressReport {
     std::vector<std::uint64_t> archived;    ///< file numbers
     std::map<std::uint64_t, Error> failed;  ///< files that remain uncompressed, with the reason
-    bool has_plain_files = false;           ///< uncompressed files were found, so a later call may have work
+    bool has_plain_files = false;           ///< whether any uncompressed files were found
 };
 
-/// Compresses each rotated file that a checkpoint covers, meaning that the journal no longer contains its text. Starts
-/// with the newest file, which will be retained longest, and skips files that another process is compressing. Fails if
+/// Compresses the rotated files whose rounds have all been checkpointed and are no longer in the journal. Starts with
+/// the newest file, because it will be retained longest, and skips files that another process is compressing. Fails if
 /// the folder or ledger cannot be opened.
-/// @param backoff  state to keep between calls, so that a file that keeps failing wastes little time
+/// @param backoff  the retry times of files that have failed. Pass the same map to every call.
 /// @param go_on  called every few milliseconds; return false to cancel and leave the file unchanged
 [[nodiscard]] Result<CompressReport> compress_rotated(
     FileSystem& files, const std::filesystem::path& folder, Backoff& backoff,

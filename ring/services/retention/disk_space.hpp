@@ -17,7 +17,7 @@ struct DiskSpace {
     /// The threshold for the low-space warning: 10% of the disk, up to 1 GiB.
     [[nodiscard]] std::uint64_t reserve() const { return std::min(size / 10, std::uint64_t{1} << 30U); }
     [[nodiscard]] bool is_low() const { return available < reserve(); }
-    /// Whether the output may exceed its limit while files wait to be compressed.
+    /// Whether there is enough free space to let the output exceed its limit until pending files are compressed.
     [[nodiscard]] bool has_room() const { return available >= 3 * reserve(); }
 };
 

@@ -1,5 +1,4 @@
-// Checks that require reading the folder's messages: whether a signer has stalled, and whether reported damage is still
-// present.
+// Detects stalled signers, and checks whether messages that were reported as damaged are still unreadable.
 #pragma once
 
 #include <filesystem>

@@ -11,11 +11,12 @@ namespace anel {
 
 inline constexpr std::uint64_t free_step_bytes = 4 << 20;
 
-/// The last close of a deleted file frees all of its blocks at once, so this first waits for other processes to close
-/// it. Nodes do so within a second. A file that is still open elsewhere, or has another hard link, is left untouched.
-/// The unlink must already be durable.
+/// Truncates a deleted file in small steps. This first waits for other processes to close the file, because if one of
+/// them were the last to close it, all blocks would be freed at once. Nodes close deleted files within a second. A file
+/// that stays open elsewhere, or has another hard link, is not truncated. The unlink must already be durable.
 /// @param pause  sleeps for about 10 ms; returns false to free the rest at once
-/// @param waits  set to false after a wait times out, so that a reader with many files open delays the caller only once
+/// @param waits  whether to wait for other processes. It is set to false after a timeout, so that the caller does not
+///     wait again for each remaining file.
 /// @return false if `pause` returned false
 inline bool free_in_steps(FileSystem& files, Descriptor file, const std::function<bool()>& pause, bool& waits) {
     constexpr int pauses_for_others = 120;

@@ -58,8 +58,8 @@ public:
             const bool is_ready = is_due(number) && is_checkpointed && !report_.slowest;
             const bool is_spared = is_ready && ANEL_TRY(must_spare(number, file));
             if (is_ready && !is_spared && !options_.dry_run && !is_backup_) {
-                // List the readers again, with a sync. A reader may have just been created, and a power loss could roll
-                // an unsynced cursor back into this file.
+                // Sync the readers' cursors and check them again. A reader may have just been created. Also, a power
+                // loss could undo an unsynced cursor update, and the reader would then need this file again.
                 report_.slowest = slowest_before(ANEL_TRY(list_durable_readers(files_, folders_)), next.base_sequence);
                 // Removing many files takes a while, and the operator may raise a limit meanwhile.
                 must_stop_ = must_stop_ || ANEL_TRY(read_settings(files_, folders_)) != stored_;
@@ -91,7 +91,7 @@ public:
             due.unnumbered_bytes += std::min(unnumbered_bytes_, text_end) - std::min(unnumbered_bytes_, file.base);
         };
         const auto rotated = ANEL_TRY(measure());
-        // The index is written only at checkpoints, so estimate its final size for output.txt.
+        // The index of output.txt is updated only at checkpoints, so estimate its size with all rounds included.
         const auto& newest = manifest_.back();
         const auto rounds = last_round.value - std::min(last_round.value, newest.base_round);
         const auto index = in_blocks(rounds * sizeof(IndexEntry));
@@ -129,8 +129,8 @@ private:
         }
         const auto& begin = manifest_.file(number);
         const auto& next = manifest_.after(number);
-        // A file within the configured rotation size is not oversized. This does not apply to a replica, whose rotation
-        // size may derive from another machine's limit.
+        // A file that is no larger than the configured rotation size is not oversized. Replicas are an exception,
+        // because their rotation size may be based on another machine's retention limit.
         const bool is_as_chosen = next.base - begin.base <= stored_.rotation_in_force().bytes;
         if (is_as_chosen && !ANEL_TRY(has_marker(folders_, Marker::replica))) return false;
         // Rounds are never split, so a file with a single round can exceed any rotation size.
@@ -181,20 +181,20 @@ private:
         }
         const auto text = bytes_of_file(output_name).value_or(0);
         report_.retained_bytes += text + bytes_of_file(index_name(newest)).value_or(0);
-        // A new limit implies a smaller rotation size. Once the nodes apply it, output.txt will be rotated and
-        // compressed.
+        // Setting a retention limit can reduce the rotation size. If output.txt exceeds the new size, it will be
+        // rotated and compressed once the nodes apply the setting, so count it as awaiting compression.
         const bool is_overdue = stored_.rotation.bytes != 0 && text > in_blocks(stored_.rotation.bytes);
         if (is_overdue && stored_.compress != Compress::off) compressible_ += text;
         return rotated;
     }
 
-    /// Deletes the text durably before the index. Readers open the index first, so any reader that finds the text also
-    /// has its index. Returns false if the text was already deleted.
+    /// Deletes an output file, syncs the folder, and then deletes the file's index. Readers open the index first, so
+    /// they never see an output file without its index. Returns false if the output file was already deleted.
     Result<bool> remove(std::uint64_t number) {
         const int data = folders_.data.get();
         std::vector<Descriptor> removed;
-        // Delete the plain file, the temporary archive and the archive in that order, so that a paused compressor has
-        // nothing left to rename.
+        // The order matters. Deleting the archive last ensures that a concurrent compression cannot recreate it by
+        // renaming the temporary archive.
         for (const auto& name : {rotated_name(number), temporary_archive_name(number), archive_name(number)}) {
             auto file = open_to_free(name);
             if (files_.unlink(data, name.c_str()) == 0) removed.push_back(std::move(file));

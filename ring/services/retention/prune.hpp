@@ -20,8 +20,9 @@ struct PruneOptions {
     RetentionLimits limits{};  ///< if neither limit is set, the ledger's limits apply
     WallTime now_us = 0;       ///< the wall-clock time, needed only for `days`
     bool dry_run = false;
-    /// If set, large files are freed gradually, because freeing blocks stalls all syncs on the disk. It is called
-    /// between steps and should sleep for about 10 ms. Return false to free the rest at once and stop pruning.
+    /// If this callback is set, large files are freed in small steps, because freeing blocks stalls all syncs on the
+    /// disk. The callback runs between steps and should sleep for about 10 ms. If it returns false, the rest of the
+    /// file is freed at once and pruning stops.
     std::function<bool()> pause{};
     std::set<std::uint64_t> not_compressible{};  ///< files that are not expected to be compressed
 };
@@ -38,9 +39,9 @@ struct PruneReport {
     enum class Obstacle {
         none,
         reader,       ///< `slowest` has not read the next file to delete
-        checkpoint,   ///< no checkpoint covers the next file to delete
+        checkpoint,   ///< the next file cannot be deleted until a newer checkpoint is written
         compression,  ///< the files may fit once they are compressed
-        oversized,    ///< the next file to delete also contains messages within the limit; see prune()
+        oversized,    ///< the next file is very large and also contains recent messages; see prune()
         not_rotated,  ///< output.txt alone is too large
     };
     std::vector<PrunedFile> removed;  ///< the files deleted by this call, oldest first
@@ -58,22 +59,23 @@ struct PruneReport {
     [[nodiscard]] std::string oversized_text(std::uint64_t limit) const;
 };
 
-/// Deletes the oldest rotated files and their indexes while a limit is exceeded. A file is deleted only once a
-/// checkpoint covers it and every named reader has read it. Even after a power loss, no named reader's cursor points
-/// into a deleted file. A file awaiting compression counts as empty while the disk has room.
+/// Deletes the oldest rotated files and their indexes until the output is within its limits. A file is deleted only if
+/// it is older than the latest checkpoint and every named reader has read it. Cursors are synced first, so a power loss
+/// cannot move a reader back into a deleted file. As long as the disk has enough free space, files that are waiting to
+/// be compressed do not count toward the size limit.
 ///
-/// A file is oversized if it takes more than half of the ledger's limit because it was written before that limit
-/// reduced the rotation size. It is kept until the newer files alone exceed the limit, unless the operator has allowed
-/// its removal or passes limits in `options`. For example, with a limit of 1 GiB a file of 3 GiB is kept until another
-/// 1 GiB has been written.
+/// A file that was written before the size limit was set can be very large, and deleting it would also delete recent
+/// messages. If such a file is larger than half the limit, we call it oversized, and keep it until the newer files
+/// alone exceed the limit. For example, with a limit of 1 GiB, a 3 GiB file is kept until another 1 GiB has been
+/// written. To override this rule, call allow_removal() or pass explicit limits in `options`.
 ///
-/// Fails as open_to_read() and read_settings() do, or with `io_failed` or `sync_failed`.
+/// Returns any error from open_to_read() or read_settings(). Can also fail with `io_failed` or `sync_failed`.
 [[nodiscard]] Result<PruneReport> prune(FileSystem& files, const std::filesystem::path& folder,
                                         const PruneOptions& options);
 
 struct DueText {
     std::uint64_t messages = 0;
-    std::uint64_t unnumbered_bytes = 0;  ///< the size of adopted text, which has no sequences
+    std::uint64_t unnumbered_bytes = 0;  ///< the size of text that predates the ledger and has no sequence numbers
     std::uint64_t last_file = 0;         ///< the number of the newest file to delete, or 0
     [[nodiscard]] bool any() const { return messages + unnumbered_bytes > 0; }
 };
@@ -83,16 +85,17 @@ struct DueText {
 [[nodiscard]] Result<DueText> count_due(FileSystem& files, const std::filesystem::path& folder, RetentionLimits limits,
                                         WallTime now_us);
 
-/// Durably records that this size limit may delete this file even if it is oversized. This is needed only for the
-/// newest file being deleted. Each older file is already followed by more data than the limit allows. The caller must
-/// hold lock_settings().
+/// Durably records that prune() may delete `file` to enforce `limit`, even if the file is oversized. Call this only for
+/// the newest file to be deleted. Older files need no permission, because the files after them already exceed the
+/// limit. The caller must hold lock_settings().
 [[nodiscard]] Result<void> allow_removal(FileSystem& files, const Folders& folders, std::uint64_t file,
                                          std::uint64_t limit);
 
-/// Counts the leading files that were rotated at least `days` ago. A clock may be wrong by years, so we cannot simply
-/// subtract timestamps. Instead, we add up the intervals along a path from the file's end time, through the start times
-/// of later files, to now. Each interval must be positive and is capped at one day. The age is the largest such sum.
-/// One wrong clock therefore adds at most one day, no matter how many files carry its timestamps.
+/// Returns the number of files that were rotated at least `days` days ago. A node's clock may be wrong by years, so we
+/// cannot simply subtract timestamps. Instead, we step forward from the time when the file was rotated to the current
+/// time, using the start times of later files as intermediate points. Each step counts as at most one day. The file's
+/// age is the largest total that any such path gives. A wrong clock therefore adds at most one day to the age, no
+/// matter how many files it has timestamped.
 ///
 /// For example, file 1 ends on Monday, and new files start on Tuesday and Wednesday. A node whose clock is a year ahead
 /// also starts a file each day. The path is Monday, Tuesday, Wednesday, and Wednesday next year, so the age is 3 days.

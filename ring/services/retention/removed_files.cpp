@@ -9,8 +9,8 @@ namespace anel {
 
 int RemovedFiles::unlink(int folder, const char* name) {
     const auto status = rotated_number(name) ? status_at(folder, name) : std::nullopt;
-    // The kernel removes the watch when it frees the file. Skip files with another hard link, which are kept on
-    // purpose.
+    // Watch the file to find out when the kernel frees its space. Skip files with another hard link, because someone is
+    // keeping them on purpose.
     int watch = -1;
     if (status && status->names == 1) {
         if (!watch_) watch_.emplace();

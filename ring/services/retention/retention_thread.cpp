@@ -23,7 +23,7 @@ constexpr auto rest_max = 1000ms;
 /// An upper bound on what a ring can write within `rest_max`.
 constexpr std::uint64_t written_per_rest_max = std::uint64_t{2} << 30U;
 constexpr auto check_every = 5s;
-/// Nodes close a removed file within a second.
+/// A grace period before we warn about deleted files that are still open. Nodes close such files within a second.
 constexpr auto closed_within = 5s;
 constexpr std::string_view held_back = "retention is held back: ";
 /// Use a low priority, but not so low that a busy machine never frees disk space.
@@ -117,7 +117,8 @@ Result<void> RetentionThread::inspect(Seen& seen) {
     std::ranges::move(checks_.warnings(seen.readers), std::back_inserter(seen.warnings));
     if (compresses && !compress_error_.empty()) seen.warnings.push_back(compress_error_);
     if (!not_compressed_.empty()) seen.warnings.push_back(not_compressed_.begin()->second);
-    // Allow for one open file, which is normal for a reader. A file is about one eighth of the size limit.
+    // It is normal for a reader to keep one deleted file open, and a file is about one eighth of the size limit. Warn
+    // only if much more space than that is in use.
     const auto held = files_.bytes_held(Clock::now() - closed_within);
     if (settings_.retention.bytes != 0 && held > settings_.retention.bytes / 2) {
         seen.warnings.push_back(fmt::format(
@@ -134,7 +135,7 @@ Result<void> RetentionThread::inspect(Seen& seen) {
 }
 
 Result<PruneReport> RetentionThread::scan(Seen& seen, const std::stop_token& stop) {
-    // Scan even without limits, because a reader may block `anel prune`.
+    // Scan even if no retention limit is set, so that we can report a reader that would block `anel prune`.
     if (!settings_.retention.any() && seen.readers.empty()) return PruneReport{};
     const auto now = std::chrono::floor<std::chrono::microseconds>(std::chrono::system_clock::now().time_since_epoch());
     PruneOptions options{.now_us = now.count(), .pause = [&] { return rest(10ms, stop); }};
@@ -160,7 +161,7 @@ Result<PruneReport> RetentionThread::scan(Seen& seen, const std::stop_token& sto
 
 RetentionThread::PruneInputs RetentionThread::prune_inputs(const Seen& seen, const PruneOptions& options) {
     PruneInputs inputs{times_, settings_, options.not_compressible, seen.disk.has_room(), old_files_at(options.now_us)};
-    // Sizes are counted in whole blocks, so a single byte may add this much.
+    // File sizes are rounded up to whole blocks, so writing a single byte can increase the total by a block.
     constexpr std::uint64_t block_bytes = 4096;
     if (is_near_limit(block_bytes)) inputs.output_bytes = output_.bytes;
     const auto slowest = std::ranges::min_element(seen.readers, {}, &ReaderName::committed_to);
@@ -221,7 +222,7 @@ void RetentionThread::make_archives(const std::stop_token& stop) {
     compress_error_ = report ? "" : "cannot compress files: " + report.error().message();
     if (!report) return;
     for (const auto& [file, error] : report->failed) {
-        // The oldest failing file is already logged as part of the status.
+        // Skip the oldest file's error, because publish() logs it with the other status warnings.
         const bool is_new = std::exchange(not_compressed_[file], error.message()) != error.message();
         if (is_new && file != not_compressed_.begin()->first) log_warning("{}", error.message());
     }

@@ -44,7 +44,7 @@ public:
 
     // These functions are thread-safe.
     [[nodiscard]] Seen seen() const;
-    /// Reports a message that a reader could not read. A warning is shown until it becomes readable.
+    /// Reports that a message could not be read. The node shows a warning until the message is readable again.
     void check_again(Sequence damaged) { damaged_ = damaged.value; }
 
 private:
@@ -58,9 +58,10 @@ private:
         std::set<std::uint64_t> not_compressible;
         bool has_room = false;
         std::uint64_t old_files = 0;
-        std::uint64_t output_bytes = 0;  ///< 0 if output.txt cannot have exceeded the limit
+        /// The size of output.txt, or 0 while the output is safely below the size limit.
+        std::uint64_t output_bytes = 0;
         std::uint64_t slowest_file = 0;  ///< the rotated file that the slowest reader is reading, or 0
-        std::string slowest{};           ///< that reader's name
+        std::string slowest{};           ///< the name of the slowest reader
         friend bool operator==(const PruneInputs&, const PruneInputs&) = default;
     };
 
@@ -78,9 +79,9 @@ private:
     [[nodiscard]] Result<void> inspect(Seen& seen);
     [[nodiscard]] Result<PruneReport> scan(Seen& seen, const std::stop_token& stop);
     [[nodiscard]] PruneInputs prune_inputs(const Seen& seen, const PruneOptions& options);
-    /// Whether output.txt would exceed the size limit if it grew by this much.
+    /// Whether the total output would exceed the retention limit if output.txt grew by `bytes`.
     [[nodiscard]] bool is_near_limit(std::uint64_t bytes) const;
-    /// Caches count_old_files() for `manifest_`, which is too slow to call every second.
+    /// Returns count_old_files() for `manifest_`. The result is cached, because it is too slow to compute every second.
     [[nodiscard]] std::uint64_t old_files_at(WallTime now_us);
     /// Logs new warnings, and publishes the results to other threads.
     void publish(Seen seen);
@@ -93,10 +94,10 @@ private:
 
     std::filesystem::path folder_;
     CheckSettings check_settings_;
-    OutputSettings settings_;  ///< as of the last scan, or the defaults if they were unreadable
+    OutputSettings settings_;  ///< the settings from the last scan, or the defaults if they could not be read
     FolderChecks checks_;
     Clock::time_point check_at_{};
-    std::atomic<std::uint64_t> damaged_ = 0;  ///< set by check_again(); otherwise 0
+    std::atomic<std::uint64_t> damaged_ = 0;  ///< the sequence number passed to check_again(), or 0
     Backoff backoff_;
     Clock::time_point compress_at_{};
     Clock::time_point index_at_{};
@@ -104,15 +105,15 @@ private:
     std::string compress_error_;                           ///< set if the last compression run failed entirely
     RemovedFiles files_;
     WordIndexer indexer_{files_, folder_};
-    FolderTimes times_;  ///< as of the last inspection
+    FolderTimes times_;  ///< updated by inspect()
     ChangeGate<FolderTimes> compress_gate_;
     ChangeGate<FolderTimes> index_gate_;
     ChangeGate<PruneInputs> prune_gate_;
     OldFiles old_files_;
     PruneReport pruned_;               ///< the result of the last prune()
-    Manifest manifest_;                ///< as of the last prune()
+    Manifest manifest_;                ///< read after each call to prune()
     std::uint64_t pruned_output_ = 0;  ///< the size of output.txt at the last prune()
-    FileStatus output_;                ///< output.txt at the last scan
+    FileStatus output_;                ///< the status of output.txt at the last scan
     Clock::time_point poll_at_{};
     Clock::duration poll_after_{};
     Clock::time_point log_held_at_{};

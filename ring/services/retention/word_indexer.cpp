@@ -55,7 +55,8 @@ Result<bool> WordIndexer::index_all(const std::function<bool()>& go_on) {
     for (const auto file : archives) {
         const auto version = version_of(file);
         if (done_[file] == version) continue;
-        // Retry only after the folder changes, so that a file that keeps failing costs an idle node nothing.
+        // Skip a file that failed recently. Leave `is_done` set, so that an idle node does not keep rescanning the
+        // folder just to retry this file.
         if (const auto failed = failed_.find(file); failed != failed_.end() && env().now() < failed->second.retry_at)
             continue;
         if (!go_on()) return false;
@@ -77,7 +78,8 @@ ReadResult<bool> WordIndexer::index_one(FolderReader& reader, std::uint64_t file
     if (output.end_of(file) - output.manifest().file(file).base > indexed_text_bytes_max) return true;
     if (WordIndex::load(reader, file)) return true;
 
-    // The lock only avoids duplicate work. We lock the round index because the archive may be read-only.
+    // The lock only keeps several nodes from building the same index. Lock the archive's round index file instead of
+    // the archive itself, because an exclusive lock needs write access and the archive may be read-only.
     const auto folders = [&]() -> const Folders& { return reader.folders(); };  // a read may reopen the folders
     const Descriptor lock{open_at(folders().data.get(), index_name(file).c_str(), O_RDWR | O_NOFOLLOW | O_CLOEXEC)};
     if (lock.valid() && lock_range(lock.get(), LockKind::exclusive, compression_byte) != Lock::taken &&

@@ -18,7 +18,7 @@ public:
 
     /// Builds missing or unusable indexes, newest first. Each failure is logged once per file.
     /// @param go_on  called every few milliseconds; return false to cancel
-    /// @return false if work remains, in which case call again even if the folder is unchanged
+    /// @return false if work remains. The caller should then call run() again, even if the folder has not changed.
     [[nodiscard]] bool run(const std::function<bool()>& go_on);
 
 private:
@@ -36,7 +36,8 @@ private:
 
     FileSystem& files_;
     std::filesystem::path folder_;
-    std::map<std::uint64_t, Version> done_;    ///< keyed by file number, so that each index is read only once
+    /// The versions already checked, by file number, to avoid reading an index twice.
+    std::map<std::uint64_t, Version> done_;
     std::map<std::uint64_t, Failure> failed_;  ///< keyed by file number; 0 stands for the whole folder
 };
 

@@ -11,9 +11,9 @@
 
 namespace anel::signing {
 
-// The path begins with the last full subtree of the old tree, and continues with that subtree's siblings. For example,
-// from 6 leaves to 13 it contains the hashes of leaves 4 to 5, 6 to 7, 0 to 3, and 8 to 12. If the old tree is one full
-// subtree, its root is left out.
+// The path begins with the last full subtree of the old tree, and continues with the siblings on the way to the root.
+// For example, if the tree grew from 6 to 13 leaves, the path contains the hashes of leaves 4-5, 6-7, 0-3 and 8-12. If
+// the old size is a power of two, the first hash is omitted, because it equals the old root.
 
 bool ConsistencyProof::holds_for(const Head& old) const {
     if (old.origin != head.origin || old.size != old_size || old_size > head.size) return false;
@@ -27,7 +27,7 @@ bool ConsistencyProof::holds_for(const Head& old) const {
     const int height = std::countr_zero(old_size);
     const std::uint64_t index = (old_size - 1) >> height;
     if (root_by_path(subtree, index, ((head.size - 1) >> height) + 1, siblings) != head.root) return false;
-    // The siblings on the left make up the rest of the old tree.
+    // Recompute the old root from the left siblings only, since the right siblings contain only new leaves.
     Hash old_root = subtree;
     auto sibling = siblings.begin();
     for (auto at = index, last = (head.size - 1) >> height; at > 0; at /= 2, last /= 2) {
@@ -44,7 +44,8 @@ std::string ConsistencyProof::text() const {
 ConsistencyProof consistency_before(const Proof& first_new) {
     const std::uint64_t old_size = first_new.index;
     ANEL_ASSERT(old_size > 0);
-    // Up to the height of the old tree's last subtree, the new leaf has only siblings on its right.
+    // Compute the right sibling of the old tree's last subtree. That sibling starts at the first new leaf, so we get
+    // its hash by combining the leaf with the first hashes in its audit path.
     Hash right = leaf_hash(first_new.leaf);
     auto sibling = first_new.path.begin();
     for (std::uint64_t width = 1; old_size % (2 * width) == 0; width *= 2) {

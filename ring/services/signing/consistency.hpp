@@ -1,5 +1,5 @@
-// A proof that a head extends an older head (RFC 6962, section 2.1.2). Its text format is the request that asks a
-// witness to cosign the newer head (c2sp.org/tlog-witness).
+// A proof that a head extends an older head (RFC 6962, section 2.1.2). The proof is serialized as a
+// c2sp.org/tlog-witness request, so it can be sent to a witness to have the newer head cosigned.
 #pragma once
 
 #include <string>
@@ -20,7 +20,8 @@ struct ConsistencyProof {
     [[nodiscard]] std::string text() const;
 };
 
-/// @param first_new  the inclusion proof of the first message after the older tree, which must not be empty
+/// @param first_new  the inclusion proof for the first message that is not in the older tree. The older tree must not
+///     be empty.
 [[nodiscard]] ConsistencyProof consistency_before(const Proof& first_new);
 
 /// Parses and verifies a proof. Fails with `malformed` if the text is not a proof, its signature is invalid, or it does

@@ -10,7 +10,7 @@
 namespace anel::signing {
 namespace {
 
-/// Small enough that adding two such numbers cannot overflow.
+/// The limit for a head's size and first sequence number, chosen so that their sum cannot overflow.
 constexpr std::uint64_t head_number_max = std::uint64_t{1} << 62U;
 
 std::string head_text(const Head& head) {

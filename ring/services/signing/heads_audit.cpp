@@ -54,7 +54,8 @@ void compare_heads(const std::vector<HeadFile>& found, HeadsReport& report) {
 Result<std::vector<HeadFile>> read_heads(const std::filesystem::path& heads, const PublicKey& key,
                                          HeadsReport& report) {
     std::vector<HeadFile> found;
-    // A signer may be running. Read its newest head first, so that the listing includes every earlier head.
+    // A running signer may add heads at any time. Read its newest head before listing the folder, so the listing is
+    // guaranteed to include all earlier heads.
     const auto newest = read_head(heads / newest_head_name, &key);
     const auto paths = ANEL_TRY(list_heads(heads));
     for (const auto& path : paths) {
@@ -76,7 +77,8 @@ Result<std::vector<HeadFile>> read_heads(const std::filesystem::path& heads, con
     return found;
 }
 
-/// Whether the file has a permanent head's name and is in a monthly folder. Other files were added by an auditor.
+/// Whether the signer wrote this file, judging by its name and its YYYY-MM folder. Otherwise, we assume that an auditor
+/// added it.
 bool is_signers_own(const std::filesystem::path& path) {
     const auto month = path.parent_path().filename().string();
     return last_by_name(path) && month.size() == 7 && month.find_first_not_of("0123456789") == 4 && month[4] == '-';
@@ -186,8 +188,8 @@ private:
         return taken;
     }
 
-    /// Also checks the round's number and time against the signed lines, because readers take these values from
-    /// unsigned files in `.anel`.
+    /// Adds the round's messages to the tree. Also checks that the round number and time in each `jsonl` line match the
+    /// values that readers use, which come from unsigned files in `.anel`.
     ReadResult<void> add_leaves(const RoundText& round) {
         const bool is_jsonl = round.text.starts_with('{');
         report_.has_unsigned_times = report_.has_unsigned_times || !is_jsonl;
@@ -203,9 +205,9 @@ private:
                                    round.first.value, round.round.value, time));
     }
 
-    /// Checks that the files contain `text_` at this offset, with only spaces between it and the previous text. The
-    /// reader relies on the index and the journal, so a forger could give it the signed messages while `cat` shows
-    /// different text.
+    /// Checks that the output files contain `text_` at this offset, and that any gap after the previous message is
+    /// blank. FolderReader relies on the index and the journal. Without this check, an attacker could edit those so
+    /// that FolderReader returns the signed messages while `cat` shows different text.
     ReadResult<void> account_for(std::uint64_t offset, Sequence first) {
         if (!accounted_ && first == bounds_.oldest) report_.bytes_before = offset - std::min(offset, text_begin_);
         const std::uint64_t at = accounted_.value_or(offset);
@@ -222,7 +224,7 @@ private:
         return {};
     }
 
-    /// Whether the output contains only lines of spaces between these offsets, which can remain after a power loss.
+    /// Whether the output is blank between these offsets. Recovery from a power loss can leave lines of spaces.
     Result<bool> is_filler(std::uint64_t begin, std::uint64_t end) {
         constexpr std::uint64_t gap_bytes_at_once = 64 * 1024;
         while (begin < end) {
@@ -234,7 +236,7 @@ private:
         return true;
     }
 
-    /// Valid until the next call.
+    /// The returned view is valid until the next call.
     Result<std::string_view> bytes_at(std::uint64_t offset, std::size_t count) {
         bytes_.resize(count);
         const auto got = ANEL_TRY(reader_.output().read(bytes_, offset));
@@ -301,7 +303,7 @@ std::optional<std::string> HeadsReport::difference() const {
 Result<HeadsReport> audit_heads(const std::filesystem::path& folder, const std::filesystem::path& heads,
                                 const PublicKey& key, const Progress& progress) {
     HeadsReport of_heads;
-    // Read the heads first, so that the ledger already contains everything that they cover.
+    // Read the heads before opening the ledger. Otherwise, a new head could include messages that we have not seen.
     const auto files = ANEL_TRY(as_caller([&] { return read_heads(heads, key, of_heads); }));
     if (files.empty()) return of_heads;
     FolderReader reader{folder};

@@ -1,7 +1,7 @@
 // `anel verify --heads`: compares the messages of a data folder with signed heads.
 //
-// It trusts only the public key. The data folder may have been rewritten with all its checksums, and heads may have
-// been deleted. It reports what it cannot check.
+// The audit trusts only the public key. It assumes that an attacker may have rewritten the data folder, including its
+// checksums, and deleted heads. Anything that cannot be verified is listed in the report.
 #pragma once
 
 #include <filesystem>
@@ -24,19 +24,21 @@ struct SequenceRange {
 };
 
 struct HeadsReport {
-    std::uint64_t heads = 0;           ///< the number of heads signed by the key
-    std::optional<Head> newest;        ///< the newest of those heads
-    std::vector<std::string> refused;  ///< an error for each invalid file and each head of another tree
+    std::uint64_t heads = 0;     ///< the number of heads signed by the key
+    std::optional<Head> newest;  ///< the newest head signed by the key
+    /// Errors for files that are not valid heads, and for heads that conflict with each other.
+    std::vector<std::string> refused;
     /// Heads that cannot be checked because all of their messages were deleted. This is not an error. Heads that the
     /// signer stored itself are not listed, because retention routinely deletes their messages.
     std::vector<std::string> unchecked;
     std::vector<SequenceRange> vouched;    ///< messages that match their signatures
     std::vector<SequenceRange> unvouched;  ///< messages outside the verifiable range; not an error
     std::vector<SequenceRange> differing;  ///< signed messages that should exist, but differ or cannot be checked
-    /// An error for each file whose text differs from what readers get, and for a misleading index.
+    /// Errors for files that contain different text from what Anel's readers return, and for an index whose rounds are
+    /// out of order.
     std::vector<std::string> strays;
-    /// The size of unsequenced text before the first message and after the last. This is not an error. It is measured
-    /// only if the heads cover the adjacent message. Otherwise, that end of the output appears in `unvouched`.
+    /// The number of bytes of extra text before the first message and after the last message. Such text is not an
+    /// error. It is measured only if the message next to it is signed; unsigned messages are reported in `unvouched`.
     std::uint64_t bytes_before = 0;
     std::uint64_t bytes_after = 0;
     bool has_unsigned_times = false;  ///< some messages use the `classic` format; not an error

@@ -22,9 +22,9 @@ inline constexpr std::size_t small_file_bytes_max = 128 * 1024;
 [[nodiscard]] Result<std::string> read_whole(const std::filesystem::path& path,
                                              std::size_t bytes_max = small_file_bytes_max);
 
-/// Recursively lists all files except hidden files, frontiers and the signer's state, so heads that an auditor adds can
-/// have any name. If `folder` is a file, returns just that file. Fails with `bad_configuration` if the folder cannot be
-/// listed.
+/// Recursively lists the head files. Auditors may add heads under any name, so this includes every file except hidden
+/// files, frontiers and the signer's state. If `folder` is a file, returns just that file. Fails with
+/// `bad_configuration` if the folder cannot be listed.
 [[nodiscard]] Result<std::vector<std::filesystem::path>> list_heads(const std::filesystem::path& folder);
 /// Parses the last sequence from a permanent head's file name. Returns nullopt for any other name.
 [[nodiscard]] std::optional<Sequence> last_by_name(const std::filesystem::path& path);

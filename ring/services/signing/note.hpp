@@ -30,7 +30,7 @@ public:
 private:
     friend class SigningKey;
     PublicKey(std::string_view name, std::string bytes);
-    /// Secret keys use the same format.
+    /// Formats `bytes` as `NAME+ID+KEY`. This is used for both public and secret keys.
     [[nodiscard]] std::string text_with(const std::string& bytes) const;
 
     std::string name_;

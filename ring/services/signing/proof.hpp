@@ -17,7 +17,7 @@ struct Proof {
     Head head;
 
     [[nodiscard]] Sequence sequence() const { return {head.origin.first.value + index}; }
-    /// Whether the path leads from the message to the head's root.
+    /// Whether hashing the message along the audit path produces the head's root hash.
     [[nodiscard]] bool holds() const;
     [[nodiscard]] std::string text() const;
 };
@@ -25,8 +25,8 @@ struct Proof {
 /// Parses and verifies a proof. Fails with `malformed` if the text is not a proof, or its signature or path is invalid.
 [[nodiscard]] Result<Proof> open_proof(std::string_view text, const PublicKey& key);
 
-/// Builds the proof for one message. It needs the messages from the preceding permanent head to the first head that
-/// covers it.
+/// Builds the inclusion proof for one message. This requires hashing all messages between two heads: the last permanent
+/// head before the message, and the first head that includes it.
 class Prover {
 public:
     /// Returns nullopt if no head covers the message yet. Fails with `bad_configuration` if the folder cannot be

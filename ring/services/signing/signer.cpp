@@ -43,7 +43,7 @@ std::string state_text(const SignerState& state, const Head& head) {
                        state.range_bytes, hash_lines(state.tree.frontier()), head.note);
 }
 
-/// The signed head in the state authenticates the frontier and the cursor's sequence.
+/// Parses the signer's state, and verifies its frontier and sequence number against the signed head stored with them.
 Result<SignerState> parse_state(std::string_view text, const PublicKey& key) {
     const auto damaged = failure(ErrorCode::malformed, "it is damaged");
     if (!ANEL_TRY(state_format.take_first_line(text, "it"))) return damaged;
@@ -89,7 +89,7 @@ Result<void> Signer::load() {
         signed_cursor_ = state_.cursor;
         newest_ = sign_head(state_.origin, state_.tree, key_);
     }
-    // Resuming from a state that is older than a head could fork the tree.
+    // Refuse to resume if any head is newer than the saved state, because we could sign a tree that conflicts with it.
     const auto paths = ANEL_TRY(list_heads(folder_));
     for (const auto& path : paths) {
         if (!newest_) return refuse(fmt::format("it has {}, but no {}", path.string(), signer_state_name));
@@ -146,8 +146,8 @@ Result<void> Signer::sign() {
     return {};
 }
 
-// A crash here is safe. The saved state still contains the old range, so the restarted signer ends that range when it
-// reads the next round.
+// It is safe to crash during this function. The saved state still shows the range as open, so after a restart, the
+// signer calls this function again when it reads the next round.
 Result<void> Signer::end_range() {
     const AsCaller caller;
     ANEL_TRY(sign());

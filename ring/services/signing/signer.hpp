@@ -1,13 +1,13 @@
-// The signer: adds messages to a tree, and writes its heads into a folder.
+// The signer adds messages to a hash tree. It writes signed heads, which record the tree's size and root, to a folder.
 //
-// It never signs two different trees under one origin. Before a head is published, the tree's frontier and the reader's
-// cursor are stored durably in the same file as the head. Every later head grows from that frontier, whatever happens
-// to the ledger.
+// The signer never signs two conflicting trees with the same origin (the tree's identifier). Before publishing a head,
+// it durably saves the head, the tree's frontier and its read cursor in one file. All later heads extend the saved
+// tree, even if the ledger is modified.
 //
-// Each head replaces the one before. Only the last head of each range is permanent. It is stored with its frontier, so
-// that an audit or a proof can begin there. A range ends at the end of each output file, because retention removes
-// whole files. It also ends after an hour by the ring's clock, and after 16 MiB, so that audits can narrow down a
-// mismatch and proofs are quick to build.
+// Each new head overwrites the previous one. In addition, the signer divides the messages into ranges, and permanently
+// keeps the last head of each range. A permanent head is stored with its frontier, so that audits and proofs can start
+// from it. A new range starts with each output file, because retention deletes whole files. Ranges are also limited to
+// about one hour of messages and 16 MiB, so that audits can narrow down a mismatch and proofs are quick to build.
 #pragma once
 
 #include <filesystem>
@@ -39,8 +39,8 @@ public:
     /// Whether the tree has no messages yet. Call begin() if and only if this is true.
     [[nodiscard]] bool is_empty() const { return state_.tree.size() == 0; }
     void begin(LedgerId ledger, Sequence first);
-    /// Switches to a ledger that `anel repair --adopt` derived from ours, and ignores any other ledger. The cursor's
-    /// hash will show whether the new ledger contains everything that was signed.
+    /// Switches to `ledger` if `anel repair --adopt` derived it from the current ledger, and does nothing otherwise.
+    /// The next read checks the cursor's hash, which detects whether the new ledger is missing any signed messages.
     void accept_adoption(LedgerId ledger);
 
     /// Adds the messages that follow cursor(). An error never leaves a round partially added.
@@ -49,7 +49,7 @@ public:
     [[nodiscard]] Result<void> sign();
 
     [[nodiscard]] const Cursor& cursor() const { return state_.cursor; }
-    /// The cursor after the newest head. The signer no longer needs any earlier messages.
+    /// The position after the last signed message. The signer no longer needs any messages before this position.
     [[nodiscard]] const Cursor& signed_cursor() const { return signed_cursor_; }
     [[nodiscard]] const std::optional<Head>& newest() const { return newest_; }
 

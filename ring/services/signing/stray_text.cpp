@@ -12,7 +12,7 @@
 namespace anel::signing {
 namespace {
 
-/// Whether the entire contents of `name` equal the text that readers get for `file`.
+/// Whether the file `name` contains exactly the text that Anel's readers return for `file`.
 Result<bool> has_text_of(int data, const std::string& name, const OutputReader& output, const OutputFile& file) {
     constexpr std::uint64_t bytes_at_once = 1024 * 1024;
     FileSystem files;
@@ -45,7 +45,8 @@ Result<void> check_named_file(int data, const std::string& name, const OutputRea
     }
     if (ANEL_TRY(output.is_expired(number))) return {};  // the ledger audit reports the file as unchecked
     const auto& file = output.manifest().file(number);
-    // Readers may skip parts of an archive, so read it in full even if there is no plain file.
+    // A plain file needs no comparison if it is the file that readers use. Archives are always checked, because they
+    // can contain data that readers skip.
     if (is_plain && name == output.name_of(file)) return {};
     if (ANEL_TRY(has_text_of(data, name, output, file))) return {};
     return modified_externally(fmt::format("{} differs from the text that readers get", name),
@@ -59,7 +60,7 @@ ReadResult<std::vector<std::string>> find_stray_text(const std::filesystem::path
     const int data = folders.data.get();
     auto names = ANEL_TRY(list_names(data, "the data folder"));
     std::ranges::sort(names);
-    // Refresh after listing, so that the reader knows every rotated file.
+    // Refresh the reader after listing the folder, so that its manifest includes every rotated file in the listing.
     ANEL_TRY(reader.refresh());
     if (!std::ranges::is_sorted(reader.manifest(), {}, &OutputFile::base)) {
         return read_failure(ReadFault::damaged, ".anel/manifest is out of order, so readers skip a file");

@@ -61,7 +61,8 @@ std::optional<Tree> Tree::front(std::uint64_t leaves) const {
 }
 
 bool Tree::contradicts(const Tree& other) const {
-    // The trees share one subtree for each set bit in the common prefix of their sizes.
+    // Each set bit in a tree's size corresponds to one subtree in its frontier. Compare the subtrees for the leading
+    // bits that are the same in both sizes, because those subtrees cover the same leaves.
     const auto below = std::bit_width(size_ ^ other.size_);
     const auto shared = below < 64 ? std::popcount(size_ >> below) : 0;
     return !std::equal(frontier_.begin(), frontier_.begin() + shared, other.frontier_.begin());

@@ -42,7 +42,8 @@ public:
     [[nodiscard]] std::uint64_t size() const { return size_; }
     [[nodiscard]] const std::vector<Hash>& frontier() const { return frontier_; }
     [[nodiscard]] Hash root() const;
-    /// Returns the tree of the first `leaves` leaves, or nullopt if they end inside one of the frontier's subtrees.
+    /// Returns the tree as it was when its size was `leaves`. Returns nullopt if that would require splitting one of
+    /// the frontier's subtrees.
     [[nodiscard]] std::optional<Tree> front(std::uint64_t leaves) const;
     /// Whether the two frontiers have different roots for the same subtree.
     [[nodiscard]] bool contradicts(const Tree& other) const;
@@ -52,8 +53,9 @@ private:
     std::vector<Hash> frontier_;
 };
 
-/// Finds the audit path of one leaf (RFC 6962, section 2.1.1) from a stream of leaves. The subtrees to the left of the
-/// leaf are the frontier of the tree before it, so the stream can start at any earlier frontier.
+/// Computes the audit path of one leaf (RFC 6962, section 2.1.1) as leaves are added in order. The caller does not have
+/// to start at the first leaf. It can start from any tree that ends before the target leaf, because that tree's
+/// frontier summarizes all earlier leaves.
 class PathFinder {
 public:
     /// @param start  a tree with at most `index` leaves
@@ -67,7 +69,7 @@ public:
 
 private:
     Tree left_;
-    std::array<Tree, 64> right_;  ///< the siblings on the right, by their height
+    std::array<Tree, 64> right_;  ///< the subtrees to the right of the target leaf, indexed by height
     std::uint64_t index_;
     std::uint64_t size_;
 };

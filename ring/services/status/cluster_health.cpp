@@ -10,7 +10,7 @@ namespace {
 
 /// Tolerate this much lag, because the slowest replica is always a few entries behind under load.
 constexpr std::uint64_t lag_under_load = 100;
-/// Re-forming the ring can take several seconds on a busy machine.
+/// Wait longer before warning that the ring cannot form, because forming it can take several seconds on a busy machine.
 constexpr unsigned polls_to_blame_links = 3 * ClusterHealth::polls_before_warning;
 
 }  // namespace

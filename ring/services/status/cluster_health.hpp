@@ -1,8 +1,8 @@
 // Derives warnings about the NATS servers and peer nodes of a multi-machine ring. HealthMonitor does the polling; this
 // class performs no I/O, and does not affect the ring's behavior.
 //
-// A problem must persist for several consecutive polls to raise a warning. Counting polls instead of seconds prevents a
-// node from blaming its peers after it was paused itself.
+// A problem must persist for several consecutive polls to raise a warning. We count polls instead of seconds, so that a
+// node that resumes after a pause does not wrongly report its peers as unreachable.
 #pragma once
 
 #include <cstddef>
@@ -47,9 +47,10 @@ private:
     void add_copy_warnings(std::vector<std::string>& lines) const;
     void add_node_warnings(std::vector<std::string>& lines) const;
 
-    LogReplicas last_;  ///< the latest response from a leader with a majority
+    LogReplicas last_;  ///< the latest status from a leader that could reach a majority of the servers
     unsigned failed_polls_ = 0;
-    std::map<std::string, unsigned> polls_behind_;  ///< by server
+    /// The number of consecutive polls in which each server was lagging or unreachable.
+    std::map<std::string, unsigned> polls_behind_;
     std::map<NodeId, NodeOutsideView> outsiders_;
     std::map<NodeId, unsigned> polls_unreached_;
     unsigned polls_without_links_ = 0;

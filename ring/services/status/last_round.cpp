@@ -42,8 +42,8 @@ Json round_json(const RoundText& round) {
 }  // namespace
 
 Json read_last_round(const std::string& folder, Sequence newest) {
-    // Include rounds that are not durable yet, because waiting for a sync would delay health checks. The reader is not
-    // kept between calls, because it would hold deleted files open after the last browser has left.
+    // Include rounds that are not durable yet, because waiting for a sync would delay health checks. Create a new
+    // reader for each call, because a cached reader would keep deleted files open while nobody is viewing the page.
     FolderReader reader{folder, Reach::decided};
     if (newest.value == 0 || !reader.refresh() || reader.end().value == 0) return nullptr;
     const auto entry = reader.round_of(std::min(newest, reader.end())).value_or(std::nullopt);

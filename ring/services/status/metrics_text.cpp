@@ -40,8 +40,8 @@ public:
     }
     /// Histogram's upper bounds are exclusive and Prometheus's are inclusive, so "below 8" becomes le="7".
     void sizes(const char* name, const char* help, const Histogram& histogram) {
-        constexpr unsigned first = 2;  // 3
-        constexpr unsigned last = 18;  // 262,143
+        constexpr unsigned first = 2;  // the bucket le="3"
+        constexpr unsigned last = 18;  // the bucket le="262143"
         auto& out = add(name, help, MetricType::Histogram).histogram;
         out.bucket.push_back({histogram.in_bucket(0) + histogram.in_bucket(1), 1.0});
         for (auto power = first; power <= last; ++power) {

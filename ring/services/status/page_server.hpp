@@ -16,8 +16,8 @@ class PageServer {
 public:
     using Handler = std::function<HttpResponse(std::string_view path)>;
     /// @param hosts  the addresses to listen on, numeric or `*`.
-    /// @param token  required from remote clients, except for `/healthz` and `/readyz`. Clients send it as a bearer
-    /// token or a cookie. A link with `?token=` sets the cookie.
+    /// @param token  the access token that remote clients need for all paths except `/healthz` and `/readyz`. Clients
+    ///     send it as a bearer token or a cookie. Opening a link with `?token=` sets the cookie.
     /// @param handler  called on a worker thread, for one request at a time.
     /// @param refusals  must outlive the server.
     [[nodiscard]] static Result<std::unique_ptr<PageServer>> start(const std::vector<std::string>& hosts,

@@ -79,8 +79,8 @@ std::vector<std::string> warnings_of(const Report& report, const ProcessInfo& pr
     }
     const auto retention = process.retention.seen();
     lines.insert(lines.end(), retention.warnings.begin(), retention.warnings.end());
-    // If the disk is full, mention any reader that blocks pruning. It may be the cause even if the retention limit has
-    // not been reached, or pruning is manual.
+    // If the disk is full, warn about any reader that prevents old files from being deleted. Do so even if no retention
+    // limit is exceeded, because the reader would also block a manual `anel prune`.
     const bool is_held_named =
         std::ranges::any_of(lines, [&](const auto& line) { return line.ends_with(retention.held); });
     if (report.node.readiness == Readiness::no_space && !retention.held.empty() && !is_held_named)

@@ -138,8 +138,9 @@ Json RingPicture::point_of(std::uint64_t pending, Moment now) const {
 }
 
 Json RingPicture::last_round(Sequence own_last) const {
-    // Choose the newest message whose writer we can identify. This node reported first, so the writer's report already
-    // includes `own_last`. Ignore the other nodes' last sequences, which may be newer than their writer's report.
+    // Choose the newest message whose writer we can identify. `own_last` is safe to use, because we read it before
+    // querying the other nodes, so the node that wrote it has included it in its report. Another node's last message
+    // may have been written after we queried its writer.
     auto newest = own_last;
     for (const auto& [id, range] : written_) newest = std::max(newest, Sequence{range.second});
     auto round = read_round_ ? read_round_(newest) : Json{};
@@ -173,7 +174,8 @@ std::string RingPicture::draw(const std::map<NodeId, std::string>& documents, co
     picture["nodes_expected"] = nodes_expected_;
     std::erase_if(recent_, [&](const Sample& one) { return now.steady - one.at > recent_time; });
     if (!recent_.empty()) {
-        // Keep the counters from decreasing when the node with the latest values stops responding.
+        // The counters are maximums over all nodes. Do not let them decrease if the node that was furthest ahead stops
+        // responding.
         const auto& before = recent_.back();
         sample.sequence = std::max(sample.sequence, before.sequence);
         std::tie(sample.epoch, sample.hop) =

@@ -47,22 +47,23 @@ private:
     };
     void draw_node(NodeId id, const Json& document, Sample& sample, Json& picture);
     void keep_views(NodeId of, const Json& views);
-    /// If the ring has fewer nodes than expected, adds its most recent former members as not responding.
+    /// If the ring has fewer nodes than expected, adds the nodes that left most recently to `nodes`, and marks them as
+    /// not responding.
     void add_missing(Json& nodes) const;
-    /// Returns a histogram's increase during the window, summed over all nodes.
+    /// Returns how much each bucket of a histogram has grown over the last few seconds, summed over all nodes.
     [[nodiscard]] Buckets increase_of(const std::string& histogram) const;
     /// Returns a counter's increase per second since `first_epoch`, or null if the samples span too little time.
     [[nodiscard]] Json rate(std::uint64_t Sample::* counter, std::uint64_t first_epoch) const;
     /// Returns the next data point for the charts.
     [[nodiscard]] Json point_of(std::uint64_t pending, Moment now) const;
-    /// Returns the last round with its `writer`, if known. @param own_last  the last message known to this node
+    /// Describes the last round. The `writer` field is set if we know which node wrote the round.
+    /// @param own_last  the last sequence number known to this node
     [[nodiscard]] Json last_round(Sequence own_last) const;
 
     NodeId self_;
     std::size_t nodes_expected_;
     ReadRound read_round_;
-    /// The first and last sequence of the range that each node wrote most recently. Entries are kept after a node
-    /// exits.
+    /// The range of sequence numbers that each node wrote most recently. Entries are kept after a node exits.
     std::map<NodeId, std::pair<std::uint64_t, std::uint64_t>> written_;
     std::deque<Sample> recent_;            ///< oldest first
     std::map<std::uint64_t, Json> views_;  ///< by epoch

@@ -12,9 +12,10 @@
 namespace anel {
 namespace {
 
-/// Slightly shorter than the page's polling interval.
+/// How long a snapshot is cached. This is slightly shorter than the page's polling interval.
 constexpr std::chrono::milliseconds picture_lasts{400};
-/// A node that misses this deadline is shown as not responding. The wait can also delay a health check.
+/// A node that does not reply within this time is shown as not responding. Keep the timeout short, because health
+/// checks are queued while we wait.
 constexpr std::chrono::milliseconds answer_timeout_min{400};
 constexpr std::chrono::seconds report_timeout{2};
 constexpr std::size_t lines_shown = 15;
@@ -42,7 +43,7 @@ Result<void> StatusPage::start(RefusalLog& refusals) {
 }
 
 std::optional<Report> StatusPage::ask_loop() {
-    // If the main loop is stuck, only the first request waits for the timeout.
+    // If an earlier request timed out and is still unanswered, the main loop is stuck, so fail without waiting again.
     if (overdue_.valid() && overdue_.wait_for(std::chrono::seconds{0}) != std::future_status::ready)
         return std::nullopt;
     ReportRequest request;

@@ -39,7 +39,7 @@ private:
     RingPicture ring_;
     std::string picture_;
     Instant picture_until_{};           ///< when `picture_` expires
-    std::unique_ptr<PageServer> http_;  ///< declared last, because its thread is the sole user of the other members
+    std::unique_ptr<PageServer> http_;  ///< declared last, because its worker thread uses the members above
 };
 
 }  // namespace anel

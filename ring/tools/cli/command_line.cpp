@@ -52,7 +52,7 @@ std::string explain_usage(const Command& command, const std::string& error) {
 
 std::vector<Option> program_options(bool& version) { return {{"--version", &version, "Print the version and exit"}}; }
 
-/// docs/manual/manual.sh and manual.awk read this layout.
+/// If you change this layout, update docs/manual/manual.sh and manual.awk, which parse it.
 void print_program_help(const std::vector<Command>& commands) {
     std::string rows;
     for (std::string_view group; const auto& command : commands) {

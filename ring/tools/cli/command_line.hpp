@@ -12,7 +12,8 @@ namespace anel::command {
 struct Command {
     std::string name;
     std::string summary;
-    std::function<int()> run;  ///< returns the exit code, and owns the variables that the options are parsed into
+    /// Runs the command and returns its exit code. The closure owns the variables that receive the option values.
+    std::function<int()> run;
     std::vector<Option> options{};
     std::string footer{};  ///< the end of --help: exit codes and examples
     std::string group{};   ///< `anel --help` lists it under "GROUP commands:"
@@ -28,7 +29,7 @@ struct Command {
     }
 };
 
-/// Prints the help of the command with this name, or of the program if the name is empty. @return the exit code
+/// Prints the help of the command with this name, or of the program if the name is empty. Returns the exit code.
 [[nodiscard]] int print_help(const std::vector<Command>& commands, const std::string& name);
 
 /// Parses the arguments, runs the selected command, and returns its exit code.

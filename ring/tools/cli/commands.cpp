@@ -50,7 +50,7 @@ void add_nodes_option(Command& command, std::string& nodes) {
 Result<std::vector<std::string>> nodes_of(const std::string& option, const std::string& folder) {
     auto list = option;
     if (list.empty()) {
-        // A client uses the data folder only to find the nodes.
+        // Commands such as `anel send` need the data folder only to find the nodes, so they leave it again afterwards.
         const bool is_client = !is_in_data_folder();
         if (!is_in_nodes_container()) ANEL_TRY(enter_data_folder(folder));
         list = fmt::format("{}", fmt::join(default_nodes(folder), ","));
@@ -119,7 +119,7 @@ void catch_signals_while_printing() { set_handler(::isatty(STDOUT_FILENO) == 1 ?
 
 void sleep_for(std::chrono::duration<double> time) {
     using std::chrono::steady_clock;
-    // Sleep in short intervals, because signals do not interrupt sleep_for().
+    // Sleep in short intervals, because signals do not interrupt std::this_thread::sleep_for().
     constexpr std::chrono::duration<double> slice = std::chrono::milliseconds{50};
     const auto until = steady_clock::now() + time;
     for (auto left = time; left.count() > 0 && !signalled(); left = until - steady_clock::now()) {

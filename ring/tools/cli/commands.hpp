@@ -51,7 +51,7 @@ void add_nodes_option(Command& command, std::string& nodes);
                                                         const std::string& folder = default_data_folder());
 /// Adds `--key`. Its default is ANEL_KEY.
 void add_key_option(Command& command, std::string& key_file);
-/// Adds the data folder as an optional argument. No command takes it as an option.
+/// Adds the data folder as an optional positional argument.
 void add_folder_argument(Command& command, std::string& folder);
 /// Adds `--timeout`, in seconds. Its default is the current value of `seconds`.
 void add_timeout_option(Command& command, double& seconds, const std::string& help);
@@ -79,8 +79,8 @@ int fail(const char* command, const Error& error);
 void catch_signals();
 /// Makes signalled() report SIGHUP too, unless the signal is ignored, as under nohup.
 void catch_hangup();
-/// Use this in a command that prints until Ctrl-C. If its output is a terminal, interrupted calls are restarted,
-/// because a signal can interrupt even a terminal write that would not have blocked.
+/// Like catch_signals(), for commands that print until Ctrl-C. If standard output is a terminal, interrupted system
+/// calls are restarted. Without this, Ctrl-C could make an ordinary write to the terminal fail with EINTR.
 void catch_signals_while_printing();
 /// Sleeps for this long, or until signalled() is true.
 void sleep_for(std::chrono::duration<double> time);

@@ -18,7 +18,8 @@ struct Offer {
     bool paths = false;
 };
 
-/// The placeholder determines the completions: "start|end|N" offers `start` and `end`, and "FILE" offers paths.
+/// Derives the completions from the option's placeholder in --help. For example, "start|end|N" completes to `start` and
+/// `end`, and "FILE" completes to paths.
 Offer offer_for(const Option& option) {
     Offer offer{option.one_of};
     if (option.name == "command") {  // the argument of anel help
@@ -69,8 +70,8 @@ std::string zsh_arguments(const std::vector<Option>& options) {
 /// Generates the bash script, which users load with `source <(anel completion bash)`.
 std::string bash_completion(const std::vector<Command>& commands) {
     std::vector<std::string> names;
-    std::string values;  // the cases for option values
-    std::string words;   // the cases for all other arguments
+    std::string values;  // shell `case` branches for option values
+    std::string words;   // shell `case` branches for all other arguments
     for (const auto& command : commands) {
         names.push_back(command.name);
         std::string flags = "-h --help";

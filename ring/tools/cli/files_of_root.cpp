@@ -18,7 +18,7 @@ namespace {
 
 constexpr auto package_user = "anel";
 
-/// @param may_give  whether a chown is safe, meaning that it exposes only the ring's own files
+/// @param may_give  whether the file can be chowned without the risk of exposing data that is not the ring's
 using Visit = std::function<void(int file, const struct stat& owner, bool may_give)>;
 
 bool is_closed_to_others(const struct stat& folder) {
@@ -42,7 +42,8 @@ struct Visitor {
     const Visit& visit;
     bool trusts_name_count = are_hard_links_protected();
 
-    /// Visits a folder after its contents, so that its new owner cannot modify it during the walk.
+    /// Walks the tree, visiting each folder after its contents. If a folder were chowned first, its new owner could
+    /// swap its entries during the walk.
     /// @param is_restored  root restored this entry as part of a ledger
     void walk(int file, const struct stat& parent, bool is_restored) const {
         struct stat status{};
@@ -63,7 +64,7 @@ void visit_files_of_root(const std::filesystem::path& folder, const Visit& visit
     const auto folders = open_folder_to_read(folder);
     struct stat top{};
     if (!folders || ::fstat(folders->data.get(), &top) != 0 || !check_not_newer(*folders)) return;
-    const AsCaller caller;  // from here on only folders are read
+    const AsCaller caller;  // safe even as root, because the code below never reads file contents
     const int data = folders->data.get();
     Visitor visitor{top, visit};
     if (top.st_uid == 0) {  // for example, a backup that root moved into place

@@ -14,8 +14,9 @@ struct FilesOfRoot {
 [[nodiscard]] FilesOfRoot count_files_of_root(const std::filesystem::path& folder);
 
 /// When run as root, transfers these files to the folder's owner. In the Debian package's data folder, the new owner is
-/// the package's user. Skips files that the owner could have moved there to gain access, and folders with a newer
-/// format. Call this before entering the data folder.
+/// the package's user. Skips private files that the owner could have moved into the folder to trick root into handing
+/// them over. Does nothing if the folder has a newer format than this release supports. Call this before
+/// enter_data_folder(), which drops root privileges.
 /// @return the number of files transferred
 [[nodiscard]] std::size_t give_files_of_root(const std::filesystem::path& folder);
 

@@ -1,5 +1,5 @@
-// Checks JSON (RFC 8259) and finds its values, without decoding them. A parser would change numbers and escapes, and
-// reject valid numbers that do not fit in a double.
+// Checks JSON (RFC 8259) and finds its values, without decoding them. We avoid a full JSON parser because it would
+// reformat numbers and escapes, and reject valid numbers that do not fit in a double.
 #pragma once
 
 #include <optional>

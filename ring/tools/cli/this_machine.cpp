@@ -40,7 +40,7 @@ Variables with_file(Variables variables, const fs::path& path) {
     return variables;
 }
 
-/// Matches the environment in aneld@.service.
+/// Returns the variables shared by all nodes of the Debian package. Keep this in sync with aneld@.service.
 Variables package_variables() { return with_file({{"ANEL_DATA", "/var/lib/anel"}}, package_settings); }
 
 }  // namespace

@@ -1,5 +1,5 @@
-// Locates the local ring when no option specifies it, using the environment, the current folder, or the Debian
-// package's defaults.
+// Finds the local ring's data folder and nodes when the command line does not specify them. The defaults come from the
+// environment, the current folder, or the Debian package's configuration.
 #pragma once
 
 #include <filesystem>
@@ -22,7 +22,8 @@ inline constexpr auto default_folder_help = "default: ANEL_DATA, shared_data, th
 /// folder was guessed and has no ledger, because the file may belong to another program.
 [[nodiscard]] Result<std::string> default_folder_to_change();
 
-/// Returns the environment that systemd gives each of the package's nodes. Empty if the package is not installed.
+/// Returns the environment that systemd gives each node of the Debian package. The result is empty if the package is
+/// not installed.
 [[nodiscard]] std::vector<Variables> package_nodes();
 /// Like package_nodes(), but only for nodes that use this folder.
 [[nodiscard]] std::vector<Variables> package_nodes_of(const std::filesystem::path& folder);
@@ -37,8 +38,8 @@ inline constexpr auto default_folder_help = "default: ANEL_DATA, shared_data, th
 /// running on this folder, the package's nodes for this folder, or the five demo nodes.
 [[nodiscard]] std::vector<std::string> default_nodes(const std::filesystem::path& folder);
 
-/// Translates a node's advertised address into one that this program can reach. Container names do not resolve on the
-/// host, where their ports are published locally.
+/// Translates a node's advertised address into one that this program can reach. If the host name does not resolve, we
+/// assume that it is a container whose port is published on 127.0.0.1.
 [[nodiscard]] std::string as_seen_from_here(const std::string& address);
 
 /// Whether this name in a data folder belongs to the ring: the output, a rotated file, or a ledger.

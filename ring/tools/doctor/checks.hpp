@@ -34,9 +34,9 @@ using Findings = std::vector<Finding>;
 /// Checks that this machine has the ring's secret key, if it needs one, and that others cannot read it.
 [[nodiscard]] Findings check_secret_key(const std::string& data);
 
-/// Briefly binds each port of these nodes, which share a folder, unless one of them is already using it. Then queries
-/// the nodes running on the folder, connects to their cluster ports, and queries the nodes at `clients` (host:port)
-/// using `access`.
+/// Checks the network setup of `nodes`, which share a data folder. Each configured port must be free or in use by its
+/// node, and each running node must be reachable on its client and cluster ports. Also queries the addresses in
+/// `clients` (host:port), using the credentials in `access`.
 [[nodiscard]] Findings check_network(const std::vector<Settings>& nodes, const std::vector<std::string>& clients,
                                      const StatusAccess& access, int timeout_ms);
 

@@ -11,7 +11,8 @@ namespace anel::command::doctor {
 namespace {
 
 constexpr const char* this_machine = "this machine";
-/// A larger jump between two readings means that the clock was stepped. Slewing moves it far less in a second or two.
+/// If the wall clock drifts from the monotonic clock by more than this while the checks run, it must have been reset.
+/// Gradual NTP adjustments are much smaller.
 constexpr std::int64_t step_us = 100'000;
 /// The tolerance for file timestamps, which use the kernel's coarse clock.
 constexpr std::int64_t behind_us = 1'000'000;

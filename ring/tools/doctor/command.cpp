@@ -23,7 +23,7 @@ namespace {
 
 struct DoctorOptions {
     std::string folder;
-    std::map<std::string, std::string> passed_on;  ///< flags that are passed on to aneld's settings, with their values
+    std::map<std::string, std::string> passed_on;  ///< aneld flags given to this command, and their values
     std::string nodes;
     std::string key_file;
     double timeout_s = 2;
@@ -44,7 +44,7 @@ std::vector<Variables> variables_of(const DoctorOptions& options) {
     return nodes.empty() ? std::vector{own} : nodes;
 }
 
-/// Resolves each node's settings: flags override the variables, which override the file.
+/// Resolves each node's settings. Flags take precedence over environment variables, followed by the configuration file.
 Result<std::vector<Settings>> settings_of(const DoctorOptions& options, const std::vector<Variables>& nodes) {
     std::vector<std::string> arguments;
     for (const auto& [flag, value] : options.passed_on) arguments.insert(arguments.end(), {flag, value});
@@ -60,7 +60,8 @@ Result<std::vector<Settings>> settings_of(const DoctorOptions& options, const st
     return all;
 }
 
-/// Checks for conflicts between the package's nodes, and for problems specific to the user that they run as.
+/// Checks for conflicts between the nodes that the Debian package runs, and for problems specific to the user that they
+/// run as.
 doctor::Findings check_package(const Settings& settings) {
     using enum doctor::Level;
     doctor::Findings findings;
@@ -98,7 +99,7 @@ std::string name_of(doctor::Level level) {
     return level == doctor::Level::ok ? "ok" : level == doctor::Level::warn ? "warn" : "fail";
 }
 
-/// Prints the findings. @return the exit code
+/// Prints the findings, and returns the exit code.
 int report(const doctor::Findings& findings, const DoctorOptions& options) {
     constexpr int exit_fails = 3;
     auto worst = doctor::Level::ok;

@@ -9,7 +9,8 @@
 namespace anel::command::doctor {
 namespace {
 
-/// A mounted secret is owned by root, and nodes read it through its group permissions.
+/// Warns if other users can access a secret key. Group access is allowed for a mounted secret, because root owns that
+/// file and the nodes read it through their group.
 void check_who_reads(const std::filesystem::path& path, Findings& findings) {
     struct stat status{};
     const bool is_mounted = path == secret_ring_key;
@@ -26,7 +27,7 @@ void check_who_reads(const std::filesystem::path& path, Findings& findings) {
 void check_shared_keys(const Folders& folders, const SharedKeys& keys, Findings& findings) {
     const auto data = folders.path.string();
     const auto pair = keys.set.is_closed() ? read_ring_pair(folders, keys.set.server()) : KeyPair{};
-    // Missing keys on other nodes are reported by the local node, which knows which nodes are alive.
+    // Check only this machine. If another node lacks the secret key, the local node reports that in its warnings.
     if (!pair) {
         findings.push_back({Level::fail, "secret key", data,
                             "a node started here would reject all clients: " + pair.error().message()});

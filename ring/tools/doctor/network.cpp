@@ -73,7 +73,7 @@ Finding judge_living(const std::string& what, const Registration& at, const Node
 }
 
 /// Checks that the expected number of nodes are running on this data folder.
-/// @param expected  the highest value configured for this program or any running node
+/// @param expected  the highest ANEL_NODES_EXPECTED among this program and the running nodes
 Finding judge_number(const Settings& settings, std::size_t running, std::size_t expected) {
     if (::faccessat(AT_FDCWD, reachable(settings.data + "/.anel/nodes").c_str(), R_OK, AT_EACCESS) != 0 &&
         errno != ENOENT) {
@@ -115,7 +115,8 @@ Finding judge_versions(const std::vector<NodeAnswer>& answers) {
     return {Level::warn, "versions", "all nodes", versions + "; finish the upgrade"};
 }
 
-/// The minimum number of link ports. It exceeds the number in active use, because old links close after a delay.
+/// The minimum number of link ports. A node needs spare ports, because an old link keeps its port for a while after
+/// being replaced.
 constexpr unsigned link_ports_min = 8;
 
 /// Returns the advertised address, which matters only if `bind` is unset.
@@ -123,8 +124,8 @@ Result<std::string> own_host_of(const Settings& settings) {
     return settings.advertise.empty() ? "127.0.0.1" : resolve_host(settings.advertise);
 }
 
-/// Reports which clients are served. Returns nullopt if there is no ledger yet, or its folders cannot be read, which
-/// another check reports.
+/// Reports whether clients need a key, and whether the keys are usable. Returns nullopt if the ledger is missing or
+/// unreadable, because check_volume() reports those cases.
 std::optional<Finding> judge_keys(const std::string& data, const std::string& listens_at) {
     auto folders = open_folder_to_read(data);
     if (!folders || !open_inner_folders(*folders).value_or(false)) return std::nullopt;
@@ -193,7 +194,8 @@ Findings check_ports(const Settings& settings, const std::optional<std::string>&
     return findings;
 }
 
-/// Also returns nullopt if the folder is unreadable, which another check reports.
+/// Checks whether the data folder belongs to the ledger on the NATS servers. Returns nullopt if it does, or if the
+/// folder is unreadable, which check_volume() reports.
 std::optional<Mismatch> mismatch_in(const std::string& data, const std::string& name,
                                     std::optional<LedgerId> on_servers) {
     FileSystem files;
@@ -242,7 +244,8 @@ Findings check_network(const std::vector<Settings>& nodes, const std::vector<std
 Finding check_ledger(const std::string& address, const std::string& data) {
     const auto engine = *parse_engine_address(address);
     const auto where = hide_passwords(address);
-    const auto found = as_caller([&] { return check_servers(engine); });  // reads the credential files
+    // Run as the invoking user, because this reads that user's credential files.
+    const auto found = as_caller([&] { return check_servers(engine); });
     if (!found) return {Level::fail, "ledger", where, found.error().message()};
     if (const auto mismatch = mismatch_in(data, engine.name, found->ledger)) {
         return {mismatch->passes ? Level::warn : Level::fail, "ledger", where,

@@ -42,7 +42,8 @@ RunningNodes ask_running(const Settings& settings, int timeout_ms) {
     for (const auto& one : (*status)["living"]) {
         living[node_of(one)] = {{}, field_of(one, "cluster_address"), field_of(one, "address"), {}};
     }
-    // Query this node at its listen address, because its advertised address may be wrong. A paused node is not listed.
+    // Reuse the local node's response instead of querying its advertised address, which may be wrong. Also add the node
+    // to `living`, because it may be missing from its own list after a pause.
     auto others = living;
     others.erase(own);
     living.try_emplace(own, here.begin()->second);

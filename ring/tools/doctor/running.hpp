@@ -9,9 +9,9 @@ namespace anel::command::doctor {
 struct RunningNodes {
     Registrations living;
     std::vector<NodeAnswer> answers;  ///< one per node, ordered by id
-    std::optional<NodeId> own;        ///< the node that uses the ports in these settings
-    /// In a replicated ring, whether the node list came from the local node. The folder's registry contains only that
-    /// node.
+    std::optional<NodeId> own;        ///< the running node that matches the settings being checked
+    /// Whether `living` was obtained from the local node's status. This is necessary in a replicated ring, where the
+    /// data folder lists only the local node.
     bool is_from_own_node = false;
 };
 

@@ -25,11 +25,11 @@ constexpr std::uint64_t mib = 1024 * 1024;
 /// A node may refuse to start with less free space than this, because it needs room for a new epoch and a checkpoint.
 constexpr std::uint64_t free_bytes_min = 1 * mib;
 constexpr std::uint64_t free_files_min = 16;
-/// Warn if fewer segments than this would fit. A node preallocates space, and deletes a segment only once a checkpoint
-/// covers it.
+/// Warn if there is free space for fewer than this many journal segments. A node preallocates space, and deletes a
+/// segment only once a checkpoint covers it.
 constexpr std::uint64_t free_segments_min = 4;
 
-/// The numbers come from linux/magic.h. The ledger's own check reports unsupported file systems.
+/// The numbers come from linux/magic.h. The name is only for display; unsupported file systems are rejected elsewhere.
 std::string file_system_named(long magic) {
     switch (static_cast<std::uint64_t>(magic) & 0xffffffffU) {
         case 0xef53: return "ext4";
@@ -59,7 +59,7 @@ Finding free_space_of(const std::string& folder, FileSystem& files, const Folder
     if (::fstatvfs(folders.data.get(), &mount) != 0) {
         return {Level::fail, "space", folder, fmt::format("cannot be examined: {}", std::strerror(errno))};
     }
-    // A quota may be used up although there is free space.
+    // Try an actual allocation, because the user's disk quota may be exhausted even if the disk has free space.
     if (try_free_space(files, folders.data.get(), free_bytes_min) == EDQUOT) {
         return {Level::fail, "space", folder, explain(folders, {}, EDQUOT).message()};
     }
@@ -111,7 +111,8 @@ Finding ledger_in(const std::string& folder, FileSystem& files, const Settings& 
     };
     auto opened = open_to_read(files, folder);
     if (!opened) return failed(opened.error());
-    // A node running on a replica must have ANEL_LEDGER set, even if this program does not.
+    // A replica requires ANEL_LEDGER. If a node is already running on the folder, it must have that setting, so do not
+    // report an error just because our own environment lacks it.
     const bool lacks_log = settings.ledger.empty() && !RegisterFiles::has_node(folder);
     for (const auto& checked : {lacks_log ? check_is_no_replica(opened->folders) : Result<void>{},
                                 check_start(opened->folders, opened->file, opened->mark, opened->output)}) {

@@ -103,7 +103,8 @@ private:
         return {};
     }
 
-    /// Whether a file was deleted. A file that is being restored counts as deleted until it is complete.
+    /// Whether a file was deleted. If someone is copying a deleted file back, it still counts as deleted until the copy
+    /// is complete.
     [[nodiscard]] bool is_away(std::uint64_t file) {
         if (manifest_.is_trimmed(file) || reader_.output().is_expired(file).value_or(false)) return true;
         const std::filesystem::path folder{flags_.folder};
@@ -189,7 +190,7 @@ private:
     const ExportFolder& target_;
     FolderReader reader_;
     Bounds bounds_;
-    Manifest manifest_;          ///< the last file is not rotated yet
+    Manifest manifest_;          ///< lists the output files; the last one is the current output.txt
     std::uint64_t checked_ = 0;  ///< the newest exported file, which is known to match the output
     std::set<std::uint64_t> seen_removed_;
     bool is_new_target_ = false;

@@ -24,7 +24,8 @@ public:
     [[nodiscard]] bool has(std::uint64_t file) const;
     /// Returns the highest exported file number, or 0.
     [[nodiscard]] Result<std::uint64_t> newest() const;
-    /// Whether the exported file is missing or empty. Users create an empty file to skip it.
+    /// Whether the exported file is missing or empty. Users can create an empty file here to make the export skip the
+    /// corresponding output file.
     [[nodiscard]] bool is_empty(std::uint64_t file) const;
     /// Whether a line of the exported file begins with this text.
     [[nodiscard]] Result<bool> has_line(std::uint64_t file, std::string_view begin) const;

@@ -68,7 +68,8 @@ Result<std::string> take_array_member(JsonScanner& json, const std::string& key)
     return std::move(*elements);
 }
 
-/// Uses the same field names as `anel read --parse-json`, so that each field has a consistent type.
+/// Wraps an event and its request headers in a JSON object. As in `anel read --parse-json`, JSON, text and binary
+/// events use different field names, so that each field always has the same type.
 std::string with_headers(std::string_view headers, std::string_view event) {
     auto json = fmt::format(R"({{"headers":{},)", headers);
     if (is_json_object(event)) json.append(R"("body":)").append(event);

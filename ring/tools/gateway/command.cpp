@@ -45,7 +45,8 @@ Result<std::string> client_id_prefix(const std::string& key_file) {
     return ids;
 }
 
-/// Replaces --bind and --port with the address of a socket from systemd. Non-loopback sockets take priority.
+/// Replaces --bind and --port with the address of a socket from systemd. If there are several sockets, prefers one that
+/// is reachable from the network.
 Result<void> take_address_of(const std::vector<int>& sockets, GatewayArguments& given) {
     for (const int socket : sockets) {
         sockaddr_storage storage{};

@@ -20,20 +20,20 @@
 namespace anel::command {
 namespace {
 
-/// Longer than the 90 s after which Go closes an idle connection. If the server closed it first, a request might be in
-/// flight, and Go does not retry a POST.
+/// This exceeds the 90 s idle timeout of Go's HTTP client, so that the client closes idle connections first. If we
+/// closed one just as a POST was being sent, the request would fail, and Go would not retry it.
 constexpr std::chrono::seconds peer_timeout{120};
 constexpr std::size_t gateway_connections_max = 1280;
 constexpr std::size_t uploads_bytes_min = std::size_t{128} << 20U;
-/// The sender of a POST without a valid token. No token can have this name.
+/// The sender name used in logs and metrics for a POST without a valid token. No token can have this name.
 constexpr const char* unknown_sender = "(unknown)";
 
 }  // namespace
 
 Result<void> Gateway::start(GatewayOptions options) {
     allow_all_descriptors();
-    // Beast allocates a body's full declared size up front. Make glibc use mmap for large allocations, so that pages
-    // consume no memory until they are written.
+    // Boost.Beast allocates the full Content-Length before the body arrives. Make glibc use mmap for large allocations,
+    // so that pages consume no memory until they are written.
     ::mallopt(M_MMAP_THRESHOLD, 128 * 1024);
     // Leave half of the descriptors for the ring clients, which must be able to reconnect.
     const auto connections = std::min(gateway_connections_max, static_cast<std::size_t>(::sysconf(_SC_OPEN_MAX)) / 2);
@@ -111,7 +111,8 @@ HttpHandler Gateway::handler_of(const HttpRequest& request, BodyFormat format, s
     };
 }
 
-/// The rest of the outbox is reserved for uploads in progress and for small requests.
+/// Returns whether to start receiving a large body. We stop well before the outbox is full, to leave room for uploads
+/// in progress and for small requests.
 bool Gateway::accepts_upload(const std::string& sender) const {
     return outbox_->held_bytes() + body_bytes_ <= uploads_bytes_ / 2 || outbox_->expects_retry(sender);
 }
@@ -126,13 +127,13 @@ tl::expected<std::string, HttpResponse> Gateway::sender_of(const HttpRequest& re
     if (*name) return **name;
     const auto* why = token.empty() ? "a token is required; send Authorization: Bearer TOKEN, or use it as the password"
                                     : "unknown token";
-    // Some clients send the password in their URL only after a Basic challenge.
+    // Offer Basic authentication too. Given a URL with a password, some clients send it only after this challenge.
     return tl::unexpected{
         plain_answer(401, why, {{"WWW-Authenticate", R"(Basic realm="anel")"}, {"WWW-Authenticate", "Bearer"}})};
 }
 
-/// Logs the reason for a failure instead of returning it, because it contains node addresses and this endpoint is
-/// unauthenticated.
+/// Handles /readyz. The reason for a failure appears only in the log, because it may contain node addresses and this
+/// endpoint is unauthenticated.
 HttpResponse Gateway::readiness() {
     return outbox_->probe(anonymous_sender) ? plain_answer(503, "the ring is not reachable")
                                             : plain_answer(200, "ready");

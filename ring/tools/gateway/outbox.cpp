@@ -66,8 +66,9 @@ void Outbox::submit(PostedRequest request) {
     push_waiting(**sender);
 }
 
-/// Merges a retry with its pending request. Otherwise every sender timeout during an outage would add a duplicate. The
-/// first connection is closed, because a peer that read both responses would expect the messages to be stored twice.
+/// If `retry` repeats a pending request that its sender gave up on, merges the two. Without this, each retry during an
+/// outage would store the messages again. The original connection is closed without a response, because two successful
+/// responses would imply that the messages were stored twice.
 bool Outbox::join(Sender& sender, PostedRequest& retry) {
     for (auto* list : {&sender.pushed, &sender.waiting}) {
         for (auto& held : *list) {
@@ -104,7 +105,8 @@ void Outbox::push_waiting(Sender& sender) {
     answer_settled(sender);
 }
 
-/// Returns an error response if no part of the request has been or will be pushed.
+/// Pushes the request's next batch of messages. Returns an error response only if the request is rejected before any of
+/// its messages were pushed.
 std::optional<HttpResponse> Outbox::push_batch(client::Client& client, Held& held) {
     const auto batch = held.request.body.take(client.max_message_bytes());
     if (!batch) return plain_answer(413, batch.error().message());
@@ -151,7 +153,8 @@ void Outbox::answer_settled(Sender& sender) {
     while (!pushed.empty() && pushed.front().receipt.count() == pushed.front().pushed) {
         const auto& held = pushed.front();
         if (held.error.empty()) on_stored_(held.request, held.pushed);
-        // Use 502, because 503 implies that nothing was written, and some senders give up after 500 or 504.
+        // Report an unknown outcome as 502. A 503 would imply that nothing was written, and some senders do not retry
+        // after a 500 or 504.
         release(pushed, pushed.begin(),
                 held.error.empty()
                     ? held.receipt.answer(held.request.body.irregular(), held.request.wants_all_sequences)
@@ -192,8 +195,8 @@ void Outbox::drop_senders(const std::function<bool(const std::string&)>& is_need
     std::erase_if(senders_, [&](const auto& named) {
         const auto& [name, sender] = named;
         if (!sender.waiting.empty() || !sender.pushed.empty()) return false;
-        // A client stops if its session has expired, and cannot continue on a ring that was reset. The next request
-        // creates a new client.
+        // Also drop clients that cannot recover, because their session has expired or the ring was reset. The sender's
+        // next request creates a new client.
         const auto error = sender.client->last_error();
         const bool is_stuck = sender.client->ended() || (error && error->code == client::Code::other_ledger);
         if (is_stuck && error) log_warning("replacing client '{}': {}", sender.client->client_id(), to_text(*error));

@@ -2,7 +2,7 @@
 //
 // 1. A request can be rejected only before its first message is pushed.
 // 2. A request is kept even if its connection closes, because a push cannot be undone.
-// 3. At most one sender gets a 200 for each request that was pushed.
+// 3. Each pushed request gets at most one 200 response, even if retries were merged into it.
 #pragma once
 
 #include <list>
@@ -15,7 +15,7 @@
 namespace anel::command {
 
 struct PostedRequest {
-    std::string sender;  ///< the name of its token
+    std::string sender;  ///< the name of the bearer token that authenticated the request
     std::string head;    ///< the token and URL, used to recognize retries
     Body body;
     bool wants_all_sequences = false;
@@ -38,7 +38,7 @@ public:
     /// Returns the maximum length of a sender name with this prefix.
     [[nodiscard]] static std::size_t name_bytes_max(const std::string& prefix);
 
-    /// Responds immediately or queues the request.
+    /// Queues the request, or responds immediately if it is empty or cannot be accepted.
     void submit(PostedRequest request);
     /// Whether this sender's next request could be a retry of a pending one.
     [[nodiscard]] bool expects_retry(const std::string& sender) const;
@@ -68,7 +68,7 @@ private:
     using HeldList = std::list<Held>;
     struct Sender {
         std::unique_ptr<client::Client> client;
-        HeldList waiting{};  ///< requests waiting for room in the client's window; the first may be partly pushed
+        HeldList waiting{};  ///< requests that do not fit in the client's queue yet; the first may be partly pushed
         HeldList pushed{};
     };
 

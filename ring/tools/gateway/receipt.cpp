@@ -7,7 +7,8 @@
 namespace anel::command {
 namespace {
 
-/// Fluent Bit 5.1.1 resends its batch if a response exceeds 4,096 bytes. This leaves room for a proxy's headers.
+/// Fluent Bit 5.1.1 resends its batch if a response exceeds 4,096 bytes. We stay below that size, with room for headers
+/// that a proxy may add.
 constexpr std::size_t receipt_bytes_max = 3584;
 
 std::string sequence_json(std::uint64_t sequence) { return sequence == 0 ? "null" : std::to_string(sequence); }

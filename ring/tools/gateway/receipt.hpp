@@ -11,7 +11,7 @@ namespace anel::command {
 
 class Receipt {
 public:
-    /// Records the next message of the request. @param sequence  0 if it is not known
+    /// Records the sequence number of the request's next message. Pass 0 if the number is unknown.
     void add(Sequence sequence);
     [[nodiscard]] std::uint64_t count() const { return count_; }
     /// @param lists_all  list the sequences even if that makes the response long
@@ -24,7 +24,8 @@ private:
         std::uint64_t count = 0;
         [[nodiscard]] std::uint64_t at(std::uint64_t index) const { return first == 0 ? 0 : first + index; }
     };
-    /// Returns a generator for HttpResponse::rest that produces the list and the end of the response.
+    /// Returns a generator for HttpResponse::rest that produces the list of sequence numbers in pieces, followed by the
+    /// closing brackets.
     [[nodiscard]] std::function<std::string()> list() const;
 
     std::vector<Run> runs_;

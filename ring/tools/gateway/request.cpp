@@ -26,13 +26,14 @@ std::set<std::string> query_values(const HttpRequest& request, std::string_view 
 }
 
 bool names_credential(std::string_view header) {
-    // These are event ids, not secrets.
+    // These header names contain "key", but their values are event ids rather than secrets.
     if (header == "x-event-key" || header.ends_with("idempotency-key")) return false;
     constexpr std::array words{"auth", "cookie", "token", "secret", "passw", "credential", "jwt", "key"};
     return std::ranges::any_of(words, [&](const char* word) { return header.find(word) != header.npos; });
 }
 
-/// Returns the headers that the URL selects as a JSON object, or an empty string if it selects none.
+/// Returns a JSON object with the request headers listed in the URL's `headers` parameter, or an empty string if none
+/// are listed.
 std::string headers_to_store(const HttpRequest& request) {
     const auto names = query_values(request, "headers");
     if (names.empty()) return {};
@@ -78,7 +79,8 @@ tl::expected<BodyFormat, HttpResponse> body_format_of(const HttpRequest& request
     auto format = format_of_path(request.path);
     if (!format) return refusal(404, "not found; post to /message, /lines, /array or /array/KEY");
     if (request.method != "POST") return refusal(405, "this URL accepts only POST", {{"Allow", "POST"}});
-    // Browsers add these headers to every POST, even in a DNS rebinding attack.
+    // Reject requests from browsers, so that a malicious web page cannot post messages. Browsers add these headers to
+    // every POST, even in a DNS rebinding attack.
     if (request.header("Origin") || request.header("Sec-Fetch-Site"))
         return refusal(403, "requests from web pages are refused");
     const auto encoding = ascii_lower(request.header("Content-Encoding").value_or(""));

@@ -1,5 +1,5 @@
-// The bearer tokens of a gateway. Each line of their file is `NAME TOKEN`, and a line that begins with # is a comment.
-// Errors and log messages never quote the file, because any word in it may be a token.
+// The bearer tokens of a gateway. Each line of the token file is `NAME TOKEN`, and a line that begins with # is a
+// comment. Errors and log messages never quote the file, because any word in it may be a token.
 #pragma once
 
 #include <optional>
@@ -28,7 +28,7 @@ private:
     };
 
     Tokens(const std::string& file, std::size_t name_bytes_max) : file_{file}, name_bytes_max_{name_bytes_max} {}
-    /// Reloads the file, and returns any problems if it has changed.
+    /// Reloads the file if it has changed, and returns any errors found while doing so.
     [[nodiscard]] std::vector<std::string> reload();
     [[nodiscard]] Result<Entry> parse_line(std::string_view line) const;
 

@@ -39,7 +39,7 @@ auto refusal(std::string cause, Hint hint = {}) {
     return failure(ErrorCode::bad_configuration, std::move(cause), std::move(hint));
 }
 
-/// The name is used as a file name.
+/// Client names are restricted because they are also used as file names.
 Result<void> check_client_name(const std::string& name) {
     if (is_client_name(name)) return {};
     return refusal(fmt::format("'{}' is not a valid client name", name),
@@ -80,7 +80,7 @@ Result<std::optional<KeySet>> ring_keys_of(const Folders& folders) {
                    "start its node");
 }
 
-/// @param to  the output stream
+/// Prints which nodes have applied the key change.
 void print_holders(std::FILE* to, const SharedKeys& keys) {
     std::set<std::uint64_t> nodes;
     for (const auto& [index, holder] : keys.nodes) {
@@ -207,7 +207,7 @@ auto is_the_last(const std::string& name) {
 
 auto has_no_key(const std::string& name) { return refusal(fmt::format("{} has no key; see anel key list", name)); }
 
-/// @param ring  the keys last seen by the local node, so that a pending removal can be repeated
+/// @param ring  the keys without pending changes, so that the user can retry a removal that is still queued
 Result<int> remove_from_ring(FileSystem& files, const Folders& folders, const KeySet& ring, const KeyOptions& options) {
     auto left = ANEL_TRY(with_waiting_changes(folders, ring));
     KeySet change{.removed = {ring.key_of(options.name), left.key_of(options.name)}};
@@ -226,7 +226,8 @@ Result<int> remove_from_ring(FileSystem& files, const Folders& folders, const Ke
 
 Result<int> remove_key(FileSystem& files, const Folders& folders, const KeyOptions& options) {
     const auto all = ANEL_TRY(client_files(folders));
-    // A manually added file can have any name, and its key must still be revocable.
+    // Skip name validation for an existing key, so that a manually added file with an invalid name can still be
+    // revoked.
     if (std::ranges::count(all, options.name, &ClientFile::name) == 0) ANEL_TRY(check_client_name(options.name));
     for (const auto& file : all) {
         if (!file.is_secret || file.name != options.name || !file.rights) continue;
@@ -254,7 +255,7 @@ Result<int> remove_key(FileSystem& files, const Folders& folders, const KeyOptio
 /// @return the exit code
 Result<int> do_action(KeyOptions options) {
     FileSystem files;
-    // `list` takes no name.
+    // `list` has no NAME argument, so its first argument is the data folder.
     if (options.action == "list" && options.data.empty()) std::swap(options.name, options.data);
     if (options.data.empty()) {
         options.data = default_data_folder();

@@ -12,8 +12,8 @@ namespace anel::command {
 /// Returns a replicated ring's keys with this folder's pending changes applied.
 [[nodiscard]] Result<KeySet> with_waiting_changes(const Folders& folders, KeySet set);
 
-/// Queues a change for the local node, waits until no node uses older keys, and returns the new keys. After
-/// `unreachable`, the change is still queued. After any other error, nothing was changed.
+/// Queues a key change for the local node to publish, waits until no node uses the old keys, and returns the new keys.
+/// If this fails with `unreachable`, the change remains queued. Any other error means that nothing was changed.
 [[nodiscard]] Result<SharedKeys> change_ring_keys(FileSystem& files, const Folders& folders, const KeySet& change);
 
 /// Lists the clients authorized in this data folder, for commands that restore or adopt a backup.

@@ -1,4 +1,4 @@
-// Changes the keys of a replicated ring. `anel key` does this through the local node, which is connected to the
+// Changes the keys of a replicated ring. `anel key` does this through the local node, which is connected to the NATS
 // servers.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -15,13 +15,13 @@
 namespace anel::command {
 namespace {
 
-/// Servers may need 19 s to elect a leader.
+/// The timeout allows for a NATS leader election, which can take 19 s.
 constexpr std::chrono::seconds servers_timeout{25};
 constexpr std::chrono::seconds key_waits_quietly{3};
 constexpr std::chrono::milliseconds key_poll_interval{20};
 
-/// Polls `awaited` until it returns an empty string or the timeout expires, and returns its last result. During a long
-/// wait, prints that result once.
+/// Polls `awaited`, which describes what we are still waiting for, until it returns an empty string or the timeout
+/// expires. Returns the last description, and prints it once if the wait is long.
 template <class Awaited>
 Result<std::string> wait_for_keys(std::chrono::seconds timeout, Awaited awaited) {
     const auto begun = std::chrono::steady_clock::now();

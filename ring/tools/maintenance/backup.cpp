@@ -27,7 +27,8 @@ struct BackupFlags {
     bool json = false;
 };
 
-/// Returns an empty string for a migrated folder, because no ring can run on its backup.
+/// Returns instructions for restoring the backup. The result is empty if `anel migrate` has closed the source folder,
+/// because a ring cannot be started from such a backup.
 std::string how_to_restore(const BackupReport& report, const BackupFlags& flags) {
     if (was_moved(flags.folder)) return {};
     return fmt::format("To restore: anel restore {} FOLDER{}", flags.target,
@@ -92,8 +93,8 @@ void print_report(const BackupReport& report, const BackupFlags& flags, bool is_
     fmt::print("verified: the copy {}{}{}\n", state, advice.empty() ? "" : ". ", advice);
 }
 
-/// Records the backup time for the folder's nodes, using the owner's permissions. Does nothing if the source is itself
-/// a backup.
+/// Records the time of the backup in the data folder, so that the nodes can report its age. The file is written as the
+/// folder's owner. Does nothing if the source is itself a backup.
 Result<void> record_backup(const std::string& folder, std::chrono::sys_seconds begun) {
     FileSystem files;
     auto folders = ANEL_TRY(open_folder_to_read(folder));

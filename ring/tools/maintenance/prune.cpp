@@ -27,8 +27,8 @@ struct PruneFlags {
     [[nodiscard]] bool has_limits() const { return !bytes.empty() || !days.empty(); }
 };
 
-/// The ledger's limits apply only if no flag is given. Combining a flag with a stored limit could delete more than the
-/// user asked for.
+/// Returns the limits from the command line, or the ledger's stored limits if none were given. The two are never
+/// combined, because that could delete more than the user asked for.
 Result<RetentionLimits> retention_limits_of(const PruneFlags& flags) {
     Values given;
     if (!flags.bytes.empty()) given["retention_bytes"] = flags.bytes;
@@ -52,7 +52,8 @@ Result<PruneReport> prune_by_hand(const PruneFlags& flags, RetentionLimits limit
     const auto locked = ANEL_TRY(open_folder_to_read(flags.folder));
     ANEL_TRY(share_folder_lock(locked.data.get(), locked));
     FileSystem files;
-    // Wait briefly for a checkpoint, in case a file was just rotated, for example by `anel rotate`.
+    // A rotated file cannot be deleted until a checkpoint covers it. Wait briefly for that checkpoint, in case the user
+    // has just run `anel rotate`.
     const PruneOptions trial{.limits = options.limits, .now_us = options.now_us, .dry_run = true};
     for (const auto until = steady_now() + 2s; steady_now() < until; sleep_for(20ms)) {
         if (ANEL_TRY(prune(files, flags.folder, trial)).obstacle != PruneReport::Obstacle::checkpoint) break;
@@ -60,7 +61,7 @@ Result<PruneReport> prune_by_hand(const PruneFlags& flags, RetentionLimits limit
     return prune(files, flags.folder, options);
 }
 
-/// Returns an empty string if the folder is within its limits.
+/// Explains why the folder still exceeds its limits. Returns an empty string if it does not.
 std::string obstacle_text(const PruneReport& report, RetentionLimits limits) {
     switch (report.obstacle) {
         case PruneReport::Obstacle::none: break;

@@ -41,7 +41,8 @@ Result<void> print_readers(FileSystem& files, OpenedLedger opened, const ReaderF
 }
 
 Result<void> do_reader_action(ReaderFlags flags) {
-    if (flags.action == "list" && flags.data.empty()) std::swap(flags.name, flags.data);  // `list` takes no name
+    // The `list` action has no NAME argument, so its first argument is the data folder.
+    if (flags.action == "list" && flags.data.empty()) std::swap(flags.name, flags.data);
     if (flags.data.empty()) flags.data = default_data_folder();
     if ((flags.action == "list") != flags.name.empty()) {
         return failure(ErrorCode::bad_configuration, "remove requires a reader NAME; list does not accept one");

@@ -55,8 +55,8 @@ int run(const RepairFlags& flags) {
     if (environment.contains("format")) options.format = settings->format;
     options.settings = settings->output;
     if (FileSystem files; !flags.dry_run) {
-        // Complete or roll back an interrupted backup update first, because we never chown its hard-linked files. The
-        // repair reports any error.
+        // An interrupted `anel backup --update` leaves hard-linked files, which give_files_of_root() would skip, so
+        // finish or roll back that update first. Errors are ignored here because repair() reports them.
         static_cast<void>(settle_restored_backup(files, options.folder));
         leave_data_folder();
     }

@@ -19,7 +19,8 @@ struct ResetFlags {
     bool yes = false;
 };
 
-/// Lists the ledger last, so that nodes refuse to start after an interrupted reset.
+/// Returns the files to delete. The ledger folder comes last, so that if the reset is interrupted, nodes detect the
+/// missing output and refuse to start.
 Result<std::vector<std::string>> names_of_ring(const Folders& folders) {
     auto names = ANEL_TRY(list_names(folders.data.get(), "the data folder"));
     std::erase_if(names, std::not_fn(is_name_of_ring));
@@ -27,8 +28,8 @@ Result<std::vector<std::string>> names_of_ring(const Folders& folders) {
     return names;
 }
 
-/// Whether the folder is readable and contains no messages. A new replica stays empty if the log no longer contains the
-/// first round.
+/// Whether the folder is readable and contains no messages. This can be true of a new replica that cannot catch up,
+/// because the NATS servers no longer have the first round.
 bool has_no_message(const std::string& folder) {
     FolderReader reader{folder};
     return reader.refresh() && reader.end() == Sequence{};

@@ -25,7 +25,8 @@ int run(const RotateOptions& options) {
     if (!options.key_file.empty()) wanted.key_file = options.key_file;
     const auto started = client::Client::start(std::move(wanted));
     if (!started) return fail("rotate", started.error().text, exit_usage);
-    // The client sends `bye` only after receiving `welcome`, so by then the round that contains its `hello` is durable.
+    // The client's `hello` triggers the rotation. The client ends its session only after that `hello` is durable, so a
+    // successful close() confirms the rotation.
     const std::chrono::duration<double> timeout{std::clamp(options.timeout_s, 0.0, 1e9)};
     if ((*started)->close(std::chrono::ceil<std::chrono::milliseconds>(timeout), client::OnClose::end_session)) {
         return exit_success;

@@ -24,12 +24,11 @@ struct SettingsFlags {
     bool json = false;
 };
 
-/// The result of the command.
 struct SettingsChange {
     OutputFormat format = OutputFormat::classic;
     OutputSettings before{};
     OutputSettings after{};  ///< equals `before` if nothing was stored
-    DueText due{};           ///< the maximum that the new limits can delete; empty unless a limit was lowered
+    DueText due{};           ///< the most data that lowered retention limits could delete now
     bool is_replica = false;
     bool has_old_node = false;  ///< a 1.0 node is running on the folder
     std::string needs_yes{};    ///< set if the change was not stored because it requires --yes

@@ -18,7 +18,8 @@ constexpr int exit_differs = 1;
 
 struct VerifyFlags {
     std::string folder;
-    /// Distinguishes empty from unset, so that an empty shell variable cannot disable the check.
+    /// An empty string is distinct from no value, so that `--public-key "$KEY"` with an unset variable fails instead of
+    /// silently skipping the signature check.
     std::optional<std::string> public_key;
     std::string heads;
     std::string proof;

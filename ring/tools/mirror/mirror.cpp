@@ -99,14 +99,15 @@ ReadResult<bool> Mirror::update() {
     const auto bounds = ANEL_TRY(reader_.find({}));
     const auto text_end = ANEL_TRY(reader_.text_end());
     if (!text_end) return read_failure(ReadFault::no_ledger, "no node has recovered the output yet");
-    ANEL_TRY(reader_.make_durable_here());  // the mirror must not be ahead of its source after a power loss
+    // Sync the source first, so that a power loss cannot leave the mirror with text that the source lacks.
+    ANEL_TRY(reader_.make_durable_here());
     if (!ANEL_TRY(has_same_history())) ANEL_TRY(set_aside("is not a copy of this ledger"));
     const auto cursor = ANEL_TRY(reader_.read({bounds.ledger, reader_.end()}, 0)).next;
     const auto oldest = ANEL_TRY(reader_.output().oldest()).number;
     if (!state_) {
         state_ = {cursor, oldest, 0};
         const auto saved = save();
-        if (!saved) state_.reset();  // copying requires a saved state, so the next update starts over
+        if (!saved) state_.reset();  // nothing may be copied until the state is saved, so retry next time
         ANEL_TRY(saved);
     }
     state_->cursor = cursor;
@@ -129,7 +130,9 @@ Result<void> Mirror::set_aside(std::string_view why) {
     const AsCaller caller;
     state_.reset();
     oldest_ = complete_ = 0;
-    ANEL_TRY(save());  // save first, or a restart after a crash would trust the remaining files
+    // Clear the saved state before moving any files. Otherwise, if we crashed midway, the next run would treat the
+    // remaining files as valid.
+    ANEL_TRY(save());
     auto names = ANEL_TRY(list_names(target_.get(), path_.native()));
     std::erase_if(names, [&](const std::string& name) {
         if (name != output_name) return !rotated_number(name);
@@ -156,7 +159,7 @@ Result<void> Mirror::set_aside(std::string_view why) {
 }
 
 Result<Mirror::Copied> Mirror::copy_files(std::uint64_t end) {
-    // A rotated file may have been deleted while the mirror was stopped.
+    // Recheck the rotated files that were already copied, in case one was deleted while the mirror was stopped.
     for (complete_ = std::max(complete_, oldest_ - 1); complete_ + 1 < state_->file; ++complete_) {
         std::uint64_t right = UINT64_MAX;
         const auto copied = ANEL_TRY(copy_file(complete_ + 1, rotated_name(complete_ + 1), end, right));
@@ -164,7 +167,8 @@ Result<Mirror::Copied> Mirror::copy_files(std::uint64_t end) {
     }
     while (true) {
         const bool is_rotated = reader_.output().end_of(state_->file) <= end;
-        // The previous mirror process may have been killed after the rename and before saving its state.
+        // Skip the copy if the rotated file already exists in the target. This happens if the previous run was killed
+        // between renaming output.txt and saving its state.
         if (!is_rotated || !ANEL_TRY(as_caller([&] { return is_named(target_.get(), rotated_name(state_->file)); }))) {
             const auto copied = ANEL_TRY(copy_file(state_->file, output_name, end, state_->bytes));
             if (copied != Copied::all || !is_rotated) return copied;
@@ -201,7 +205,7 @@ Result<Mirror::Copied> Mirror::copy_file(std::uint64_t number, const std::string
         if (budget_ == 0) return Copied::some;
         text.resize(std::min({chunk_bytes, budget_, (right < size ? size : wanted) - right}));
         text.resize(ANEL_TRY(as_owner([&] { return output.read(text, file.base + right); })));
-        // The newest round may be durable shortly before its text is written.
+        // A round can become durable in the journal just before its text reaches the output file, so retry later.
         if (text.empty() && output.end_of(number) > end) return Copied::some;
         if (text.empty()) break;
         budget_ -= text.size();

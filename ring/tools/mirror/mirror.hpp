@@ -8,8 +8,8 @@
 
 namespace anel::command {
 
-/// The mirror contains the durable text of the output files, uncompressed and under the same names. It is never
-/// overwritten: files that do not match the ledger are moved to a new folder.
+/// The mirror contains the durable text of the output files, uncompressed and under the same names. Mirrored text is
+/// never overwritten. If it does not match the ledger, the files are moved to a new subfolder.
 ///
 /// The process can be killed at any time. Only one process can use a target at a time.
 class Mirror {
@@ -28,9 +28,9 @@ public:
 private:
     /// The contents of the state file. It is saved periodically, so that a restart need not compare everything.
     struct State {
-        Cursor cursor;            ///< identifies the mirrored history
+        Cursor cursor;            ///< used to detect that the ledger was replaced or rolled back
         std::uint64_t file = 0;   ///< the file number of the mirror's output.txt
-        std::uint64_t bytes = 0;  ///< the length of that file's verified prefix
+        std::uint64_t bytes = 0;  ///< how many bytes of that file are known to match the source
     };
     enum class Copied {
         all,
@@ -48,7 +48,7 @@ private:
     /// @param end  the end offset of the durable output
     [[nodiscard]] Result<Copied> copy_files(std::uint64_t end);
     /// Compares the mirrored file `name` with output file `number`, and appends any missing text.
-    /// @param right  the length of the verified prefix, updated as text is copied
+    /// @param right  how many bytes are already known to match; updated as text is compared or copied
     [[nodiscard]] Result<Copied> copy_file(std::uint64_t number, const std::string& name, std::uint64_t end,
                                            std::uint64_t& right);
     /// Renames output.txt to its rotated name, or deletes it if the data folder no longer contains that file.
@@ -61,7 +61,7 @@ private:
     Descriptor target_;
     Warn warn_;
     FileSystem files_;
-    std::optional<State> state_;  ///< unset if nothing in the target is known to be ours
+    std::optional<State> state_;  ///< unset if the target has no valid state file for this ledger
     std::uint64_t saved_bytes_ = 0;
     std::uint64_t oldest_ = 0;    ///< the mirror contains no files before this one
     std::uint64_t complete_ = 0;  ///< files up to this one have been verified as complete since startup

@@ -1,5 +1,5 @@
-// `-A`, `-B` and `-C`: fetches the messages around matches. It reads from a separate source, so the search can still
-// use the index.
+// Fetches the messages before and after each match, for `-A`, `-B` and `-C`. It uses its own MessageSource, so that the
+// main search can still use the word index to skip messages.
 #pragma once
 
 #include <functional>
@@ -11,8 +11,8 @@ namespace anel::command {
 
 class MatchContext {
 public:
-    /// Prints consecutive messages, and returns false to stop. It is also called with no messages while the source is
-    /// idle.
+    /// Prints consecutive messages, and returns false to stop. It is also called with an empty round before each read,
+    /// so that the caller can cancel a long wait.
     using Print = std::function<ReadResult<bool>(const RoundText&)>;
 
     /// @param waits  whether to wait for unreachable feeds

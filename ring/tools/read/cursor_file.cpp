@@ -38,7 +38,7 @@ Result<CursorFile> CursorFile::open(std::filesystem::path path) {
     const auto own = ANEL_TRY(status_of(file.locked_.get(), path.string()));
     if (!own.is_regular) return refuse(no_cursor);
     if (lock_file(file.locked_.get(), LockKind::exclusive) == Lock::busy) return refuse(in_use);
-    // Another reader may have just replaced the file.
+    // Check that we locked the current file, because another reader may have replaced it since we opened it.
     if (status_at(AT_FDCWD, path.c_str()).value_or(FileStatus{}).inode != own.inode) return refuse(in_use);
     std::array<std::byte, 128> bytes{};
     const auto got = read_at(file.locked_.get(), bytes, 0, "it");
@@ -57,7 +57,8 @@ Result<void> CursorFile::save(const Cursor& cursor) {
     const auto own_name = path_.filename().string();
     auto file = ANEL_TRY(NewFile::create(files, folder.get(), {.kind = own_name, .what = name()}));
     ANEL_TRY(file.append({as_bytes(to_text(cursor) + "\n")}));
-    // Lock the new file before publishing it. If two first runs race, only one creates the file.
+    // Lock the new file before it becomes visible under its final name. If two processes both try to create the file,
+    // publish() succeeds for only one of them.
     static_cast<void>(lock_file(file.fd(), LockKind::exclusive));
     if (locked_.valid()) ANEL_TRY(file.replace(own_name));
     else if (!ANEL_TRY(file.publish(own_name))) return refuse_cursor_file(path_, in_use);

@@ -6,14 +6,16 @@
 namespace anel::command {
 namespace {
 
-/// Smaller chunks waste time, because frames at chunk boundaries are decompressed twice. Larger chunks use more memory.
+/// Smaller chunks waste time, because zstd frames at chunk boundaries are decompressed twice. Larger chunks use more
+/// memory.
 constexpr std::uint64_t chunk_bytes = 4 << 20;
 constexpr std::size_t scan_bytes = 256 * 1024;
 constexpr unsigned scan_threads_max = 16;
 /// Return after skipping this many archives, so that the caller can save its cursor and check for signals.
 constexpr int skipped_files_max = 64;
 
-/// Returns the runs of matching messages. An unparsable round is returned whole, so that the caller reports the error.
+/// Returns the round's matching messages, grouped into consecutive ranges. An unparsable round is returned whole, so
+/// that the caller reports the error.
 std::vector<RoundText> matching_parts(MessageFilter& filter, const RoundText& round) {
     std::vector<RoundText> parts;
     MessageParser parser{round};
@@ -35,7 +37,7 @@ void FilteredSource::search_up_to(Sequence last, const std::filesystem::path& fo
     last_ = last;
     planner_.emplace(folder);
     const unsigned threads = std::clamp(std::thread::hardware_concurrency(), 1U, scan_threads_max);
-    // Use one extra reader, so that no core idles while the oldest task holds up the others.
+    // Results are consumed in order, so one extra reader helps keep all cores busy while we wait for the oldest task.
     while (readers_.size() <= threads) readers_.emplace_back(folder);
 }
 
@@ -43,7 +45,8 @@ ReadResult<std::optional<ReadBatch>> FilteredSource::read(const Cursor& cursor, 
                                                           std::chrono::milliseconds wait) {
     if (bytes == 0) return source_.read(cursor, bytes, wait);
     if (cursor.sequence >= last_) {
-        // A watch runs indefinitely, so close the files to let retention free their space.
+        // The search is complete. Close its files, because `anel watch` keeps running, and the disk space of a deleted
+        // file is not freed while the file is open.
         tasks_.clear();
         readers_.clear();
         planner_.reset();
@@ -73,7 +76,7 @@ void FilteredSource::start_tasks() {
         const auto chunk = plan_chunk(planned_);
         if (!chunk) return;
         auto& reader = readers_[started_++ % readers_.size()];
-        // If no thread can be started, the task runs when its results are needed.
+        // If std::async cannot start a thread, it runs the task later, when we ask for the result.
         tasks_.push_back({planned_, std::async(scan, std::ref(reader), filter_, *chunk, last_)});
         planned_ = chunk->end;
     }
@@ -90,7 +93,7 @@ ReadResult<FilteredSource::Chunk> FilteredSource::plan_chunk(const Cursor& begin
         if (entry) chunk.end = {begin.ledger, entry->last(), entry->hash};
     }
     if (chunk.end == begin) return read_failure(ReadFault::damaged, "the round index is missing an entry");
-    ANEL_TRY(planner_->read(chunk.end, 0));  // closes the files
+    ANEL_TRY(planner_->read(chunk.end, 0));  // a zero-byte read makes the reader close its files
     return chunk;
 }
 
@@ -134,7 +137,7 @@ FilteredSource::Answers FilteredSource::scan(FolderReader& reader, MessageFilter
         if (!batch || batch->rounds.empty()) break;
         for (const auto& round : batch->rounds) {
             if (round.first > chunk.end.sequence) break;
-            if (round.last() > last) {  // the caller has to stop inside this round
+            if (round.last() > last) {  // the range ends within this round, so return it unfiltered
                 pass_to(cursor);
                 add(round);
             } else if (filter.may_pass(round)) {

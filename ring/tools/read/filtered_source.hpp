@@ -4,7 +4,7 @@
 // ahead of the caller. Batches can have gaps, and an empty batch advances the cursor past skipped messages.
 //
 // On any failure, this class falls back to the underlying source. The caller therefore sees the same messages and
-// errors in the same order, except for damage in rounds that an index has ruled out.
+// errors in the same order, except that corruption goes unnoticed in rounds that the index lets us skip.
 #pragma once
 
 #include <deque>
@@ -20,7 +20,8 @@ public:
     /// @param source  must outlive this object
     FilteredSource(MessageSource& source, MessageFilter filter) : source_{source}, filter_{std::move(filter)} {}
 
-    /// Enables skipping up to the durable message `last`. All other reads are forwarded to the source unchanged.
+    /// Enables the fast search for messages up to sequence `last`, which must be durable. All other reads are forwarded
+    /// to the source unchanged.
     /// @param folder  the folder that the source reads
     void search_up_to(Sequence last, const std::filesystem::path& folder);
 
@@ -36,13 +37,14 @@ public:
     }
 
 private:
-    /// The work of one thread. An index has ruled out the messages from `begin` to `scan_from`.
+    /// A range of messages for one thread to search. The search starts at `scan_from`, because the word index shows
+    /// that nothing between `begin` and that point can match.
     struct Chunk {
         Cursor begin;
         Cursor scan_from;
         Cursor end;
     };
-    /// The results of the reads within a chunk, up to the first failure.
+    /// The matching messages found in one chunk. If a read failed, only the results before the failure are included.
     struct Answers {
         Cursor at;  ///< where the first batch starts
         std::deque<ReadBatch> batches{};
@@ -56,8 +58,8 @@ private:
     /// Starts tasks until each reader has one.
     void start_tasks();
     [[nodiscard]] ReadResult<Chunk> plan_chunk(const Cursor& begin);
-    /// Advances the cursor past blocks that cannot match. Returns the last sequence of the candidate blocks that
-    /// follow.
+    /// Advances the cursor past blocks that cannot match. Returns the sequence number at which the next run of possibly
+    /// matching blocks ends.
     [[nodiscard]] Sequence skip_blocks(Cursor& cursor);
     [[nodiscard]] static Answers scan(FolderReader& reader, MessageFilter filter, const Chunk& chunk, Sequence last);
 

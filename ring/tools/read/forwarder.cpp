@@ -23,7 +23,8 @@
 namespace anel::command {
 namespace {
 
-/// Uses an in-memory file rather than a pipe, so that the command never sees a truncated batch if we are killed.
+/// Creates the command's standard input. It is an in-memory file rather than a pipe, so that the command never sees a
+/// truncated batch if we are killed.
 Result<Descriptor> input_with(std::string_view rows) {
     Descriptor input{::memfd_create("anel-batch", MFD_CLOEXEC)};
     if (!input.valid()) return io_failure("store the batch", errno);
@@ -47,7 +48,8 @@ Result<pid_t> start_shell(std::string command, std::vector<std::string> variable
     const std::array<char*, 4> arguments{shell.data(), option.data(), command.data(), nullptr};
     posix_spawn_file_actions_t actions;
     ::posix_spawn_file_actions_init(&actions);
-    // Start a new session, because a background process group would hang forever at a password prompt.
+    // Run the command in a new session, without a terminal. If it only had its own process group, it would be suspended
+    // forever as soon as it prompted for a password.
     posix_spawnattr_t attributes;
     ::posix_spawnattr_init(&attributes);
     ::posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSID);
@@ -72,7 +74,8 @@ std::optional<int> reap_children(pid_t shell) {
     return found;
 }
 
-/// Polls, because a signal may go to another thread or arrive just before a blocking call.
+/// Waits for the shell to exit. We poll because a blocking waitpid() could miss a stop signal that is delivered to
+/// another thread or arrives just before the call.
 /// @return nullopt if a stop was requested first
 std::optional<int> wait_for_shell(pid_t shell) {
     using namespace std::chrono_literals;
@@ -152,8 +155,10 @@ std::string Forwarder::advice() const {
 
 Result<int> Forwarder::run_command(const Batch& batch) const {
     const AsCaller caller;
-    std::signal(SIGCHLD, SIG_DFL);       // an inherited SIG_IGN would discard the exit status
-    ::prctl(PR_SET_CHILD_SUBREAPER, 1);  // a container's init may not reap orphans, and zombies keep their group alive
+    std::signal(SIGCHLD, SIG_DFL);  // an inherited SIG_IGN would discard the exit status
+    // Adopt the command's orphaned children so that we can reap them. A container's init process may not do so, and
+    // terminate_group() would then wait for the zombies forever.
+    ::prctl(PR_SET_CHILD_SUBREAPER, 1);
     const auto input = ANEL_TRY(input_with(batch.text));
     std::vector variables{fmt::format("ANEL_BATCH_FIRST={}", batch.rows.front().after.sequence.value),
                           fmt::format("ANEL_BATCH_LAST={}", batch.rows.back().after.sequence.value),

@@ -17,7 +17,7 @@ struct ForwardOptions {
     std::uint64_t messages_max = 1000;
     std::uint64_t bytes_max = 1 << 20;  ///< a larger row gets its own batch
     std::uint64_t delay_ms = 200;       ///< how long to wait for more rows after a batch's first row
-    std::vector<Cursor> skipped{};      ///< the cursors after the --skip messages, without a ledger id
+    std::vector<Cursor> skipped{};      ///< the --skip messages, each identified by its sequence and round hash
 };
 
 class Forwarder {
@@ -32,16 +32,16 @@ public:
     // The following functions operate on the oldest batch, which must exist.
     /// Returns how much longer the batch may wait for rows, or 0 if it is due.
     [[nodiscard]] std::chrono::milliseconds time_left(Instant now) const;
-    /// Runs the command once, with the caller's permissions, and waits for it. After a failure, SIGINT or SIGTERM, it
-    /// terminates the command's whole process group before it returns.
-    /// @return the cursor after the batch, which is then dropped. On `io_failed`, the batch is kept
+    /// Runs the command once, with the permissions of the user who started `anel`, and waits for it. After a failure,
+    /// SIGINT or SIGTERM, it terminates the command's whole process group before it returns.
+    /// @return the cursor after the batch. The batch is removed on success, and kept for a retry on `io_failed`.
     [[nodiscard]] Result<Cursor> deliver();
     /// Splits a repeatedly failing batch in half to isolate a message that the command rejects. Returns whether it was
     /// split.
     bool narrow();
     /// Returns a hint for the operator about a failed batch.
     [[nodiscard]] std::string advice() const;
-    /// Whether narrow() has reached a single message.
+    /// Whether the batch has failed repeatedly. If narrow() also returned false, the failing message has been isolated.
     [[nodiscard]] bool is_narrowed() const { return batches_.front().failures >= failures_to_narrow; }
 
 private:

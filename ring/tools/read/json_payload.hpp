@@ -7,7 +7,8 @@
 namespace anel::command {
 
 /// Whether the payload is one JSON object (RFC 8259) that common tools can read: it is UTF-8, has no unpaired
-/// surrogate, and has at most 100 levels. A single row that jq or DuckDB rejects would abort the whole query.
+/// surrogate, and is nested at most 100 levels deep. We are this strict because jq and DuckDB abort the whole query if
+/// they cannot parse one row.
 [[nodiscard]] bool is_json_object(std::string_view payload);
 
 /// Appends an object that passed is_json_object(), on one line. Line breaks between its tokens become spaces. Control

@@ -87,8 +87,8 @@ bool MessageFilter::has_client(const ParsedMessage& message) {
     if (!message.client) return false;
     if (message.client->client_id != last_id_) {
         const auto& id = last_id_.emplace(message.client->client_id);
-        // Replace NULs, or fnmatch() would treat "admin\0x" as "admin". The replacement never occurs in an indexed word
-        // either.
+        // Replace NULs, or fnmatch() would treat "admin\0x" as "admin". Like NUL, the replacement byte is never part of
+        // a word, so the result stays consistent with the word index.
         auto whole = id;
         std::ranges::replace(whole, '\0', '\x01');
         const auto matches = [&](const std::string& glob) {

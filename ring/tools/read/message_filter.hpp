@@ -13,7 +13,8 @@
 namespace anel::command {
 
 struct FilterOptions {
-    std::vector<std::string> clients{};  ///< shell globs, in which `*` also matches `/`; one must match, unless empty
+    /// If not empty, the client id must match one of these shell patterns, in which `*` also matches `/`.
+    std::vector<std::string> clients{};
     std::vector<std::string> excluded_clients{};
     std::vector<std::string> texts{};  ///< all must occur in the payload, either raw or after without_json_escapes()
     std::vector<std::string> excluded_texts{};
@@ -28,9 +29,10 @@ class TextPattern {
 public:
     TextPattern(std::string_view text, const FilterOptions& options);
     [[nodiscard]] bool is_in(const ParsedMessage& message) const;
-    /// Rules out messages by their text in the output, without decoding them. This does not work for base64 payloads.
+    /// A quick test on the encoded text of messages. Returns false only if the pattern cannot occur in them. This does
+    /// not work for base64 payloads.
     [[nodiscard]] bool may_be_in(std::string_view output) const;
-    /// Sets the flag of each byte of the payload that is part of a match.
+    /// Sets `is_match[i]` for each payload byte `i` that is part of a match.
     void mark(std::string_view payload, std::vector<bool>& is_match) const;
 
 private:
@@ -41,7 +43,7 @@ private:
     bool whole_words_;
     bool folds_unicode_;
     Needle needle_;
-    // The longest literal part of the pattern, as encoded in each format.
+    // The longest run of plain ASCII in the pattern, as it would appear in each output format.
     Needle in_classic_;
     Needle in_jsonl_;
 };
@@ -56,7 +58,7 @@ public:
     [[nodiscard]] bool may_pass(const RoundText& round) const;
     /// Returns a flag for each payload byte that shows whether it is part of a match.
     [[nodiscard]] std::vector<bool> matches_in(std::string_view payload) const;
-    /// Returns the word index keys that every matching message must have.
+    /// Returns a query for the word index, listing the words and client ids that a message needs in order to match.
     [[nodiscard]] WordQuery query() const;
 
 private:

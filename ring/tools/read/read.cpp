@@ -22,11 +22,12 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// After waiting this long, the program checks for a signal and for a closed standard output.
+/// The longest time that we block without checking for a signal or a closed standard output.
 constexpr auto read_slice = 200ms;
-/// A message may reach a replica shortly after its ack.
+/// How long to wait for a requested message to appear in a replica, which can lag slightly behind the acks.
 constexpr auto replica_timeout = 3s;
-/// Syncing after every batch would be slow, so a crash may repeat the messages from one such interval.
+/// How often to save the cursor, since saving it after every batch would be slow. After a crash, the messages printed
+/// since the last save are printed again.
 constexpr auto save_cursor_every = 200ms;
 /// The delay before `anel watch` retries a failed --exec command.
 constexpr auto command_backoff_min = 100ms;
@@ -70,8 +71,8 @@ private:
 
     [[nodiscard]] bool must_stop() const { return signalled() || is_cut_ || has_lost_reader(); }
 
-    /// Retries until there is a result. A watch also waits for nodes to recover and for a new ring to start. Returns
-    /// nullopt if the program must stop.
+    /// Retries until there is a result. `anel watch` also waits for nodes to recover and for a new ring to start.
+    /// Returns nullopt if the program must stop.
     template <class Ask>
     auto retry(const Ask& ask) -> std::invoke_result_t<Ask> {
         while (!must_stop()) {
@@ -185,7 +186,7 @@ private:
     }
 
     /// Applies `-n`, and moves the start of a time window up to the oldest retained message.
-    /// @return whether deleted messages might have matched
+    /// @return whether the results may be incomplete because retention has deleted older messages
     ReadResult<bool> choose_start() {
         if (std::holds_alternative<Cursor>(selection_.start)) return false;
         bool is_cut_off = false;
@@ -199,8 +200,8 @@ private:
         return is_cut_off && !has_all;
     }
 
-    /// Reports that retention has deleted messages. This is an error if the user requested their time range. For other
-    /// searches, it is only a note.
+    /// Reports that retention has deleted messages. This is an error if --since asked for those messages. Otherwise, it
+    /// is at most a warning.
     void report_removed(Sequence oldest) {
         progress_.clear();
         const auto text = fmt::format("the log starts at sequence {}; older messages were removed", oldest.value);
@@ -208,12 +209,12 @@ private:
         else if (!filter_.passes_all() && isatty(STDERR_FILENO) == 1) warn(text);
     }
 
-    /// Starts the selection at its last `count` messages. With a filter, reads increasingly large ranges from the end
-    /// until it has enough matches. Returns whether it found that many.
+    /// Moves the start of the selection so that only the last `count` messages are shown. With a filter, reads
+    /// increasingly large ranges from the end until it has enough matches. Returns whether it found that many.
     ReadResult<bool> go_back(std::uint64_t count) {
         const auto bounds = ANEL_TRY(find(selection_.search));
         if (!bounds) return false;
-        // Exclude new messages, which would exceed the count.
+        // Ignore messages that arrive from now on, so that we do not print more than `count`.
         if (!selection_.follow) selection_.last = std::min(bounds->last, selection_.last.value_or(bounds->last));
         const auto* named = std::get_if<Sequence>(&selection_.start);
         const auto& search = selection_.search;
@@ -234,7 +235,7 @@ private:
         return count == 0;
     }
 
-    /// The last `count` messages from `first` to `last` that would be shown.
+    /// Returns the sequence numbers of the last `count` messages between `first` and `last` that pass the filter.
     ReadResult<std::deque<Sequence>> last_passing(Sequence first, Sequence last, std::uint64_t count) {
         std::deque<Sequence> found;
         FilteredSource source{*options_.source, filter_};
@@ -265,7 +266,8 @@ private:
         bool is_moved = false;
         bool was_over = false;
         while (!tailer.is_done() && !has_enough()) {
-            // No more rounds can fall within the time window, unless the ring's clock is behind ours.
+            // Once the --until time has passed, no new round can match. Allow one extra second in case the ring's clock
+            // is behind ours.
             const bool is_over = selection_.search.is_late(moment_now().wall_us - WallTime{1'000'000});
             const auto rounds = ANEL_TRY(next(tailer));
             if (!rounds) return {};
@@ -275,12 +277,14 @@ private:
             if (took_all) ANEL_TRY(print_context_up_to(writer, examined_.sequence));
             if (is_cut_) return {};
             if (!ANEL_TRY(deliver(took_all ? Batches::due : Batches::all))) return {};
-            // We are at a round boundary at the end of the ledger, and after every batch read from a folder.
+            // Only a feed can split a round across batches. The round is therefore complete if we are reading from a
+            // folder or have reached the end of the ledger.
             if (!ANEL_TRY(took_all) || tailer.has_caught_up() || options_.folder) is_inside_round_ = false;
             if (steady_now() >= save_at_ && !options_.only_counts) ANEL_TRY(save_cursor());
             if (shows_progress)
                 progress_.show("reading", shown_->sequence.value - begin, tailer.bounds().last.value - begin);
-            // The reported end may be stale if a slow consumer blocked us, so read once more.
+            // More messages may have arrived while we were blocked writing our output, so read once more before
+            // stopping.
             if (is_over && tailer.has_caught_up() && std::exchange(was_over, true)) break;
             if (!selection_.follow || !options_.folder || !rounds->empty() || !tailer.has_caught_up()) continue;
             // The last messages may have arrived just before the folder was marked as moved, so we read once more
@@ -296,8 +300,8 @@ private:
         return {};
     }
 
-    /// Runs the --exec command on each batch, and commits the cursor after it. If no batches remain or there is no
-    /// command, all examined messages count as shown. Returns false if the program must stop.
+    /// Runs the --exec command on each batch, and commits the cursor after each success. Once nothing is left to
+    /// deliver, advances `shown_` to `examined_`. Returns false if the program must stop.
     ReadResult<bool> deliver(Batches which) {
         auto backoff = command_backoff_min;
         while (forwarder_ && !forwarder_->is_empty()) {
@@ -413,7 +417,8 @@ private:
         if ((options_.cursor_file || named_) && shown_ != saved_) {
             saved_ = shown_;
             save_at_ = steady_now() + save_cursor_every;
-            // Sync the output first, so that a power loss cannot keep the cursor but lose the messages before it.
+            // Sync standard output before saving the cursor. Otherwise, after a power loss, the cursor could point past
+            // messages that never reached the disk.
             if (!sync_out()) {
                 is_cut_ = true;
                 named_.reset();
@@ -432,8 +437,8 @@ private:
     /// must stop.
     ReadResult<bool> take_name(const Cursor& start, const Bounds& bounds) {
         const bool is_new = !named_->committed();
-        // Reject a cursor that is past the end, because committing it would silently move it back. The exception is a
-        // reader that comes from another replica.
+        // Reject a cursor that is past the end of the ledger, because the commit would silently move it back to the
+        // end. Allow it if the reader may have obtained it from another replica that is ahead of this one.
         if (start.sequence > bounds.end && !(bounds.is_replica && (start.hash != 0 || !is_new))) {
             return read_failure(ReadFault::malformed,
                                 fmt::format("the reader {} cannot begin with sequence {}: {}", named_->name(),
@@ -470,7 +475,7 @@ private:
     std::optional<NamedReader> named_;
     ProgressLine progress_{options_.command};
     std::string rows_;  ///< buffered output
-    Cursor examined_;   ///< all earlier messages were printed, skipped or batched
+    Cursor examined_;   ///< all earlier messages were printed, skipped, or queued for --exec
     /// Like `examined_`, but excludes undelivered batches. Unset until reading starts.
     std::optional<Cursor> shown_;
     std::optional<Cursor> saved_;

@@ -98,7 +98,8 @@ void RowWriter::append_json(std::string& rows, const RoundText& round, const Par
                      round.round.value, time_of(round), message.node.value);
     }
     if (format_ == RowFormat::parsed_json) {
-        // This pattern cannot occur inside a client id, where quotation marks are escaped.
+        // Copy the fields that precede the message. The search cannot match inside a client id, because quotation marks
+        // are escaped there.
         if (message.client) rows.append(message.text.substr(0, message.text.find(R"(,"message)") + 1));
         append_parsed(rows, payload);
     } else if (message.client) {

@@ -20,11 +20,12 @@ enum class RowFormat {
 /// The first line of a CSV file.
 [[nodiscard]] std::string_view csv_head(OutputFormat format);
 
-/// Returns the prefix of a message's JSON or CSV row. It includes the timestamp, so it is unique to this history.
+/// Returns the prefix of a message's JSON or CSV row. The prefix includes the timestamp, so it will not match a
+/// different message that reuses the sequence number after a restore.
 [[nodiscard]] std::string row_begin(RowFormat format, Sequence sequence, Round round, WallTime wall_us);
 
-/// Returns `sequence:hash`, where `hash` is the hash of the message's round. A restore can reuse sequences, but never
-/// reuses or changes a key.
+/// Returns `sequence:hash`, where `hash` is the hash of the message's round. Unlike a sequence number, this key always
+/// refers to the same message, even after a backup is restored.
 [[nodiscard]] std::string message_key(Sequence sequence, std::uint64_t round_hash);
 
 class RowWriter {
@@ -34,7 +35,7 @@ public:
     explicit RowWriter(RowFormat format, std::optional<LedgerId> cursors_of = std::nullopt, bool has_keys = false)
         : format_{format}, cursors_of_{cursors_of}, has_keys_{has_keys || cursors_of} {}
 
-    /// Whether the round's text can be used as its rows without parsing.
+    /// Whether the round's text is already in the requested format, and can be copied without parsing.
     [[nodiscard]] bool is_verbatim(const RoundText& round) const;
     /// Returns false and appends nothing if the payload cannot be decoded.
     [[nodiscard]] bool append(std::string& rows, const RoundText& round, const ParsedMessage& message);

@@ -35,7 +35,7 @@ public:
         text = text.last(stream_.avail_out);
         if (status == Z_OK || status == Z_BUF_ERROR) return false;
         if (status != Z_STREAM_END) return tl::unexpected{stream_.msg != nullptr ? stream_.msg : zError(status)};
-        inflateReset(&stream_);  // another member may follow
+        inflateReset(&stream_);  // a file may contain several concatenated gzip streams
         return true;
     }
 

@@ -24,7 +24,7 @@ struct CutText {
     std::vector<std::string_view> messages{};
     std::size_t bytes = 0;
     std::uint64_t lines = 0;
-    std::vector<std::uint64_t> long_lines{};  ///< the zero-based line index of each piece that does not end its line
+    std::vector<std::uint64_t> long_lines{};  ///< the zero-based indexes of lines that were split, once per split
 };
 
 /// Splits text into messages. The result depends only on the arguments, so a restarted sender splits the same way.
@@ -114,7 +114,8 @@ Result<bool> trim_zeros(int file, std::uint64_t& bytes, std::string_view name) {
         block.assign(std::min(wanted, bytes), '\0');
         ANEL_TRY(read_at(file, std::as_writable_bytes(std::span{block}), bytes - block.size(), name));
         bytes -= block.size();
-        // Comparing a block with itself at an offset of one byte is much faster than searching for a nonzero byte.
+        // A block is all zeros if its first byte is zero and every byte equals the next. Testing this with memcmp() is
+        // much faster than searching for a nonzero byte.
         if (block[0] != '\0' || std::memcmp(block.data(), block.data() + 1, block.size() - 1) != 0) {
             bytes += block.find_last_not_of('\0') + 1;
             break;
@@ -171,8 +172,8 @@ Result<bool> LineReader::fill_without_zeros(std::uint64_t text_bytes) {
     }
 }
 
-/// Rereads the bytes just before the position in the same system call. This detects a truncation even if the file has
-/// since grown past the position again.
+/// Reads new data together with the last bytes that we already consumed, and checks that those bytes are unchanged.
+/// This detects truncation even if the file has since grown back past our position.
 Result<bool> LineReader::fill_from_file() {
     text_ = {};
     const auto known = last_bytes();
@@ -256,7 +257,8 @@ Result<bool> LineReader::skip_to(std::uint64_t bytes) {
     return true;
 }
 
-/// Takes the line count from `prefix`, because counting lines is slower than hashing them.
+/// Skips to the end of `prefix`, and returns whether the hash matches. The line count is copied from `prefix`, because
+/// counting lines is slower than hashing them.
 Result<bool> LineReader::pass(const Prefix& prefix) {
     if (!ANEL_TRY(skip_to(prefix.bytes))) return false;
     position_.lines = prefix.lines;

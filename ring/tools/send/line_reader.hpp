@@ -56,12 +56,13 @@ public:
     /// @param wait  how long to wait if a stream has no data
     /// @return whether a stream produced more data
     [[nodiscard]] Result<bool> fill(std::chrono::milliseconds wait = {});
-    /// Like fill(), but skips holes, up to a few megabytes per call, and stops before trailing zeros.
+    /// Like fill(), but skips holes (runs of zero bytes), and stops before any zeros at the end of the file. Each call
+    /// skips at most a few megabytes.
     /// @param text_bytes  where the file's data ended before this call
     /// @return true if the buffer holds only a partial line that is followed by a hole
     [[nodiscard]] Result<bool> fill_without_zeros(std::uint64_t text_bytes);
-    /// Returns the complete lines in the buffer. The file is synced first, so that it cannot lose them in a power
-    /// failure.
+    /// Returns the complete lines in the buffer. The input file is synced first, so that a power failure cannot remove
+    /// lines from it that we have already sent.
     [[nodiscard]] Result<ReadLines> take(std::size_t piece_bytes);
     /// Returns the remainder of the buffer after take() as one message.
     [[nodiscard]] Result<ReadLines> take_rest(std::size_t piece_bytes);
@@ -114,7 +115,7 @@ private:
     std::unique_ptr<char[]> buffer_;
     std::size_t buffer_bytes_ = 0;
     std::string_view text_;         ///< the part of the buffer that follows the position
-    std::size_t hidden_bytes_ = 0;  ///< the number of buffered bytes after `text_`, starting at a hole
+    std::size_t hidden_bytes_ = 0;  ///< buffered bytes left out of `text_`, from the first hole onward
     std::string tail_;
     Prefix position_;
     Hash hash_;
@@ -127,8 +128,8 @@ private:
     bool changed_ = false;
 };
 
-/// Reduces `bytes` from the file size to the size without trailing zeros. Each call skips sparse regions and reads at
-/// most 16 MiB. Returns false if another call is needed.
+/// Finds the size of a file without its trailing zeros. Initialize `bytes` to the file size; it is updated in place.
+/// Each call skips sparse regions and reads at most 16 MiB. Returns false if another call is needed.
 [[nodiscard]] Result<bool> trim_zeros(int file, std::uint64_t& bytes, std::string_view name);
 
 /// Prints one line on standard error.

@@ -21,8 +21,9 @@ public:
     LineSource& operator=(const LineSource&) = delete;
     virtual ~LineSource() = default;
 
-    /// Advances to the first message that is not in the ledger. The state must hold the ledger's count and no batches.
-    /// Returns `bad_configuration` if the input differs from the data that was sent before.
+    /// Advances to the first message that is not in the ledger. The caller must first update the state with
+    /// SendState::settle() and drop_batches(). Returns `bad_configuration` if the input differs from the data that was
+    /// sent before.
     [[nodiscard]] virtual Result<void> catch_up() = 0;
     /// Returns the next batch, waiting at most `wait`. The batch may be empty.
     [[nodiscard]] virtual Result<ReadLines> next(std::size_t piece_bytes, std::chrono::milliseconds wait) = 0;

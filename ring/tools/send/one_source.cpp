@@ -18,7 +18,7 @@ public:
         : reader_{std::move(reader)}, is_finished_{options.finished}, state_{state} {}
 
     Result<void> catch_up() override {
-        // The only file has key 0, which is also the default key in a batch.
+        // The state has a single file entry. Its key is 0, which matches the default value of SavedBatch::file.
         if (!ANEL_TRY(reader_.pass_counted(state_.files.change(0)))) return differs(state_.durable_lines(0));
         return skip_named_lines(reader_, state_, 0);
     }

@@ -1,4 +1,4 @@
-// Implements `anel send` without --resume or --follow, which sends all of its arguments and input.
+// Implements `anel send` without --resume or --follow. This mode keeps no state, and always sends the entire input.
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <poll.h>
@@ -98,9 +98,9 @@ public:
         std::fputs(text.c_str(), stdout);
         std::fflush(stdout);
     }
-    /// Returns how long to wait for input. The wait is short while a sequence is pending, because the next input may
-    /// depend on it. With nothing in flight, the timeout only serves to catch a signal that arrived just before the
-    /// wait.
+    /// Returns how long to wait for input. The wait is short while --sequences output is pending, because the calling
+    /// program may be waiting for that output before it writes more input. With nothing in flight, the timeout only
+    /// serves to catch a signal that arrived just before the wait.
     [[nodiscard]] int poll_ms() const { return lines_ && lines_->waits() ? 5 : client_.unsettled() > 0 ? 250 : 2000; }
 
     void finish() {

@@ -25,8 +25,9 @@ std::string restart_choices(const SendState& state) {
         doubled, at_any_line);
 }
 
-/// Asks the ring how many of our messages survived a loss. Returns nothing if that cannot be determined. This takes
-/// over the session, which is safe because the saved state can no longer resume it.
+/// After the ring has lost data, asks it how many of our messages it still has. Returns nothing if that cannot be
+/// determined. The query takes over the client's session. That is harmless, because the session can no longer be
+/// resumed from the saved state anyway.
 std::optional<std::uint64_t> count_in_ring(const SendState& state, const SendOptions& options) {
     const auto before = client::parse_producer_state(state.producer);
     const auto wanted = client_options(options);

@@ -63,8 +63,8 @@ Result<SendState> initial_state(const SendOptions& options, const std::string& f
     return state;
 }
 
-/// `--restart-at` only updates the state and exits. This prevents users from leaving it in a command that runs
-/// repeatedly.
+/// `--restart-at` only updates the state and exits. Because it sends nothing, users cannot accidentally leave the
+/// option in a script, where it would reset the position on every run.
 Result<void> restart_at(const SendOptions& options, StateFile& file, const std::optional<SendState>& saved) {
     const auto producer = client::parse_producer_state(saved ? saved->producer : "");
     if (!producer && producer.error().code == client::Code::state_newer) {
@@ -303,7 +303,7 @@ Result<int> send_with_state(const SendOptions& options) {
     return ResumingSender{options, file, state, *source}.run();
 }
 
-/// Simulates a run in which every batch is acknowledged immediately.
+/// Implements `--dry-run` by simulating a run in which every batch is acknowledged immediately.
 Result<int> list_unsent(const SendOptions& options) {
     const auto path = options.id.empty() && options.state.empty() ? "" : ANEL_TRY(state_path(options)).string();
     auto saved = ANEL_TRY(read_state(path));

@@ -51,7 +51,7 @@ private:
 
     client::Ordinal taken_;                      ///< the last message that was accepted
     client::Ordinal done_;                       ///< the last message that take() has reported
-    std::deque<client::Ordinal> refused_after_;  ///< the predecessor of each immediately rejected message
+    std::deque<client::Ordinal> refused_after_;  ///< for each not_taken() call, the value of `taken_` at the time
     std::mutex mutex_;                           ///< guards `runs_`
     std::map<client::Ordinal, client::Settled> runs_;
 };

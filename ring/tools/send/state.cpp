@@ -99,7 +99,7 @@ std::uint64_t SendState::durable_lines(std::uint64_t key) const {
     const auto& batch = is_first ? batches.front() : file.begun;
     const auto begun = is_first ? durable - count : file.begun_messages;
     if (begun == 0) return file.counted.lines;
-    // Some messages of the batch may be pieces that do not end their line.
+    // Long lines are split into several messages, so a batch may contain more messages than lines.
     const auto pieces = batch.messages - (batch.end.lines - file.counted.lines);
     return file.counted.lines + begun - std::min(begun, pieces);
 }

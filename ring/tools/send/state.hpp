@@ -18,7 +18,7 @@
 
 namespace anel::command {
 
-/// The first bytes of a file or a stream.
+/// The length and hash of the beginning of a file or a stream.
 struct Prefix {
     std::uint64_t bytes = 0;
     std::uint64_t lines = 0;  ///< the number of separators in the prefix
@@ -26,8 +26,8 @@ struct Prefix {
     friend bool operator==(const Prefix&, const Prefix&) = default;
 };
 
-/// Hashes of a file's first 1 to 8, 16, 32, ... 1024 lines. They distinguish most files with a common header without
-/// reading the files again.
+/// Hashes of a file's first N lines, for N = 1 to 8 and then each power of two up to 1024. They let us tell most files
+/// apart without rereading them, even if the files have the same header.
 struct Fingerprint {
     static constexpr std::uint64_t lines_max = 1024;
     std::vector<std::uint32_t> marks{};
@@ -42,7 +42,7 @@ struct Fingerprint {
 /// A group of lines that were read together.
 struct SavedBatch {
     std::uint64_t file = 0;   ///< the key of a FileEntry
-    std::uint64_t begin = 0;  ///< the byte offset after the file's previous batch and any hole that follows it
+    std::uint64_t begin = 0;  ///< the byte offset at which the batch starts, after any skipped zeros
     Prefix end{};
     std::uint64_t messages = 0;
     std::uint64_t piece_bytes = 0;  ///< longer lines were split into messages of this size
@@ -56,25 +56,31 @@ struct FileStamp {
     friend bool operator==(const FileStamp&, const FileStamp&) = default;
 };
 
-/// The input of `--resume`, or one file of a followed log. Copies and archives have their own entries.
+/// The sending progress for one file, which is either the input of `--resume` or a file of a followed log. Copies and
+/// archives have their own entries.
 struct FileEntry {
-    Prefix first_batch{};              ///< allows a different stream to be rejected early
-    Prefix counted{};                  ///< the data in the ledger, excluding `begun` and pending batches
-    SavedBatch begun{};                ///< a partially stored batch from an earlier run, following `counted`
+    /// The prefix that ends with the first batch. Checking it first lets us reject the wrong input without reading all
+    /// of it.
+    Prefix first_batch{};
+    /// The prefix of the input that is already stored. It excludes pending batches and the partly stored batch.
+    Prefix counted{};
+    SavedBatch begun{};                ///< the batch after `counted`, if an earlier run stored only part of it
     std::uint64_t begun_messages = 0;  ///< how many messages of `begun` are in the ledger
 
     // The remaining fields are only used by `--follow`.
     std::string name{};  ///< the most recent path that matched `--follow`, escaped as in output.txt
     FileIdentity identity{};
     Fingerprint fingerprint{};
-    std::uint64_t started_ns = 0;  ///< orders a log's files; 0 if unread; copies inherit it
+    /// A timestamp that sorts the files in the order in which we started reading them. It is 0 for an unread file, and
+    /// a copy has the same value as its original.
+    std::uint64_t started_ns = 0;
     std::uint64_t seen_bytes = 0;  ///< the last known size, excluding trailing zeros
     std::uint64_t successor = 0;   ///< the key of a complete copy, archive or replacement of this file, or 0
-    FileStamp closed{};            ///< there is nothing to send while the file has this stamp
-    bool finished = false;         ///< deleting the file is not a loss, or its deletion was already handled
+    FileStamp closed{};            ///< the file's size and mtime when it was last completely sent or skipped
+    bool finished = false;         ///< no loss warning is needed if the file is missing
     bool is_copy = false;          ///< the file duplicates data that was sent, and is compared again if it grows
     bool is_archive = false;
-    bool is_skipped = false;      ///< the file was rotated before the first run, so `counted` was never sent
+    bool is_skipped = false;      ///< the file was rotated before the first run, so its data was never sent
     bool is_overwritten = false;  ///< the file was truncated or rewritten, and no longer matches this entry
 
     /// Returns whether any of the file's data counts as sent.
@@ -111,9 +117,9 @@ private:
 /// 1. The messages in `batches` are numbered consecutively, starting at `count + 1`.
 /// 2. A batch is synced to the state file before any of its messages is pushed.
 ///
-/// For example, suppose that `count` is 500 and there are two batches of 100 messages. If the ledger reports 630, it
-/// contains the first batch and 30 messages of the second. If it reports 499 or 701, the state does not belong to this
-/// ledger.
+/// For example, suppose that `count` is 500 and there are two batches of 100 messages. If the ledger reports 630
+/// messages from this sender, it has stored the whole first batch and 30 messages of the second. If it reports 499 or
+/// 701, the state does not belong to this ledger.
 struct SendState {
     std::string client_id{};  ///< escaped as in output.txt, like `source` and `names`
     std::string source{};     ///< the options that determine how the input is read, such as `--follow -z`
@@ -135,8 +141,8 @@ struct SendState {
     [[nodiscard]] std::uint64_t saved_count() const;
     /// Records that all messages up to `last` are in the ledger. `last` must be between `durable` and saved_count().
     void settle(std::uint64_t last);
-    /// Discards pending batches, so that their unstored messages are read again. Call this at startup, once `durable`
-    /// equals the ledger's count.
+    /// Discards pending batches, so that their unstored messages are read again. Call this at startup, after setting
+    /// `durable` to the number of this sender's messages in the ledger.
     void drop_batches();
     /// Returns true if nothing was ever sent, for example because the file name was mistyped.
     [[nodiscard]] bool is_unused() const;

@@ -62,8 +62,9 @@ Result<std::optional<SendState>> read_state(const std::filesystem::path& path) {
     Bytes bytes(status.bytes);
     bytes.resize(ANEL_TRY(read_at(file.get(), bytes, 0, path.string())));
     if (bytes.empty()) return std::nullopt;
-    // A torn line was never synced, so none of its new messages were pushed. If corruption hides a line that was
-    // synced, the ledger's count is ahead of the state, and the sender refuses to resume.
+    // Stop at the first invalid line. This is safe after an interrupted write, because messages are pushed only after
+    // their line is synced. If a synced line was corrupted instead, the ledger has more messages than the state
+    // records, and the sender refuses to resume.
     SendState state;
     bool has_line = false;
     for (auto rest = as_text(bytes); !rest.empty(); has_line = true) {

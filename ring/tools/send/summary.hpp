@@ -13,7 +13,7 @@ struct SourceSummary {
     std::uint64_t possible_losses = 0;
 };
 
-/// Prints, for example, "Stored 2 messages (up to line 2) in 80 ms". @param position  the text in parentheses
+/// Prints, for example, "Stored 2 messages (up to line 2) in 80 ms". `position` is the text in parentheses.
 void print_stored(std::uint64_t messages, const std::string& position, double seconds);
 
 /// Prints the `--json` summary, which has the same fields in every mode.

@@ -1,4 +1,5 @@
-// Keeps the text of every message of `anel send` until its outcome is known, and counts the outcomes.
+// Counts the outcomes of the messages that `anel send` pushes. Each message's text is kept until its outcome is known,
+// so that failed messages can be listed.
 #pragma once
 
 #include <chrono>
@@ -93,7 +94,7 @@ public:
 
 private:
     std::mutex mutex_;
-    std::deque<std::string> texts_;  ///< the messages after the first `dropped_`
+    std::deque<std::string> texts_;  ///< message texts in order; the first `dropped_` have been removed
     std::uint64_t dropped_ = 0;
     std::uint64_t settled_ = 0;
     Result result_;

@@ -90,8 +90,8 @@ public:
     int run() {
         catch_signals();
         const auto tailed = tail();
-        // Everything that we read was durable. Sign it even if the ledger has since lost it, so that the heads reveal
-        // the loss.
+        // Sign the remaining messages even if reading failed. They were durable when we read them, so if the ledger has
+        // since lost them, the signature is evidence of that loss.
         if (const auto written = signer_.sign(); !written) return fail("sign", written.error());
         if (!tailed) return report(tailed.error());
         if (end_) commit_cursor();
@@ -101,7 +101,7 @@ public:
     }
 
 private:
-    /// After waiting this long, the program checks for a signal.
+    /// The longest time that we block without checking for a signal.
     static constexpr std::chrono::milliseconds slice{200};
     static constexpr std::size_t batch_bytes = 256 * 1024;
 
@@ -115,7 +115,7 @@ private:
             ANEL_TRY(sign_if_due());
             if (stepped) continue;
             const auto fault = stepped.error().fault;
-            // Our ledger may have been adopted under a new id, which start() detects.
+            // A restore or `anel repair --adopt` gives the ledger a new id. Run start() again to handle that case.
             if (fault == ReadFault::other_ledger && std::exchange(end_, std::nullopt)) continue;
             if (fault == ReadFault::name_refused && has_started_) {
                 give_up_name();
@@ -184,7 +184,8 @@ private:
                    flags_.reader);
     }
 
-    /// A failure here only delays retention until the next run.
+    /// Commits the cursor before exiting. A failure is not fatal, because it only makes retention keep old files until
+    /// the signer runs again.
     void commit_cursor() {
         if (!is_named_) return;
         const auto confirmed = named_.commit_cursor(signer_.signed_cursor(), 10 * slice);
@@ -212,7 +213,7 @@ private:
         }
     }
 
-    /// Prints the error with a hint on how to continue. @return the exit code
+    /// Prints the error with a hint on how to continue, and returns the exit code.
     [[nodiscard]] int report(const ReadError& error) const {
         const auto anew = signer_.newest()
                               ? fmt::format("keep {}, and start a new tree in a different --heads folder", flags_.heads)
@@ -234,7 +235,7 @@ private:
     std::optional<Sequence> end_;  ///< the end of the ledger at startup; unset until start() completes
     Instant sign_at_{};
     bool has_found_ = false;    ///< the first step of start() has completed
-    bool has_started_ = false;  ///< start() has completed at least once; it runs again after an adoption
+    bool has_started_ = false;  ///< start() has completed at least once; it reruns if the ledger id changes
     bool is_named_ = !flags_.unnamed;
     bool has_error_ = false;
     bool is_idle_ = false;

@@ -16,7 +16,8 @@ namespace anel::command {
 enum class ProofOutput { nothing, text, json };
 /// Verifies the proof in a file, or on standard input for "-", and prints its message. Returns the exit code.
 [[nodiscard]] int verify_proof(const std::string& file, const signing::PublicKey& key, ProofOutput output);
-/// Like verify_proof(), for a proof that a head extends the one in the file `old_head`.
+/// Like verify_proof(), but verifies a consistency proof, which shows that a newer signed head extends the head stored
+/// in the file `old_head`.
 [[nodiscard]] int verify_consistency(const std::string& file, const std::string& old_head,
                                      const signing::PublicKey& key, ProofOutput output);
 

@@ -20,7 +20,7 @@ using Cause = NodeAnswer::Cause;
 
 struct Asked {
     NodeAnswer answer;
-    bool wrong_way = false;  ///< as in Dealer::Gone
+    bool wrong_way = false;  ///< only one side of the connection uses keys (see Dealer::Gone)
 };
 
 void read_answer(const Result<std::optional<ClientReply>>& reply, NodeAnswer& answer) {
@@ -35,7 +35,8 @@ void read_answer(const Result<std::optional<ClientReply>>& reply, NodeAnswer& an
     else answer.problem = "its status is not a JSON object";
 }
 
-/// libzmq reconnects until the timeout expires, and we resend the request on each connection.
+/// Requests one node's status. libzmq keeps reconnecting until the timeout expires, and we resend the request on each
+/// connection.
 Asked ask(zmq::context_t& context, const std::string& address, int timeout_ms, const std::optional<client::Key>& key) {
     Asked asked{{address, std::nullopt, "no answer", Cause::silence}};
     const auto endpoint = client::resolve_now(*client::parse_address(address));
@@ -53,7 +54,7 @@ Asked ask(zmq::context_t& context, const std::string& address, int timeout_ms, c
             zmq::poll(items, left);
             if (zmq::message_t frame; dealer.socket().recv(frame, zmq::recv_flags::dontwait)) {
                 const auto reply = decode_reply({frame.data<std::byte>(), frame.size()});
-                if (reply && !*reply) continue;  // a reply type from a later release
+                if (reply && !*reply) continue;  // ignore reply types added by newer releases
                 read_answer(reply, asked.answer);
                 break;
             }

@@ -147,8 +147,8 @@ Result<std::vector<NodeAnswer>> ask_ring(const StatusOptions& options, const Sta
         if (one.status || std::erase(others, one.address) > 0) answers.push_back(one);
     }
     for (auto& one : ask_all(others, timeout_ms, access)) {
-        if (one.cause != NodeAnswer::Cause::key)
-            answers.push_back(std::move(one));  // skip machines that reject our status key
+        // Omit nodes that reject our status key, as nodes on other machines may do.
+        if (one.cause != NodeAnswer::Cause::key) answers.push_back(std::move(one));
     }
     std::ranges::stable_sort(answers, {}, [](const NodeAnswer& one) {
         return one.status ? one.status->value("node", limits::nodes_max) : limits::nodes_max;
@@ -196,8 +196,9 @@ int print_pages(const StatusOptions& options, const std::vector<NodeAnswer>& ans
                 std::max(exit_usage, exit_code_of(health_of(answers))));
 }
 
-/// A node without the ring's secret key cannot answer, and the others report why. If no node answers, we read the
-/// warnings from the folder.
+/// Returns the warnings to print below the table. A node that lacks the ring's secret key cannot respond, so we
+/// normally learn of that problem from the other nodes. If no node responds, we check the keys in the data folder
+/// directly.
 std::string warnings_of(const std::vector<NodeAnswer>& answers, const std::string& data) {
     auto lines = warning_of(answers);
     if (std::ranges::any_of(answers, [](const NodeAnswer& one) { return one.status.has_value(); })) return lines;
@@ -205,8 +206,8 @@ std::string warnings_of(const std::vector<NodeAnswer>& answers, const std::strin
     return lines;
 }
 
-/// Implements --healthy. Discovery does not find nodes that have exited, so without --nodes we also check the ring's
-/// size.
+/// Implements --healthy. Without --nodes, we only query the nodes that are running, so we must also check that the ring
+/// has the expected number of members.
 bool all_serve(const StatusOptions& options, const std::vector<NodeAnswer>& answers) {
     const bool is_whole_ring = options.nodes.empty() && !is_in_nodes_container();
     const auto serves = [&](const NodeAnswer& one) {

@@ -36,8 +36,8 @@ std::size_t size_of(const nlohmann::json& status, const char* key) {
 
 bool is_operational(const nlohmann::json& status) { return field_of(status, "state") == "operational"; }
 
-/// Whether a node's view excludes the other process. Compares incarnations, because two rings can have the same ids and
-/// epochs.
+/// Returns whether the node described by `other` is missing from the member list in `status`. Members are compared by
+/// incarnation, because two separate rings can have the same node ids and epochs.
 bool is_without(const nlohmann::json& status, const nlohmann::json& other) {
     if (!is_operational(status) || size_of(status, "incarnations") == 0) return false;
     const auto& members = status.at("incarnations");
@@ -53,7 +53,7 @@ std::string difference_of(const NodeAnswer& one, const NodeAnswer& other) {
             "your ring, or correct that node's ANEL_DATA or ANEL_LEDGER\n",
             one.address, ledger, field_of(*one.status, "data"), other.address, second, field_of(*other.status, "data"));
     }
-    // During a join, one of the two nodes already has the other in its view.
+    // Report two rings only if neither node lists the other as a member. If just one does, a join is in progress.
     if (!is_without(*one.status, *other.status) || !is_without(*other.status, *one.status)) return {};
     return fmt::format(
         "two rings: {} and {} both write ledger {} independently. If this persists, one ring is running on a copy of "
@@ -116,7 +116,7 @@ Health health_of(const std::vector<NodeAnswer>& answers) {
         if (is_operational(*answer.status)) ring = true;
         if (misses_nodes(*answer.status)) complete = false;
         if (!warnings_of(answer).empty()) complete = false;
-        // If the nodes agree with each other, this machine's clock may be wrong.
+        // Compare the nodes' clocks with each other rather than with ours, because ours may be the wrong one.
         for (const auto& other : answers) {
             if (other.status && are_far_apart(answer.clock_ahead_s, other.clock_ahead_s)) complete = false;
         }

@@ -17,7 +17,7 @@ struct NodeAnswer {
         key,      ///< the key was rejected, missing or unexpected
         other,
     } cause = Cause::other;          ///< the machine-readable reason
-    std::int64_t clock_ahead_s = 0;  ///< the node's clock offset from this machine
+    std::int64_t clock_ahead_s = 0;  ///< how far the node's clock is ahead of this machine's
 };
 
 enum class Health {
@@ -38,7 +38,7 @@ enum class Health {
 /// Returns a warning if two nodes belong to different rings, and otherwise an empty string.
 [[nodiscard]] std::string two_rings_of(const std::vector<NodeAnswer>& answers);
 /// Lists the builds in use, for example "1.0.0 (commit 4f2a9c1): this program, node 0; 1.1.0 (commit 77be03d): node 1".
-/// Empty if all nodes run the same build as this program.
+/// Returns an empty string if all nodes run the same build as this program.
 [[nodiscard]] std::string versions_of(const std::vector<NodeAnswer>& answers);
 [[nodiscard]] Health health_of(const std::vector<NodeAnswer>& answers);
 [[nodiscard]] int exit_code_of(Health health);

@@ -43,8 +43,8 @@ std::optional<client::Outcome> wait_for(std::future<client::Outcome>& outcome) {
     return outcome.get();
 }
 
-/// Resolves the addresses in advance where possible. Under Podman, a lookup for every poll in wait_for_others() delayed
-/// clients by seconds, and they missed the synchronized start.
+/// Resolves the addresses in advance where possible. DNS lookups are slow under Podman. Repeating them on every poll in
+/// wait_for_others() would make clients miss the synchronized start.
 std::vector<std::string> as_numbers(std::vector<std::string> nodes) {
     for (auto& node : nodes) {
         const auto address = *client::parse_address(node);

@@ -10,20 +10,23 @@
 namespace anel::command {
 
 /// All clients receive their acks together, and send their next messages within half an interval of each other. The
-/// ring lingers for longer than that, so one round collects them all, about one interval after the previous round.
+/// ring's `linger` setting makes it wait longer than that, so all of these messages go into the same round. The result
+/// is about one round per interval.
 ///
 /// A client can still miss a round, for example if its node is killed. Suppose that the other clients' message 4 is in
-/// round 7, but this client's message 4 is in round 8. It then catches up by sending messages 5 and 6 for round 9.
+/// round 7, but this client's message 4 is in round 8. The client then catches up by sending both messages 5 and 6 in
+/// round 9.
 class DemoStep {
 public:
     using Time = std::chrono::microseconds;
 
-    /// @param before  the last round before the first messages, or nullopt if the clients could not agree on one
+    /// @param before  the ring's latest round when the clients started, or nullopt if they did not start together
     explicit DemoStep(std::optional<Round> before) : last_{before} {}
 
     /// Returns the `linger` setting that the ring needs.
     [[nodiscard]] static Time linger(Time interval) { return interval * 8 / 10; }
-    /// The time from an ack to the next message. It is never 0, so that the token is parked by then.
+    /// Returns a random delay between receiving an ack and sending the next message. The delay is never 0, so that the
+    /// ring has time to become idle.
     [[nodiscard]] static Time pause(Time interval, std::mt19937_64& random) {
         return interval / 10 + Time{std::uniform_int_distribution<Time::rep>{0, interval.count() / 2}(random)};
     }
@@ -36,7 +39,8 @@ public:
     }
 
 private:
-    static constexpr std::uint64_t missed_max = 20;  ///< larger gaps are attributed to other programs
+    /// If a client misses more rounds than this, we assume that other programs caused them, and do not catch up.
+    static constexpr std::uint64_t missed_max = 20;
 
     std::optional<Round> last_;
 };

@@ -14,7 +14,7 @@
 namespace anel::command {
 namespace {
 
-/// Checks a range of one port per node, starting at `first`. Returns an error message or an empty string.
+/// Checks that `nodes` consecutive ports, starting at `first`, are free. Returns an error message or an empty string.
 std::string ports_problem(std::string_view flag, std::uint64_t first, std::uint64_t nodes) {
     constexpr std::uint64_t port_end = 65536;
     if (first == 0 || first > port_end - nodes) {
@@ -67,7 +67,7 @@ std::string LocalRing::start_node(std::uint64_t node) {
     std::map<std::string, std::string> environment{
         {"ID", std::to_string(node)},
         {"PORT", std::to_string(options_.base_port + node)},
-        {"CLUSTER_PORT", ""},  // use any free port, overriding our environment
+        {"CLUSTER_PORT", ""},  // use any free port, even if our own environment sets this variable
         {"ANEL_ADVERTISE", ""},
         {"ANEL_NODES_EXPECTED", std::to_string(options_.nodes)},
         {"ANEL_DATA", options_.data.string()},

@@ -1,4 +1,4 @@
-// A ring of `aneld` processes on loopback, for `anel up` and the bench (tests/bench/ring).
+// Runs a ring of `aneld` processes on localhost, for `anel up` and the benchmarks (tests/bench/ring).
 #pragma once
 
 #include <chrono>

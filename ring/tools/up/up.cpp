@@ -100,8 +100,8 @@ public:
         const Sequence first = before && *before ? (*before)->end.next() : Sequence{1};
         tailer_.emplace(source_, Selection{.start = first, .follow = true});
         if (const auto problem = ring_.start(); !problem.empty()) return fail("up", problem, exit_incomplete);
-        // Wait for the nodes, so that each client connects to its assigned node. If a node is late, the ring works
-        // without it.
+        // Wait for the nodes, so that each client connects to its assigned node. Ignore a timeout, because the ring can
+        // run without a node that is slow to start.
         (void)ring_.wait_serving(form_timeout, report_end);
         if (const auto problem = start_clients(); !problem.empty()) return fail("up", problem, exit_incomplete);
         while (!signalled() && (options_.seconds <= 0 || seconds() < options_.seconds) &&
@@ -155,7 +155,7 @@ private:
         return {};
     }
 
-    /// @return whether there were new messages
+    /// Prints new messages unless --quiet or --json is set, and returns whether there were any.
     bool show(std::chrono::milliseconds wait) {
         const auto rounds = tailer_->next(wait);
         if (!rounds) {

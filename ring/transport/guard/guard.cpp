@@ -24,7 +24,9 @@ constexpr std::size_t ports_worth = 2;
 constexpr std::uint64_t bytes_per_millisecond = 2'000'000;
 constexpr milliseconds check_soonest{10};
 constexpr milliseconds check_latest{1000};
-constexpr std::size_t handshakes_per_millisecond = 50;  ///< keeps the cost of checks to a few percent of a core
+/// The interval between handshake checks grows by 1 ms for every 50 pending handshakes. That limits the checks
+/// to a few percent of one CPU core.
+constexpr std::size_t handshakes_per_millisecond = 50;
 
 }  // namespace
 
@@ -41,7 +43,7 @@ std::uint64_t resident_bytes() {
 
 Guard::Guard(ClientBounds bounds)
     : bounds_{bounds}, spoken_(ports_worth * bounds.connections + own_descriptors_max), thread_{[this] { run(); }} {
-    static_cast<void>(resident_bytes());  // opens /proc/self/statm early
+    static_cast<void>(resident_bytes());  // opens /proc/self/statm while descriptors are still available
 }
 
 Guard::~Guard() {
@@ -52,7 +54,8 @@ Guard::~Guard() {
     thread_.join();
 }
 
-/// Descriptors that are too high for the table all share its last entry.
+/// Returns the flag that records whether a connection has sent a message. Descriptors beyond the end of the table share
+/// its last entry.
 std::atomic<bool>& Guard::has_spoken(int descriptor) {
     return spoken_[std::min(static_cast<std::size_t>(descriptor), spoken_.size() - 1)];
 }
@@ -106,7 +109,7 @@ milliseconds Guard::check_handshakes() {
 milliseconds Guard::check_memory() {
     auto resident = resident_bytes();
     if (resident > bounds_.memory_bytes) {
-        malloc_trim(0);  // release freed memory first, so that it does not count against clients
+        malloc_trim(0);  // return unused memory to the kernel, which may save us from disconnecting clients
         resident = resident_bytes();
     }
     const bool had_too_much = std::exchange(has_too_much_, resident > bounds_.memory_bytes);

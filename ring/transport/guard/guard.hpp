@@ -8,10 +8,10 @@
 // first at the memory limit, so that an attacker cannot get legitimate clients disconnected.
 //
 // If all clients reconnected at once, they could fill the memory again before completing any message. They are
-// therefore admitted gradually. The limit starts at the number of full windows that fit in memory, and doubles every
-// second.
+// therefore admitted gradually. The connection limit starts at the number of clients whose in-flight data is sure to
+// fit in memory, and doubles every second.
 //
-// For example, 1000 clients each send 8 MiB at the same time, and the node has memory for 60 such windows. It
+// For example, 1000 clients each send 8 MiB at the same time, but the node has enough memory for only 60 of them. It
 // disconnects all 1000. It then serves 60 in the first second, 120 in the next, and all of them after five seconds.
 #pragma once
 
@@ -34,8 +34,9 @@ struct ClientBounds {
     std::size_t connections_after_cut = 64;  ///< the per-port limit in the first second after a mass disconnect
     std::uint64_t memory_bytes = std::uint64_t{1} << 30U;  ///< the process-wide limit that triggers a mass disconnect
     std::uint64_t handshake_bytes = 16 * 1024;  ///< the most that a connection may send before it has authenticated
-    std::chrono::milliseconds time_to_free{
-        100};  ///< how long libzmq gets to free the memory of unauthenticated peers before clients are disconnected
+    /// After closing unauthenticated connections, wait this long for their memory to be freed before disconnecting
+    /// clients too.
+    std::chrono::milliseconds time_to_free{100};
 };
 
 class GuardedPort;
@@ -57,7 +58,7 @@ private:
     using Clock = std::chrono::steady_clock;
 
     [[nodiscard]] std::atomic<bool>& has_spoken(int descriptor);
-    /// The thread does nothing while the caller holds this lock.
+    /// Pauses the guard's thread until the returned lock is released.
     [[nodiscard]] std::unique_lock<std::mutex> pause();
     void run();
     /// @return the time until the next check

@@ -35,7 +35,8 @@ GuardedPort::~GuardedPort() {
 
 void GuardedPort::when_ended(int descriptor, std::function<void()> ended) {
     const auto lock = guard_.pause();
-    has_events_ = true;  // pending events may refer to an earlier connection with this descriptor
+    // Process pending events first, because they may refer to an earlier connection that used the same descriptor.
+    has_events_ = true;
     read_events();
     watched_ = descriptor;
     watched_ended_ = std::move(ended);
@@ -91,8 +92,9 @@ void GuardedPort::closed(int descriptor) {
     const auto address = gone.mapped().serial <= confirmed_serial_ ? gone.mapped().address : unknown_address;
     if (refusal != nullptr && !gone.mapped().cut)
         guard_.refusals().add(&RefusalCounters::bad_handshakes, address, refusal);
-    // A peer with the wrong socket type disconnects during the handshake, but libzmq reports neither that mismatch nor
-    // which handshakes have finished. Assume a mismatch if a handshake is pending and this peer never sent a message.
+    // A peer with the wrong socket type disconnects during the handshake. libzmq does not report the reason, or which
+    // connections have completed their handshakes, so we have to guess. Assume a wrong socket type if any handshake is
+    // unfinished and this peer never sent a message.
     if (ungreeted_ > 0 && !guard_.has_spoken(descriptor)) {
         --ungreeted_;
         if (is_public() && refusal == nullptr && !gone.mapped().cut)

@@ -1,7 +1,8 @@
 // Binds a socket to a port, and limits its number of connections.
 //
-// At the limit, the oldest connection that has never sent a message is closed, which may be the new connection itself.
-// Active clients therefore stay connected, and attackers cannot exhaust the port with idle connections.
+// When a new connection exceeds the limit, the port closes the oldest connection that has never sent a message. If all
+// the others have sent one, it closes the new connection. Active clients therefore stay connected, and attackers cannot
+// exhaust the port with idle connections.
 #pragma once
 
 #include <atomic>
@@ -30,7 +31,8 @@ public:
     /// The bound port, which the system may have chosen.
     [[nodiscard]] std::uint16_t port() const { return port_; }
     /// Calls `ended` on the guard's thread when this descriptor's current connection closes, or immediately if it is
-    /// already closed. A port tracks only one such connection, and never evicts it. Thread-safe.
+    /// already closed. Only one connection per port can be watched, and it is never closed to make room for others.
+    /// Thread-safe.
     void when_ended(int descriptor, std::function<void()> ended);
 
 private:
@@ -49,7 +51,7 @@ private:
     /// Closes all connections, discards their unread data, and returns how many were closed.
     std::size_t cut_all();
     /// Like cut_all(), but only for unauthenticated connections.
-    /// @param allowed  keeps connections that have sent at most this many bytes
+    /// @param allowed  if set, only connections that have sent more than this many bytes are closed
     std::size_t cut_unauthenticated(std::optional<std::uint64_t> allowed);
 
     [[nodiscard]] const char* why_refused() const;
@@ -68,9 +70,9 @@ private:
     std::size_t uncut_ = 0;
     std::size_t ungreeted_ = 0;  ///< how many connections have not finished their handshake
     std::uint64_t last_serial_ = 0;
-    /// The recorded peer address is known to be correct for connections up to this serial. They were still open when we
-    /// read it, because libzmq reports a disconnect before closing the descriptor. For later connections, the
-    /// descriptor may have been reused.
+    /// Connections up to this serial number have a reliable `address`. We look up a peer's address by descriptor, so it
+    /// could be wrong if the descriptor had already been closed and reused. libzmq reports a disconnect before closing
+    /// the descriptor, so the address is confirmed once we have read all pending events without seeing one.
     std::uint64_t confirmed_serial_ = 0;
     std::map<std::uint64_t, int> silent_;  ///< open connections that may not have sent anything yet, by serial
     /// Open connections on an encrypted port that are not known to have completed their handshake.

@@ -33,7 +33,8 @@ const KnownClient* PublicPort::client_of(const std::string& key) const {
     return options_.kind == SocketKind::feed_port ? keys_.at_feed(key) : keys_.at_client_port(key);
 }
 
-/// If the key pair becomes unreadable, the port keeps using the one that it has loaded.
+/// Returns true if the socket is bound with the current encryption mode and key pair. If the key pair can no longer be
+/// read, the one already in use counts as current.
 bool PublicPort::speaks_as_it_should() const {
     return bound_ && bound_->own.has_value() == keys_.needed && (!keys_.own || keys_.own == bound_->own);
 }

@@ -1,5 +1,5 @@
-// The ROUTER socket for clients or feed readers. It uses plain ZeroMQ until a client key exists. After that, it
-// requires CURVE and tracks the key of each connection.
+// The ROUTER socket for clients or feed readers. Connections are unencrypted until the first client key is created.
+// After that, the port requires CURVE authentication and tracks the key of each connection.
 #pragma once
 
 #include <map>
@@ -23,7 +23,7 @@ public:
     };
     struct Message {
         std::optional<ClientArrived> request;  ///< unset if the framing is invalid
-        const KnownClient* client;             ///< null without keys; valid until the next clients_are()
+        const KnownClient* client;             ///< null if authentication is off; invalidated by clients_are()
         std::string address;                   ///< the sender's numeric host
     };
 
@@ -45,7 +45,7 @@ public:
     [[nodiscard]] std::optional<Message> receive();
     /// Never blocks. Returns false if the peer has disconnected or is not reading.
     [[nodiscard]] bool send(const Connection& to, Blob frame);
-    /// Sets how long queued replies may still be sent after the socket is closed.
+    /// Sets how long libzmq keeps trying to deliver queued replies after the socket is closed.
     void finish(std::chrono::milliseconds linger);
 
 protected:
@@ -72,7 +72,7 @@ private:
     std::chrono::steady_clock::time_point closed_at_{};
     std::map<int, std::string> speakers_;  ///< maps each descriptor to the key of its last sender
     bool readable_ = false;
-    int reads_left_ = 0;  ///< the remaining budget for this cycle
+    int reads_left_ = 0;  ///< how many more messages may be read in this cycle
 };
 
 }  // namespace anel

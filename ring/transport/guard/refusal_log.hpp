@@ -25,12 +25,13 @@ public:
     using Clock = std::chrono::steady_clock;
     using Reason = std::uint64_t RefusalCounters::*;
 
-    /// Counts and logs a rejection. In any minute, logs at most one line per address and ten addresses in total.
+    /// Counts and logs a rejection. Logging is limited to one line per address per minute, and to ten addresses per
+    /// minute.
     /// @param address  numeric, without a port
     /// @param why  the reason to log, which must not contain data from the peer
     void add(Reason reason, std::string_view address, std::string_view why, Clock::time_point now = Clock::now());
-    /// Logs a hint about a possibly harmless peer without counting a rejection. Logs once per address, for up to 64
-    /// addresses.
+    /// Logs advice about a peer that may be misconfigured. This does not count as a rejection. Logs once per address,
+    /// for up to 64 addresses.
     void add_hint(std::string_view address, std::string_view hint);
     [[nodiscard]] RefusalCounters counters() const;
     /// Readable while lines are queued.

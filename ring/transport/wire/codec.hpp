@@ -15,8 +15,8 @@ namespace anel {
 
 // --- control port: one frame each ----------------------------------------------------------------
 
-/// A core message with its sender's id and incarnation. It also carries the recipient's incarnation, because another
-/// node may have taken over that address.
+/// A control message, together with its sender and recipient. The recipient's incarnation lets a node ignore messages
+/// that were meant for an earlier process at the same address.
 struct ControlEnvelope {
     NodeId from;
     Incarnation incarnation;
@@ -43,8 +43,8 @@ using ControlFrame = std::variant<ControlEnvelope, AskMetrics, Metrics>;
 
 // --- links: one frame each -----------------------------------------------------------------------
 //
-// libzmq 4.3 aborts if a socket is closed in the middle of a multipart message (its issue 3442), and links are closed
-// while large tokens are in flight.
+// We avoid multipart messages because a link can be closed while a token is in flight, and libzmq 4.3 aborts if a
+// socket is closed in the middle of a multipart message (libzmq issue 3442).
 
 /// Encodes a link message as one frame, concatenating the chunks of each bid.
 [[nodiscard]] Bytes encode_link(const LinkMessage& message);

@@ -52,7 +52,7 @@ inline constexpr std::uint32_t field_count = shape_of<std::remove_const_t<M>>.fi
 template <class M>
 concept HasShape = (field_count<M> > 0);
 
-/// Calls the archive with each field of a message in turn.
+/// Passes each field of the message, in order, to `archive`, which is a Reader or a Writer.
 template <class Archive, HasShape M>
 void fields(Archive& archive, M& message) {
     const auto each = [&archive](auto&... field) { (archive(field), ...); };

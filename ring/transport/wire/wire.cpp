@@ -87,7 +87,7 @@ void Reader::get(Bid& bid) {
     }
     bid.entries.reserve(numbers / 2);
     while (bid.entries.size() < numbers / 2 && ok()) fields(*this, bid.entries.emplace_back());
-    // The bytes are either in the message or on the volume, never both.
+    // A bid's data is either sent inline or stored in a file in the shared folder, but never both.
     if (bid.spilled) require(bid.is_away() && bid.bytes() > 0);
     require(entries_fill(bid.entries, bid.bytes()));
 }

@@ -47,7 +47,8 @@ public:
         fields(*this, message);
     }
     void put(const Bid& bid);
-    /// Uses a compact encoding, because the token can carry one run per message when clients are interleaved.
+    /// Encodes the runs as varints to save space. If messages from different clients alternate, each message needs its
+    /// own run.
     void put(const SequenceRuns& runs);
 
     [[nodiscard]] Bytes take() { return std::move(sink_.bytes); }

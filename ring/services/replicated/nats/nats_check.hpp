@@ -38,8 +38,8 @@ struct ServersVerdict {
 /// NatsConnection::wait_until_tried() for the errors.
 [[nodiscard]] Result<void> check_connection(NatsConnection& connection, const EngineAddress& address);
 
-/// Returns the leader's view of the stream, or nullopt if it does not exist. Fails with `unreachable` if that is
-/// unknown.
+/// Returns the stream's state as reported by its leader, or nullopt if the stream does not exist. Fails with
+/// `unreachable` if the servers give no definite answer.
 [[nodiscard]] Result<std::optional<StreamFacts>> ask_for_stream(NatsConnection& connection,
                                                                 const EngineAddress& address);
 

@@ -16,7 +16,7 @@ namespace {
 
 using Clock = std::chrono::steady_clock;
 
-/// Logging in does not need a leader, so this timeout can grow immediately.
+/// The initial login timeout. It can grow after a single timeout, because leader elections do not delay logins.
 constexpr std::chrono::milliseconds usual_login_timeout{1000};
 constexpr std::chrono::milliseconds try_again_after{200};
 /// Retry slowly, because the server logs every rejection.
@@ -153,8 +153,8 @@ Result<NatsHandle> NatsConnection::try_server(const std::string& server) {
         }
         login_timeout_.answered(Clock::now() - began);
         request_timeout_.answered(Clock::now() - began);
-        // If the timeout is now much too long, log in again with a shorter one. The connection keeps its timeout, and
-        // would be slow to detect the next outage.
+        // If the login was much faster than the timeout, reconnect with a shorter timeout. The timeout also sets the
+        // connection's ping interval, so a long one would delay detection of the next outage.
         if (timeout <= 2 * login_timeout_.get()) return handle;
     }
 }

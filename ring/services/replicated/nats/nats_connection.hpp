@@ -84,7 +84,8 @@ private:
     /// Checks the status of a libnats call, and returns whether it succeeded.
     bool worked(natsStatus status, const Socket& used);
     void keep_open(const std::stop_token& stop);
-    /// Tries each server once. @param silent  the server to be tried last
+    /// Tries to connect to each server once.
+    /// @param silent  a server that has stopped responding, which is tried last
     [[nodiscard]] Result<Socket> open(const std::string& silent, const std::stop_token& stop);
     /// Calls log_in() with an adaptive timeout.
     [[nodiscard]] Result<NatsHandle> try_server(const std::string& server);

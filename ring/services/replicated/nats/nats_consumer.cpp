@@ -13,7 +13,8 @@ constexpr std::chrono::milliseconds heartbeat_every{400};
 constexpr auto consumer_silent_max = 3 * heartbeat_every;
 constexpr std::chrono::seconds renew_after{4};
 constexpr std::uint64_t single_reads_max = 8;
-/// A consumer on a lagging server still sends heartbeats, so poll the leader at this interval while the stream is idle.
+/// While no entries arrive, ask the leader this often whether we are missing any. Heartbeats do not prove that we are
+/// up to date, because a consumer on a lagging server sends them too.
 constexpr std::chrono::seconds compare_every{2};
 constexpr std::chrono::seconds removed_after{5};
 
@@ -28,8 +29,9 @@ std::string header_of(natsMsg* message, const char* name) {
 NatsConsumer::NatsConsumer(NatsConnection& connection, std::string stream)
     : connection_{connection}, stream_{std::move(stream)} {}
 
-/// Preserves `there_`, so that single reads can continue. If requests are so slow that the caller resubscribes after
-/// each one, no consumer survives long enough to deliver anything, and only single reads make progress.
+/// Keeps the known end of the stream (`there_`), so that next() can continue to fetch entries individually. On very
+/// slow servers, this is the only way to make progress: the caller resubscribes after every request, so each consumer
+/// is replaced before it delivers anything.
 void NatsConsumer::subscribe_from(std::uint64_t position) {
     next_ = position;
     const bool is_usable = discard_buffered();
@@ -75,9 +77,9 @@ void NatsConsumer::renew() {
 
 std::optional<ReplicatedLog::Entry> NatsConsumer::next(std::chrono::milliseconds timeout, ReplicatedLog& log) {
     if (!consumer_ || opening_ != connection_.openings()) renew();
-    // Creating a consumer needs the cluster's metadata leader, which is elected separately, and the consumer may be
-    // placed on a server that just died. To avoid delaying acks, read single entries from the stream's leader in the
-    // meantime.
+    // A new consumer can take a long time to start. The cluster may have to elect a metadata leader first, or may place
+    // the consumer on a server that has just died. To avoid delaying acks, fetch entries individually from the stream's
+    // leader in the meantime.
     const bool was_discarded = next_ <= delivered_;
     const bool reads_itself = was_discarded || (!works_ && next_ <= there_);
     const auto until = Clock::now() + (reads_itself ? Clock::duration{} : timeout);

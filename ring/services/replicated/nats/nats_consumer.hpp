@@ -11,16 +11,17 @@
 
 namespace anel {
 
-/// A consumer runs on one server and delivers each entry once. While it is silent or lagging, we fall back to single
-/// reads. If that persists, we abandon the consumer and the servers delete it. Creating a consumer costs several syncs,
-/// so replacing it on every delay would overwhelm slow servers. Not thread-safe.
+/// A JetStream consumer runs on one server and delivers each entry once. While the consumer is unresponsive or lagging,
+/// we fetch entries individually instead. If the problem persists, we create a new consumer, and the servers delete the
+/// old one. Creating a consumer costs several syncs, so replacing it on every delay would overwhelm slow servers. Not
+/// thread-safe.
 class NatsConsumer {
 public:
     NatsConsumer(NatsConnection& connection, std::string stream);
 
     /// See ReplicatedLog::subscribe_from().
     void subscribe_from(std::uint64_t position);
-    /// @param log  used for single reads while the consumer is unavailable
+    /// @param log  used to fetch entries individually while the consumer is unavailable
     [[nodiscard]] std::optional<ReplicatedLog::Entry> next(std::chrono::milliseconds timeout, ReplicatedLog& log);
 
 private:
@@ -29,7 +30,7 @@ private:
     void renew();
     /// Handles an entry or a control message from the consumer.
     [[nodiscard]] std::optional<ReplicatedLog::Entry> take(NatsMessage message);
-    /// Discards buffered deliveries. Returns whether the consumer can be reused after a few single reads.
+    /// Discards buffered entries. Returns true if the consumer is within a few entries of `next_` and can be reused.
     [[nodiscard]] bool discard_buffered();
     [[nodiscard]] bool is_silent_for(Clock::duration time) const;
     /// Called after a short period without deliveries.
@@ -41,9 +42,9 @@ private:
     std::uint64_t opening_ = 0;               ///< the connection on which the consumer was requested
     std::uint64_t deliveries_ = 0;            ///< the number of entries delivered
     std::uint64_t delivered_ = 0;             ///< the position of the last delivered entry
-    bool works_ = false;                      ///< the consumer recently sent an entry, or a heartbeat while up to date
+    bool works_ = false;                      ///< whether the consumer is responsive and keeping up with the stream
     Clock::time_point heard_;                 ///< when the consumer was last active, or was requested
-    Clock::time_point compared_;              ///< when `next_` was last known to be up to date
+    Clock::time_point compared_;              ///< when we last received an entry or checked for the end of the stream
     std::uint64_t next_ = 1;
     std::uint64_t there_ = 0;  ///< the stream has undelivered entries up to this position
 };

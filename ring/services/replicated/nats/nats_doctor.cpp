@@ -13,7 +13,7 @@
 namespace anel {
 namespace {
 
-/// Unlike a node, the doctor does not retry with longer timeouts.
+/// The timeout is generous because `anel doctor`, unlike a node, does not retry with longer timeouts.
 constexpr std::chrono::seconds doctor_timeout{5};
 
 /// Returns a message for each server that rejects the login, since a node may fail over to any of them.
@@ -36,7 +36,8 @@ Result<std::optional<StreamFacts>> wait_for_stream(NatsConnection& connection, c
     }
 }
 
-/// Attempts an append at an impossible position. The servers always reject it, but report any other problem first.
+/// Tests write access without changing the log, by appending with an expected position that cannot match. The servers
+/// check the position last, so their response reveals any other problem.
 Result<void> try_append(NatsConnection& connection, const EngineAddress& address, const StreamFacts& stream) {
     const auto about = ANEL_TRY(description_of(stream, address));
     const auto never = std::to_string(std::numeric_limits<std::int64_t>::max());

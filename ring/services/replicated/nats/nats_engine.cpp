@@ -30,8 +30,9 @@ constexpr auto quiet_for = 3s;
 /// started may not know about it yet.
 constexpr int denials_to_believe = 25;
 
-/// Retries `attempt` until it succeeds, times out, or fails with an error other than `unreachable`. Rejections are
-/// retried too, because they may be temporary, and a node that exits with a configuration error is not restarted.
+/// Retries `attempt` until it succeeds, times out, or fails with an error other than `unreachable`. Requests that the
+/// servers reject are retried too, because the cause may be temporary. If the node exited with a configuration error
+/// instead, it would not be restarted.
 template <class Attempt>
 auto keep_trying(Warnings& warnings, Attempt attempt) {
     for (const auto began = Clock::now();; std::this_thread::sleep_for(ask_every)) {
@@ -58,8 +59,8 @@ struct SecondConnection {
     }
 };
 
-/// A node registers only after finding its stream. A live node without a stream therefore means that the servers lost
-/// it.
+/// Fails if other nodes are running although the stream does not exist. Nodes register only after they have found the
+/// stream, so the servers must have lost it.
 Result<void> check_no_node_lives(NatsRegister& nodes, const EngineAddress& address) {
     if (!nodes.hears_any_node()) return {};
     return failure(
@@ -74,7 +75,7 @@ Result<void> check_no_node_lives(NatsRegister& nodes, const EngineAddress& addre
 class StreamSearch {
 public:
     /// @param new_log  the description for a new stream, or nullopt if the stream must already exist
-    /// @param may_make  called before creating the stream, which it can veto
+    /// @param may_make  called before the stream is created; return an error to prevent that
     StreamSearch(NatsConnection& connection, const EngineAddress& address, std::optional<StreamDescription> new_log,
                  std::function<Result<void>()> may_make)
         : connection_{connection},
@@ -109,7 +110,8 @@ private:
             fmt::format("check the name. If it is correct, {}", keep_this_folder));
     }
 
-    /// Another node may create the stream first. The next poll shows which ledger and servers it has.
+    /// Asks the servers to create the stream. Always returns an error so that the caller polls again, because another
+    /// node may have created the stream first with a different ledger.
     tl::unexpected<Error> make_stream() {
         const nlohmann::json config{{"name", stream_of(address_)},
                                     {"description", to_text(*new_log_)},

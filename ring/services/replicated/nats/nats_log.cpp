@@ -12,7 +12,7 @@ using Clock = std::chrono::steady_clock;
 
 /// After this timeout, the outcome of an append is unknown. A leader election takes longer than this.
 constexpr std::chrono::milliseconds usual_append_timeout{1000};
-/// An entry can be as large as a megabyte.
+/// Reads get a longer timeout, because an entry can be as large as a megabyte.
 constexpr std::chrono::milliseconds read_timeout{5000};
 /// An upper bound on the size of an append's headers.
 constexpr std::size_t header_bytes_max = 256;
@@ -60,7 +60,8 @@ std::optional<std::uint64_t> NatsLog::wait_for_ack(const ReplyTo& reply_to) {
             if (position) append_timeout_.answered(Clock::now() - began);
             return position;
         }
-        // A rejection can arrive before the acks of earlier appends. Responses to abandoned appends are dropped.
+        // This response is for a different append. If a later append was rejected before our ack arrived, record that
+        // so we do not wait for it again. Ignore responses to appends that we have given up on.
         for (auto& later : begun_) {
             if (later.reply_to == subject) later.reply_to.reset();
         }

@@ -1,8 +1,8 @@
 // Implements the replicated log as a NATS JetStream stream.
 //
-// Each append is conditional on the stream's last sequence number (the Nats-Expected-Last-Sequence header). Appends
-// carry no message id, because the server would check the id first and report a different entry as a duplicate (seen
-// with nats-server 2.10.27 and 2.15.1).
+// Each append is conditional on the stream's last sequence number (the Nats-Expected-Last-Sequence header). We do not
+// set a message id for deduplication. The server checks the id before the condition, so it could report an append as a
+// duplicate even though the stored entry is different (seen with nats-server 2.10.27 and 2.15.1).
 #pragma once
 
 #include "ring/services/replicated/nats/nats_connection.hpp"

@@ -70,7 +70,8 @@ Result<void> check_loaded(natsStatus status) {
         fmt::format("{}; allowed: files in PEM format, and a key without a password", last_nats_error(status)));
 }
 
-/// Validate the file before passing it to libnats, which would send any other text to the server as a JWT.
+/// Checks that the file contains credentials before passing it to libnats, which would otherwise send arbitrary file
+/// contents to the server as a JWT.
 Result<void> set_credentials(natsOptions* options, const std::string& path) {
     std::ifstream file{path};
     bool has_jwt = false;

@@ -37,8 +37,8 @@ Result<ServerFacts> NatsPages::facts_of(const Endpoint& server) {
     return *facts;
 }
 
-/// Returns the page's body. We remember which ports use TLS, because the server logs each plain HTTP request to such a
-/// port and responds with 400.
+/// Returns the page's body. Tries HTTP first, and switches to HTTPS if the server responds with 400. We remember which
+/// ports need HTTPS, because the server logs every failed attempt.
 Result<std::string> NatsPages::get(const Endpoint& at, const char* path) {
     const auto timeout = std::chrono::seconds{2} + connection_.extra_time();
     std::unique_lock lock{mutex_};

@@ -51,7 +51,7 @@ void NatsRegister::run(const std::stop_token& stop) {
         lock.lock();
         if (came) take(text_of(came.get()));
     }
-    own_.incarnation = {};  // only deregister() announces a graceful exit
+    own_.incarnation = {};  // clear the incarnation, so that other nodes do not mistake this for a graceful exit
     lock.unlock();
     announce("leaves");
 }
@@ -78,7 +78,7 @@ void NatsRegister::take(std::string_view text) {
         claimed_ = claimed_ || node == self_;
     } else if (node == self_) {
         lost_ = lost_ || (what == "lives" && number < number_);
-        has_news_ = true;  // notify the other node if we keep the id
+        has_news_ = true;  // announce our id now, so that the other node also detects the conflict
         changes_.put({});  // if we lost the id, the next register_node() fails
     } else if (what == "leaves") {
         heard_.erase(node);
@@ -126,7 +126,7 @@ Result<NodeId> NatsRegister::take_id(std::optional<NodeId> wanted) {
     while (true) {
         NodeId node = wanted.value_or(NodeId{0});
         while (!wanted && node.value < limits::nodes_max && is_taken(node)) node = node.next();
-        // The previous owner of the requested id may have just died.
+        // If the requested id is in use, wait for its registration to expire, because its owner may have just died.
         for (const auto until = Clock::now() + silent_max; wanted && is_taken(node) && Clock::now() < until;) {
             listen(lock, claim_settles);
         }

@@ -17,17 +17,17 @@ class NatsRegister final : public NodeRegister {
 public:
     NatsRegister(std::shared_ptr<NatsConnection> connection, std::string subject);
 
-    /// Whether a node of any ledger is alive. The first call on a connection listens for 0.7 s, so take_id() does not
-    /// have to wait again.
+    /// Whether any other node is running, regardless of its ledger. The first call on a connection listens for
+    /// announcements for 0.7 s. A later take_id() reuses them instead of waiting again.
     [[nodiscard]] bool hears_any_node();
     /// Ignores nodes of other ledgers from now on. Call this before take_id().
     void belong_to(LedgerId ledger);
 
-    /// Claims an id, and succeeds once this node has received its own claim and no competing claim has won. In a
-    /// conflict, the node with the lower random number wins. A node with a configured id always has a lower number than
-    /// a node without one.
+    /// Broadcasts a claim for a node id, and waits until the server echoes it back. If several nodes claim the same id,
+    /// the node with the lowest random number gets it. The numbers are chosen so that a node with a configured id
+    /// always wins against a node that picked the id automatically.
     [[nodiscard]] Result<NodeId> take_id(std::optional<NodeId> wanted) override;
-    /// Fails with `id_taken` if a node with a lower number has the same id, which can happen after a long pause.
+    /// Fails with `id_taken` if this node has lost its id to another node, which can happen after a long pause.
     [[nodiscard]] Result<void> register_node(const Registration& own) override;
     void deregister() override;
     [[nodiscard]] bool has_left(NodeId node, Incarnation incarnation) const override;
@@ -63,13 +63,14 @@ private:
     std::map<NodeId, Incarnation> left_;  ///< the last incarnation of each id to deregister
     std::uint64_t number_;                ///< a random number that identifies this instance
     std::optional<LedgerId> ledger_;
-    std::optional<std::uint64_t> heard_all_on_;  ///< a connection number from NatsConnection::openings()
+    /// The connection on which hear_all() last waited; see NatsConnection::openings().
+    std::optional<std::uint64_t> heard_all_on_;
     std::optional<NodeId> self_;
     Registration own_;
     bool has_news_ = false;   ///< an announcement is due immediately
     bool beats_now_ = false;  ///< a heartbeat is due immediately
-    bool claimed_ = false;    ///< this node has received its own claim
-    bool lost_ = false;       ///< another node with a lower number has this id
+    bool claimed_ = false;    ///< the server has echoed our claim for the id
+    bool lost_ = false;       ///< another node claimed the same id and won
     std::uint64_t beats_ = 0;
     Registrations known_;  ///< used only by the main loop
     std::jthread thread_;  ///< declared last because it uses the other members

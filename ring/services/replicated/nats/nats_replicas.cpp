@@ -7,7 +7,8 @@
 namespace anel {
 namespace {
 
-/// The leader polls each replica once a second, but takes much longer to mark one `offline`.
+/// Treat a replica as unreachable after this long without a response. The leader polls each replica once a second, but
+/// takes much longer to report it as `offline`.
 constexpr std::chrono::nanoseconds replica_silent_max = std::chrono::milliseconds{2500};
 
 }  // namespace

@@ -75,16 +75,17 @@ struct StreamFacts {
 
 /// The header that specifies which position an append must follow. The servers store it with the entry.
 inline constexpr auto expected_header = "Nats-Expected-Last-Sequence";
-/// Whether the entry was stored at a different position than its append required. In nats-server 2.10, each replica
-/// checks the condition after replication. In 2.15, only the leader checks, before replication. A 2.15 replica
-/// therefore stores entries that a 2.10 leader rejects.
+/// Whether the entry was stored even though its expected-position condition was not met. In nats-server 2.10, each
+/// replica checks the condition after replication. In 2.15, only the leader checks it, before replication. A 2.15
+/// replica therefore stores entries that a 2.10 leader rejects.
 /// @param expected  the value of `expected_header`, or empty if the entry has none
 [[nodiscard]] bool is_misplaced(std::uint64_t position, std::string_view expected);
 
 /// Extracts the entry from a STREAM.MSG.GET response. Returns nullopt for an error response.
 [[nodiscard]] std::optional<ReplicatedLog::Entry> entry_of(const JetStreamAnswer& got);
 
-/// Returns the account's remaining bytes per stream replica from an INFO response, or nullopt if there is no limit.
+/// Parses an INFO response, and returns how many more bytes the account may store on each replica. Returns nullopt if
+/// there is no limit.
 [[nodiscard]] std::optional<std::uint64_t> free_space_of_account(const JetStreamAnswer& info, std::uint64_t replicas);
 
 /// The metadata that a consumer encodes in an entry's reply subject.

@@ -28,7 +28,8 @@ private:
 
     std::shared_ptr<NatsConnection> connection_;
     std::string stream_;
-    std::string subjects_;  ///< all of the stream's subjects, since an earlier ledger may have used the same name
+    /// A wildcard, because the stream may also hold values of an earlier ledger with the same name.
+    std::string subjects_;
     std::string subject_;
     std::uint64_t replicas_;
 };

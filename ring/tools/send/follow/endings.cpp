@@ -87,8 +87,9 @@ const FollowedFile* Endings::newer_than(const FollowedFile& file) {
     return newest == newest_.end() || newest->second == file.key ? nullptr : files_.find(newest->second);
 }
 
-/// A pattern does not identify the live file. A matched file therefore counts as rotated once the writer has moved to
-/// another standard rotation name of the same log. For example, `job-2.log` is not a rotation of `job-1.log`.
+/// Returns whether the application has moved on from this file. A pattern does not tell us which file is current, so a
+/// file that matches one counts as rotated only if a newer file belongs to the same log, according to log_name_of().
+/// For example, `job-1.log` and `job-2.log` are separate logs.
 bool Endings::is_rotated(const FollowedFile& file) {
     if (!file.file.is_named() || entry(file.key).is_archive) return true;
     const auto* newer = file.file.role == Role::matched ? newer_than(file) : nullptr;
@@ -113,7 +114,8 @@ bool Endings::has_partial_line(const FollowedFile& file) const {
 PartialLine Endings::partial_line_action(const FollowedFile& file, bool is_stopping) {
     if (entry(file.key).is_archive || (is_stopping && !file.is_listed)) return PartialLine::send;
     if (!is_rotated(file) || has_writer(file) == true) return PartialLine::hold;
-    // `worker.2.log` may be either the successor of `worker.1.log` or a separate log.
+    // `worker.2.log` may have replaced `worker.1.log`, or may belong to another worker. Since we cannot tell, hold the
+    // partial line until the older file has been idle for `idle_time`.
     if (const auto* newer = file.file.role == Role::matched ? newer_than(file) : nullptr) {
         const auto name = newer->file.path.filename().native();
         if (log_name_of(name) != name && !files_.is_quiet(file, idle_time)) return PartialLine::hold;
@@ -161,7 +163,8 @@ std::optional<std::string> Endings::missing_number(const FollowedFile& file) {
             other.file.role == Role::rotated && other.series == file.series ? number_of(other.file) : std::nullopt;
         if (!number || number == own) continue;
         const bool is_older = !files_.is_new(other) && entry(key).started_ns < entry(file.key).started_ns;
-        // This writer numbers its files in ascending order and deletes the lowest, so a gap is expected.
+        // If newer files have higher numbers, the lowest numbers are deleted first, so it is normal for them to be
+        // missing.
         if (!entry(key).is_copy && (number < own) == is_older) return std::nullopt;
         if (number < own) lower.insert(*number);
     }
@@ -195,7 +198,7 @@ void Endings::check_unlisted(FollowedFile& file, bool is_stopping) {
 }
 
 void Endings::check_gone(bool is_stopping) {
-    // Wait until all new files are classified, because one of them may be the successor of a missing file.
+    // Wait until all new files are classified, because one of them may be a copy or an archive of a missing file.
     const auto is_undecided = [&](const FollowedFile& file) { return file.holds_back && files_.is_new(file); };
     const bool may_judge =
         !files_.needs_scan() && std::ranges::none_of(files_.all() | std::views::values, is_undecided);
@@ -229,8 +232,8 @@ bool Endings::report_if_lasting(std::uint64_t key, const std::string& why, bool 
     return has_lasted;
 }
 
-/// Marks a missing file as finished. Its duplicate, if any, takes its place, so deleting the duplicate counts as a
-/// possible loss from now on.
+/// Marks a missing file as finished. If the file has a duplicate, treats the duplicate as the original from now on, so
+/// deleting it may trigger a loss warning.
 void Endings::settle(std::uint64_t key) {
     if (std::exchange(state_.files.change(key).finished, true)) return;
     const auto successor = entry(key).successor;

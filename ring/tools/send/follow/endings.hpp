@@ -50,7 +50,8 @@ private:
     SendState& state_;
     const FollowContext& context_;
     std::map<std::string, std::uint64_t> newest_;  ///< the key of the newest file of each series
-    /// When each missing file was first found to be missing, for the current check and the previous one.
+    /// The time at which we first noticed each file's absence. `missing_before_` holds the result of the previous
+    /// check.
     std::map<std::uint64_t, FollowTime> missing_;
     std::map<std::uint64_t, FollowTime> missing_before_;
 };

@@ -11,8 +11,8 @@
 namespace anel::command {
 namespace {
 
-/// Allows the user to add or change a pattern, but prevents a client id from being reused for a different log by
-/// mistake.
+/// Returns whether the new `--follow` arguments have a file or a name in common with the saved state. This check lets
+/// the user change patterns, but catches accidental reuse of a client id for a different log.
 bool is_same_log(const LogListing& listing, const SendOptions& options, const SendState& state) {
     const auto is_known = [&](const LogFile& file) {
         return std::ranges::any_of(state.files.all(), [&](const auto& one) {

@@ -19,11 +19,12 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// If a file is waiting, start another pass after this delay to retry it.
+/// The delay before retrying a file whose last turn returned Turn::wait.
 constexpr auto retry_time = 20ms;
 /// Files are polled once a second, or less often if there are many of them.
 constexpr auto poll_time_per_file = 3ms;
-/// If we are skipping zeros in a file and more than this many bytes remain, read newer files in the meantime.
+/// Skipping a long run of zeros takes time. If more than this many bytes of the file remain, do not make newer files
+/// wait for it.
 constexpr std::uint64_t huge_bytes = 4ULL * 1024 * 1024 * 1024;
 
 /// Reads the files in round-robin passes. In each pass, every file with pending work gets one turn, which sends one
@@ -44,12 +45,13 @@ public:
     }
 
     void keep_up() override {
-        // The position of a file with unacknowledged batches is unknown until the ring reports its message count.
+        // If the previous run left unacknowledged batches, do not scan yet. We do not know how much of each file was
+        // stored until the ring reports our message count.
         if (has_caught_up_ || state_.batches.empty()) poll_changes({});
     }
 
-    /// Reads every file up to its current end before stopping, because the files may be deleted along with their
-    /// application.
+    /// Reads every file up to its current end before stopping, because the files may not exist on the next run, for
+    /// example if the application's container is removed.
     void stop() override { stop_ = Stop::asked; }
 
     Result<ReadLines> next(std::size_t piece_bytes, std::chrono::milliseconds wait) override {
@@ -72,7 +74,8 @@ public:
 
     [[nodiscard]] Result<bool> has_ended() const override {
         if (stop_ != Stop::done) return false;
-        // Escape the message here, so that a file name containing a newline cannot forge a hint.
+        // Escape the message here, so that a file name containing a newline cannot inject a line that looks like our
+        // own advice.
         if (auto error = files_.any_error()) return failure(ErrorCode::io_failed, printable(error->message()));
         if (auto error = unread_.unread_successor()) return failure(error->code, printable(error->message()));
         return true;
@@ -218,8 +221,8 @@ private:
         return origins_.search(file, is_stopping());
     }
 
-    /// Returns whether a new file must wait for older files of its series. A file that is still being written a second
-    /// after the new file's first write does not count as older.
+    /// Returns whether a new file must wait for older files of its series. It does not wait for a file that was still
+    /// growing more than a second after the new file first had data, because the two are being written concurrently.
     bool is_held_back(const FollowedFile& file) {
         return std::ranges::any_of(files_.all() | std::views::values, [&](const FollowedFile& other) {
             if (!other.holds_back || &other == &file || other.series != file.series || entry(other.key).is_overwritten)
@@ -243,8 +246,8 @@ private:
         return Turn::more;
     }
 
-    /// Hashes the data that the file contained before the first run, and sets the file's position after that data. An
-    /// empty or corrupt file gets no position.
+    /// Skips a file that was rotated before the first run, by hashing its data and recording it as already sent.
+    /// Nothing is recorded for an empty or corrupt file.
     Result<Turn> skip(FollowedFile& file) {
         auto& reader = file.search.reader;
         if (!reader)
@@ -292,7 +295,8 @@ private:
         }
         record_batch(file, lines.batch);
         if (!prefix.empty()) add_prefix(prefix, lines.messages);
-        // The writer may be faster than the ring, so leave anything appended since the last size check for later.
+        // Stop at the file size that we last measured. Otherwise, we would never finish a file that grows faster than
+        // we can send it.
         const bool is_through =
             reader.is_archive() ? reader.at_end() && reader.rest().empty() : reader.position().bytes >= file.text_bytes;
         return is_through ? Turn::done : Turn::more;

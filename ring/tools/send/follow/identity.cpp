@@ -7,8 +7,8 @@
 namespace anel::command {
 namespace {
 
-/// Pairings are ranked by the number of leading path components in common. These two special ranks always take
-/// precedence.
+/// Pairings are ranked by the number of leading path components in common. A file that is already open, or is still at
+/// its saved path, outranks all other matches.
 constexpr std::size_t rank_of_open_file = SIZE_MAX;
 constexpr std::size_t rank_of_unmoved_file = SIZE_MAX - 1;
 

@@ -19,11 +19,13 @@ namespace anel::command {
 namespace {
 
 constexpr std::size_t tails_max = 8;
-/// A stamp that no real file has. It distinguishes new entries from those written by release 1.0, which stored zeros.
+/// The initial value of FileEntry::closed, which matches no real file. It distinguishes new entries from those written
+/// by release 1.0, which stored zeros.
 constexpr FileStamp not_closed_yet{.written_ns = 1};
 
-/// Makes a rotation durable before the new log is synced. Otherwise, f2fs keeps only one of the two files after a power
-/// failure (seen with Linux 6.1 and 6.12). Errors are ignored, because many network file systems cannot sync a folder.
+/// Syncs the log's folder, so that the rename of the old log file is durable before we sync the new one. Otherwise,
+/// f2fs keeps only one of the two files after a power failure (seen with Linux 6.1 and 6.12). Errors are ignored,
+/// because many network file systems cannot sync a folder.
 void sync_folder_of(const std::filesystem::path& log) {
     std::error_code error;
     const auto path = std::filesystem::canonical(log, error).parent_path();
@@ -71,7 +73,8 @@ void LogFiles::scan() {
     scanned_at_ = context_.now();
     needs_scan_ = false;
     list();
-    // This must follow the listing, because overlayfs changes the identity of an open file on its first write.
+    // Refresh the open files after listing the folders. On overlayfs, a file's identity changes when it is first
+    // written, and an outdated identity would not match the listing.
     refresh_all();
     for (auto next = files_.begin(); next != files_.end();) {
         if (const auto key = next++->first; find(key) == nullptr) forget(key);
@@ -129,7 +132,8 @@ void LogFiles::apply_listing() {
         file.file.role = Role::other;
         file.changed_at = context_.now();
     }
-    // Files that disappeared before we saw them also get entries, so that a loss is reported unless an archive appears.
+    // Also add entries for files that were created and deleted between two scans. Each will be reported as a possible
+    // loss, unless an archive of it appears.
     for (const auto& path : listing_.missed) (void)add_entry({path});
     std::ranges::sort(added, [](const auto* one, const auto* other) { return is_older(*one, *other); });
     for (const auto* file : added) track(known_[file->id()] = add_entry(*file), *file);
@@ -207,13 +211,14 @@ Result<bool> LogFiles::open(FollowedFile& file) {
     ++open_count_;
     watches_[file.watch = folders_.watch(file.descriptor->get())] = file.key;
     const auto examined = file.file.stat(file.descriptor->get()).and_then([&](bool) { return handle_change(file); });
-    // Start over after an error. An open file that was never measured would look empty.
+    // On error, close the file so that the next attempt starts from scratch. If it stayed open, `text_bytes` would be
+    // unset and the file would look empty.
     if (!examined) close(file);
     return examined.map([] { return true; });
 }
 
-/// Closes the least recently written file. Files that are being read, or that could not be reopened, stay open. A file
-/// that is waiting for its first turn is closed only as a last resort.
+/// Closes the least recently written file. Files that are being read, or that we would be unable to reopen, stay open.
+/// A file that is waiting for its first turn is closed only as a last resort.
 bool LogFiles::close_idlest() {
     FollowedFile* idlest = nullptr;
     const auto rank = [](const FollowedFile& file) {
@@ -305,8 +310,8 @@ Result<void> LogFiles::handle_change(FollowedFile& file) {
             file.search = {};
         }
     }
-    // A finished file may be reused and grow beyond its old size. Do not mistake that for an append to the old
-    // contents.
+    // A finished file may have been overwritten with longer contents. Check its first lines, so that we do not mistake
+    // this for an append.
     if (entry.finished && has_changed) ANEL_TRY(check_first_lines(file));
     return measure(file);
 }
@@ -332,8 +337,8 @@ Result<void> LogFiles::measure(FollowedFile& file) {
     if (std::exchange(file.text_bytes, bytes) == 0) file.text_since = file.changed_at;
     if (entry.is_archive || file.file.stamp == entry.closed) return {};
     record_size(file.key, bytes);
-    // Fingerprint a live file right away. If the sender is killed before the file's first turn, the next run can then
-    // recognize a copy of it instead of reporting a loss.
+    // Fingerprint a live file right away. The sender might be killed before it reads the file, and the next run would
+    // need the fingerprint to recognize a copy instead of reporting a loss.
     if (file.file.role == Role::live && bytes > 0 && is_new(file) && entry.fingerprint.marks.empty())
         return check_first_lines(file);
     return {};
@@ -422,8 +427,8 @@ bool LogFiles::is_read_earlier(const FollowedFile& one, const FollowedFile& othe
     return rank(one) != rank(other) ? rank(one) < rank(other) : is_older(one.file, other.file);
 }
 
-/// Measures the idle time both by our own clock and by the file's mtime, which another machine may have set. Either is
-/// sufficient.
+/// Measures the idle time both by our own clock and by the file's mtime, which another machine may have set. The file
+/// counts as quiet if either measurement reaches `time`.
 bool LogFiles::is_quiet(const FollowedFile& file, std::chrono::milliseconds time) const {
     const std::chrono::nanoseconds written{file.file.stamp.written_ns};
     const bool may_be_mapped = file.text_bytes < file.file.stamp.bytes;
@@ -448,14 +453,14 @@ void LogFiles::record_error(const ErrorSource& source, Error error) {
     errors_.try_emplace(source, LastingError{{}, context_.now()}).first->second.error = std::move(error);
 }
 
-/// An error normally clears because the path has become readable. If the path was deleted instead, we will never know
-/// what it contained.
+/// Records new listing errors and clears the ones that no longer occur. If an error went away because the unreadable
+/// path was deleted, reports a possible loss.
 void LogFiles::update_listing_errors() {
     for (const auto& [path, error] : listing_.errors) record_error({0, path}, error);
     std::erase_if(errors_, [&](const auto& one) {
         const auto& [key, path] = one.first;
         if (key != 0 || listing_.errors.contains(path)) return false;
-        // Removing a rejected or looping link loses no data.
+        // Do not report a loss if the deleted path was a symbolic link that we refused to follow or that formed a loop.
         const int number = one.second.error.error_number;
         if (std::error_code error; number != 0 && number != ELOOP && !std::filesystem::exists(path, error) && !error)
             report_loss(path + " was deleted or moved while it was inaccessible");

@@ -18,14 +18,14 @@ namespace anel::command {
 inline constexpr std::chrono::seconds quiet_time{1};
 /// A file is considered abandoned after this long without a write, unless it is known to have a writer.
 inline constexpr std::chrono::minutes idle_time{5};
-/// The maximum number of bytes to hash in one turn.
+/// The maximum number of bytes to hash from one file before giving the next file a turn.
 inline constexpr std::uint64_t turn_bytes = 8 * 1024 * 1024;
 /// The initial fingerprint of a file covers at most this many bytes.
 inline constexpr std::size_t first_lines_bytes = 256 * 1024;
 inline constexpr auto never = FollowTime::max();
 
-/// Determines what a file's next turn does. Every file is opened and measured first, and is measured again after each
-/// change. The usual paths from there are:
+/// The processing stage of a file. Every file starts as `closed` and then enters `measuring`, which is repeated
+/// whenever the file changes. The usual transitions after that are:
 ///
 ///     unknown file:                  matching -> reading or duplicate
 ///     known from an earlier run:     unchanged -> verifying -> reading
@@ -35,13 +35,13 @@ enum class FilePhase {
     measuring,  ///< We are scanning backward over trailing zeros to find the end of the data.
     skipping,   ///< The file predates the first run. We hash it without sending it, to recognize its archive later.
     matching,   ///< We are comparing the file with those already sent, to decide where to start.
-    duplicate,  ///< All of the file's data was sent from another file. A change returns it to `matching`.
+    duplicate,  ///< All of the file's data was sent from another file. It is compared again if it changes.
     unchanged,  ///< The file has not changed since it was completely sent or skipped.
     verifying,  ///< We are checking that a known file still starts with the data that was sent from it.
     reading,    ///< The position is known, and new lines are sent as they appear.
 };
 
-/// The outcome of a file's turn.
+/// The result of one turn, which is a bounded amount of work on a single file.
 enum class Turn {
     done,  ///< There is nothing to do until the file changes.
     more,  ///< Work continues in the next pass.
@@ -55,7 +55,7 @@ enum class Recheck {
     all,  ///< The file changed but kept its size, so the change was not an append.
 };
 
-/// Progress of the skipping, verifying or matching phase, each of which can take several turns.
+/// The state kept between turns while a file is in the `skipping`, `verifying` or `matching` phase.
 struct Search {
     std::optional<LineReader> reader{};
     bool is_whole = false;                        ///< the file is an archive and is known to be complete
@@ -67,7 +67,7 @@ struct Search {
 
 struct FollowedFile {
     std::uint64_t key = 0;  ///< the key of the file's entry in the state
-    LogFile file;           ///< has the role `other` if the file is no longer listed
+    LogFile file;           ///< its role is `other` if the last scan did not find the file
     std::string series{};   ///< see series_of()
     bool is_listed = true;
     std::shared_ptr<Descriptor> descriptor{};  ///< null while the file is closed
@@ -123,7 +123,7 @@ public:
     /// Opens the file if necessary. At the descriptor limit, this first closes the least recently written file.
     /// @return false if the caller must retry later, because all open files are busy or a scan is needed
     [[nodiscard]] Result<bool> open(FollowedFile& file);
-    /// Continues the backward scan over trailing zeros that determines `text_bytes`.
+    /// Sets `text_bytes` by scanning backward over the file's trailing zeros. This may take several calls.
     [[nodiscard]] Result<void> measure(FollowedFile& file);
     /// Records a file's size. If the file now contains unsent data, this clears `finished` and `successor`.
     void record_size(std::uint64_t key, std::uint64_t bytes);
@@ -146,9 +146,11 @@ public:
     [[nodiscard]] bool is_present(std::uint64_t key);
     /// Returns whether any scan in this run has seen the entry's file.
     [[nodiscard]] bool was_found(std::uint64_t key) const { return !gone_at_start_.contains(key); }
-    /// Derives the phase from the file and its saved entry, so that the same rule applies after a restart.
+    /// Computes the phase from the file and its saved entry. The phase itself is not stored, so it does not need to be
+    /// restored after a restart.
     [[nodiscard]] FilePhase phase_of(const FollowedFile& file) const;
-    /// Returns whether the file's starting position is undecided. That includes duplicates, which may still grow.
+    /// Returns whether we have yet to decide where to start reading the file. This is also true for a duplicate,
+    /// because we compare it again if it grows.
     [[nodiscard]] bool is_new(const FollowedFile& file) const;
     /// Defines the order in which files are read. Files that we have started to read come first, beginning with deleted
     /// ones. When in doubt, archives precede plain files, because writers compress their oldest files and may not
@@ -158,7 +160,8 @@ public:
     [[nodiscard]] bool is_quiet(const FollowedFile& file, std::chrono::milliseconds time) const;
     /// Creates a reader at the start of an open file.
     [[nodiscard]] Result<LineReader> text_of(const FollowedFile& file) const;
-    /// The result is empty unless the file is being read or was closed recently.
+    /// Returns the last bytes read from the file. The result is empty unless the file is being read or was closed
+    /// recently.
     [[nodiscard]] Tail tail_of(std::uint64_t key);
     [[nodiscard]] const LogListing& listing() const { return listing_; }
     /// Returns whether a listed file has an entry in the state.
@@ -172,7 +175,8 @@ public:
     /// permissions of a new file.
     void report_errors();
     [[nodiscard]] std::optional<Error> any_error() const;
-    /// Call this before updating the state, so that a crash can repeat the report but cannot lose it.
+    /// Warns that lines may have been lost. Call this before updating the state, so that a crash in between repeats the
+    /// warning instead of suppressing it.
     void report_loss(const std::string& why);
     [[nodiscard]] std::uint64_t losses() const { return losses_; }
 
@@ -207,7 +211,8 @@ private:
     std::map<int, std::uint64_t> watches_;              ///< entry keys by inotify watch
     std::deque<std::pair<std::uint64_t, Tail>> tails_;  ///< tails of recently closed files, newest first
     std::set<std::uint64_t> gone_at_start_;
-    /// For each series, the key of the oldest plain file with a date in its name that was unread at the last scan.
+    /// Maps each series to the key of its oldest unread file, as of the last scan. Only uncompressed files with a date
+    /// in their name are considered.
     std::map<std::string, std::uint64_t> oldest_dated_;
     std::map<ErrorSource, LastingError> errors_;
     std::size_t open_count_ = 0;

@@ -68,8 +68,8 @@ Result<bool> LogFile::stat(int descriptor) {
     device = makedev(status.stx_dev_major, status.stx_dev_minor);
     const bool knows_creation = (status.stx_mask & STATX_BTIME) != 0;
     if (created_ns == 0) created_ns = knows_creation ? nanoseconds_of(status.stx_btime) : stamp.written_ns;
-    // Inode numbers are reused, so combine them with the birth time. The device number is only a fallback here, because
-    // the identity is saved and device numbers can change on reboot.
+    // Inode numbers are reused, so combine them with the birth time. Use the device number only if there is no birth
+    // time, because the identity is saved in the state file and device numbers can change on reboot.
     identity = {status.stx_ino, knows_creation ? nanoseconds_of(status.stx_btime) : device};
     return S_ISREG(status.stx_mode);
 }
@@ -155,7 +155,7 @@ void LogFolders::find_folders(LogListing& listing) {
         if (given.filename() == "**") given /= "*";
         const auto name = given.filename().string();
         for (const auto& folder : matching_folders(given.parent_path(), listing)) {
-            // Brackets may be a literal part of the name.
+            // A name such as `app[1].log` may be either a literal file name or a pattern, so try both.
             if (name.find_first_of("*?") == name.npos) {
                 folders_[folder].push_back({name});
                 add_target(folder / name);
@@ -178,7 +178,7 @@ void LogFolders::watch_folders() {
     constexpr auto events = IN_CREATE | IN_DELETE | IN_MOVE | IN_MOVE_SELF | IN_ATTRIB | IN_ONLYDIR;
     watched_.clear();
     for (const auto& [folder, rules] : folders_) {
-        // One folder may have several paths.
+        // If several paths lead to the same folder, inotify returns the same watch, so merge their rules.
         const int watch = ::inotify_add_watch(watch_.descriptor(), folder.empty() ? "." : folder.c_str(), events);
         if (watch < 0) continue;
         auto& known = watched_.try_emplace(watch, WatchedFolder{folder}).first->second.rules;
@@ -205,7 +205,8 @@ void LogFolders::list_folder(const std::filesystem::path& folder, const std::vec
     for (const auto& name : names.value_or(std::vector<std::string>{})) {
         LogFile file{folder / name};
         if (is_state_file(file.path)) continue;
-        // Leave rejected links out of the listing. Otherwise, a link could hide a file that is also selected directly.
+        // Omit symbolic links that we are not allowed to follow. Each file is listed under only one name, so such a
+        // link could otherwise displace a name through which we can read the file.
         Result<Descriptor> allowed;
         for (const auto& rule : rules) {
             auto found = rule.role_of(name);
@@ -277,7 +278,8 @@ void LogFolders::read_events() {
     }
 }
 
-/// Tracks each new file across renames until it is listed, so that we notice if it is deleted first.
+/// Handles an inotify event for a file name. New files are tracked across renames, so that we notice if one is deleted
+/// before it appears in any listing.
 void LogFolders::note_name(const inotify_event& event, const std::string& name) {
     const auto has = [&](std::uint32_t events) { return (event.mask & events) != 0; };
     const auto& [folder, rules] = watched_.at(event.wd);

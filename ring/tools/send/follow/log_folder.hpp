@@ -18,7 +18,8 @@ struct inotify_event;
 
 namespace anel::command {
 
-/// Why a file was listed. The examples assume `--follow app.log`. A file with several names gets the highest role.
+/// How a file relates to the followed log. The examples assume `--follow app.log`. If several roles apply, the last one
+/// listed here is used.
 enum class Role {
     other,    ///< an unrelated file in the same folder
     related,  ///< `app1.log`, which may belong to the log but is not read
@@ -27,7 +28,8 @@ enum class Role {
     live,     ///< `app.log`
 };
 
-/// A file's saved identity plus its device number. It is unique among mounted files, but may change on the next mount.
+/// A file's inode number, birth time and device number. This id is unique while the file system is mounted, but the
+/// device number may change when it is remounted.
 using FileId = std::tuple<std::uint64_t, std::uint64_t, std::uint64_t>;
 
 struct LogFile {
@@ -49,7 +51,8 @@ struct LogFile {
     [[nodiscard]] Result<bool> stat(int descriptor = -1);
 };
 
-/// Opens a file for sending. Another user's link is followed only if that user could read the file.
+/// Opens a file for sending. A symbolic link owned by another user is followed only if that user has permission to read
+/// the target.
 /// @param link  if not empty, the file is looked up in the folder of this link's target
 /// @return an invalid descriptor if the file does not exist
 [[nodiscard]] Result<Descriptor> open_source_file(const std::filesystem::path& path, int flags,

@@ -142,7 +142,8 @@ std::string series_of(const std::filesystem::path& path, const std::vector<std::
         return exists(folder / log, ignored);
     };
     auto home = path.parent_path();
-    // A rotated file may have been moved to a subfolder, or to any folder if the log's own folder was given explicitly.
+    // If the live log is not in this folder, the rotated file may have been moved here. Look for the live log in the
+    // parent folders, and then in the folders given to `--follow`.
     if (const auto log = log_name_of(name); log != name && !has(home, log)) {
         auto above = home.parent_path();
         while (above.has_relative_path() && !has(above, log)) above = above.parent_path();
@@ -194,7 +195,7 @@ bool has_older_name(const std::string& one, const std::string& other) {
     // With numbered rotation, the name without a number is the newest.
     const auto shifts = [](const std::string& name) { return last_number(name).value_or(0); };
     if (shifts(one) != shifts(other)) return shifts(one) > shifts(other);
-    return ::strverscmp(one.c_str(), other.c_str()) < 0;  // 9 before 10
+    return ::strverscmp(one.c_str(), other.c_str()) < 0;  // compares numerically, so 9 sorts before 10
 }
 
 }  // namespace anel::command

@@ -30,12 +30,13 @@ namespace anel::command {
 
 /// Strips `.gz` or `.zst`, and any temporary suffix used during rotation, such as `.tmp`.
 [[nodiscard]] std::string_view stem_of(std::string_view name);
-/// Maps a standard rotation name back to `app.log`. For any other name, returns its stem.
+/// Maps a standard rotation name back to `app.log`. For any other name, returns stem_of(name).
 [[nodiscard]] std::string log_name_of(std::string_view name);
-/// Strips numbers, dates and punctuation. Files with the same result may be generations of one log.
+/// Strips numbers, dates and punctuation. Files with the same result may belong to the same log.
 [[nodiscard]] std::string series_name_of(std::string_view name);
-/// Identifies a file's *series*, the group of files that may be generations of one log. They have the same series name,
-/// and are in the log's folder or in a folder for its old files. The result depends on which files exist.
+/// Identifies a file's *series*, the group of files that may belong to the same log. These files have the same
+/// series_name_of(), and are either in the log's folder or in the folder where its rotated files are kept. The result
+/// depends on which files exist.
 /// @param followed  the `--follow` arguments
 [[nodiscard]] std::string series_of(const std::filesystem::path& path, const std::vector<std::string>& followed);
 /// Returns whether numbered rotation can turn `earlier` into `name`, such as `app.log.1` into `app.log.2.gz`.

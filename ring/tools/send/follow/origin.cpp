@@ -12,7 +12,7 @@
 namespace anel::command {
 namespace {
 
-/// An incomplete archive delays newer files until it has stopped growing for this long.
+/// If an incomplete archive has not grown for this long, stop waiting for it and move on to newer files.
 constexpr std::chrono::seconds partial_archive_timeout{10};
 /// Unrelated files may share this many lines, such as a header or the entire output of a short job.
 constexpr std::uint64_t header_lines_max = 8;
@@ -35,7 +35,7 @@ Origins::Origins(LogFiles& files, const SendOptions& options, SendState& state, 
 Result<Turn> Origins::search(FollowedFile& file, bool is_stopping) {
     auto& search = file.search;
     const auto original = ANEL_TRY(next_original(file));
-    // While the original exists, its lines are read from the original, so newer files need not wait for this file.
+    // If the original still exists, we read the lines from there, so this copy does not need to delay newer files.
     file.holds_back = !files_.is_present(original);
     if (entry(file.key).is_archive && !search.is_whole) {
         if (const auto turn = ANEL_TRY(check_archive(file, is_stopping)); !search.is_whole) return turn;
@@ -51,24 +51,26 @@ Result<Turn> Origins::search(FollowedFile& file, bool is_stopping) {
 
 // --- finding a candidate by name -----------------------------------------------------------------
 
-/// Returns whether, judging by the names, `file` could have been created from the entry `key`. A deleted file has only
-/// one successor, so the second of two identical archives is sent. A file that still exists may be copied repeatedly.
+/// Returns whether, judging by the names, `file` could have been created from the entry `key`. A file that still exists
+/// can have any number of copies. A deleted file can have only one, so if two identical archives of it appear, the
+/// second is treated as new and is sent.
 bool Origins::may_come_from(const FollowedFile& file, std::uint64_t key) {
     const auto& own = entry(file.key);
     const auto& other = entry(key);
     const bool is_present = files_.is_present(key);
     const bool is_free = other.successor == 0 || other.successor == file.key;
-    if (own.successor == key) return true;                      // the file's archive was sent first
+    if (own.successor == key) return true;                      // `key` is this file's archive, which was sent first
     if (own.name == other.name) return is_free && !is_present;  // replaced, for example by rsync
     const auto path = path_of(other);
     const auto name = path_of(own).filename().string();
     const auto earlier = path.filename().string();
-    // Recompute the series as well, because the cached value may date from the middle of a rotation.
+    // Do not rely only on the cached `file.series`, which may be wrong if it was computed during a rotation.
     const auto is_in_series = [&] {
         const auto series = series_of(path, options_.follow);
         return series == file.series || series == series_of(path_of(own), options_.follow);
     };
-    // An archive may be moved, but is never the source of another file. A `job.log` next to `job.log.gz` is a new run.
+    // We assume that archives may be moved, but are never copied or unpacked. For example, a `job.log` that appears
+    // next to `job.log.gz` is treated as the output of a new run of the job.
     if (other.is_archive)
         return is_free && !is_present && (name == earlier || (other.is_skipped && own.is_archive)) && is_in_series();
     if (is_named_after(name, earlier)) return (is_free || is_present) && is_in_series();
@@ -83,8 +85,9 @@ bool Origins::may_come_from(const FollowedFile& file, std::uint64_t key) {
            std::ranges::none_of(options_.follow, is_another);
 }
 
-/// Returns whether `file` replaced the entry's file, and is long enough to contain the data missing from the entry's
-/// successor. Only the successor may resume from the entry's position, but `file` can show that nothing was lost.
+/// Handles a file that was partially copied and then replaced. Returns whether `file` is the replacement for entry
+/// `key`, and is long enough to contain the data that the copy lacks. Sending has already resumed in the copy, so it
+/// cannot also resume in `file`. However, a match shows that no data was lost.
 bool Origins::may_have_rest_of(const FollowedFile& file, std::uint64_t key) {
     const auto& gone = entry(key);
     if (gone.name != entry(file.key).name || gone.finished || gone.is_overwritten || files_.find(key) != nullptr)
@@ -93,7 +96,7 @@ bool Origins::may_have_rest_of(const FollowedFile& file, std::uint64_t key) {
     return entry(gone.successor).seen_bytes < gone.seen_bytes && gone.seen_bytes <= file.text_bytes;
 }
 
-/// Returns whether the entry's position is about to advance.
+/// Returns whether the entry's file has unacknowledged batches or is scheduled to be read.
 bool Origins::is_being_sent(std::uint64_t key) {
     const auto* file = files_.find(key);
     return state_.has_batch_of(key) ||
@@ -110,8 +113,8 @@ Result<bool> Origins::probe_live_original(FollowedFile& live, const FollowedFile
     return entry(live.key).fingerprint.agrees_with(entry(file.key).fingerprint);
 }
 
-/// Returns the key of the most likely remaining original, or 0 if there is none. Ties go to the entry with the most
-/// data sent.
+/// Returns the key of the entry that is most likely to be the file's original, or 0 if all candidates have been ruled
+/// out. Ties go to the entry with the most data sent.
 Result<std::uint64_t> Origins::next_original(FollowedFile& file) {
     const auto& own = entry(file.key);
     const auto rank = [&](const FileEntry& other) {
@@ -170,18 +173,21 @@ Result<Turn> Origins::compare(FollowedFile& file, bool is_stopping) {
         if (!is_prefix) return Turn::more;
         facts.contents_differ = !*is_prefix;
     } else if (classify(facts).verdict != Verdict::wait) {
-        // This comparison can only run once, because it moves the reader into a partially stored batch.
+        // Compare only when we are ready to decide. pass_counted() cannot be repeated, because it may advance the
+        // reader into the middle of a partially stored batch.
         facts.contents_differ = !ANEL_TRY(reader.pass_counted(original));
         facts.shares_many_lines = reader.position().lines > header_lines_max;
     }
     return apply_verdict(file, facts, is_stopping);
 }
 
-/// Checks whether a short file is a prefix of its original. Returns nothing if the check needs another turn.
+/// Checks whether a short file is a prefix of its original. Returns nullopt if the comparison is unfinished and the
+/// caller must call again.
 Result<std::optional<bool>> Origins::is_prefix_of_original(FollowedFile& file) {
     auto& search = file.search;
     const auto& own = search.reader->position();
-    // After `copytruncate`, the original is empty and the copy may lack the last lines we read, so use the cached tail.
+    // After logrotate's `copytruncate`, the original is empty, and the copy may lack the last lines that we read. Those
+    // lines are still in memory, so check whether appending them to the copy yields the original's hash.
     if (const auto tail = files_.tail_of(search.original);
         own.bytes <= tail.end.bytes && tail.end.bytes - own.bytes <= tail.text.size())
         return search.reader->hash_with(std::string_view{tail.text}.substr(
@@ -240,7 +246,8 @@ Result<Turn> Origins::apply_verdict(FollowedFile& file, const MatchFacts& facts,
     switch (verdict) {
         case Verdict::wait:
             if (rule != MatchRule::partial_line) return Turn::wait;
-            // The line may never be completed, so it must not block newer files or a shutdown.
+            // We are waiting for the original's last line to be completed. That may never happen, so do not block newer
+            // files or a shutdown.
             file.holds_back = false;
             return is_stopping ? Turn::done : Turn::wait;
         case Verdict::continuation:
@@ -256,14 +263,15 @@ Result<Turn> Origins::apply_verdict(FollowedFile& file, const MatchFacts& facts,
     if (rule == MatchRule::no_original) return start_whole(file);
     const auto key = file.search.original;
     const auto turn = reject(file);
-    // Even if a replacement is sent from the start, it counts as evidence that the original's data was not lost.
-    // However, a shared header is not enough evidence if the original disappeared while the sender was down.
+    // If this file replaced the original and contains its data, nothing was lost, even though we resend the file from
+    // the start. If the original disappeared while the sender was stopped, require more than a matching header before
+    // drawing that conclusion.
     if (facts.has_same_path && !facts.contents_differ && (files_.was_found(key) || facts.shares_many_lines))
         record_successor(file, key, facts);
     return turn;
 }
 
-/// Rules out the current candidate. The next turn tries another one.
+/// Rules out the current candidate. The next call to search() tries another candidate.
 Turn Origins::reject(FollowedFile& file) {
     const auto original = std::exchange(file.search.original, 0);
     file.search.rejected.insert(original);
@@ -272,7 +280,8 @@ Turn Origins::reject(FollowedFile& file) {
     return Turn::more;
 }
 
-/// If `file` contains all the data of the entry `key`, records that deleting the entry's file is not a loss.
+/// If `file` contains all the data of entry `key`, records it as that entry's successor. The entry's own file can then
+/// be deleted without triggering a loss warning.
 void Origins::record_successor(const FollowedFile& file, std::uint64_t key, const MatchFacts& facts) {
     if (facts.length == Length::shorter) return;
     if (facts.length == Length::equal && file.search.reader->position().bytes < entry(key).seen_bytes) return;
@@ -280,14 +289,16 @@ void Origins::record_successor(const FollowedFile& file, std::uint64_t key, cons
     if (facts.original_is_continued) state_.files.change(key).finished = true;
 }
 
-/// Gives a continuation or a duplicate its original's place in the series, and reports the skipped lines.
+/// Called when `file` continues or duplicates its original. Gives it the same rank as the original in the order of the
+/// log's files, and tells the user how many lines are being skipped.
 Result<void> Origins::inherit_from_original(FollowedFile& file, const MatchFacts& facts) {
     const auto key = file.search.original;
     record_successor(file, key, facts);
     ANEL_TRY(succeed_unread_original(file));
     auto& own = state_.files.change(file.key);
     own.started_ns = entry(key).started_ns;
-    // Compression is routine, so report it only if the original may have been deleted long ago.
+    // Compressing a rotated file is normal, so warn about an archive only if its original was already finished and
+    // deleted before this run.
     if (own.is_archive == entry(key).is_archive || (entry(key).finished && !files_.was_found(key))) {
         context_.warn(fmt::format("{} looks like a copy of {}; skipping {} already sent", file.name(), entry(key).name,
                                   plural(file.search.reader->position().lines, "line")));
@@ -302,7 +313,7 @@ void Origins::mark_duplicate(FollowedFile& file) {
     count_up_to(file.search.reader->position(), own);
     own.first_batch = {};
     own.finished = own.started_ns == 0;  // the data predates the first run
-    // The successor of a deleted file becomes the new original.
+    // If the original is gone and this file is its successor, treat this file as the original from now on.
     own.is_copy = files_.find(key) != nullptr || entry(key).successor != file.key;
     if (file.text_bytes == file.file.stamp.bytes) own.closed = file.file.stamp;
     file.search = {};
@@ -343,8 +354,8 @@ Result<bool> Origins::is_alike(const FollowedFile& file, std::uint64_t key) {
     return agrees && !(file.file.role == Role::live && marks.size() == 1 && others.size() > 1);
 }
 
-/// Returns whether the last file sent under this name disappeared without a successor. After `sed -i`, for example, the
-/// new file may repeat any of the old lines.
+/// Returns whether the previous file with this name was at least partly sent, and then disappeared without leaving a
+/// known copy. After `sed -i`, for example, the new file may repeat any of the old lines.
 bool Origins::replaces_sent_file(const FollowedFile& file) {
     const auto& own = entry(file.key);
     for (const auto& [key, other] : state_.files.all() | std::views::reverse) {
@@ -358,7 +369,8 @@ Result<void> Origins::warn_if_alike(const FollowedFile& file) {
     for (const auto& [key, other] : state_.files.all() | std::views::reverse) {
         if (key == file.key || (!other.has_position() && !state_.has_batch_of(key)) || !ANEL_TRY(is_alike(file, key)))
             continue;
-        // Short files that share a nine-line banner have the same fingerprint, so compare their hashes too.
+        // Fingerprints are coarse after line 8, so short files with a long common header can match by accident. Compare
+        // the full hashes to avoid a false warning.
         if (other.name != entry(file.key).name && other.counted.bytes <= banner_bytes_max) {
             auto reader = ANEL_TRY(files_.text_of(file));
             reader.limit_to(other.counted.bytes);
@@ -383,7 +395,7 @@ Result<bool> Origins::probe_unread_entry(const FollowedFile& file, std::uint64_t
     const auto& marks = other.fingerprint.marks;
     const bool has_its_name = stem_of(other.name) == stem_of(own.name);
     if (auto* open = files_.find(key)) {
-        // An archive is read before a plain file, even if the plain file is its original.
+        // Archives are read first, so we may reach an archive while its uncompressed original is still unread.
         if (!own.is_archive || !open->descriptor || (!open->is_removed() && !has_its_name)) return false;
         ANEL_TRY(files_.check_first_lines(*open));
         if (other.identity.created_ns > own.identity.created_ns || marks.empty()) return false;
@@ -393,8 +405,8 @@ Result<bool> Origins::probe_unread_entry(const FollowedFile& file, std::uint64_t
     }
     if (!own.is_archive && file.text_bytes < other.seen_bytes) return false;
     if (!marks.empty()) return !own.fingerprint.marks.empty() && own.fingerprint.agrees_with(other.fingerprint);
-    // A plain file may be a later generation that was renamed. It can only be a copy if it was created after the next
-    // file with the entry's name.
+    // An uncompressed file could be either a copy of the entry's file or a newer log file that was renamed. Treat it as
+    // a copy only if it was created after another file had taken over the entry's name.
     const auto is_next_and_older = [&](const FollowedFile& next) {
         return entry(next.key).name == other.name && next.key > key && next.file.created_ns <= file.file.created_ns;
     };
@@ -402,7 +414,8 @@ Result<bool> Origins::probe_unread_entry(const FollowedFile& file, std::uint64_t
     if (was_listed && !own.is_archive && !has_its_name && !other.is_overwritten &&
         std::ranges::none_of(files_.all() | std::views::values, is_next_and_older))
         return false;
-    // Only the entry's name is known. If `file` already has an original, the names must have the same stem.
+    // The entry has no fingerprint, so we can only compare names. If `file` already has an original, the names must
+    // have the same stem.
     const bool was_archive = other.name.ends_with(".gz") || other.name.ends_with(".zst");
     return other.name != own.name && !was_archive && (file.search.original == 0 || has_its_name);
 }

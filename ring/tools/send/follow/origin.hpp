@@ -13,8 +13,8 @@ class Origins {
 public:
     Origins(LogFiles& files, const SendOptions& options, SendState& state, const FollowContext& context);
 
-    /// Runs one turn of the matching phase. When the phase ends, the file is either being read or marked as a
-    /// duplicate.
+    /// Performs one step of the search for the file's original. When the search ends, we either start reading the file
+    /// or mark it as a duplicate.
     /// @param is_stopping  true if the sender is shutting down and cannot wait for writers to pause
     [[nodiscard]] Result<Turn> search(FollowedFile& file, bool is_stopping);
     /// Returns an error if `shred` has overwritten a finished file with random bytes.

@@ -9,8 +9,8 @@
 namespace anel::command {
 namespace {
 
-/// Suggests a pattern only for standard rotation names. The pattern contains no `*`, so it cannot match unrelated
-/// files.
+/// Returns advice on how to follow this file. If the file has a standard rotation name, the advice includes a pattern.
+/// The pattern contains no `*`, so it cannot match unrelated files.
 std::string advice_for(const LogFile& file) {
     const auto name = file.path.filename().string();
     if (!is_rotation_of(name, file.log) || escaped_for_state(file.path.native()) != file.path.native() ||

@@ -23,7 +23,7 @@ private:
     const SendState& state_;
     const FollowContext& context_;
     std::map<std::string, FollowTime> related_since_;  ///< when each path was first seen, or `never` once reported
-    std::set<std::uint64_t> renamed_;                  ///< keys of the files with unrecognized names
+    std::set<std::uint64_t> renamed_;                  ///< keys of files that were renamed to unrecognized names
 };
 
 }  // namespace anel::command

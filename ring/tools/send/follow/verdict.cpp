@@ -16,7 +16,8 @@ Classification classify(const MatchFacts& facts) {
 
     // The contents match, but that alone proves nothing, because two runs of a job may print the same output.
     if (facts.has_same_path) {
-        // Release 1.0 did not save the mtime. Assume, as it did, that the volume was moved while the sender was down.
+        // State files from release 1.0 have no mtime to compare. Keep that release's behavior, and assume that this is
+        // the same file, moved to another volume while the sender was stopped.
         if (facts.original_is_from_1_0 && is_longer) return {continuation, MatchRule::grown_since_1_0};
         if (facts.original_is_from_1_0) return {duplicate, MatchRule::moved_since_1_0};
         if (is_longer && facts.shares_many_lines) return {continuation, MatchRule::longer_replacement};
@@ -31,7 +32,8 @@ Classification classify(const MatchFacts& facts) {
         if (!has_plain_original) return {continuation, MatchRule::longer_copy};
         return {new_file, MatchRule::longer_than_original};
     }
-    // A pattern may match `app.log.1` because the writer has switched to that file and written a header.
+    // A short `app.log.1` that starts like `app.log` is not necessarily a copy. The application may have just switched
+    // to that file and written the same header.
     if (has_plain_original && facts.matches_pattern && !facts.is_archive && !facts.shares_many_lines)
         return {new_file, MatchRule::short_sibling};
     return {duplicate, MatchRule::copy};

@@ -7,14 +7,14 @@ namespace anel::command {
 /// The length of a file, compared with the part of its original that was sent.
 enum class Length { shorter, equal, longer };
 
-/// What is known about a file and one candidate for its original.
+/// The facts needed to compare an unknown file with a known file that may be its original.
 struct MatchFacts {
     bool has_original = true;  ///< A known file has a related name and the same first lines.
     Length length = Length::equal;
     bool contents_differ = false;    ///< The overlapping data differs, or could not be compared.
     bool has_same_path = false;      ///< The file has replaced the original.
     bool has_same_mtime = false;     ///< The file has the original's mtime, possibly rounded down to the second.
-    bool shares_many_lines = false;  ///< The files share more lines than a header would explain.
+    bool shares_many_lines = false;  ///< The files share too many lines to be just a common header.
     bool resembles_another = false;  ///< The file shares more lines with a candidate that was ruled out.
     bool is_archive = false;
     bool matches_pattern = false;  ///< The file was selected by a pattern rather than by name.
@@ -23,17 +23,18 @@ struct MatchFacts {
     bool original_exists = false;
     bool original_is_archive = false;
     bool original_is_unsent = false;      ///< None of the original has been acknowledged yet.
-    bool original_is_being_sent = false;  ///< The original's position is about to advance.
+    bool original_is_being_sent = false;  ///< More of the original is about to be sent or acknowledged.
     bool original_may_have_rest = false;  ///< The original is open, and is at least as long as the file.
-    bool original_is_continued = false;   ///< An incomplete copy has already resumed from the original's position.
+    bool original_is_continued = false;   ///< Sending has already continued from another, incomplete copy.
     bool original_is_finished = false;    ///< The original is finished, or is itself a duplicate.
-    bool original_is_large = false;       ///< Too much was sent for a match to be a job's repeated output.
-    bool original_is_from_1_0 = false;    ///< Release 1.0 saved the original's entry, and this run never saw the file.
+    /// The original is so large that identical contents are unlikely to come from running the same job twice.
+    bool original_is_large = false;
+    bool original_is_from_1_0 = false;  ///< Release 1.0 saved the original's entry, and this run never saw the file.
 };
 
 enum class Verdict {
     new_file,      ///< Send the whole file, unless another candidate turns out to be its original.
-    continuation,  ///< Send only the data after the original's position.
+    continuation,  ///< Skip the data that was already sent from the original, and send the rest.
     duplicate,     ///< Send nothing, and compare again if the file grows.
     wait,          ///< Decide later.
 };
@@ -65,7 +66,7 @@ struct Classification {
 };
 
 /// Applies the first rule that fits. A `wait` verdict never depends on `contents_differ`, so the caller can postpone
-/// the final hash comparison until it gets another verdict.
+/// the final hash comparison until the verdict is no longer `wait`.
 [[nodiscard]] Classification classify(const MatchFacts& facts);
 
 }  // namespace anel::command
