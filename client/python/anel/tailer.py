@@ -326,7 +326,9 @@ class Asker:
         try:
             match unpack(frame, "replace"):
                 case [1, "reject", str(code), str(text), int(resume), *_]:
-                    if code in FINAL and not self._refusal:
+                    # libzmq may have reconnected to a node that was just rolled back to 1.1. A new link will detect that.
+                    lacks_fetch = code == "malformed" and self._questions.request()[1] == "fetch"
+                    if code in FINAL and not lacks_fetch and not self._refusal:
                         self._refusal = Unreadable(code, text, resume or None)
                     return text
                 case [1, "reject", str(), int(), *_]:

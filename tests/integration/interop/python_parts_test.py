@@ -84,7 +84,7 @@ class Reading(unittest.TestCase):
         self.answer(*messages(5, 6))
         self.assertEqual([self.tailer.position.next().sequence for _ in range(2)], [5, 6])
         self.greeting = msgpack.packb([1, *extent(5)])
-        self.tailer.disconnect()
+        self.answer("reject", "malformed", "unknown kind", 0)  # the node was rolled back
         self.assertEqual(self.answer(*batch(6))[:2], ["read", f"{LEDGER}:6:{HASH}"])
 
     def test_the_next_batch_is_requested_early_and_once_and_a_slow_consumer_causes_no_timeout(self):
