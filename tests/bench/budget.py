@@ -137,8 +137,8 @@ def perf(programs, ns_a_message, messages_a_round, folder):
 
 
 def place(ring):
-    status = wait_until(lambda: ring.status(0), "node 0 says how it is")
-    return status["sequence"], status["round"]
+    statuses = [wait_until(lambda: ring.status(node.id), "the node reports its status") for node in ring.nodes]
+    return max((status["sequence"], status["round"]) for status in statuses)
 
 
 def measure(ring, load, seconds, folder):

@@ -39,7 +39,7 @@ class Senders:
     def command(self, *options, name=None):
         name = name or next(self.ids)
         state = ["--state", os.path.join(self.ring.folder, name)] if options != ("-",) else []
-        return [self.anel, "send", "--quiet", "--nodes", self.ring.addresses(), "--id", name, *state, *options]
+        return [self.anel, "send", "--quiet", "--stay", "--nodes", self.ring.addresses(), "--id", name, *state, *options]
 
     def piped(self, *options):
         return seconds_of(["sh", "-c", 'cat "$0" | "$@"', self.path, *self.command(*options)])
