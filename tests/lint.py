@@ -74,7 +74,7 @@ def tidy_commands(units, compilers):
 
 def code_in(text):
     """The words of a C++ file without its comments, except those that are meant for clang-tidy."""
-    return re.sub(r"(?m)(?:^ *//|  ///<)(?!.*NOLINT).*", "", text).split()
+    return re.sub(r"(?m)(?:^|  )//(?!.*NOLINT).*", "", text).split()
 
 
 def has_new_code(path, base):

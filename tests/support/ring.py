@@ -329,7 +329,8 @@ class HttpRing(Ring):
 
     def metrics(self, node=0):
         """{name with labels: value} of every sample."""
-        lines = [line for line in self.get("/metrics", node)[2].splitlines() if not line.startswith("#")]
+        answer = wait_until(lambda: (one := self.get("/metrics", node))[0] != 503 and one, "the node has time for metrics")
+        lines = [line for line in answer[2].splitlines() if not line.startswith("#")]
         return {name: float(value) for name, value in (line.rsplit(" ", 1) for line in lines)}
 
 

@@ -99,7 +99,7 @@ class Consumer(unittest.TestCase):
         self.ring = self.enterContext(RingWithFeeds(2, settings={"ANEL_FORMAT": "jsonl"}))
         self.ring.wait_healthy()
         self.cursor, self.printed = (pathlib.Path(self.ring.folder, name) for name in ("cursor", "printed"))
-        self.lines = []
+        self.feeds, self.lines = ",".join(self.ring.feeds()).replace("tcp://", ""), []
 
     def start(self, feeds):
         with self.printed.open("ab") as output:
@@ -124,18 +124,18 @@ class Consumer(unittest.TestCase):
 
     def test_the_consumer_resumes_after_it_is_killed_and_after_its_node_is(self):
         self.send()
-        self.check_all_is_printed_once(program := self.start(self.ring.feeds()))
+        self.check_all_is_printed_once(program := self.start(self.feeds))
         program.kill()
         program.wait()
         self.send()
-        self.check_all_is_printed_once(program := self.start(self.ring.feeds()))
+        self.check_all_is_printed_once(program := self.start(self.feeds))
         self.ring.nodes[0].kill()
         self.send()
         self.check_all_is_printed_once(program)
 
     def test_the_consumer_exits_with_the_reason_at_another_ring_or_at_a_client_port(self):
         self.cursor.write_text("0000000000000abc:1:")
-        for feeds, reason in (self.ring.feeds(), b"other_ledger the"), (self.ring.addresses(), b"this is a client port"):
+        for feeds, reason in (self.feeds, b"other_ledger the"), (self.ring.addresses(), b"this is a client port"):
             program = self.start(feeds)
             self.assertIn(reason, program.communicate(timeout=TIMEOUT)[1])
             self.assertEqual(program.returncode, 1)

@@ -232,7 +232,7 @@ class Errors(WithARing):
         with anel.Client(self.feeds) as client:
             client.push("tea")
             wait_until(lambda: "this is a feed port" in str(client.last_error), "Python is told")
-            client.close(timeout=0)
+            self.assertRaisesRegex(anel.Closed, "this is a feed port", client.close, timeout=0)
         command = [f"{BINARIES}/anel", "send", "--nodes", self.feeds, "--timeout", "1", "tea"]
         wait_until(lambda: b"this is a feed port" in subprocess.run(command, capture_output=True, check=False).stderr,
                    "anel send is told")
