@@ -463,7 +463,7 @@ void LogFiles::update_listing_errors() {
         // Do not report a loss if the deleted path was a symbolic link that we refused to follow or that formed a loop.
         const int number = one.second.error.error_number;
         if (std::error_code error; number != 0 && number != ELOOP && !std::filesystem::exists(path, error) && !error)
-            report_loss(path + " was deleted or moved while it was inaccessible");
+            report_loss(path + " was inaccessible and does not exist now, so it may have been deleted or moved");
         return true;
     });
 }
