@@ -27,7 +27,7 @@ public:
     Peers(zmq::context_t& context, NodeId self, Incarnation incarnation, KeyPair key, Heartbeat heartbeat)
         : context_{context}, self_{self}, incarnation_{incarnation}, key_{std::move(key)}, heartbeat_{heartbeat} {}
 
-    /// Updates the live nodes, and closes the connections to all others.
+    /// Sets the list of live nodes, and closes the connections to all others.
     void nodes_are(const Registrations& nodes);
     /// Never blocks. The first message to a node opens the connection, and is queued until the connection is up.
     void send(NodeId to, const Control& message);

@@ -33,7 +33,7 @@ using Outcome = std::variant<Durable, Refused, Unknown>;
 /// Messages that were acked to this client are no longer in the ledger, because a backup or a snapshot was restored.
 /// Their sequence numbers will be reused for other messages.
 struct Lost {
-    std::optional<Sequence> first;  ///< the first sequence that is known to be lost, if the ring can determine it
+    std::optional<Sequence> first;  ///< the sequence number of the first message known to be lost, if available
     /// The sequence of the last acked message. If there was an earlier loss, this is only an upper bound.
     Sequence last;
     std::string text;  ///< a one-line, human-readable description

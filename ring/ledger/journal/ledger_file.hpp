@@ -22,7 +22,7 @@ struct LedgerIdentity {
     LedgerId id;
     OutputFormat format = OutputFormat::classic;
     std::uint32_t unused = 0;
-    FileIdentity output;              ///< identifies output.txt at the time the ledger was created
+    FileIdentity output;              ///< the identity that output.txt had when the ledger was created
     FileIdentity file;                ///< identifies `.anel/ledger` itself, so that a copy can be detected
     std::uint64_t adopted_bytes = 0;  ///< the size of output.txt when the ledger was created
     std::uint64_t base_offset = 0;    ///< the offset of the first round, on a new line after any existing text
