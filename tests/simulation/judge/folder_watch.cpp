@@ -115,7 +115,8 @@ void FolderWatch::decided(const Program& program, const SharedFile& segment, std
         throw Violation{
             fmt::format("S1: {} decides in segment {}, which is not the newest", program.name, head.number)};
     }
-    if (slot != slots_) {
+    // When a replica rewrites a record that its disk lost, the next record may have survived, and is then counted too.
+    if (is_copy_ ? slot > slots_ : slot != slots_) {
         throw Violation{fmt::format("S1: {} decides slot {} of segment {}, which is not the next one or has no record",
                                     program.name, slot, head.number)};
     }
