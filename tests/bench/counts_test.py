@@ -26,8 +26,8 @@ BATCHES_IN_FLIGHT = 4
 # timing, and the bound is below what a round for each batch would cost. A message takes 124 bytes in the output, and is
 # written twice; those of large bids once more, to a file that is written over and over and hardly ever reaches the disk.
 BOUNDS = {
-    "single": {"system calls": 80, "switches": 12, "bytes written": 900,     # counted: 38, 6, 557
-               "allocations": 90, "bytes copied": 1700},                          # counted: 42, 850
+    "single": {"system calls": 80, "switches": 12, "bytes written": 900,     # counted: 49, 8, 573
+               "allocations": 90, "bytes copied": 1700},                          # counted: 51, 1376
     "batched": {"system calls": 0.6, "switches": 0.1, "bytes written": 450,  # counted: 0.19, 0.03, 310
                 "allocations": 0.6, "bytes copied": 300},                         # counted: 0.33, 146
 }
@@ -190,7 +190,8 @@ class Counts(unittest.TestCase):
         self.assertLess(with_times - when_idle, 300)
 
     def test_a_message_that_is_a_round_of_its_own_costs_no_more_than_its_bounds(self):
-        costs = self.counted(lambda: push_single(self.clients[0], 100), 100)
+        push_single(self.clients[0], 20)  # moves the token to this client, which happens only once
+        costs = self.counted(lambda: push_single(self.clients[0], 400), 400)
         self.check(costs, BOUNDS["single"])
         # The same counts, held against the other bounds: those do tell a ring that gathers nothing.
         for what, cost in costs.items():

@@ -96,7 +96,7 @@ class Night(unittest.TestCase):
         lost.environment.update(ANEL_ADVERTISE="192.0.2.1", ANEL_BIND="*")
         with ring:
             wait_until(lambda: "other nodes cannot reach this one at 192.0.2.1" in ring.log_tail(2, 1000), "its log")
-            wait_until(lambda: "Here, set ANEL_ADVERTISE" in findings(lost), "its doctor")
+            wait_until(lambda: "set ANEL_ADVERTISE to an address" in findings(lost), "its doctor")
             wait_until(lambda: "node 2 is running, but cannot be reached at 192.0.2.1" in findings(ring.nodes[0]), "another")
             lost.stop()
             lost.environment["ANEL_ADVERTISE"] = "127.0.0.1"

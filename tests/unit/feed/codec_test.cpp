@@ -111,8 +111,7 @@ BOOST_AUTO_TEST_CASE(fields_that_a_later_node_appends_to_an_answer_are_passed_ov
     }
     std::string frame{as_text(encode(FeedAnswer{bounds}))};
     frame.replace(frame.find("classic"), 7, "parquet");
-    BOOST_TEST(
-        std::get<ReadError>(decode_feed_answer(as_bytes(frame)).value()).text.ends_with("newer than this reader"));
+    BOOST_TEST(std::get<ReadError>(decode_feed_answer(as_bytes(frame)).value()).text.ends_with("reader supports"));
 }
 
 BOOST_AUTO_TEST_CASE(the_refusal_of_a_feed_request_says_what_is_wrong) {
