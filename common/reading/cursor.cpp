@@ -8,9 +8,26 @@
 #include "common/lines.hpp"
 
 namespace anel {
+namespace {
+
+constexpr std::size_t hash_digits = 16;
+
+/// Avoids fmt::format(), which is noticeably slower when the feed formats a cursor for every message.
+void append_hash(std::string& text, std::uint64_t hash) {
+    if (hash == 0) return;
+    text.append(hash_digits, '0');
+    for (auto digit = text.rbegin(); hash != 0; hash /= 16) *digit++ = "0123456789abcdef"[hash % 16];
+}
+
+}  // namespace
 
 std::string to_text(const Cursor& cursor) {
-    return fmt::format("{}:{}:{}", hash_text(cursor.ledger.value), cursor.sequence.value, hash_text(cursor.hash));
+    std::string text;
+    text.reserve(2 * hash_digits + 22);
+    append_hash(text, cursor.ledger.value);
+    text.append(":").append(fmt::format_int{cursor.sequence.value}.c_str()).append(":");
+    append_hash(text, cursor.hash);
+    return text;
 }
 
 std::optional<Cursor> parse_cursor(std::string_view text) {
@@ -22,14 +39,18 @@ std::optional<Cursor> parse_cursor(std::string_view text) {
     return Cursor{{*ledger}, {static_cast<std::uint64_t>(*sequence)}, *hash};
 }
 
-std::string hash_text(std::uint64_t hash) { return hash == 0 ? std::string{} : fmt::format("{:016x}", hash); }
+std::string hash_text(std::uint64_t hash) {
+    std::string text;
+    append_hash(text, hash);
+    return text;
+}
 
 std::optional<std::uint64_t> parse_hash(std::string_view text) {
     if (text.empty()) return 0;
     std::uint64_t hash = 0;
     const char* end = text.data() + text.size();
-    return text.size() == 16 && std::from_chars(text.data(), end, hash, 16).ptr == end ? std::optional{hash}
-                                                                                       : std::nullopt;
+    return text.size() == hash_digits && std::from_chars(text.data(), end, hash, 16).ptr == end ? std::optional{hash}
+                                                                                                : std::nullopt;
 }
 
 }  // namespace anel

@@ -219,9 +219,11 @@ class Reader(ReaderShell):
         """
         # If the message is here and nothing else is due, this is much quicker than `_steps`.
         name = self._name
-        if self._process == _process and (name is None or name.told and monotonic() < self._pass_at):
-            if message := self._tailer.position.next():
-                return message
+        if self._process == _process and (received := self._tailer.position.received):
+            if name is None:
+                return received.popleft()
+            if name.told and monotonic() < self._pass_at:
+                return self._tailer.position.next()
         for step in self._steps(timeout):
             if isinstance(step, Message):
                 return step

@@ -75,8 +75,8 @@ class Position:
         self._empty_answers = 0  # consecutive empty responses
         self._wants_oldest = start == "oldest"  # start at the oldest message; cleared once one arrives
         self._removed: Unreadable | None = None  # held back while we look up the new oldest message
-        self._received: deque[Message] = deque()
-        self._broken: Unreadable | None = None  # the text after `_received` cannot be parsed
+        self.received: deque[Message] = deque()
+        self._broken: Unreadable | None = None  # the text after `received` cannot be parsed
         if isinstance(start, datetime):
             self._since = max(start.astimezone(timezone.utc), _EPOCH + _MICROSECOND)
         elif isinstance(start, str):
@@ -88,8 +88,8 @@ class Position:
 
     def next(self) -> Message | None:
         """Returns the next buffered message, or None if more must be fetched. May raise Unreadable."""
-        if self._received:
-            message = self._received.popleft()
+        if self.received:
+            message = self.received.popleft()
             self._last = message
             return message
         if self._broken:
@@ -167,7 +167,7 @@ class Position:
         except Unreadable as error:
             broken = error
         # Update the cursor last, so that Ctrl-C during parsing cannot skip messages.
-        self._cursor, self._received, self._broken, self.begun = after, received, broken, self.begun or after
+        self._cursor, self.received, self._broken, self.begun = after, received, broken, self.begun or after
         self._wants_oldest = self._wants_oldest and not sequences
         self._empty_answers = 0 if sequences else (self._empty_answers + 1) % EMPTY_ANSWERS_MAX
         return end >= after.sequence and bool(sequences or self._empty_answers)
