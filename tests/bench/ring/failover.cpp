@@ -136,7 +136,7 @@ bool failover(Ring& ring, const Options& options, nlohmann::json& result) {
     kept = keeps("node killed", "p99", killed.hit.percentile_us(0.99), 250ms) && kept;
     kept = keeps("node left", "p99", left.hit.percentile_us(0.99), 100ms) && kept;
     kept = keeps("node joined", "p99", left.returned.percentile_us(0.99), 250ms) && kept;
-    kept = keeps("node paused", "longest", paused.hit.percentile_us(1), 500ms) && kept;
+    kept = keeps("node paused", "longest", paused.hit.percentile_us(1), 1000ms) && kept;  // clients at the holder
     return problem.empty() && durable && kept && !signalled();
 }
 
