@@ -27,6 +27,8 @@ constexpr auto poll_time_per_file = 3ms;
 /// wait for it.
 constexpr std::uint64_t huge_bytes = 4ULL * 1024 * 1024 * 1024;
 
+Turn turn_without_sending(PartialLine action) { return action == PartialLine::retry ? Turn::wait : Turn::done; }
+
 /// Reads the files in round-robin passes. In each pass, every file with pending work gets one turn, which sends one
 /// batch or hashes a few megabytes. This prevents any file from stalling the others.
 class LogFollower final : public LineSource {
@@ -216,7 +218,7 @@ private:
         if (known.fingerprint.marks.empty() && !known.is_archive &&
             file.text_bytes <= std::min(piece_bytes, first_lines_bytes)) {
             const auto action = endings_.partial_line_action(file, is_stopping());
-            if (action != PartialLine::send) return action == PartialLine::retry ? Turn::wait : Turn::done;
+            if (action != PartialLine::send) return turn_without_sending(action);
         }
         return origins_.search(file, is_stopping());
     }
@@ -286,7 +288,7 @@ private:
         if (lines.messages.empty()) {
             if (reader.rest().empty() || (reader.at_end() && reader.is_partial_archive())) return Turn::done;
             const auto action = is_cut_off ? PartialLine::send : endings_.partial_line_action(file, is_stopping());
-            if (action != PartialLine::send) return action == PartialLine::retry ? Turn::wait : Turn::done;
+            if (action != PartialLine::send) return turn_without_sending(action);
             context_.warn(
                 fmt::format("{}: line {} is cut short because {}. Each part is sent as a separate message", file.name(),
                             reader.position().lines + 1,

@@ -198,8 +198,8 @@ void LogFolders::list_folder(const std::filesystem::path& folder, const std::vec
                              LogListing& listing) {
     const auto where = folder.empty() ? "." : folder.string();
     const Descriptor opened{::open(where.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
-    if (!opened.valid() && means_absent(errno)) return;
-    const auto names = opened.valid() ? list_names(opened.get(), where) : io_failure("list " + where, errno);
+    if (!opened.valid()) return listing.add_error(folder, errno);
+    const auto names = list_names(opened.get(), where);
     if (!names) listing.errors.emplace(where, names.error());
     const bool has_links = !PathWalk{where}.link_owners().empty();
     for (const auto& name : names.value_or(std::vector<std::string>{})) {
