@@ -117,7 +117,7 @@ Result<void> FileLedger::write_record(SegmentNumber number, RoundRecord&& record
     static constexpr std::array<std::byte, 8> zeros{};
     const BytesView pad{zeros.data(), padding(written_.header)};
     auto done = write_all(files_, segment.fd(), {head_, as_bytes(record.text), pad}, before.file_offset, "record.write",
-                          "a record of the journal");
+                          "a journal record");
     if (!done && done.error().code == ErrorCode::disk_full && ANEL_TRY(segment.count_records(slots)) > slots) {
         done = {};  // the record is complete anyway, because the remaining bytes already had the right values
     }

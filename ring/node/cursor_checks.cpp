@@ -41,12 +41,13 @@ std::optional<Reject> refusal_of_cursor(const HelloRequest& hello, FolderReader&
     // Only a restore or a repair creates a related ledger with a different id. If our ledger has no ancestors, the
     // client's ledger must have been derived from it, so this node's folder is out of date.
     if (const auto& own = reader.identity(); cursor.ledger != own.id && own.ancestors.front().id == LedgerId{}) {
-        return Reject{hello.client_id,
-                      {},
-                      RejectCode::other_ledger,
-                      fmt::format("this node runs on a folder from before a restore: it has ledger {:016x}, but the "
-                                  "client has {:016x}",
-                                  own.id.value, cursor.ledger.value)};
+        return Reject{
+            hello.client_id,
+            {},
+            RejectCode::other_ledger,
+            fmt::format("this node still uses the data folder from before a restore: it has ledger {:016x}, but the "
+                        "client has {:016x}",
+                        own.id.value, cursor.ledger.value)};
     }
     // Reject a cursor that is past the point where `anel repair --adopt` replaced the client's ledger. Messages before
     // that point may be lost too, if a snapshot was restored before the repair.

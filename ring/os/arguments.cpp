@@ -36,30 +36,30 @@ Result<GivenValues> split_arguments(std::span<const Option> options, std::span<c
     };
     bool after_dashes = false;
     for (auto argument = arguments.begin(); argument != arguments.end(); ++argument) {
-        const std::string& word = *argument;
-        if (after_dashes || word.size() < 2 || word[0] != '-' || (word[1] >= '0' && word[1] <= '9')) {
+        const std::string& text = *argument;
+        if (after_dashes || text.size() < 2 || text[0] != '-' || (text[1] >= '0' && text[1] <= '9')) {
             const auto next = std::ranges::find_if(options, [&](const Option& option) {
                 return is_positional(option) && (is_list(option) || !given.contains(option.name));
             });
-            if (next == options.end()) return usage_error("unexpected argument: " + word);
-            given[next->name].push_back(word);
-        } else if (word == "--") {
+            if (next == options.end()) return usage_error("unexpected argument: " + text);
+            given[next->name].push_back(text);
+        } else if (text == "--") {
             after_dashes = true;
-        } else if (word == "-h" || word == "--help") {
+        } else if (text == "-h" || text == "--help") {
             given["--help"];
-        } else if (std::all_of(word.begin() + 1, word.end(), is_short_flag)) {  // combined short flags, such as -iw
-            for (const char letter : word.substr(1)) given[{'-', letter}] = {""};
+        } else if (std::all_of(text.begin() + 1, text.end(), is_short_flag)) {  // combined short flags, such as -iw
+            for (const char letter : text.substr(1)) given[{'-', letter}] = {""};
         } else {
-            const bool is_long = word[1] == '-';
-            const auto name = word.substr(0, is_long ? word.find('=') : 2);  // --id=a, or -n10
+            const bool is_long = text[1] == '-';
+            const auto name = text.substr(0, is_long ? text.find('=') : 2);  // --id=a, or -n10
             const auto option = std::ranges::find(options, name, &Option::name);
-            if (option == options.end() || (is_flag(*option) && name != word)) {
+            if (option == options.end() || (is_flag(*option) && name != text)) {
                 const bool has_positionals = std::ranges::any_of(options, is_positional);
-                return usage_error(word + " is not an option" +
+                return usage_error(text + " is not an option" +
                                    (has_positionals ? " (put -- before arguments that begin with a dash)" : ""));
             }
             if (is_flag(*option)) given[name] = {""};
-            else if (name != word) given[name].push_back(word.substr(name.size() + (is_long ? 1 : 0)));
+            else if (name != text) given[name].push_back(text.substr(name.size() + (is_long ? 1 : 0)));
             else if (++argument != arguments.end()) given[name].push_back(*argument);
             else return usage_error(name + " needs a value");
         }

@@ -73,9 +73,9 @@ std::string power_cut_risk(const std::filesystem::path& folder) {
             "current one and run tune2fs {} /dev/{}",
             folder.string(), kind, change, device);
     };
-    std::string word;
-    std::ifstream{fmt::format("/sys/fs/ext4/{}/journal_task", device)} >> word;
-    if (word == "<none>") return risk("without a journal", "-O has_journal");
+    std::string field;
+    std::ifstream{fmt::format("/sys/fs/ext4/{}/journal_task", device)} >> field;
+    if (field == "<none>") return risk("without a journal", "-O has_journal");
     // The mount table omits options that were set as defaults with `tune2fs -o`, so check ext4's own list too.
     if (!line_that_begins(fmt::format("/proc/fs/ext4/{}/options", device), "nobarrier").empty()) {
         return risk("with nobarrier as its default", "-o ^nobarrier");
@@ -84,7 +84,7 @@ std::string power_cut_risk(const std::filesystem::path& folder) {
     // stats: 3 commits 1 ineligible".
     std::uint64_t fast = 0;
     std::uint64_t slow = 0;
-    std::ifstream{fmt::format("/proc/fs/ext4/{}/fc_info", device)} >> word >> word >> fast >> word >> slow;
+    std::ifstream{fmt::format("/proc/fs/ext4/{}/fc_info", device)} >> field >> field >> fast >> field >> slow;
     return fast + slow > 0 ? risk("with fast_commit", "-O ^fast_commit") : "";
 }
 

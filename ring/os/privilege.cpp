@@ -64,7 +64,7 @@ int take(Credentials wanted) {
     int death_signal = 0;  // saved and restored, because changing ids clears the parent-death signal
     ::prctl(PR_GET_PDEATHSIG, &death_signal);
     auto all = wanted.capabilities;
-    for (auto& word : all) word.effective = word.permitted;
+    for (auto& sets : all) sets.effective = sets.permitted;
     const auto& [uid, gid, groups] = wanted.account;
     check(call_with(SYS_capset, all));
     check(::syscall(set_uids, -1L, long{uid}, -1L));

@@ -42,7 +42,7 @@ class History:
             if self._ledger == self.known.ledger:
                 self._learn_nodes(self._living)
             return ""
-        what = "runs on a folder from before a restore" if is_former else "belongs to another ring"
+        what = "still uses the data folder from before a restore" if is_former else "belongs to another ring"
         return (f"{self._dialer.node} {what}: it has ledger {ring.ledger:016x}, "
                 f"but this client expects {self.known.ledger:016x}")
 

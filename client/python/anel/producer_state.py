@@ -51,12 +51,12 @@ def parse_state(text: str) -> ProducerState:
     try:
         if _with_crc(body) != text:
             raise ValueError("a wrong checksum")
-        version, *words = body.split(" ")
+        version, *fields = body.split(" ")
         if int(version) > VERSION:
             why = f"the state is newer than this library (it has version {version}, and this one reads up to {VERSION})"
             why += ": upgrade Anel"
             raise ResumeError("state_newer", why)
-        durable, last, instance, session_epoch, is_reset, ledger, sequence, digest, tried, *rest = map(int, words)
+        durable, last, instance, session_epoch, is_reset, ledger, sequence, digest, tried, *rest = map(int, fields)
     except ValueError:
         raise ResumeError("state_damaged", "the state is damaged, or is not a producer state") from None
     cursor = ClientCursor(ledger, sequence, f"{digest:016x}" if digest else "")

@@ -90,7 +90,7 @@ void Session::on_reply(const NodesReply& ring, Instant now, Actions& actions) {
     if (!are_related(ring.ledger, cursor_.ledger)) {
         pass_over(other_ledger("belongs to another ring"), now, actions);
     } else if (former_ledgers_.contains(ring.ledger)) {
-        pass_over(other_ledger("runs on a folder from before a restore"), now, actions);
+        pass_over(other_ledger("still uses the data folder from before a restore"), now, actions);
     } else {
         ledger_ = ring.ledger;
         living_ = ring.nodes;

@@ -93,7 +93,7 @@ Result<std::optional<Checkpoint>> newest(FileSystem& files, const Folders& folde
         auto again = ANEL_TRY(list_numbers(folders.checkpoint.get(), ".anel/checkpoint"));
         if (again == rounds) return found;
     }
-    return failure(ErrorCode::io_failed, "the checkpoints change faster than they can be read");
+    return failure(ErrorCode::io_failed, "the newest checkpoint is being replaced faster than it can be read");
 }
 
 }  // namespace

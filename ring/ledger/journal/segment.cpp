@@ -29,9 +29,9 @@ constexpr LockRange all_slots{1, off_t{1} << 40U};
 /// Like read_at(), but lets tests inject an error, to check that callers do not mistake it for the end of the records.
 Result<std::size_t> read_record(int fd, std::span<std::byte> into, std::uint64_t offset) {
     if (const auto effect = fail_points::pass("record.read"); effect.error != 0) {
-        return io_failure("read a record of the journal", effect.error);
+        return io_failure("read a journal record", effect.error);
     }
-    return read_at(fd, into, offset, "a record of the journal");
+    return read_at(fd, into, offset, "a journal record");
 }
 
 /// Limits `length` to the bytes left in the file, so that a corrupt header cannot make us allocate up to 2 GiB. Small
@@ -169,7 +169,7 @@ Result<Bytes> Segment::write_again(FileSystem& files, std::uint64_t first, std::
         records.insert(records.end(), buffer.begin(), buffer.end());
     }
     if (records.empty()) return records;
-    ANEL_TRY(write_all(files, fd(), {records}, starts_[first - 1], "segment.write_again", "a record of the journal"));
+    ANEL_TRY(write_all(files, fd(), {records}, starts_[first - 1], "segment.write_again", "a journal record"));
     return records;
 }
 
@@ -185,7 +185,7 @@ Result<std::uint64_t> Segment::count_records(std::uint64_t known) {
 
 Result<std::uint64_t> Segment::count_stored(std::uint64_t known, std::uint64_t slots) {
     const ReadAt direct = [this](std::span<std::byte> into, std::uint64_t at) {
-        return read_from_disk(fd(), into, at, "a record of the journal");
+        return read_from_disk(fd(), into, at, "a journal record");
     };
     ReadAhead ahead;
     const auto read = [&](std::span<std::byte> into, std::uint64_t at) -> Result<std::size_t> {

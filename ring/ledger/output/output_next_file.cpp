@@ -108,7 +108,7 @@ Result<void> OutputWriter::show_move() {
         if ((files_->link(rotated.get(), data_, first.c_str()) != 0 ||
              files_->rename(data_, first.c_str(), second.c_str()) != 0) &&
             errno != ENOENT && errno != EPERM) {
-            return io_failure("move a rotated file of the output", errno);
+            return io_failure("move a rotated output file", errno);
         }
         files_->unlink(data_, second.c_str());
     }

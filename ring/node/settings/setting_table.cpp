@@ -119,16 +119,16 @@ Setting stored(Setting setting, Setting::Scope scope = Setting::Scope::ledger) {
 
 /// Defines a setting that accepts one of several keywords.
 template <class Value, class Field>
-Setting word(Names names, std::vector<std::pair<string_view, Value>> words, Field field, std::string help) {
+Setting one_of(Names names, std::vector<std::pair<string_view, Value>> choices, Field field, std::string help) {
     std::string allowed;
-    for (const auto& [text, value] : words) allowed += fmt::format("{}{}", allowed.empty() ? "" : " or ", text);
-    const auto set = [words, field](Settings& settings, string_view text) {
-        const auto found = std::ranges::find(words, text, &std::pair<string_view, Value>::first);
-        if (found != words.end()) field(settings) = found->second;
-        return found != words.end();
+    for (const auto& [text, value] : choices) allowed += fmt::format("{}{}", allowed.empty() ? "" : " or ", text);
+    const auto set = [choices, field](Settings& settings, string_view text) {
+        const auto found = std::ranges::find(choices, text, &std::pair<string_view, Value>::first);
+        if (found != choices.end()) field(settings) = found->second;
+        return found != choices.end();
     };
-    const auto show = [words, field](const Settings& settings) {
-        return std::string{std::ranges::find(words, field(settings), &std::pair<string_view, Value>::second)->first};
+    const auto show = [choices, field](const Settings& settings) {
+        return std::string{std::ranges::find(choices, field(settings), &std::pair<string_view, Value>::second)->first};
     };
     return {names.name, names.environment, std::move(allowed), std::move(help), set, show};
 }
@@ -220,14 +220,14 @@ const std::vector<Setting>& setting_table() {
                 "HTTP listen address; change it to allow remote access"),
         number({"feed_port", "ANEL_FEED_PORT"}, {0, port_max}, at(&S::feed_port),
                "port from which readers fetch messages; 0: off"),
-        word<ReadAccess>({"read_access", "ANEL_READ_ACCESS"},
-                         {{"open", ReadAccess::open}, {"restricted", ReadAccess::restricted}}, at(&S::read_access),
-                         "if restricted, the feed always needs a key, and the status page always needs its token"),
+        one_of<ReadAccess>({"read_access", "ANEL_READ_ACCESS"},
+                           {{"open", ReadAccess::open}, {"restricted", ReadAccess::restricted}}, at(&S::read_access),
+                           "if restricted, the feed always needs a key, and the status page always needs its token"),
         {"link_ports", "ANEL_LINK_PORTS", "first-last, ports from 1 to 65535, or 0: any free one",
          "port range for links between neighbouring nodes", set_link_ports, show_link_ports},
-        word<std::string>({"log", "ANEL_LOG"},
-                          {{"error", "error"}, {"warn", "warn"}, {"info", "info"}, {"debug", "debug"}},
-                          at(&S::log_level), "log level, for standard error"),
+        one_of<std::string>({"log", "ANEL_LOG"},
+                            {{"error", "error"}, {"warn", "warn"}, {"info", "info"}, {"debug", "debug"}},
+                            at(&S::log_level), "log level, for standard error"),
         milliseconds({"linger_ms", "ANEL_LINGER_MS"}, {0, 60'000}, at(node, &NodeConfig::linger),
                      "how long an idle ring waits for more messages after the first"),
         milliseconds({"token_timeout_ms", "ANEL_TOKEN_TIMEOUT_MS"}, {60, 60'000},
@@ -244,9 +244,9 @@ const std::vector<Setting>& setting_table() {
                "maximum number of sessions; when it is reached, the least recently used session expires"),
         bytes({"segment_bytes", "ANEL_SEGMENT_BYTES"}, {64 * kib, 16 * gib}, at(node, &NodeConfig::segment_bytes),
               "size of a journal segment"),
-        stored(word<OutputFormat>({"format", "ANEL_FORMAT"},
-                                  {{"classic", OutputFormat::classic}, {"jsonl", OutputFormat::jsonl}}, at(&S::format),
-                                  "format of output.txt; it cannot be changed later"),
+        stored(one_of<OutputFormat>({"format", "ANEL_FORMAT"},
+                                    {{"classic", OutputFormat::classic}, {"jsonl", OutputFormat::jsonl}},
+                                    at(&S::format), "format of output.txt; it cannot be changed later"),
                Setting::Scope::fixed),
         stored(bytes({"output_bytes", "ANEL_OUTPUT_BYTES"}, {0, 1024 * gib},
                      at(output, rotation, &OutputRotation::bytes), "rotate output.txt at this size; 0: no limit")),
@@ -264,9 +264,9 @@ const std::vector<Setting>& setting_table() {
         stored(duration({"retention_days", "ANEL_RETENTION_DAYS"}, {0, 36'500}, std::chrono::days{1},
                         at(output, retention, &RetentionLimits::days),
                         "keep files for this many days, counting only days with messages; 0: no limit")),
-        stored(word<Compress>({"compress", "ANEL_COMPRESS"}, {{"off", Compress::off}, {"zstd", Compress::zstd}},
-                              at(output, &OutputSettings::compress),
-                              "compress rotated files, for example to output.000001.txt.zst")),
+        stored(one_of<Compress>({"compress", "ANEL_COMPRESS"}, {{"off", Compress::off}, {"zstd", Compress::zstd}},
+                                at(output, &OutputSettings::compress),
+                                "compress rotated files, for example to output.000001.txt.zst")),
     };
     return table;
 }

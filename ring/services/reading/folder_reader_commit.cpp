@@ -21,11 +21,13 @@ ReadResult<void> check_name_limit(const std::string& name, const std::vector<Rea
     constexpr auto hint = "anel reader list shows them, and anel reader remove deletes one";
     const auto most = user.is_at_feed ? limits::reader_names_feed_max : limits::reader_names_max;
     if (all.size() >= most) {
-        return refuse_name(name, fmt::format("cannot be created: the folder has {} names; {}", all.size(), hint));
+        return refuse_name(
+            name, fmt::format("cannot be created: the data folder already has {} named readers; {}", all.size(), hint));
     }
     const auto own = static_cast<std::size_t>(std::ranges::count(all, user.key, &ReaderName::key));
     if (user.key.empty() || own < limits::reader_names_of_key_max) return {};
-    return refuse_name(name, fmt::format("cannot be created: the key {} has {} names; {}", user.key, own, hint));
+    return refuse_name(
+        name, fmt::format("cannot be created: the key {} already has {} named readers; {}", user.key, own, hint));
 }
 
 /// Builds the error for a failed commit. For feed clients, or if the disk is full, the error is reported as temporary.

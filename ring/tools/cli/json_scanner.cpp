@@ -16,10 +16,10 @@ inline std::size_t literal_length(std::string_view text) {
     static_assert(std::endian::native == std::endian::little);
     constexpr std::uint64_t each = 0x0101010101010101;
     std::size_t length = 0;
-    for (std::uint64_t word = 0; length + sizeof word <= text.size(); length += sizeof word) {
-        std::memcpy(&word, text.data() + length, sizeof word);
-        const auto borrows = (word - each * ' ') | ((word ^ each * '"') - each) | ((word ^ each * '\\') - each);
-        if (const auto found = borrows & ~word & each * 0x80)
+    for (std::uint64_t chunk = 0; length + sizeof chunk <= text.size(); length += sizeof chunk) {
+        std::memcpy(&chunk, text.data() + length, sizeof chunk);
+        const auto borrows = (chunk - each * ' ') | ((chunk ^ each * '"') - each) | ((chunk ^ each * '\\') - each);
+        if (const auto found = borrows & ~chunk & each * 0x80)
             return length + static_cast<std::size_t>(std::countr_zero(found)) / 8;
     }
     const auto is_literal = [](unsigned char byte) { return byte >= ' ' && byte != '"' && byte != '\\'; };
@@ -35,9 +35,9 @@ inline bool JsonScanner::take(char byte) {
     return true;
 }
 
-inline bool JsonScanner::take(std::string_view word) {
-    if (!text_.starts_with(word)) return false;
-    text_.remove_prefix(word.size());
+inline bool JsonScanner::take(std::string_view literal) {
+    if (!text_.starts_with(literal)) return false;
+    text_.remove_prefix(literal.size());
     return true;
 }
 

@@ -29,7 +29,7 @@ public:
     [[nodiscard]] std::size_t offset() const { return all_.size() - text_.size(); }
 
 private:
-    bool take(std::string_view word);
+    bool take(std::string_view literal);
     bool take(char byte);
     bool take_one_of(std::string_view bytes);
     bool take_while(const auto& fits);

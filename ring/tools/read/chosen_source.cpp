@@ -18,8 +18,8 @@ void add_where_option(Command& command, std::vector<std::string>& where) {
         "FOLDER|HOST:PORT");
 }
 
-Result<ChosenSource> open_source(const std::vector<std::string>& words, const std::string& key_file) {
-    const auto where = words.empty() ? default_data_folder() : fmt::format("{}", fmt::join(words, ","));
+Result<ChosenSource> open_source(const std::vector<std::string>& arguments, const std::string& key_file) {
+    const auto where = arguments.empty() ? default_data_folder() : fmt::format("{}", fmt::join(arguments, ","));
     const std::filesystem::path path{where};
     const auto folder = path.filename() == output_name ? (path.has_parent_path() ? path.parent_path() : ".") : path;
     if (std::error_code ignored; std::filesystem::is_directory(folder, ignored)) {

@@ -21,6 +21,6 @@ struct ChosenSource {
 void add_where_option(Command& command, std::vector<std::string>& where);
 /// Fails with `bad_configuration` if the arguments are neither a folder nor feed addresses, or the key is unreadable.
 /// @param key_file  an optional key for the feeds
-[[nodiscard]] Result<ChosenSource> open_source(const std::vector<std::string>& words, const std::string& key_file);
+[[nodiscard]] Result<ChosenSource> open_source(const std::vector<std::string>& arguments, const std::string& key_file);
 
 }  // namespace anel::command

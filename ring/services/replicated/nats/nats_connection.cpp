@@ -47,17 +47,17 @@ public:
         return natsConnection_PublishMsg(get(), message_of(outgoing).get());
     }
     [[nodiscard]] bool fell_silent() const {
-        const char* words = nullptr;
-        return natsConnection_GetLastError(get(), &words) == NATS_STALE_CONNECTION;
+        const char* last_error = nullptr;
+        return natsConnection_GetLastError(get(), &last_error) == NATS_STALE_CONNECTION;
     }
     /// Returns the server's last rejection on this connection, or an empty string.
     [[nodiscard]] std::string refusal() const {
-        const char* words = nullptr;
-        const auto status = natsConnection_GetLastError(get(), &words);
-        if (status == NATS_ERR) return fmt::format("{} says \"{}\"", without_login(server_), words);
+        const char* last_error = nullptr;
+        const auto status = natsConnection_GetLastError(get(), &last_error);
+        if (status == NATS_ERR) return fmt::format("{} says \"{}\"", without_login(server_), last_error);
         if (status != NATS_NOT_PERMITTED) return {};
         // Mask the random inbox name, so that the warning's text is stable.
-        std::string said = words;
+        std::string said = last_error;
         if (const auto inbox = said.find("_INBOX."); inbox != said.npos) said.replace(inbox, said.npos, "_INBOX.>\"");
         return fmt::format("{} reports: {}; reference/machines.md lists the permissions that a node needs",
                            without_login(server_), said);

@@ -57,9 +57,10 @@ std::optional<std::string> public_nkey_of(std::string_view seed) {
 /// Returns this thread's last libnats error message, without a source location such as "(conn.c:12): ".
 std::string last_nats_error(natsStatus status) {
     const char* said = nats_GetLastError(nullptr);
-    std::string_view words = said == nullptr ? natsStatus_GetText(status) : said;
-    if (const auto end = words.find("): "); words.starts_with('(') && end != words.npos) words.remove_prefix(end + 3);
-    return std::string{words};
+    std::string_view reason = said == nullptr ? natsStatus_GetText(status) : said;
+    if (const auto end = reason.find("): "); reason.starts_with('(') && end != reason.npos)
+        reason.remove_prefix(end + 3);
+    return std::string{reason};
 }
 
 tl::unexpected<Error> unusable_file(const std::string& text) { return failure(ErrorCode::bad_configuration, text); }
@@ -127,11 +128,11 @@ Result<NatsHandle> log_in(natsOptions* options, const std::string& server, std::
     if (status == NATS_OK) return handle;
     // libnats reports a timeout during login in the same way as a failed login.
     const bool is_late = std::chrono::steady_clock::now() >= deadline;
-    const auto words = last_nats_error(status);
-    if (is_late && words.ends_with("got ''")) return NatsHandle{};
+    const auto reason = last_nats_error(status);
+    if (is_late && reason.ends_with("got ''")) return NatsHandle{};
     const auto refused = [&](std::string_view hint) {
         return failure(ErrorCode::unreachable,
-                       fmt::format("no connection to {}: \"{}\"; {}", without_login(server), words, hint));
+                       fmt::format("no connection to {}: \"{}\"; {}", without_login(server), reason, hint));
     };
     if (status == NATS_CONNECTION_AUTH_FAILED) return refused("check the password, token or creds= in ANEL_LEDGER");
     if (status == NATS_SECURE_CONNECTION_WANTED)
@@ -143,7 +144,7 @@ Result<NatsHandle> log_in(natsOptions* options, const std::string& server, std::
     // With TLS 1.3 a client learns only after the handshake that its certificate was rejected. libnats 3.4 drops the
     // reason, and reports an empty response. With OpenSSL 3.0, libnats 3.10 reports a closed connection.
     const bool is_closed_with_tls = status == NATS_CONNECTION_CLOSED && server.starts_with("tls://");
-    if (words.starts_with("SSL_") || words.ends_with("got ''") || is_closed_with_tls) {
+    if (reason.starts_with("SSL_") || reason.ends_with("got ''") || is_closed_with_tls) {
         return refused(
             "the login was interrupted; if the server requires a client certificate, check cert= and key= in "
             "ANEL_LEDGER");
