@@ -97,12 +97,15 @@ ReadResult<std::optional<CommittedCursor>> FeedSource::commit_cursor(const Commi
     } catch (const zmq::error_t& error) {
         return read_failure(ReadFault::unreachable, error.what());
     }
+    if (std::exchange(committing_, request) != request) commit_deadline_ = now() + feed_timeout_max;
     auto answer = committer_->ask(request, wait);
+    if (answer && !*answer && now() < commit_deadline_) return std::nullopt;
+    committing_.reset();
     if (!answer && !is_final(answer.error().fault) && committer_->feeds_.size() < feeds_.size()) {
         answer.error().text += "; in a replicated ring, the reader name is stored on the first feed";
     }
     if (!answer) return tl::unexpected{std::move(answer.error())};
-    if (!*answer) return std::nullopt;
+    if (!*answer) return read_failure(ReadFault::unreachable, "the commit timed out; check the node's disk");
     const auto& committed = std::get<CommittedCursor>(**answer);
     if (!committed.is_replica || committer_->feeds_.size() == 1) return committed;
     // Store the reader's cursor on the first feed only. Otherwise, the reader would leave an outdated cursor on every
@@ -207,7 +210,9 @@ Instant FeedSource::tick(const FeedRequest& request) {
         due = dialer_.due();
     }
     std::erase_if(awaited_, [&](const auto& entry) {
-        const auto deadline = links_.deadline(entry.first, entry.second, unreachable_after);
+        // Give a new link time to show that the feed is alive, and only this request is slow.
+        const Duration allowed = entry.first == dialer_.link() ? timeout_.get() + feed_heartbeat : unreachable_after;
+        const auto deadline = links_.deadline(entry.first, entry.second, allowed);
         if (deadline <= time) record_failure(entry.first, {ReadFault::unreachable, "no response"});
         else due = std::min(due, deadline);
         return deadline <= time;

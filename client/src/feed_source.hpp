@@ -27,7 +27,8 @@ public:
     [[nodiscard]] ReadResult<std::optional<ReadBatch>> read(const Cursor& cursor, std::size_t bytes,
                                                             std::chrono::milliseconds wait) override;
     /// Commits use a separate connection. With a replicated ledger, they go only to the first feed, because the
-    /// reader's cursor is stored in that node's data folder.
+    /// reader's cursor is stored in that node's data folder. A commit fails with `unreachable` after a minute, even if
+    /// the feed still responds to other requests.
     [[nodiscard]] ReadResult<std::optional<CommittedCursor>> commit_cursor(const CommitCursor& request,
                                                                            std::chrono::milliseconds wait) override;
 
@@ -50,7 +51,9 @@ private:
 
     std::vector<std::string> feeds_;
     std::optional<Key> key_;
-    std::unique_ptr<FeedSource> committer_;  ///< created by the first call to commit_cursor()
+    std::unique_ptr<FeedSource> committer_;   ///< created by the first call to commit_cursor()
+    std::optional<CommitCursor> committing_;  ///< the outstanding commit
+    Instant commit_deadline_{};
     zmq::context_t context_{1};
     Links links_;
     Dialer dialer_;

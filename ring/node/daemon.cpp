@@ -5,6 +5,7 @@
 #include "ring/core/version.hpp"
 #include "ring/os/clock.hpp"
 #include "ring/os/log.hpp"
+#include "ring/services/reading/folder_reader.hpp"
 
 namespace anel {
 namespace {
@@ -77,6 +78,7 @@ void Daemon::run_cycle() {
         take_answers();  // sends the acks immediately if the sync ran on this thread
         sync(false);     // syncs any new rounds that were committed during take_answers()
     }
+    publish_durable_round();
     observer_.saw(parts_.transport.counters(), steady_now());
     if (ready_.refusals) {
         for (const auto& line : parts_.transport.refusals().take_lines()) log_warning("{}", line);
@@ -88,6 +90,12 @@ void Daemon::run_cycle() {
         const auto for_all = report();
         for (auto& request : parts_.report_requests.take()) request.set_value(for_all);
     }
+}
+
+void Daemon::publish_durable_round() {
+    const auto status = parts_.node.status();
+    if (status.phase == Phase::operational) parts_.known_durable = status.durable;
+    else if (status.refuses_all) parts_.known_durable = unknown_round;
 }
 
 void Daemon::check_folder() {

@@ -2,6 +2,7 @@
 // makes no decisions itself.
 #pragma once
 
+#include <atomic>
 #include <deque>
 #include <functional>
 #include <future>
@@ -36,6 +37,7 @@ public:
         CursorChecks& cursor_checks;
         Transport& transport;
         std::function<void(const ClientKeys&)> set_feed_keys;
+        std::atomic<Round>& known_durable;  ///< see publish_durable_round()
         BidStore& bids;
         Signals& signals;
         Mailbox<Result<Input>>& answers;  ///< asynchronous ledger results, such as BecameDurable
@@ -66,6 +68,8 @@ private:
     };
     /// Waits for events, handles inputs from the ledger, the ring and the clients, and then starts the sync.
     void run_cycle();
+    /// Tells the feed the last durable round. The value survives a view change, but not a lasting loss of the ring.
+    void publish_durable_round();
     /// Stops the node if its folder was moved, since readers of the old path would not see the messages that it acks.
     /// Also reloads the rotation policy.
     void check_folder();

@@ -26,6 +26,7 @@
 #include "ring/os/timed_files.hpp"
 #include "ring/services/feed/output_feed.hpp"
 #include "ring/services/keys/key_files.hpp"
+#include "ring/services/reading/folder_reader.hpp"
 #include "ring/services/status/health_monitor.hpp"
 #include "ring/services/status/status_page.hpp"
 #include "ring/transport/route.hpp"
@@ -213,6 +214,7 @@ private:
                 .needs_key = settings_.read_access == ReadAccess::restricted,
                 .metrics = feed_metrics_,
                 .guard = transport_->guard(),
+                .known_durable = known_durable_,
                 .why_stale = [this]() -> std::string_view {
                     if (is_paused_) return "its disk is full";
                     return health_.now().reaches_quorum() ? "" : "it cannot reach a majority of the servers";
@@ -239,6 +241,7 @@ private:
                        .cursor_checks = cursor_checks,
                        .transport = *transport_,
                        .set_feed_keys = set_feed_keys,
+                       .known_durable = known_durable_,
                        .bids = bids,
                        .signals = signals_,
                        .answers = answers_,
@@ -269,6 +272,7 @@ private:
     FeedMetrics feed_metrics_;
     SharedHealth health_;
     std::atomic<bool> is_paused_ = false;
+    std::atomic<Round> known_durable_ = unknown_round;
     std::optional<RetentionThread> retention_;
     std::optional<ProcessInfo> process_;
     KeyPair key_;

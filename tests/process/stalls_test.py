@@ -10,6 +10,7 @@ import unittest
 
 from tests.support.gateway import Gateway
 from tests.support.process import BINARIES, IMPATIENT, TIMEOUT, Dealer, Ring, is_stopped, main, open_bytes, push_text, wait_until
+from tests.support.reading import ANEL, KnownRing, run
 from tests.support.slow_disk import FOREVER, SlowDisk
 
 
@@ -46,6 +47,48 @@ class SlowSyncs(unittest.TestCase):
             disk.syncs_take(0)
             self.assertEqual(client.receive()[0], "welcome")
             self.assertIn("output.000001.txt", os.listdir(ring.data))
+
+
+class SlowSyncsAtAFeed(unittest.TestCase):
+    def setUp(self):
+        self.ring = KnownRing()
+        self.disk = SlowDisk(*self.ring.nodes)
+        self.enterContext(self.ring)
+        self.addCleanup(self.disk.syncs_take, 0)
+        self.ring.write([b"first"])
+
+    def start(self, command, *options):
+        reader = self.enterContext(subprocess.Popen([ANEL, command, self.ring.feed(0), "--raw", *options], stdout=subprocess.PIPE))
+        self.addCleanup(reader.kill)
+        return reader
+
+    def keep_reading(self, seconds):
+        until = time.monotonic() + seconds
+        while time.monotonic() < until:
+            self.assertEqual(run("read", self.ring.feed(0), "--raw"), (0, b"first\n", ""))
+            time.sleep(0.2)
+
+    def test_readers_get_the_durable_messages_while_a_round_waits_for_its_sync(self):
+        with Dealer(self.ring, 0, "late", 1) as client:
+            client.hello()
+            self.disk.syncs_take(FOREVER)
+            client.push(1, [[0, b"second"]])
+            wait_until(lambda: b"second" in open_bytes(os.path.join(self.ring.data, "output.txt")), "the round is written")
+            ahead = self.start("watch", "--sequence", "3..", "--count", "1")
+            self.keep_reading(2.5)  # two of the feed's heartbeats
+            self.disk.syncs_take(0)
+            client.receive_ack(1)
+        self.ring.write([b"third"])
+        self.assertEqual(ahead.communicate(timeout=TIMEOUT)[0], b"third\n")
+
+    def test_a_named_reader_waits_for_its_commit_and_does_not_delay_other_readers(self):
+        self.disk.syncs_take(FOREVER)
+        named = self.start("read", "--reader", "billing")
+        self.keep_reading(7)  # two of the reader's timeouts
+        self.assertIsNone(named.poll())
+        self.disk.syncs_take(0)
+        self.assertEqual((named.communicate(timeout=TIMEOUT)[0], named.returncode), (b"first\n", 0))
+        self.assertEqual(run("read", self.ring.feed(0), "--reader", "billing"), (0, b"", ""))
 
 
 class BlockedLog(unittest.TestCase):

@@ -174,7 +174,7 @@ Result<Bytes> Segment::write_again(FileSystem& files, std::uint64_t first, std::
 }
 
 void Segment::raise_durable(std::uint64_t slots) {
-    // On a full disk the counter stays too low. At worst, another node performs an unnecessary sync.
+    // On a full disk the counter stays too low. Other nodes and readers then have to repeat the sync.
     static_cast<void>(counters_.raise(1, slots));
 }
 

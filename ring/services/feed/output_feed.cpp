@@ -8,6 +8,7 @@
 
 #include "common/try.hpp"
 #include "ring/os/log.hpp"
+#include "ring/services/feed/commit_thread.hpp"
 #include "ring/services/feed/waiting_readers.hpp"
 #include "ring/services/reading/folder_reader.hpp"
 #include "ring/services/reading/round_watch.hpp"
@@ -23,8 +24,6 @@ using std::chrono::milliseconds;
 constexpr milliseconds refresh_again_after{80};
 constexpr milliseconds close_linger{200};
 constexpr std::chrono::seconds open_again_after{1};
-/// An idle feed closes the folder. Otherwise, deleted files would keep using disk space.
-constexpr std::chrono::seconds close_folder_after{1};
 
 /// Drops messages from the end of a batch, keeping just enough of them to total at least `bytes` bytes.
 void shorten(ReadBatch& batch, std::size_t bytes) {
@@ -58,7 +57,7 @@ public:
     /// Throws zmq::error_t.
     Feeder(zmq::context_t& context, const FeedOptions& options)
         : options_{options},
-          reader_{options.folder},
+          reader_{options.folder, options.known_durable},
           ahead_{options.ask_log},
           port_{context,
                 options.at,
@@ -80,6 +79,7 @@ private:
             close_folder_if_idle();
             if (readers_.waiting() > 0 && options_.now() >= refresh_at_) refresh();
             answer_due();
+            start_commit();
             options_.metrics.waiting = readers_.waiting();
         }
         refuse(readers_.refuse_all({ReadFault::shutting_down, "this node is leaving: read from another one"}));
@@ -99,9 +99,11 @@ private:
         bool stop = false;
         bool woken = false;
         bool news = false;
+        bool committed = false;
         polled_.clear();
         port_.watch(polled_);
         polled_.add(news_.descriptor(), news);
+        polled_.add(commits_.results().descriptor(), committed);
         polled_.add(stop_.descriptor(), stop);
         auto wakeup = readers_.next_wakeup();
         if (wakeup && options_.now() < refresh_at_) {
@@ -119,6 +121,7 @@ private:
         if (!last_error_.empty() && !at_most) at_most = open_again_after;
         polled_.wait(at_most);
         if (news || !last_error_.empty()) take_news();
+        if (committed) finish_commit();
         return !stop;
     }
 
@@ -177,20 +180,41 @@ private:
                                         why_stale));
     }
 
-    ReadResult<Bytes> answer_to(const FeedRequest& request, const Sender& sender) {
+    ReadResult<void> check_access(const Sender& sender) const {
         if (port_.has_stale_keys()) return read_failure(ReadFault::unreachable, keys_are_stale);
         if (options_.needs_key && !sender.is_key) {
             return read_failure(ReadFault::unreadable,
                                 "this feed needs a key, because ANEL_READ_ACCESS is restricted: create one with anel "
                                 "key new, or read from the data folder");
         }
-        if (const auto* commit = std::get_if<CommitCursor>(&request)) {
-            std::unique_lock<std::mutex> claim;
-            if (options_.admit_reader) claim = ANEL_TRY(options_.admit_reader(*commit));
-            const auto committed =
-                ANEL_TRY(reader_.commit_cursor(*commit, {.is_at_feed = true, .key = sender.is_key ? sender.name : ""}));
-            return encode(FeedAnswer{committed});
+        return {};
+    }
+
+    void start_commit() {
+        if (committing_) return;
+        committing_ = readers_.oldest_commit();
+        if (!committing_) return;
+        const auto& sender = committing_->sender;
+        if (auto allowed = check_access(sender); !allowed) return commits_.results().put(forward_error(allowed));
+        commits_.start(std::get<CommitCursor>(committing_->request),
+                       {.is_at_feed = true, .key = sender.is_key ? sender.name : ""});
+    }
+
+    /// Also answers the repeats of the request. A reader repeats a slow commit on a new connection, and would give up
+    /// on that one too if the commit started over.
+    void finish_commit() {
+        const auto results = commits_.results().take();
+        if (results.empty() || !committing_) return;
+        const auto& committed = results.front();
+        for (const auto& reader : readers_.take_equal(*committing_)) {
+            if (committed) send(reader.from, encode(FeedAnswer{*committed}), reader.sender);
+            else refuse({{reader.from, committed.error()}});
         }
+        committing_.reset();
+    }
+
+    ReadResult<Bytes> answer_to(const FeedRequest& request, const Sender& sender) {
+        ANEL_TRY(check_access(sender));
         if (const auto* search = std::get_if<Search>(&request)) {
             ANEL_TRY(check_end_is_known());
             const auto bounds = ANEL_TRY(reader_.find(*search));
@@ -239,6 +263,8 @@ private:
     FolderReader reader_;
     CursorsAhead ahead_;
     WaitingReaders readers_;
+    CommitThread commits_{options_};
+    std::optional<WaitingReaders::Waiting> committing_;  ///< the request that `commits_` is working on
     PublicPort port_;
     std::string last_error_;  ///< why the port is closed, or empty if it is open
     Mailbox<std::monostate> stop_;

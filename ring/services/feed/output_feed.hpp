@@ -4,6 +4,7 @@
 // therefore do not slow down the main loop, and a node that has dropped out of the ring still serves them.
 #pragma once
 
+#include <atomic>
 #include <filesystem>
 #include <functional>
 #include <memory>
@@ -33,11 +34,13 @@ struct FeedOptions {
     bool needs_key = false;          ///< require a key even if none has been created
     FeedMetrics& metrics;            ///< must outlive the feed
     Guard& guard;                    ///< must outlive the feed
+    /// See FolderReader's constructor. Must outlive the feed.
+    const std::atomic<Round>& known_durable;
     /// Returns why the folder may be out of date, or an empty string if it is current. Called on the feed's thread.
     std::function<std::string_view()> why_stale;
     /// Reports that this message could not be served because the folder is damaged. Called on the feed's thread.
     std::function<void(Sequence)> found_damage = [](Sequence) {};
-    /// Checks that this folder may store the cursor of a named reader. Called on the feed's thread, which holds the
+    /// Checks that this folder may store the cursor of a named reader. Called on the commit thread, which holds the
     /// returned lock until the cursor is stored.
     std::function<ReadResult<std::unique_lock<std::mutex>>(const CommitCursor&)> admit_reader{};
 };

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <iterator>
 
 namespace anel {
 
@@ -36,7 +37,9 @@ std::vector<Refusal> WaitingReaders::serve_due(Sequence end, std::uint64_t capac
         auto* read = std::get_if<FeedRead>(&one.request);
         const bool wants_text = read != nullptr && read->bytes > 0;
         const bool has_news = wants_text && read->cursor.sequence < end;
-        if (!wants_text || (has_news && read->bytes + in_flight[one.sender] <= capacity)) {
+        if (one.is_commit()) {
+            waiting_.push_back(std::move(one));
+        } else if (!wants_text || (has_news && read->bytes + in_flight[one.sender] <= capacity)) {
             const std::uint64_t sent = serve(one);
             capacity -= std::min(capacity, sent);
             in_flight[one.sender] += sent;
@@ -56,6 +59,22 @@ std::vector<Refusal> WaitingReaders::serve_due(Sequence end, std::uint64_t capac
     return refused;
 }
 
+std::optional<WaitingReaders::Waiting> WaitingReaders::oldest_commit() const {
+    const auto found = std::ranges::find_if(waiting_, &Waiting::is_commit);
+    if (found == waiting_.end()) return std::nullopt;
+    return *found;
+}
+
+std::vector<WaitingReaders::Waiting> WaitingReaders::take_equal(const Waiting& served) {
+    const auto is_same = [&](const Waiting& one) {
+        return one.request == served.request && one.sender == served.sender;
+    };
+    std::vector<Waiting> taken;
+    std::ranges::copy_if(waiting_, std::back_inserter(taken), is_same);
+    std::erase_if(waiting_, is_same);
+    return taken;
+}
+
 std::vector<Refusal> WaitingReaders::refuse_all(const ReadError& why) {
     std::vector<Refusal> refused;
     for (auto& one : std::exchange(waiting_, {})) refused.push_back({std::move(one.from), why});
@@ -63,8 +82,9 @@ std::vector<Refusal> WaitingReaders::refuse_all(const ReadError& why) {
 }
 
 std::optional<Instant> WaitingReaders::next_wakeup() const {
-    if (waiting_.empty()) return std::nullopt;
-    return waiting_.front().until;
+    const auto first = std::ranges::find_if_not(waiting_, &Waiting::is_commit);
+    if (first == waiting_.end()) return std::nullopt;
+    return first->until;
 }
 
 }  // namespace anel

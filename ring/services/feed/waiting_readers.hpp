@@ -33,6 +33,8 @@ public:
         Sender sender;
         FeedRequest request;
         Instant until;
+
+        [[nodiscard]] bool is_commit() const { return std::holds_alternative<CommitCursor>(request); }
     };
     using BytesOf = std::map<Sender, std::uint64_t>;
     /// Answers a request, and returns the size of the response in bytes.
@@ -45,20 +47,23 @@ public:
     [[nodiscard]] std::optional<Refusal> add_request(const Connection& from, const Sender& sender, BytesView frame,
                                                      Instant now);
 
-    /// Serves the requests that are due, in order of arrival, and removes them.
+    /// Serves the requests that are due, in order of arrival, and removes them. Commits stay in the queue.
     /// @param end  the sequence number of the last durable message
     /// @param capacity  how many bytes may be sent now
     /// @param in_flight  the size of the earlier responses that are still buffered for each group of readers
     /// @return the readers that timed out waiting for capacity
     [[nodiscard]] std::vector<Refusal> serve_due(Sequence end, std::uint64_t capacity, BytesOf in_flight, Instant now,
                                                  const Serve& serve);
+    [[nodiscard]] std::optional<Waiting> oldest_commit() const;
+    /// Removes and returns the readers with the same sender and request as `served`, on any connection.
+    [[nodiscard]] std::vector<Waiting> take_equal(const Waiting& served);
     /// Rejects all waiting readers with this error.
     [[nodiscard]] std::vector<Refusal> refuse_all(const ReadError& why);
 
     [[nodiscard]] std::size_t waiting() const { return waiting_.size(); }
     /// Whether the last serve_due() ran out of capacity before serving all readers that have messages available.
     [[nodiscard]] bool lacks_capacity() const { return lacks_capacity_; }
-    /// Returns the earliest deadline for responding to a waiting reader.
+    /// Returns the earliest deadline for responding to a waiting reader. Commits have no deadline.
     [[nodiscard]] std::optional<Instant> next_wakeup() const;
 
 private:

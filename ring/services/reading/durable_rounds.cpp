@@ -62,9 +62,12 @@ Result<bool> DurableRounds::may_be_behind() {
     return newest_ && newest_->sealed() && ANEL_TRY(newest_->count_records()) > newest_->decided();
 }
 
-Result<void> DurableRounds::make_durable_here() {
+Result<void> DurableRounds::make_durable_here(Sequence last) {
+    if (last <= synced_) return {};
     if (!newest_ || newest_->base_round().value + newest_->durable() >= last_.round.value) return {};
-    return sync(*newest_);
+    ANEL_TRY(sync(*newest_));
+    synced_ = last_sequence();
+    return {};
 }
 
 Result<void> DurableRounds::sync(const Segment& segment) {

@@ -55,8 +55,8 @@ public:
     /// Whether other readers may have seen more rounds than the last refresh found. This can happen in a replica, or
     /// during an epoch change, before the number of valid records is final.
     [[nodiscard]] Result<bool> may_be_behind();
-    /// Ensures that all rounds seen so far survive a power cut in this folder. Only a replica may need a sync for this.
-    [[nodiscard]] Result<void> make_durable_here();
+    /// Ensures that the messages up to `last` survive a power cut in this folder. Only a replica may need a sync.
+    [[nodiscard]] Result<void> make_durable_here(Sequence last);
 
     /// Returns the output file that contains this round.
     [[nodiscard]] const OutputFile& file_of(Round round) const { return output().manifest().with_round(round); }
@@ -93,6 +93,7 @@ private:
     std::unique_ptr<Segment> newest_;
     std::unique_ptr<Segment> older_;      ///< the segment most recently opened by unwritten_text()
     std::uint64_t checked_text_end_ = 0;  ///< text_end() has verified the output up to this offset
+    Sequence synced_;                     ///< make_durable_here() has synced the messages up to this one
     std::deque<IndexEntry> recent_;       ///< entries read from the journal, up to the last durable round
     std::size_t forget_at_ = 0;  ///< when `recent_` reaches this size, entries covered by the index are dropped
     IndexEntry last_{.first = {1}, .rising_from = {}, .round = {}};

@@ -36,8 +36,10 @@ ReadResult<void> FolderReader::refresh(Sequence needed) {
         rounds_.emplace(files_, std::move(opened), reach_);
         check_records_at_ = {};
     }
+    const Round known_durable = known_durable_ != nullptr ? known_durable_->load() : unknown_round;
     auto refreshed = rounds_->refresh(Evidence::counters);
-    if (refreshed && !remote_boot_ && (end() < needed || env().now() >= check_records_at_)) {
+    const bool may_lag = last_round() < known_durable;
+    if (refreshed && !remote_boot_ && (end() < needed || (may_lag && env().now() >= check_records_at_))) {
         refreshed = rounds_->refresh(Evidence::records);
         check_records_at_ = env().now() + std::chrono::seconds{1};
     }
@@ -49,8 +51,13 @@ ReadResult<void> FolderReader::refresh(Sequence needed) {
     return {};
 }
 
+ReadResult<void> FolderReader::refresh_fully() {
+    check_records_at_ = {};
+    return refresh();
+}
+
 ReadResult<Bounds> FolderReader::find(const Search& search) {
-    ANEL_TRY(refresh(Sequence{UINT64_MAX}));
+    ANEL_TRY(refresh_fully());
     const auto& identity = rounds_->ledger().file.identity();
     const Sequence oldest = std::min(ANEL_TRY(rounds_->output().oldest()).base_sequence, end()).next();
     auto found = std::optional{SequenceRange{{1}, end()}};
@@ -91,8 +98,9 @@ Result<Sequence> FolderReader::find_by_offset(std::uint64_t offset) {
 }
 
 ReadResult<ReadBatch> FolderReader::read(const Cursor& cursor, std::size_t bytes) {
-    // The cursor may come from another reader of this folder, which has refreshed more recently.
-    if (!rounds_ || cursor.sequence > end()) ANEL_TRY(refresh(cursor.sequence));
+    // The cursor may come from another reader of this folder, which has refreshed more recently. Only a
+    // cursor with a hash proves that its message has been written.
+    if (!rounds_ || cursor.sequence > end()) ANEL_TRY(cursor.hash != 0 ? refresh(cursor.sequence) : refresh_fully());
     auto batch = read_after(cursor, bytes);
     if (!batch && batch.error().fault == ReadFault::damaged) {
         // Retry after a refresh. Two races can look like damage. Retention may have deleted the file that we opened as

@@ -5,6 +5,8 @@
 // Only named readers write to the folder, so other readers can use a read-only mount.
 #pragma once
 
+#include <atomic>
+
 #include "common/reading/source.hpp"
 #include "ring/services/reading/durable_rounds.hpp"
 
@@ -12,6 +14,9 @@ namespace anel {
 
 /// Returns the error for a cursor that points past the end of the ledger.
 [[nodiscard]] ReadError ends_before(const Cursor& cursor, Sequence end);
+
+/// Stands for the last durable round when that is not known. No counter reaches it.
+inline constexpr Round unknown_round{UINT64_MAX};
 
 /// Identifies the caller that is using a reader name.
 struct NameUser {
@@ -25,6 +30,12 @@ class FolderReader {
 public:
     explicit FolderReader(std::filesystem::path folder, Reach reach = Reach::durable)
         : folder_{std::move(folder)}, reach_{reach} {}
+    /// Creates a reader that runs inside a node. While the segment's counters cover the last round that the node knows
+    /// to be durable, newer records are merely waiting for the holder's sync. This reader does not sync them itself, so
+    /// a slow disk does not block it.
+    /// @param known_durable  `unknown_round` while the node has no ring; must outlive this object
+    FolderReader(std::filesystem::path folder, const std::atomic<Round>& known_durable)
+        : folder_{std::move(folder)}, reach_{Reach::durable}, known_durable_{&known_durable} {}
 
     /// Loads newly durable rounds. Most calls only read the segment's counters. The counters can lag, so the records
     /// are also scanned on the first call, once a second, and whenever message `needed` has not been found.
@@ -48,7 +59,7 @@ public:
     /// See DurableRounds::text_end().
     [[nodiscard]] Result<std::optional<std::uint64_t>> text_end() { return rounds_->text_end(); }
     /// See DurableRounds::make_durable_here().
-    [[nodiscard]] Result<void> make_durable_here() { return rounds_->make_durable_here(); }
+    [[nodiscard]] Result<void> make_durable_here() { return rounds_->make_durable_here(end()); }
     [[nodiscard]] const Manifest& manifest() const { return rounds_->output().manifest(); }
     [[nodiscard]] const Folders& folders() const { return rounds_->ledger().folders; }
     /// Provides raw access to the output, without checksum verification.
@@ -62,6 +73,8 @@ public:
     [[nodiscard]] Result<std::optional<Round>> first_round_out_of_order();
 
 private:
+    /// Like refresh(), but scans the records right away if the counters may lag.
+    [[nodiscard]] ReadResult<void> refresh_fully();
     [[nodiscard]] ReadResult<ReadBatch> read_after(const Cursor& cursor, std::size_t bytes);
     /// Checks that the ledger contains the cursor. Returns the cursor with its ledger id and, if known, its hash filled
     /// in.
@@ -77,6 +90,7 @@ private:
 
     std::filesystem::path folder_;
     Reach reach_;
+    const std::atomic<Round>* known_durable_ = nullptr;
     FileSystem files_;
     std::optional<DurableRounds> rounds_;  ///< unset while the folder is closed
     std::optional<BootId> remote_boot_;    ///< set once another host or VM is seen writing to the folder

@@ -63,7 +63,8 @@ ReadResult<CommittedCursor> FolderReader::commit_cursor(const CommitCursor& requ
     // ledger. A stored cursor has no hash, so we could not tell if different messages later reused those sequence
     // numbers.
     if (request.done && (!found || done > found->committed_to)) {
-        if (const auto synced = rounds_->make_durable_here(); !synced) return cannot_commit(name, synced.error(), user);
+        if (const auto synced = rounds_->make_durable_here(done); !synced)
+            return cannot_commit(name, synced.error(), user);
     }
     const auto& folders = rounds_->ledger().folders;
     if (!found && request.done && request.may_make) {

@@ -438,8 +438,10 @@ private:
     ReadResult<bool> take_name(const Cursor& start, const Bounds& bounds) {
         const bool is_new = !named_->committed();
         // Reject a cursor that is past the end of the ledger, because the commit would silently move it back to the
-        // end. Allow it if the reader may have obtained it from another replica that is ahead of this one.
-        if (start.sequence > bounds.end && !(bounds.is_replica && (start.hash != 0 || !is_new))) {
+        // end. Allow it if the reader may have obtained it from another replica that is ahead of this one. The
+        // committed cursor was already checked when it was fetched.
+        const Sequence end = std::max(bounds.end, named_->committed().value_or(Cursor{}).sequence);
+        if (start.sequence > end && !(bounds.is_replica && (start.hash != 0 || !is_new))) {
             return read_failure(ReadFault::malformed,
                                 fmt::format("the reader {} cannot begin with sequence {}: {}", named_->name(),
                                             start.sequence.next().value, not_there(bounds)));

@@ -191,7 +191,7 @@ private:
         const auto confirmed = named_.commit_cursor(signer_.signed_cursor(), 10 * slice);
         if (confirmed && *confirmed) return;
         fmt::print(stderr, "anel sign: the reader {} could not commit its cursor: {}\n", flags_.reader,
-                   confirmed ? "no node is responding" : confirmed.error().text);
+                   confirmed ? "the commit timed out" : confirmed.error().text);
     }
 
     /// Prints an error only when it first occurs. An empty string clears the error.

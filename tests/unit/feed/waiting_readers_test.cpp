@@ -143,4 +143,22 @@ BOOST_FIXTURE_TEST_CASE(all_are_told_when_the_node_leaves, World) {
     BOOST_TEST(readers.waiting() == 0U);
 }
 
+BOOST_FIXTURE_TEST_CASE(commits_wait_without_a_deadline_and_only_repeats_by_one_sender_are_merged, World) {
+    const auto taken = [&] {
+        std::string who;
+        for (const auto& one : readers.take_equal(readers.oldest_commit().value())) who += one.from.routing_id + " ";
+        return who;
+    };
+    for (const auto* who : {"a1", "b", "a2"}) BOOST_TEST(ask(who, CommitCursor{"billing"}) == "");
+    now += 1h;
+    BOOST_TEST(due(0) == "");
+    BOOST_TEST(!readers.next_wakeup());
+    BOOST_TEST(taken() == "a1 a2 ");
+    BOOST_TEST(ask("b2", CommitCursor{"audit"}) == "");
+    must_ask("c", 0, 100);
+    BOOST_TEST((readers.next_wakeup() == now + feed_heartbeat));
+    for (const auto* expected : {"b ", "b2 "}) BOOST_TEST(taken() == expected);
+    BOOST_TEST(!readers.oldest_commit());
+}
+
 BOOST_AUTO_TEST_SUITE_END()

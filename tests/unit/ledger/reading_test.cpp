@@ -110,6 +110,11 @@ void check_error(const Given& given, ReadFault fault, std::string_view begin, st
     BOOST_TEST(given.error->resume.value == resume);
 }
 
+struct SyncCounter : FileSystem {
+    int fdatasync(int fd) override { return ++syncs, FileSystem::fdatasync(fd); }
+    int syncs = 0;
+};
+
 }  // namespace
 
 BOOST_AUTO_TEST_CASE(it_is_woken_by_a_sync_and_neither_by_a_write_nor_by_a_refresh) {
@@ -143,14 +148,47 @@ BOOST_AUTO_TEST_CASE(in_a_replica_a_message_is_given_once_it_is_decided) {
     BOOST_TEST((rounds.refresh(Evidence::counters) && rounds.last_sequence().value == 2U));
 }
 
+BOOST_AUTO_TEST_CASE(a_reader_in_a_node_looks_past_the_counters_only_if_they_may_have_been_lost) {
+    const Folder folder;
+    Writer writer{folder.path()};
+    writer.add(1);
+    writer.sync();
+    writer.add(1);
+    const auto end_if_node_knows = [&](Round durable, const Cursor& cursor = {}) {
+        const std::atomic known_durable{durable};
+        FolderReader reader{folder.path(), known_durable};
+        BOOST_REQUIRE(reader.read(cursor, 0));
+        return reader.find({}).value().end.value;
+    };
+    BOOST_TEST(end_if_node_knows({1}) == 1U);
+    BOOST_TEST(end_if_node_knows({1}, {.sequence = {2}}) == 1U);
+    BOOST_TEST(end_if_node_knows({2}) == 2U);
+    BOOST_TEST(end_if_node_knows(unknown_round) == 2U);
+    const auto of_another_reader = FolderReader{folder.path()}.read({}, 1'000'000).value().next;
+    BOOST_TEST(end_if_node_knows({1}, of_another_reader) == 2U);
+}
+
+BOOST_AUTO_TEST_CASE(in_a_replica_one_sync_serves_all_commits_that_it_covers) {
+    const Folder folder;
+    Writer writer{folder.path()};
+    std::ofstream{folder.path() / ".anel/replica"}.close();
+    SyncCounter files;
+    DurableRounds rounds{files, open_to_read(files, folder.path()).value()};
+    const auto syncs_after_commit = [&](std::uint64_t done) {
+        writer.add(2);
+        BOOST_REQUIRE(rounds.refresh() && rounds.make_durable_here({done}));
+        return files.syncs;
+    };
+    BOOST_TEST(syncs_after_commit(1) == 1);
+    BOOST_TEST(syncs_after_commit(2) == 1);
+    BOOST_TEST(syncs_after_commit(3) == 2);
+}
+
 // The trap: a reader sees text that a power cut would take back.
 BOOST_AUTO_TEST_CASE(a_message_is_given_once_it_is_durable) {
     const Folder folder;
     auto ledger = must_open(options_for(folder));
-    struct : FileSystem {
-        int fdatasync(int fd) override { return ++syncs, FileSystem::fdatasync(fd); }
-        int syncs = 0;
-    } files;
+    SyncCounter files;
     DurableRounds rounds{files, open_to_read(files, folder.path()).value()};
     const auto last_by = [&](Evidence evidence) { return rounds.refresh(evidence) ? rounds.last_round().value : 99; };
     const auto grant = must_grant(*ledger, 0);
