@@ -191,6 +191,7 @@ private:
         const Round indexed = untrimmed_.mark && scope_ != AuditScope::journal ? untrimmed_.mark->round : Round{};
         auto index = at_.round < indexed ? ANEL_TRY(IndexReader::open(view_.files, view_.folders, header.output))
                                          : IndexReader{};
+        const std::uint64_t first_pending = newest ? slots : ANEL_TRY(written_slots(segment, slots)) + 1;
         for (std::uint64_t slot = 1; slot <= slots; ++slot) {
             const auto record = ANEL_TRY(segment.read_after(at_, records_));
             if (!ANEL_TRY(counts(segment, slot, record))) break;
@@ -201,11 +202,22 @@ private:
                     sessions.take(at_.round, {record.header.first}, record.header.count, record.changes)) {
                 report_sessions(fmt::format("round {}: {}", at_.round.value, *fault));
             }
-            ANEL_TRY(check_round(segment, record, newest && slot == slots));
+            ANEL_TRY(check_round(segment, record, slot >= first_pending));
             if (at_.round <= indexed) ANEL_TRY(check_entry(index, header.output, index_entry(record.header, {})));
             ANEL_TRY(compare_checkpoint(sessions));
         }
         return {};
+    }
+
+    /// Returns how many records of a closed segment must have their text in the output. A grant may keep a record that
+    /// was never decided. It then creates the next segment first, writes the record's text, and finally raises the
+    /// durable counter.
+    Result<std::uint64_t> written_slots(const Segment& closed, std::uint64_t slots) {
+        const std::uint64_t durable = closed.durable();
+        if (durable >= slots || report_.is_restored()) return slots;
+        if (ANEL_TRY(find_untrimmed_journal(view_)).newest != closed.number().next()) return slots;
+        const auto next = ANEL_TRY(view_.open_segment(closed.number().next(), Access::read));
+        return next && ANEL_TRY(next->slots()) == 0 ? durable : slots;
     }
 
     /// Whether a record is part of the ledger. In a restored folder, the last record is ignored if it was never marked
@@ -216,6 +228,7 @@ private:
         return !ANEL_TRY(difference(record.text, record.header.output_offset));
     }
 
+    /// @param last  whether the round is at the end of the journal, where its text may be yet to be written
     Result<void> check_round(const Segment& segment, const Record& record, bool last) {
         const auto& header = record.header;
         if (record.text.empty() || header.output_offset < retained_from_) return {};
@@ -225,7 +238,8 @@ private:
             env().sleep(std::chrono::milliseconds{10});
             found = ANEL_TRY(difference(record.text, header.output_offset));
         }
-        if (found && last && ANEL_TRY(find_untrimmed_journal(view_)).newest != segment.number()) {
+        if (found && last && !segment.final_slots() &&
+            ANEL_TRY(find_untrimmed_journal(view_)).newest != segment.number()) {
             return try_again("a new epoch settled the last record during the read");
         }
         const BytesView actual =

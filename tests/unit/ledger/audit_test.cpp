@@ -1,5 +1,8 @@
 // The audit finds what differs and says where.
+#include <sys/wait.h>
+
 #include <boost/test/unit_test.hpp>
+#include <csignal>
 #include <fstream>
 
 #include "ring/os/env.hpp"
@@ -67,6 +70,36 @@ BOOST_AUTO_TEST_CASE(a_decided_round_that_is_not_written_yet_is_no_difference) {
     const auto report = must_audit(folder);
     BOOST_TEST(!report.difference);
     BOOST_TEST(report.last_round_pending);
+}
+
+BOOST_AUTO_TEST_CASE(a_round_that_a_new_epoch_has_kept_may_lack_its_text_until_the_grant_is_complete) {
+    const Folder folder;
+    const auto grant_until = [&](const char* fail_point) {
+        return in_process([&] {
+            const Armed armed{fail_point};
+            (void)must_grant(*must_open(options_for(folder)), 1);
+            return 0;
+        });
+    };
+    // A paused holder writes its record after the segment has been sealed.
+    const int holder = start_process([&] {
+        auto ledger = must_open(options_for(folder));
+        must_append(*ledger, must_grant(*ledger, 0).segment, make_round(1));
+        const Armed armed{"record.write=stop"};
+        return append(*ledger, {1}, make_round(2)) ? 1 : 0;
+    });
+    BOOST_REQUIRE(::waitpid(holder, nullptr, WUNTRACED) == holder);
+    BOOST_REQUIRE(grant_until("grant.sealed=exit") == 77);
+    ::kill(holder, SIGCONT);
+    BOOST_REQUIRE(wait_process(holder) == 0);
+    BOOST_REQUIRE(grant_until("grant.linked=exit") == 77);
+    const auto interrupted = must_audit(folder);
+    BOOST_TEST(!interrupted.difference);
+    BOOST_TEST(interrupted.last_round_pending);
+    (void)must_grant(*must_open(options_for(folder)), 2);
+    BOOST_TEST(folder.output() == text_of(1) + text_of(2));
+    std::filesystem::resize_file(folder.path() / "output.txt", text_of(1).size());
+    BOOST_TEST(must_audit(folder).difference.has_value());
 }
 
 BOOST_AUTO_TEST_CASE(one_changed_byte_of_output_is_found) {
