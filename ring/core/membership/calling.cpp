@@ -128,14 +128,19 @@ std::optional<Calling::Inbound> Calling::end(const std::string& address) {
     }
     disk_full_ = false;
     awaited_until_ = {};
+    asked_to_admit_.reset();
     phase_ = Phase::seeking;
     return inbound;
 }
 
 /// Returns true if this node is giving a different candidate time to form its view. That applies if we recently
 /// answered a candidate with a lower id, or know that a grant is in progress.
+///
+/// Nodes that are waiting to join answer each other's calls. That must not make them ignore the coordinator's
+/// invitation, or each view change would admit only one of them.
 bool Calling::trusts_another(NodeId candidate) const {
     if (context_.now.steady < awaited_until_) return candidate != awaited_;
+    if (candidate == asked_to_admit_) return false;
     return std::any_of(offers_.begin(), offers_.end(), [&](const Offer& offer) {
         return offer.candidate != context_.config.self && offer.candidate < candidate &&
                context_.now.steady < offer.until && living_.contains(offer.candidate);
@@ -155,6 +160,11 @@ void Calling::call_arrived(NodeId from, const Call& call) {
     } else if (!trusts_another(from)) {
         offer_link(from, call.call);
     }
+}
+
+void Calling::ask_to_join(NodeId coordinator) {
+    asked_to_admit_ = coordinator;
+    context_.send(coordinator, Join{context_.highest});
 }
 
 void Calling::wait_for_grant(NodeId candidate) {

@@ -64,6 +64,8 @@ public:
     /// Called when another candidate is still waiting for the ledger to grant its epoch. For one token timeout, this
     /// node does not try to form a ring, and ignores all other candidates.
     void wait_for_grant(NodeId candidate);
+    /// Sends Join to the coordinator of a working ring, which will respond with a Call.
+    void ask_to_join(NodeId coordinator);
     [[nodiscard]] Instant granting_since() const { return granting_since_; }
     /// Saves a LinkHello from a predecessor that received the next view before this node did.
     void keep_early_hello(LinkId link, const LinkHello& hello);
@@ -141,7 +143,8 @@ private:
     /// The highest epoch that we knew of when we requested a new one. Resent Calls keep this value, because a Call that
     /// contained a newer epoch would make that epoch's members leave their ring.
     Epoch granting_after_;
-    NodeId awaited_;  ///< another candidate that is waiting for the ledger to grant it an epoch
+    std::optional<NodeId> asked_to_admit_;  ///< the coordinator that we last sent Join to
+    NodeId awaited_;                        ///< another candidate that is waiting for the ledger to grant it an epoch
     Instant awaited_until_;
     std::set<NodeId> late_;  ///< nodes that answered late; reset when a majority answers in time
     Instant answers_until_;

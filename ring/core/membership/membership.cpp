@@ -119,7 +119,7 @@ void Membership::ring_works_arrived(NodeId from, Incarnation incarnation, const 
 
 void Membership::ask_to_join() {
     const auto coordinator = std::exchange(coordinator_to_join_, std::nullopt);
-    if (coordinator) context_.send(*coordinator, Join{context_.highest});
+    if (coordinator) calling_.ask_to_join(*coordinator);
 }
 
 // --- entering ------------------------------------------------------------------------------------
