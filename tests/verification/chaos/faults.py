@@ -17,6 +17,7 @@ class Body:
         self.node = node
         self.lock = threading.RLock()
         self.may_end = set()
+        self.is_paused = False
 
     def kill(self):
         """@return whether it was alive; so with the others."""
@@ -50,12 +51,19 @@ class Body:
 
     def pause(self):
         with self.lock:
+            self.is_paused = True
             self.node.pause()
             return self.node.running
 
     def resume(self):
         with self.lock:
+            self.is_paused = False
             self.node.resume()
+
+    def has_stopped_itself(self):
+        """A concurrent pause does not count, or the node would reach its fail point later and never be resumed."""
+        with self.lock:
+            return self.node.running and not self.is_paused and is_stopped(self.node)
 
     def cut_off(self):
         with self.lock:
@@ -207,7 +215,7 @@ class Faults:
         body.start()
 
     def stop_at(self, fault, bodies):
-        reached = self.arm(fault, bodies, (), lambda body: body.node.running and is_stopped(body.node))
+        reached = self.arm(fault, bodies, (), Body.has_stopped_itself)
         if reached:
             time.sleep(fault.length)
             bodies[0].resume()
