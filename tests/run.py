@@ -190,8 +190,11 @@ def run_ctest(prefix, tests, options, folder):
     preset, tier, environment = PRESETS[prefix], options.tier, environment_for(prefix, folder)
     report = BUILD / preset / "report.xml"
     report.unlink(missing_ok=True)
-    # Tests of processes wait for most of their time, so more run at once than there are processors.
-    at_once = 1 if prefix == "limits:" else 2 * len(os.sched_getaffinity(0))
+    # Tests of processes wait for most of their time, so more run at once than there are processors. Under the thread
+    # sanitizer they are CPU-bound: each client loads its symbols to match a suppression, which blocks its first request
+    # for 0.4 s of processor time. On an overloaded machine, that exceeds the timeout of `anel read`.
+    processors = len(os.sched_getaffinity(0))
+    at_once = {"limits:": 1, "tsan:": processors}.get(prefix, 2 * processors)
     names = "|".join(re.escape(test.removeprefix(prefix)) for test in tests)
     command = ["ctest", "--test-dir", BUILD / preset, "--tests-regex", f"^({names})$", "--parallel", str(at_once),
                "--timeout", str(6 * 3600 if tier == "release" else 2400), "--output-junit", report, "--output-on-failure",
