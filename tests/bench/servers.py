@@ -133,6 +133,7 @@ class Etcd(Servers):
                          "--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer,
                          "--listen-client-urls", client, "--advertise-client-urls", client,
                          "--initial-cluster", members, "--initial-cluster-state", "new",
+                         "--pre-vote",  # the default since 3.5
                          "--logger", "zap", "--log-level", "error"],
                         env=dict(os.environ, ETCD_UNSUPPORTED_ARCH="arm64"))
         self.wait_serving(lambda: all(self.healthy(port) for port in self.ports), "etcd")
