@@ -10,7 +10,7 @@ import unittest
 
 from tests.support.gateway import Gateway
 from tests.support.process import BINARIES, IMPATIENT, TIMEOUT, Dealer, Ring, is_stopped, main, open_bytes, push_text, wait_until
-from tests.support.reading import ANEL, KnownRing, run
+from tests.support.reading import KnownRing, ReadingTest, run
 from tests.support.slow_disk import FOREVER, SlowDisk
 
 
@@ -49,18 +49,13 @@ class SlowSyncs(unittest.TestCase):
             self.assertIn("output.000001.txt", os.listdir(ring.data))
 
 
-class SlowSyncsAtAFeed(unittest.TestCase):
+class SlowSyncsAtAFeed(ReadingTest):
     def setUp(self):
         self.ring = KnownRing()
         self.disk = SlowDisk(*self.ring.nodes)
         self.enterContext(self.ring)
         self.addCleanup(self.disk.syncs_take, 0)
         self.ring.write([b"first"])
-
-    def start(self, command, *options):
-        reader = self.enterContext(subprocess.Popen([ANEL, command, self.ring.feed(0), "--raw", *options], stdout=subprocess.PIPE))
-        self.addCleanup(reader.kill)
-        return reader
 
     def keep_reading(self, seconds):
         until = time.monotonic() + seconds
@@ -74,7 +69,7 @@ class SlowSyncsAtAFeed(unittest.TestCase):
             self.disk.syncs_take(FOREVER)
             client.push(1, [[0, b"second"]])
             wait_until(lambda: b"second" in open_bytes(os.path.join(self.ring.data, "output.txt")), "the round is written")
-            ahead = self.start("watch", "--sequence", "3..", "--count", "1")
+            ahead = self.start("watch", self.ring.feed(0), "--raw", "--sequence", "3..", "--count", "1")
             self.keep_reading(2.5)  # two of the feed's heartbeats
             self.disk.syncs_take(0)
             client.receive_ack(1)
@@ -83,7 +78,7 @@ class SlowSyncsAtAFeed(unittest.TestCase):
 
     def test_a_named_reader_waits_for_its_commit_and_does_not_delay_other_readers(self):
         self.disk.syncs_take(FOREVER)
-        named = self.start("read", "--reader", "billing")
+        named = self.start("read", self.ring.feed(0), "--raw", "--reader", "billing")
         self.keep_reading(7)  # two of the reader's timeouts
         self.assertIsNone(named.poll())
         self.disk.syncs_take(0)
