@@ -115,6 +115,10 @@ public:
                 .clients = clients_.known()};
     }
 
+    [[nodiscard]] std::optional<Round> durable_round() const {
+        return operational() ? std::optional{context_.durable} : std::nullopt;
+    }
+
     [[nodiscard]] std::optional<TokenSeen> held_token() const {
         if (!token_handler_.holds()) return std::nullopt;
         TokenSeen seen;
@@ -407,6 +411,7 @@ Actions Node::step(const Input& input, Moment now) { return body_->step(input, n
 std::optional<Instant> Node::next_wakeup() const { return body_->next_wakeup(); }
 void Node::set_rotation(const OutputRotation& rotation) { body_->set_rotation(rotation); }
 NodeStatus Node::status() const { return body_->status(); }
+std::optional<Round> Node::durable_round() const { return body_->durable_round(); }
 std::optional<TokenSeen> Node::held_token() const { return body_->held_token(); }
 std::optional<NodeId> Node::holder_hint() const { return body_->holder_hint(); }
 Snapshot Node::snapshot() const { return body_->snapshot(); }

@@ -68,7 +68,10 @@ public:
     /// Applies a new rotation policy. This may change next_wakeup().
     void set_rotation(const OutputRotation& rotation);
 
+    /// Copies the view, so avoid calling this for every message.
     [[nodiscard]] NodeStatus status() const;
+    /// Returns the last durable round, or nullopt if this node is not operational.
+    [[nodiscard]] std::optional<Round> durable_round() const;
     /// Returns a summary of the token if this node is holding it.
     [[nodiscard]] std::optional<TokenSeen> held_token() const;
     /// Returns the member that clients should redirect to, or nullopt if they should stay.

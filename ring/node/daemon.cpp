@@ -93,9 +93,8 @@ void Daemon::run_cycle() {
 }
 
 void Daemon::publish_durable_round() {
-    const auto status = parts_.node.status();
-    if (status.phase == Phase::operational) parts_.known_durable = status.durable;
-    else if (status.refuses_all) parts_.known_durable = unknown_round;
+    if (const auto durable = parts_.node.durable_round()) parts_.known_durable = *durable;
+    else if (parts_.node.status().refuses_all) parts_.known_durable = unknown_round;
 }
 
 void Daemon::check_folder() {
