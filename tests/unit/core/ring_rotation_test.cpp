@@ -214,23 +214,26 @@ BOOST_AUTO_TEST_CASE(no_space_for_a_new_segment_refuses_the_round_and_the_epoch_
 
 BOOST_AUTO_TEST_CASE(nodes_that_write_in_turn_make_one_checkpoint_when_it_is_time_and_not_one_each) {
     NodeConfig config;
-    config.checkpoint_rounds = 10;
+    config.checkpoint_rounds = 20;
     SmallRing ring{5, config};
     ring.boot_all();
     ring.run(2s);
     check_service(ring, "one");
     const auto made = ring.checkpoints;
     const auto before = ring.ledger.rounds.size();
-    for (std::uint64_t number = 2; number <= 42; ++number) {
-        const auto id = number / 5 % 5;  // several in a row, so that the token follows them
-        ring.say(id, "one",
-                 push("one" + std::to_string(id), 7, ring.told<Ack>(id, "one").back().last.value + 1, {"x"}));
-        ring.run(50ms);
+    for (std::uint64_t turn = 0; turn < 12; ++turn) {
+        const auto id = turn % 5;
+        for (int message = 0; message < 10; ++message) {
+            const auto next = ring.told<Ack>(id, "one").back().last.value + 1;
+            ring.say(id, "one", push("one" + std::to_string(id), 7, next, {"x"}));
+            ring.run(50ms);
+        }
+        BOOST_REQUIRE_MESSAGE(ring.status(id).holder, "the token has followed the messages");
     }
     const auto rounds = ring.ledger.rounds.size() - before;
-    BOOST_TEST(rounds >= 40U);
-    BOOST_TEST(ring.checkpoints - made >= rounds / 10 - 1);
-    BOOST_TEST(ring.checkpoints - made <= rounds / 10 + 1);
+    BOOST_TEST(rounds >= 120U);
+    BOOST_TEST(ring.checkpoints - made >= rounds / config.checkpoint_rounds - 1);
+    BOOST_TEST(ring.checkpoints - made <= rounds / config.checkpoint_rounds + 1);
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -88,25 +88,33 @@ BOOST_AUTO_TEST_CASE(an_ack_comes_though_the_sync_of_the_writer_never_ends) {
 
 // The same with a writer that is frozen: who waits for its sync misses the token too, and not only when a client has more.
 BOOST_AUTO_TEST_CASE(a_node_that_waits_for_the_sync_of_a_frozen_writer_misses_the_token) {
-    SmallRing ring{5};
-    ring.boot_all();
-    ring.run(2s);
-    ring.say(1, "c", hello("id", 7));
-    ring.run(500ms);
-    BOOST_REQUIRE_EQUAL(ring.told<Welcome>(1, "c").size(), 1U);
-    ring.say(2, "other", hello("other", 7));  // takes the token with it
-    ring.run(500ms);
-    BOOST_REQUIRE(ring.status(2).parked);
-    ring.stuck.insert({2});
-    ring.say(1, "c", push("id", 7, 1, {"x"}));
-    ring.run(10ms);
-    BOOST_TEST(times(ring, "x") == 1U);
-    ring.cut.insert({2});
-    ring.run(450ms);
-    BOOST_TEST(ring.told<Ack>(1, "c").size() == 1U);
-    BOOST_REQUIRE(ring.status(1).view);
-    BOOST_TEST(ring.status(1).view->members.size() == 4U);
-    BOOST_TEST((ring.status(1).phase == Phase::operational));
+    for (const bool has_result : {false, true}) {
+        BOOST_TEST_INFO_SCOPE("has the result: " << has_result);
+        SmallRing ring{5};
+        ring.boot_all();
+        ring.run(2s);
+        ring.say(1, "c", hello("id", 7));
+        ring.run(500ms);
+        BOOST_REQUIRE_EQUAL(ring.told<Welcome>(1, "c").size(), 1U);
+        ring.say(2, "other", hello("other", 7));  // takes the token with it
+        ring.run(500ms);
+        BOOST_REQUIRE(ring.status(2).parked);
+        ring.stuck.insert({2});
+        ring.say(1, "c", push("id", 7, 1, {"x"}));
+        ring.run(10ms);
+        BOOST_TEST(times(ring, "x") == 1U);
+        // Once a lap has delivered the result, node 1 has no queued message that would make it request the token.
+        if (has_result) ring.run(50ms);
+        BOOST_REQUIRE((ring.status(1).pending_messages == 0) == has_result);
+        BOOST_REQUIRE(ring.status(2).holder);
+        BOOST_REQUIRE(ring.told<Ack>(1, "c").empty());
+        ring.cut.insert({2});
+        ring.run(450ms);
+        BOOST_TEST(ring.told<Ack>(1, "c").size() == 1U);
+        BOOST_REQUIRE(ring.status(1).view);
+        BOOST_TEST(ring.status(1).view->members.size() == 4U);
+        BOOST_TEST((ring.status(1).phase == Phase::operational));
+    }
 }
 
 BOOST_AUTO_TEST_SUITE_END()
