@@ -353,6 +353,8 @@ BOOST_FIXTURE_TEST_CASE(a_spare_that_another_node_has_made_a_segment_before_it_e
         first.reset();
     };
     BOOST_TEST(!late->grant({1}).has_value());
+    // If the grant skipped has_alone(), release the first node, so that the test fails instead of hanging.
+    late_files.before();
     BOOST_TEST(life() != 0U);
     check();
 }
