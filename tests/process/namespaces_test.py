@@ -36,7 +36,7 @@ class Namespaces(unittest.TestCase):
         with Ring(BINARIES, nodes=1) as ring:
             node = ring.nodes[0]
             node.kill()
-            node.command = ["unshare", "--pid", "--fork", "--kill-child", ANELD]
+            node.command = ["unshare", "--pid", "--mount-proc", "--fork", "--kill-child", ANELD]
             node.start()
             ring.wait_healthy()
             with open(f"/proc/{node.pid}/task/{node.pid}/children", encoding="ascii") as file:
