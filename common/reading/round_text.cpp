@@ -128,21 +128,25 @@ bool MessageParser::parse_classic(std::string_view& text) {
 }
 
 bool MessageParser::parse_jsonl(std::string_view& text) {
+    std::string_view line;
+    if (!take_rest_of_line(text, "\"}\n", line)) return false;
     auto& client = message_.client.emplace(ParsedMessage::ClientFields{});
     std::uint64_t sequence = 0;
     std::uint64_t round = 0;
     const bool has_head =
-        take_prefix(text, R"({"sequence":)") && take_number(text, sequence) && sequence == next_.value &&
-        take_prefix(text, R"(,"round":)") && take_number(text, round) &&                            //
-        take_prefix(text, R"(,"time":")") && !take_until('"', text).empty() &&                      //
-        take_prefix(text, R"(,"node":)") && take_number(text, message_.node.value) &&               //
-        take_prefix(text, R"(,"client)") && take_json_value(text, client_id_, client.client_id) &&  //
-        take_prefix(text, R"(,"client_sequence":)") && take_number(text, client.client_sequence.value) &&
-        take_prefix(text, R"(,"timestamp":)") && take_number(text, client.timestamp) &&  //
-        take_prefix(text, R"(,"message)");
-    message_.is_base64 = take_prefix(text, "_base64");
+        take_prefix(line, R"({"sequence":)") && take_number(line, sequence) && sequence == next_.value &&
+        take_prefix(line, R"(,"round":)") && take_number(line, round) &&                            //
+        take_prefix(line, R"(,"time":")") && !take_until('"', line).empty() &&                      //
+        take_prefix(line, R"(,"node":)") && take_number(line, message_.node.value) &&               //
+        take_prefix(line, R"(,"client)") && take_json_value(line, client_id_, client.client_id) &&  //
+        take_prefix(line, R"(,"client_sequence":)") && take_number(line, client.client_sequence.value) &&
+        take_prefix(line, R"(,"timestamp":)") && take_number(line, client.timestamp) &&  //
+        take_prefix(line, R"(,"message)");
+    message_.is_base64 = take_prefix(line, "_base64");
     // The payload is the last member, so there is no need to scan for its closing quote.
-    return has_head && take_prefix(text, R"(":")") && take_rest_of_line(text, "\"}\n", message_.encoded_);
+    if (!has_head || !take_prefix(line, R"(":")")) return false;
+    message_.encoded_ = line;
+    return true;
 }
 
 }  // namespace anel

@@ -64,6 +64,19 @@ BOOST_AUTO_TEST_CASE(a_round_with_other_text_than_messages_is_an_error_that_name
     BOOST_TEST(written.error().resume.value == 9U);
 }
 
+// Batches are split by counting lines, so a message that spanned an extra line would shift all later ones.
+BOOST_AUTO_TEST_CASE(a_line_feed_anywhere_within_a_message_is_damage) {
+    for (const auto output : {OutputFormat::classic, OutputFormat::jsonl}) {
+        const auto text = rows_of({"payload"}, output, RowFormat::text);
+        std::string rows;
+        BOOST_REQUIRE(RowWriter{RowFormat::raw}.append(rows, {{2}, noon, 0, {7}, 1, text}));
+        for (std::size_t at = 0; at < text.size(); ++at) {
+            const auto damaged = std::string{text}.insert(at, "\n");
+            BOOST_TEST(!RowWriter{RowFormat::raw}.append(rows, {{2}, noon, 0, {7}, 1, damaged}), damaged);
+        }
+    }
+}
+
 BOOST_AUTO_TEST_CASE(times_are_read_with_their_zone_or_back_from_now) {
     for (const auto* text : {"2026-12-26T12:00:00Z", "2026-12-26 12:00 UTC", "2026-12-26T09:00:00-03:00",
                              "2026-12-26t17:30:00.000+0530"}) {
