@@ -14,7 +14,7 @@ _SEPARATOR = b"#" * 56 + b"\n"  # ends a round in the format `classic`
 _CLASSIC = re.compile(rb"Container (\d{1,20}) \nMensagem: ([^\n]*)\n")
 _VALUE = rb'(_base64)?":"([^"\\]*(?:\\.[^"\\]*)*)"'  # follows the name of a key
 _JSONL = re.compile(
-    rb'\{"sequence":(\d{1,20}),"round":\d{1,20},"time":"[^"]+","node":(\d{1,20}),"client' + _VALUE
+    rb'\{"sequence":(\d{1,20}),"round":\d{1,20},"time":"[^"\n]+","node":(\d{1,20}),"client' + _VALUE
     + rb',"client_sequence":(\d{1,20}),"timestamp":(-?\d{1,19}),"message(_base64)?":"(.*)"\}\n'
 )
 _ESCAPE = re.compile(rb'\\(?:([nrt\\"])|x([0-9a-fA-F]{2})|u([0-9a-fA-F]{4})|)')

@@ -112,7 +112,8 @@ class Reading(unittest.TestCase):
         self.answer(*batch(6, (5, 2, TEA + line)))
         self.assertEqual([self.tailer.position.next().payload for _ in range(2)], [b"tea"] * 2)
         for bad in (b"", TEA[:-1], b"tea\n", *(TEA.replace(b"tea", one) for one in (b"\\", b"\\q", b"\\x4", b"\\u123")),
-                    line.replace(b":6", b":7"), line.replace(b'"message"', b'"message_base64"')):
+                    line.replace(b":6", b":7"), line.replace(b'"message"', b'"message_base64"'),
+                    line.replace(b'"t"', b'"t\n"'), line.replace(b'"a"', b'"a\n"')):
             with self.subTest(bad):
                 self.begin()
                 self.answer(*batch(7, (5, 2, TEA + bad), (7, 1, TEA)))
