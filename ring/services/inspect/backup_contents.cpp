@@ -4,23 +4,31 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <algorithm>
+#include <cerrno>
+#include <set>
 #include <sstream>
 
+#include "common/certificate.hpp"
 #include "common/reading/source.hpp"
 #include "ring/ledger/markers.hpp"
 #include "ring/os/crc32c.hpp"
 #include "ring/os/errors.hpp"
 #include "ring/services/keys/shared_key_files.hpp"
+#include "ring/transport/key_pair.hpp"
 
 namespace anel {
 namespace {
 
 constexpr std::string_view of_one_folder = "one folder\n";
+constexpr std::string_view readers_prefix = "readers/";
+
+std::string path_of(const ReaderName& reader) { return fmt::format("{}{}", readers_prefix, reader.name); }
 
 /// Returns nullopt if the file does not exist.
 Result<std::optional<std::string>> text_of_file(FileSystem& files, int folder, const std::string& name) {
     constexpr std::uint64_t bytes_max = 256 * 1024 * 1024;
-    const auto file = ANEL_TRY(open_existing(files, folder, name, O_RDONLY));
+    const auto file = ANEL_TRY(open_existing(files, folder, name, O_RDONLY | O_NONBLOCK));
     if (!file.valid()) return std::nullopt;
     Bytes bytes(std::min(ANEL_TRY(status_of(file.get(), name)).bytes, bytes_max));
     bytes.resize(ANEL_TRY(read_at(file.get(), bytes, 0, name)));
@@ -31,6 +39,8 @@ Result<BackupContents::Files> list_side_files(FileSystem& files, const Folders& 
     std::vector<std::string> names{"settings", "page.token", server_secret, server_public, shared_keys_file};
     const auto clients = ANEL_TRY(clients_with_keys(backup));
     for (const auto& client : clients) names.push_back(fmt::format("{}/{}.key", clients_folder, client));
+    const auto readers = ANEL_TRY(list_readers(files, backup));
+    for (const auto& reader : readers) names.push_back(path_of(reader));
     BackupContents::Files listed;
     if (ANEL_TRY(is_named(backup.anel.get(), clients_folder)))
         listed[clients_folder] = {};  // even an empty clients folder makes the ring require keys
@@ -53,12 +63,68 @@ void parse_list(const std::string& text, BackupContents& into) {
         if (kind == "sequences") fields >> into.first.value >> into.end.sequence.value;
         if (kind == "series") fields >> std::hex >> into.series;
         if (kind == "end") fields >> into.end.round.value >> into.end.offset;
-        if (kind != "text" && kind != "side") continue;
+        if (kind == "readers") into.readers.emplace();
         BackupContents::File file;
+        if (kind == "reader" && into.readers) {
+            auto& reader = into.readers->emplace_back();
+            fields >> file.bytes >> file.crc >> reader.name >> reader.committed_to.value >> reader.key;
+            into.side_files[path_of(reader)] = file;
+        }
+        if (kind != "text" && kind != "side") continue;
         std::string name;
         std::getline(fields >> file.bytes >> file.crc >> std::ws, name);
         (kind == "text" ? into.text : into.side_files)[name] = file;
     }
+}
+
+/// Returns the names that are only listed, only present, or different.
+std::set<std::string> mismatches(const BackupContents& contents, const BackupContents::Files& present) {
+    std::set<std::string> names;
+    for (const auto& [name, file] : contents.side_files) {
+        if (const auto found = present.find(name); found == present.end() || found->second != file) names.insert(name);
+    }
+    for (const auto& [name, file] : present) {
+        if (!contents.side_files.contains(name) && (contents.readers || !name.starts_with(readers_prefix)))
+            names.insert(name);
+    }
+    return names;
+}
+
+Result<void> leave_out_keys_and_settings(FileSystem& files, const BackupContents& contents, std::set<std::string> names,
+                                         const Folders& copy) {
+    const int anel = copy.anel.get();
+    if (names.erase(clients_folder) > 0) ANEL_TRY(make_folder(files, copy, anel, clients_folder));
+    // Keep a key pair that is merely unlisted. It lets no client in, and the ring may be open without it.
+    for (const auto* name : {server_secret, server_public}) {
+        if (!contents.side_files.contains(name)) names.erase(name);
+    }
+    if (names.contains(server_secret)) names.insert(server_public);  // a node derives it from the secret key
+    for (const auto& name : names) {
+        if (name.starts_with(readers_prefix)) continue;
+        if (files.unlink(anel, name.c_str()) != 0 && errno != ENOENT) return io_failure("remove .anel/" + name, errno);
+    }
+    if (names.contains(server_secret)) {
+        const auto fresh = ANEL_TRY(new_key_pair());
+        ANEL_TRY(write_key_file(files, anel, server_secret, text_of(Certificate{fresh.public_key, fresh.secret, {}})));
+    }
+    return {};
+}
+
+/// Moves each reader back to the given cursor, unless it is already before it. Creates the readers that are missing.
+Result<void> rewind_readers(FileSystem& files, const Folders& copy, std::vector<ReaderName> readers) {
+    for (auto& reader : readers) {
+        if (const auto found = ANEL_TRY(find_reader(files, copy, reader.name)); found && found->committed_to.value > 0)
+            reader.committed_to = std::min(reader.committed_to, found->committed_to);
+        ANEL_TRY(remove_reader(files, copy, reader.name));
+        ANEL_TRY(make_reader(files, copy, reader));
+    }
+    return {};
+}
+
+/// Returns the position before the oldest message, or 0 if that is unknown.
+Sequence start_of(FileSystem& files, const Folders& backup) {
+    const auto output = OutputReader::open(files, backup);
+    return output && *output ? (*output)->oldest().value_or(OutputFile{}).base_sequence : Sequence{};
 }
 
 }  // namespace
@@ -92,9 +158,38 @@ Result<void> write_contents(FileSystem& files, const Folders& backup, int text, 
                             contents.end.offset);
     list += fmt::format("series {:016x}\n", contents.series != 0 ? contents.series : env().random());
     for (const auto& [name, file] : contents.text) list += fmt::format("text {} {} {}\n", file.bytes, file.crc, name);
+    // Readers have their own kind of line, because 1.2 would report a `side` file that it does not know as missing.
+    const auto readers = ANEL_TRY(list_readers(files, backup));
+    list += fmt::format("readers {}\n", readers.size());
+    for (const auto& reader : readers) {
+        const auto file = contents.side_files[path_of(reader)];
+        contents.side_files.erase(path_of(reader));
+        list += fmt::format("reader {} {} {} {}{}\n", file.bytes, file.crc, reader.name, reader.committed_to.value,
+                            is_client_name(reader.key) ? " " + reader.key : "");
+    }
     for (const auto& [name, file] : contents.side_files)
         list += fmt::format("side {} {} {}\n", file.bytes, file.crc, name);
     return put_marker(files, backup, Marker::backup, with_checksum(list));
+}
+
+Result<void> distrust_unverified(FileSystem& files, const Folders& backup, const Folders& copy, Sequence end) {
+    const auto read = read_contents(files, backup);
+    if (!read && read.error().code != ErrorCode::ledger_damaged) return tl::unexpected{read.error()};
+    if (read && (!*read || !(*read)->is_listed())) return {};
+    const auto contents = read ? **read : BackupContents{};
+    const auto names = mismatches(contents, ANEL_TRY(list_side_files(files, backup)));
+    // A list that ends before the journal is itself the stale file, and cannot speak against newer keys.
+    if (read && contents.end.sequence >= end) ANEL_TRY(leave_out_keys_and_settings(files, contents, names, copy));
+
+    auto readers = contents.readers.value_or(std::vector<ReaderName>{});
+    const auto copied = ANEL_TRY(list_readers(files, copy));
+    for (const auto& reader : copied) {
+        if (!contents.side_files.contains(path_of(reader)))
+            readers.push_back({reader.name, start_of(files, backup), reader.key});
+    }
+    std::erase_if(readers, [&](const ReaderName& reader) { return read && !names.contains(path_of(reader)); });
+    for (auto& reader : readers) reader.committed_to = std::min(reader.committed_to, end);
+    return rewind_readers(files, copy, std::move(readers));
 }
 
 std::string describe_rotated(const Manifest& manifest, std::uint64_t number) {
@@ -126,15 +221,11 @@ Result<void> audit_contents(const LedgerView& view, const OutputReader& output, 
     } else if (ANEL_TRY(output.size()) < end.offset) {
         add(fmt::format("output.txt is short or stale: the backup should reach sequence {}", end.sequence.value));
     }
-    auto present = ANEL_TRY(list_side_files(view.files, view.folders));
-    for (const auto& [name, file] : contents.side_files) {
-        const auto found = present.extract(name);
-        if (found.empty()) add(fmt::format(".anel/{} is missing from the backup", name));
-        else if (found.mapped() != file)
-            add(fmt::format(".anel/{} is damaged, or belongs to a different version of the backup", name));
-    }
-    for (const auto& [name, file] : present) {
-        if (name.starts_with(clients_folder)) add(fmt::format(".anel/{} is not part of this backup", name));
+    const auto present = ANEL_TRY(list_side_files(view.files, view.folders));
+    for (const auto& name : mismatches(contents, present)) {
+        if (!present.contains(name)) add(fmt::format(".anel/{} is missing from the backup", name));
+        else if (!contents.side_files.contains(name)) add(fmt::format(".anel/{} is not part of this backup", name));
+        else add(fmt::format(".anel/{} is damaged, or belongs to a different version of the backup", name));
     }
     return {};
 }

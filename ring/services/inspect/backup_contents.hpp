@@ -9,6 +9,7 @@
 #include <map>
 
 #include "ring/services/inspect/audit.hpp"
+#include "ring/services/reading/reader_names.hpp"
 
 namespace anel {
 
@@ -26,7 +27,9 @@ struct BackupContents {
     Sequence first;  ///< the first message in the backup, or 0 if there is no list
     TextEnd end;
     Files text;        ///< the rotated files and archives
-    Files side_files;  ///< keys and settings, keyed by path relative to `.anel`
+    Files side_files;  ///< keys, settings and named readers, keyed by path relative to `.anel`
+    /// The contents of the readers' files. Unset if 1.2 or an earlier release wrote the list.
+    std::optional<std::vector<ReaderName>> readers;
 
     [[nodiscard]] bool is_listed() const { return first.value != 0; }
     [[nodiscard]] bool has_file(std::uint64_t number) const {
@@ -41,13 +44,20 @@ inline constexpr const char* verified_marker = "verified";
 /// Returns nullopt if the folder is not a backup. Fails with `ledger_damaged` if the list is corrupt.
 [[nodiscard]] Result<std::optional<BackupContents>> read_contents(FileSystem& files, const Folders& backup);
 
-/// Durably marks a ledger as a complete backup. The marker stores `contents`, plus entries for the keys and settings in
+/// Durably marks a ledger as a complete backup. The marker stores `contents`, plus entries for the side files in
 /// `backup` and for the rotated files in the directory `text`.
 [[nodiscard]] Result<void> write_contents(FileSystem& files, const Folders& backup, int text, BackupContents contents);
 
 /// Adds an `incomplete` finding for each listed item that is missing, except files deleted by `anel prune`.
 /// @param report  must already contain the journal's last round
 [[nodiscard]] Result<void> audit_contents(const LedgerView& view, const OutputReader& output, AuditReport& report);
+
+/// Corrects the side files that an adoption has copied from `backup` to `copy`, wherever they differ from the list. It
+/// leaves out such keys and settings without opening the ring, and rewinds such cursors. If the list itself is damaged,
+/// it keeps the keys and settings, and rewinds every cursor. Does nothing if `backup` is not a backup.
+/// @param end  the last message in the copy
+[[nodiscard]] Result<void> distrust_unverified(FileSystem& files, const Folders& backup, const Folders& copy,
+                                               Sequence end);
 
 /// Describes a rotated file for error messages, for example "output.000002.txt (sequences 51 to 100)".
 [[nodiscard]] std::string describe_rotated(const Manifest& manifest, std::uint64_t number);

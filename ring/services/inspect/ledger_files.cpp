@@ -65,6 +65,7 @@ Result<void> copy_side_files(const LedgerView& from, const Folders& to, CopyPurp
     if (purpose != CopyPurpose::backup || !ANEL_TRY(is_replica(from.folders))) {
         ANEL_TRY(copy_readers(from.files, from.folders, to, end));
     }
+    if (purpose == CopyPurpose::adoption) return distrust_unverified(from.files, from.folders, to, end);
     return purpose == CopyPurpose::take_over ? copy_markers(from.files, from.folders, to) : Result<void>{};
 }
 
