@@ -6,6 +6,7 @@
 #include "common/reading/named_reader.hpp"
 #include "ring/ledger/check_start.hpp"
 #include "ring/services/reading/folder_reader.hpp"
+#include "ring/services/reading/read_only_backup.hpp"
 #include "ring/services/reading/reader_names.hpp"
 
 namespace anel {
@@ -56,6 +57,8 @@ ReadResult<CommittedCursor> FolderReader::commit_cursor(const CommitCursor& requ
     if (found && found->committed_to > end() && !ANEL_TRY(rounds_->may_be_behind())) {
         return tl::unexpected{ends_before({.sequence = found->committed_to}, end())};
     }
+    if (const auto live = check_not_backup(rounds_->ledger().folders); !live)
+        return read_failure(ReadFault::name_refused, live.error().message());
     if (request.done) ANEL_TRY(read(*request.done, 0));  // a zero-byte read validates the cursor
     // Cap the cursor at our last message, because the reader may have switched from a replica that is further ahead.
     const Sequence done = std::min(request.done.value_or(Cursor{}).sequence, end());

@@ -16,6 +16,7 @@
 #include "ring/ledger/check_start.hpp"
 #include "ring/os/durable_file.hpp"
 #include "ring/os/privilege.hpp"
+#include "ring/services/reading/read_only_backup.hpp"
 #include "ring/tools/cli/commands.hpp"
 #include "ring/tools/cli/print_json.hpp"
 #include "ring/tools/key/key.hpp"
@@ -129,6 +130,7 @@ Result<int> make_key(FileSystem& files, const KeyOptions& options) {
     const Certificate public_part{certificate.public_key, {}, certificate.metadata};
     auto folders = ANEL_TRY(open_data_folder(options.data, std::nullopt));
     folders.anel = ANEL_TRY(make_folder(files, folders, folders.data.get(), ledger_folder));
+    ANEL_TRY(check_not_backup(folders));
     auto ring = ANEL_TRY(ring_keys_of(folders));
     if (ring) ring = ANEL_TRY(with_waiting_changes(folders, *ring));
     certificate.metadata["server"] = ANEL_TRY(server_key_of(files, folders, ring));
@@ -225,6 +227,7 @@ Result<int> remove_from_ring(FileSystem& files, const Folders& folders, const Ke
 }
 
 Result<int> remove_key(FileSystem& files, const Folders& folders, const KeyOptions& options) {
+    ANEL_TRY(check_not_backup(folders));
     const auto all = ANEL_TRY(client_files(folders));
     // Skip name validation for an existing key, so that a manually added file with an invalid name can still be
     // revoked.

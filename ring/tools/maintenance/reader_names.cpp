@@ -7,6 +7,7 @@
 
 #include "common/reading/named_reader.hpp"
 #include "ring/services/reading/durable_rounds.hpp"
+#include "ring/services/reading/read_only_backup.hpp"
 #include "ring/tools/cli/commands.hpp"
 #include "ring/tools/cli/print_json.hpp"
 
@@ -52,6 +53,7 @@ Result<void> do_reader_action(ReaderFlags flags) {
     FileSystem files;
     auto opened = ANEL_TRY(open_to_read(files, flags.data));
     if (flags.action == "list") return print_readers(files, std::move(opened), flags);
+    ANEL_TRY(check_not_backup(opened.folders));
     if (check_reader_name(flags.name) && ANEL_TRY(remove_reader(files, opened.folders, flags.name))) return {};
     return failure(
         ErrorCode::bad_configuration,

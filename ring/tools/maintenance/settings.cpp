@@ -9,6 +9,7 @@
 #include "ring/os/clock.hpp"
 #include "ring/os/folder_lock.hpp"
 #include "ring/services/reading/opened_ledger.hpp"
+#include "ring/services/reading/read_only_backup.hpp"
 #include "ring/services/retention/prune.hpp"
 #include "ring/services/status/settings_json.hpp"
 #include "ring/tools/cli/commands.hpp"
@@ -67,6 +68,7 @@ Result<SettingsChange> change_settings(const SettingsFlags& flags) {
     const auto& folders = ledger.folders;
     Descriptor lock;
     if (!flags.values.empty()) {
+        ANEL_TRY(check_not_backup(folders));
         ANEL_TRY(share_folder_lock(folders.data.get(), folders));
         lock = ANEL_TRY(lock_settings(files, folders));
     }
