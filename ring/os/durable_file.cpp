@@ -42,7 +42,12 @@ NewFile::Options options_for(const std::filesystem::path& path, mode_t mode) {
 
 }  // namespace
 
-bool is_hidden_name(std::string_view name) { return name.starts_with('.') && name.ends_with(hidden_ending); }
+bool is_hidden_name(std::string_view name) {
+    if (!name.starts_with('.') || !name.ends_with(hidden_ending)) return false;
+    name.remove_suffix(hidden_ending.size());
+    const auto random = name.substr(name.rfind('.') + 1);
+    return random.size() == random_digits && random.find_first_not_of("0123456789abcdef") == std::string_view::npos;
+}
 
 void remove_abandoned(FileSystem& files, int folder, std::string_view kind) {
     const auto beginning = hidden_beginning(kind);

@@ -8,6 +8,7 @@ import json
 import os
 import pathlib
 import random
+import re
 import shutil
 import subprocess
 import unittest
@@ -219,6 +220,7 @@ class Incomplete(WithRing):
             wait_until(lambda: not list(self.data.glob("output.0*.txt")), "the file is compressed")
         self.stale = files_of(self.backup)
         self.anel("send", self.WORDS[-1])
+        self.anel("read", self.data, "--reader", "billing", "--count", 2)
         self.ring.stop()
         self.anel("key", "new", "alice", self.data, "--out", self.data.with_name("key"))
         self.update()
@@ -263,6 +265,18 @@ class Incomplete(WithRing):
         self.assertIn("accepted: output.000001.txt", self.restore("--accept-loss"))
         self.assertEqual(self.messages(self.copy), self.WORDS[1:])
 
+    def test_a_limit_leaves_out_the_oldest_files_but_none_that_a_reader_needs(self):
+        self.oldest.unlink()  # what is left out need not be intact
+        limit = re.search(r"specify (--retention-bytes) (\w+),", self.restore("--retention-bytes", "64K", code=2))
+        self.assertIn("with the messages before sequence 3", self.restore(*limit.groups()))
+        self.anel("verify", self.copy)
+        self.assertEqual(self.anel("read", self.copy, "--reader", "billing", "--raw").split(), self.WORDS[2:])
+
+        shutil.rmtree(self.copy)
+        self.restore("--retention-bytes", "64K", "--accept-loss")
+        self.assertEqual(self.messages(self.copy), self.WORDS[3:])
+        self.assertIn("sequence 3", self.anel("read", self.copy, "--reader", "billing", code=1))
+
     def test_an_update_replaces_what_the_data_folder_still_has(self):
         for file in self.oldest, self.backup / "output.txt", self.backup / ".anel/index/2":
             good = file.read_bytes()
@@ -273,6 +287,7 @@ class Incomplete(WithRing):
                     self.assertEqual(file.read_bytes(), good)
 
     def test_a_loss_is_reported_by_every_update_until_the_file_is_pruned(self):
+        self.anel("reader", "remove", "billing", self.data)
         self.anel("prune", self.data, "--retention-bytes", "100K")
         self.oldest.unlink()
         for _ in range(2):
@@ -282,6 +297,102 @@ class Incomplete(WithRing):
         self.update()
         self.restore()
         self.assertEqual(self.messages(self.copy), self.WORDS[2:])
+
+
+class SideFiles(WithRing):
+    def setUp(self):
+        super().setUp()
+        self.anel("send", "one", "two", "three", "four")
+        self.anel("read", self.data, "--reader", "billing", "--count", 2)
+        self.ring.stop()
+        self.anel("settings", self.data, "--retention-days", "30", "--yes")
+        for name in "alice", "bob":
+            self.anel("key", "new", name, self.data, "--out", self.data.with_name(name))
+        self.update()
+        self.inner = self.backup / ".anel"
+
+    def flip(self, name, byte, bit=1):
+        content = bytearray((self.inner / name).read_bytes())
+        content[byte] ^= bit
+        (self.inner / name).write_bytes(content)
+
+    def accept_loss(self, complaint):
+        """@return the cursors and the clients of the restored ring"""
+        self.assertIn(complaint, self.anel("verify", self.backup, code=1))
+        self.assertIn("--accept-loss", self.anel("restore", self.backup, self.copy, code=1))
+        report = json.loads(self.anel("restore", self.backup, self.copy, "--accept-loss", "--json"))
+        readers = json.loads(self.anel("reader", "list", self.copy, "--json"))["readers"]
+        return {reader["name"]: reader["sequence"] for reader in readers}, report["key_names"]
+
+    def test_a_cursor_that_rots_is_noticed_also_by_a_backup_of_the_backup(self):
+        second = self.copy.with_name("second")
+        self.anel("backup", "--update", self.backup, second)
+        self.flip("readers/billing", 0)
+        self.assertIn("readers/billing is damaged", self.anel("backup", "--update", self.backup, second, code=1))
+        self.assertEqual(self.accept_loss("readers/billing is damaged"), ({"billing": 2}, ["alice", "bob"]))
+
+    def test_a_missing_reader_comes_back_and_an_unlisted_one_is_rewound(self):
+        (self.inner / "readers/billing").rename(self.inner / "readers/filling")
+        self.assertEqual(self.accept_loss("readers/billing is missing")[0], {"billing": 2, "filling": 0})
+
+    def test_a_damaged_list_costs_no_key_and_rewinds_every_reader(self):
+        self.flip("backup", 20)
+        self.assertEqual(self.accept_loss(".anel/backup"), ({"billing": 0}, ["alice", "bob"]))
+        self.assertTrue((self.copy / ".anel/settings").exists())
+
+    def test_an_altered_or_revoked_key_stays_out_and_so_do_altered_settings(self):
+        shutil.copy(self.inner / "clients/bob.key", self.inner / "clients/mallory.key")
+        self.flip("clients/alice.key", -5)
+        self.flip("settings", -3)
+        self.assertEqual(self.accept_loss("mallory.key is not part"), ({"billing": 2}, ["bob"]))
+        self.assertFalse((self.copy / ".anel/settings").exists())
+
+    def test_a_ring_that_has_lost_all_its_keys_stays_closed(self):
+        shutil.rmtree(self.inner / "clients")
+        for name in "server.key", "server.key_secret":
+            (self.inner / name).unlink()
+        self.accept_loss("clients is missing")
+        self.ring.nodes[0].environment["ANEL_DATA"] = str(self.copy)
+        self.ring.nodes[0].start()
+        wait_until(lambda: "needs a key" in self.ring.anel("send", "--timeout", "1", "five").stderr, "the node asks for a key")
+        self.assertNotIn("five", self.messages(self.copy))
+
+    def test_no_command_changes_what_a_backup_lists(self):
+        before = files_of(self.backup)
+        for code, *words in ((2, "settings", self.backup, "--retention-days", "90"), (2, "key", "remove", "bob", self.backup),
+                             (2, "key", "new", "carol", self.backup, "--out", "-"), (2, "prune", self.backup),
+                             (2, "reader", "remove", "billing", self.backup), (1, "read", self.backup, "--reader", "billing")):
+            self.assertIn("is a backup", self.anel(*words, code=code))
+        self.assertEqual(files_of(self.backup), before)
+        self.anel("restore", self.backup, self.copy, "--replica")
+        self.anel("settings", self.copy, "--retention-days", "90")
+
+    def test_a_half_restored_folder_is_not_backed_up(self):
+        before = files_of(self.backup)
+        shutil.copytree(self.backup, self.copy, ignore=shutil.ignore_patterns("clients", "backup"))
+        (self.copy / ".unfinished").write_text("restore\n")
+        self.assertIn("has not finished", self.anel("backup", "--update", self.copy, self.backup, code=2))
+        self.assertIn("has not finished", self.anel("backup", self.copy, self.copy.with_name("other"), code=2))
+        self.assertEqual(files_of(self.backup), before)
+
+    def test_a_restore_deletes_none_of_the_users_files(self):
+        mine = {pathlib.Path(name): b"mine" for name in (".notes.new/text", ".anel.bak", ".output.notes", ".gitkeep")}
+        for name, text in mine.items():
+            (self.copy / name).parent.mkdir(parents=True, exist_ok=True)
+            (self.copy / name).write_bytes(text)
+        self.assertIn("is not empty", self.anel("restore", self.backup, self.copy, code=2))
+        (self.copy / ".unfinished").write_text("restore\n")  # as a failed restore leaves it
+        (self.copy / "output.txt").write_text("mine")
+        self.assertIn("it has output.txt", self.anel("restore", self.backup, self.copy, code=2))
+        shutil.copytree(self.inner, self.copy / ".anel")  # as a killed one does
+        self.anel("restore", self.backup, self.copy)
+        self.assertLessEqual(mine.items(), files_of(self.copy).items())
+
+        shutil.rmtree(self.copy)
+        self.copy.mkdir()
+        (self.copy / ".gitkeep").touch()
+        self.anel("restore", self.backup, self.copy)
+        self.assertTrue((self.copy / ".gitkeep").exists())
 
 
 class Killed(WithRing):

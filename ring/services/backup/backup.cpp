@@ -89,17 +89,35 @@ Result<BackupReport> report_on(const LedgerSnapshot& snapshot, const LedgerView&
         .check = std::move(check)};
 }
 
-Result<BackupReport> copy_snapshot(const LedgerSnapshot& snapshot, const LedgerView& from, OutputReader& output,
-                                   const std::filesystem::path& target, const Progress& progress) {
-    FileSystem& files = from.files;
-    // If the source is itself a backup, check its list of contents now. The copy gets a new list, which would not
-    // reveal that files were missing.
+Result<OpenedLedger> open_source(FileSystem& files, const std::filesystem::path& folder) {
+    auto source = open_to_read(files, folder);
+    if (const auto now = ANEL_TRY(open_folder_to_read(folder)); ANEL_TRY(has_marker(now, Marker::unfinished))) {
+        return unusable(
+            fmt::format("nothing was backed up, because anel restore or anel migrate has not finished filling {}",
+                        folder.string()),
+            "wait for that command, or run it again");
+    }
+    // A restore that has finished just now has replaced the ledger that we opened.
+    if (source && !source->file.check_name(source->folders))
+        return failure(ErrorCode::try_again, fmt::format("the ledger in {} was replaced", folder.string()),
+                       "try again");
+    return source;
+}
+
+Result<void> check_source_contents(const LedgerSnapshot& snapshot, const LedgerView& from, const OutputReader& output) {
+    const PermissionsFor reading{from.folders.path};
     AuditReport source;
     source.last_round = snapshot.end.round;
     source.last_sequence = snapshot.end.sequence;
     ANEL_TRY(audit_contents(from, output, source));
-    if (!source.findings.empty())
-        return modified_externally(source.findings.front().text, "restore an intact copy of the file");
+    if (source.findings.empty()) return {};
+    return modified_externally(source.findings.front().text, "restore an intact copy of the file");
+}
+
+Result<BackupReport> copy_snapshot(const LedgerSnapshot& snapshot, const LedgerView& from, OutputReader& output,
+                                   const std::filesystem::path& target, const Progress& progress) {
+    FileSystem& files = from.files;
+    ANEL_TRY(check_source_contents(snapshot, from, output));
     auto to = ANEL_TRY(with_permissions_for(target, [&] { return open_folder_to_read(target); }));
     ANEL_TRY(with_permissions_for(target, [&] { return make_inner_folders(files, to); }));
     ANEL_TRY(copy_checkpoint(files, snapshot, to));
@@ -145,9 +163,8 @@ Result<void> make_empty_folder(FileSystem& files, const std::filesystem::path& t
     std::error_code problem;
     const bool made = mkdir_guarded(target, permissions_of(AT_FDCWD, original) | S_IRWXU) == 0;
     const int error = errno;
-    // Ignore lost+found, which exists on every new ext4 file system.
     const bool empty = std::all_of(std::filesystem::directory_iterator{reachable(target), problem}, {},
-                                   [](const auto& there) { return there.path().filename() == "lost+found"; });
+                                   [](const auto& there) { return is_placeholder(there.path().filename()); });
     if (!made && error != EEXIST) problem.assign(error, std::generic_category());
     if (problem || !empty) {
         return failure(ErrorCode::bad_configuration,
@@ -170,7 +187,7 @@ Result<void> make_empty_folder(FileSystem& files, const std::filesystem::path& t
 Result<BackupReport> backup(const std::filesystem::path& folder, const std::filesystem::path& target,
                             const Progress& progress) {
     FileSystem files;
-    const auto original = ANEL_TRY(open_to_read(files, folder)).folders;  // check the source before creating the target
+    const auto original = ANEL_TRY(open_source(files, folder)).folders;  // check the source before creating the target
     ANEL_TRY(add_target_folder(target));
     ANEL_TRY(make_empty_folder(files, target, folder));
     // The target may be the volume of a node that keeps restarting. Lock it so that the node cannot start on a partial

@@ -8,6 +8,17 @@
 
 namespace anel {
 
+/// Opens the ledger to back up. Fails with `folder_unusable` if a restore or migration is still filling the folder,
+/// because its keys or readers may not have arrived yet.
+[[nodiscard]] Result<OpenedLedger> open_source(FileSystem& files, const std::filesystem::path& folder);
+/// If the source is itself a backup, checks it against its list of contents. The copy gets a new list, which would not
+/// reveal that files were missing or damaged.
+[[nodiscard]] Result<void> check_source_contents(const LedgerSnapshot& snapshot, const LedgerView& from,
+                                                 const OutputReader& output);
+
+/// Whether a folder still counts as empty with this entry, which ext4 or git needs in it.
+[[nodiscard]] inline bool is_placeholder(const std::string& name) { return name == "lost+found" || name == ".gitkeep"; }
+
 /// Copies the snapshot into an empty folder, and audits the result.
 [[nodiscard]] Result<BackupReport> copy_snapshot(const LedgerSnapshot& snapshot, const LedgerView& from,
                                                  OutputReader& output, const std::filesystem::path& target,

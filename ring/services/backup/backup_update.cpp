@@ -43,7 +43,7 @@ Result<std::unique_ptr<DurableRounds>> open_rounds(FileSystem& files, const fs::
 
 Result<Original> hold_original(FileSystem& files, const fs::path& folder) {
     const PermissionsFor reading{folder};
-    Original original{.opened = ANEL_TRY(open_to_read(files, folder)), .rounds = {}, .snapshot = {}};
+    Original original{.opened = ANEL_TRY(open_source(files, folder)), .rounds = {}, .snapshot = {}};
     original.rounds = ANEL_TRY(open_rounds(files, folder));
     original.snapshot = ANEL_TRY(take_snapshot(original.opened.view(files), original.opened.output));
     ANEL_TRY(keep_durable_rounds(original.snapshot, original.rounds->last_round()));
@@ -250,6 +250,7 @@ Result<BackupReport> update(FileSystem& files, const fs::path& folder, const Fol
     auto& source = original.opened;
     auto old = ANEL_TRY(open_rounds(files, target.path));
     ANEL_TRY(check_continues(files, original, *old));
+    ANEL_TRY(check_source_contents(original.snapshot, source.view(files), source.output));
     narrow_permissions(source.folders, target);  // must happen before new text is copied
     const auto end = ANEL_TRY(end_of_last_round(files, old->ledger()));
     // The update appends to output.txt, and must not destroy text that another program added there.
@@ -288,7 +289,7 @@ Result<BackupReport> update_backup(const fs::path& folder, const fs::path& targe
                                    bool verifies) {
     allow_all_descriptors();  // a snapshot keeps every segment open
     FileSystem files;
-    const auto source = ANEL_TRY(open_to_read(files, folder)).folders;  // check the source before creating the target
+    const auto source = ANEL_TRY(open_source(files, folder)).folders;  // check the source before creating the target
     ANEL_TRY(add_target_folder(target));
     const PermissionsFor writing{target};
     if (!status_at(AT_FDCWD, target.c_str())) ANEL_TRY(make_empty_folder(files, target, folder));

@@ -4,8 +4,10 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 
+#include "common/lines.hpp"
 #include "common/reading/source.hpp"
 #include "ring/ledger/markers.hpp"
 #include "ring/os/durable_file.hpp"
@@ -13,6 +15,8 @@
 #include "ring/os/folder_lock.hpp"
 #include "ring/os/privilege.hpp"
 #include "ring/os/remove_tree.hpp"
+#include "ring/services/backup/backup_steps.hpp"
+#include "ring/services/backup/restore_limit.hpp"
 #include "ring/services/inspect/backup_commit.hpp"
 #include "ring/services/inspect/backup_contents.hpp"
 #include "ring/services/inspect/ledger_files.hpp"
@@ -26,19 +30,31 @@ bool is_part_of_backup(const std::string& name) {
            name == staging_folder;
 }
 
+bool is_ledger_name(const std::string& name) {
+    constexpr std::string_view old_ledger = ".anel.old-";
+    return name == ledger_folder || name == unfinished_ledger || name == staging_folder || name == replaced_ledger ||
+           (name.starts_with(old_ledger) && parse_number(name.substr(old_ledger.size())));
+}
+
+bool is_made_by_restore(const std::string& name) {
+    return is_part_of_backup(name) || is_ledger_name(name) || name == moving_output || is_hidden_name(name);
+}
+
 /// Reads the backup as the user who ran the command, and writes as the owner of the new folder.
 class Restorer {
 public:
     explicit Restorer(const RestoreOptions& options) : options_{options} {}
 
-    Result<RepairReport> run() {
+    Result<RestoreReport> run() {
         ANEL_TRY(enter_data_folder(options_.folder));
         ANEL_TRY(open_backup());
+        ANEL_TRY(choose_files());
         ANEL_TRY(claim_folder());
         auto report = copy().and_then([&] { return check_and_adopt(); });
         if (!report) {
             static_cast<void>(clear_folder());
-            return report;
+            if (report.error().code != ErrorCode::disk_full) return report;
+            return tl::unexpected{as_caller([&] { return does_not_fit(backup_, sizes_, folder_, report.error()); })};
         }
         if (report->old_ledger)
             ANEL_TRY(remove_tree(options_.folder, *std::exchange(report->old_ledger, std::nullopt)));
@@ -61,10 +77,23 @@ private:
                         "a plain copy of a data folder needs anel repair --adopt instead");
     }
 
+    /// Decides which of the oldest files to leave out.
+    Result<void> choose_files() {
+        const AsCaller reading;
+        const bool has_ledger = ANEL_TRY(open_inner_folders(backup_));
+        sizes_ = ANEL_TRY(measure_text(backup_));
+        if (options_.retention_bytes != 0) left_out_ = sizes_.last_left_out(options_.retention_bytes);
+        if (left_out_ == 0 || options_.accept_loss || !has_ledger) return {};
+        return check_all_read(files_, backup_, sizes_, left_out_).map_error([&](Error error) {
+            return explained(std::move(error));
+        });
+    }
+
     Result<void> claim_folder() {
         const auto& path = options_.folder;
         if (!status_at(AT_FDCWD, path.c_str())) {
-            if (mkdir_guarded(path, (permissions_of(backup_.data.get(), "") & ~mode_t{S_IWOTH}) | S_IRWXU) != 0)
+            const mode_t of_backup = (permissions_of(backup_.data.get(), "") & ~mode_t{S_IWOTH}) | S_IRWXU;
+            if (mkdir_guarded(path, options_.mode.value_or(of_backup)) != 0)
                 return unusable(io_failure("create " + path.string(), errno).value().cause);
             const auto parent = ANEL_TRY(open_folder_to_read(path / ".."));
             ANEL_TRY(fsync_folder(files_, parent.data.get(), path.string()));
@@ -72,14 +101,17 @@ private:
         folder_ = ANEL_TRY(open_data_folder(path, std::nullopt));
         const auto locked = ANEL_TRY(open_folder_to_read(path));
         ANEL_TRY(take_folder_lock_alone(locked.data.get(), locked));
-        if (!ANEL_TRY(marker_says(files_, folder_, Marker::unfinished, unfinished_restore))) {
-            const auto names = ANEL_TRY(list_names(folder_.data.get(), path.string()));
-            if (std::ranges::any_of(names,
-                                    [](const auto& name) { return name != "lost+found" && !is_hidden_name(name); }))
-                return unusable(path.string() + " is not empty, and a restore never overwrites files",
-                                "move it aside, or specify a new folder");
-            ANEL_TRY(put_marker(files_, folder_, Marker::unfinished, unfinished_restore));
+        auto names = ANEL_TRY(list_names(folder_.data.get(), path.string()));
+        std::erase_if(names, [](const auto& name) { return is_placeholder(name) || is_hidden_name(name); });
+        // A restore copies the ledger first and deletes it last. Output without a ledger is therefore the user's.
+        const bool is_unfinished = ANEL_TRY(marker_says(files_, folder_, Marker::unfinished, unfinished_restore));
+        if (is_unfinished) std::erase_if(names, std::not_fn(is_made_by_restore));
+        if (!names.empty() && !(is_unfinished && std::ranges::any_of(names, is_ledger_name))) {
+            return unusable(fmt::format("{} is not empty (it has {}), and a restore never overwrites files",
+                                        path.string(), names.front()),
+                            "move it aside, or specify a new folder");
         }
+        ANEL_TRY(put_marker(files_, folder_, Marker::unfinished, unfinished_restore));
         marker_ = ANEL_TRY(open_existing(files_, folder_.data.get(), name_of(Marker::unfinished), O_RDONLY));
         if (lock_file(marker_.get(), LockKind::exclusive) != Lock::taken)
             return unusable("another restore is writing to " + path.string());
@@ -88,19 +120,21 @@ private:
 
     /// Deletes everything that a restore creates, except the `unfinished` marker.
     Result<void> clear_folder() {
-        const auto names = ANEL_TRY(list_names(folder_.data.get(), "the data folder"));
-        for (const auto& name : names) {
-            if (is_part_of_backup(name) || is_hidden_name(name) || name.starts_with(".anel.") ||
-                name.starts_with(".output."))
-                ANEL_TRY(remove_tree(options_.folder, name));
-        }
+        auto names = ANEL_TRY(list_names(folder_.data.get(), "the data folder"));
+        std::erase_if(names, std::not_fn(is_made_by_restore));
+        std::ranges::partition(names, std::not_fn(is_ledger_name));  // see claim_folder()
+        for (const auto& name : names) ANEL_TRY(remove_tree(options_.folder, name));
         return {};
     }
+
+    [[nodiscard]] bool is_left_out(std::optional<std::uint64_t> file) const { return file && *file <= left_out_; }
 
     Result<void> copy() {
         const int from = backup_.data.get();
         auto names = ANEL_TRY(as_caller([&] { return list_names(from, "the backup"); }));
-        std::erase_if(names, std::not_fn(is_part_of_backup));
+        std::erase_if(names,
+                      [&](const auto& name) { return !is_part_of_backup(name) || is_left_out(rotated_number(name)); });
+        std::ranges::partition(names, is_ledger_name);  // see claim_folder()
         for (const AsCaller reading; const auto& name : names)
             total_bytes_ += status_at(from, name.c_str()).value_or(FileStatus{}).bytes;
         for (const auto& name : names) ANEL_TRY(copy_entry(from, folder_.data.get(), name));
@@ -141,15 +175,45 @@ private:
         const auto folder = ANEL_TRY(open_existing(files_, to, name, O_RDONLY | O_DIRECTORY));
         const auto names = ANEL_TRY(as_caller([&] { return list_names(source, name); }));
         for (const auto& inner : names) {
-            if (!is_hidden_name(inner)) ANEL_TRY(copy_entry(source, folder.get(), inner));
+            if (is_hidden_name(inner) || (name == index_folder && is_left_out(parse_number(inner)))) continue;
+            ANEL_TRY(copy_entry(source, folder.get(), inner));
         }
         return fsync_folder(files_, folder.get(), name);
     }
 
-    Result<RepairReport> check_and_adopt() {
-        ANEL_TRY(settle_restored_backup(files_, options_.folder).map_error([&](Error error) {
-            return explained(std::move(error));
-        }));
+    /// Records that the files were left out on purpose, as retention does when it deletes them.
+    Result<void> mark_left_out() {
+        if (left_out_ == 0) return {};
+        const auto manifest = ANEL_TRY(read_manifest(files_, folder_.anel.get()));
+        if (left_out_ >= manifest.back().number) return manifest_is_cut(options_.backup);
+        if (manifest.is_trimmed(left_out_)) return {};
+        ANEL_TRY(make_folder(files_, folder_, folder_.anel.get(), index_folder));
+        return drop_index(files_, folder_, manifest.file(left_out_), manifest.after(left_out_));
+    }
+
+    /// A replica's node adopts the folder later. Until then, the list of contents would only keep the operator from
+    /// changing the settings.
+    Result<void> clear_contents() {
+        auto empty = ANEL_TRY(NewFile::create(files_, folder_.anel.get(), {.kind = "marker", .what = ".anel/backup"}));
+        return empty.replace(name_of(Marker::backup));
+    }
+
+    Result<RestoreReport> report_of(RepairReport adoption) {
+        RestoreReport report{std::move(adoption)};
+        const auto restored = ANEL_TRY(open_to_read(files_, options_.folder));
+        report.first_sequence = ANEL_TRY(restored.output.oldest()).base_sequence.next();
+        report.files_left_out = sizes_.count_up_to(left_out_);
+        report.has_unverified_readers = !lists_readers_ && !ANEL_TRY(list_readers(files_, restored.folders)).empty();
+        return report;
+    }
+
+    Result<RestoreReport> check_and_adopt() {
+        const auto explain = [&](Error error) { return explained(std::move(error)); };
+        ANEL_TRY(settle_restored_backup(files_, options_.folder).map_error(explain));
+        ANEL_TRY(open_inner_folders(folder_));
+        ANEL_TRY(mark_left_out().map_error(explain));
+        const auto contents = read_contents(files_, folder_);
+        lists_readers_ = !contents || (*contents && (*contents)->readers);  // if it is damaged, all are rewound
         leave_data_folder();
         options_.copied();
         RepairOptions adoption;
@@ -158,10 +222,11 @@ private:
         adoption.dry_run = options_.as_replica;
         adoption.accept_loss = options_.accept_loss;
         adoption.progress = options_.progress;
-        auto report = ANEL_TRY(repair(adoption).map_error([&](Error error) { return explained(std::move(error)); }));
+        auto report = ANEL_TRY(repair(adoption).map_error(explain));
         if (report.first_ledger)
             return tl::unexpected{explained({ErrorCode::ledger_damaged, ".anel/ledger is missing"})};
-        return report;
+        if (options_.as_replica) ANEL_TRY(clear_contents());
+        return report_of(std::move(report));
     }
 
     /// Rewords errors about a damaged ledger, whose usual hints apply to a data folder rather than a backup.
@@ -184,12 +249,15 @@ private:
     Folders backup_;
     Folders folder_;
     Descriptor marker_;  ///< locked while this restore runs
+    TextSizes sizes_;
+    std::uint64_t left_out_ = 0;  ///< the files up to this number are not copied
+    bool lists_readers_ = false;
     std::uint64_t total_bytes_ = 0;
     std::uint64_t copied_bytes_ = 0;
 };
 
 }  // namespace
 
-Result<RepairReport> restore(const RestoreOptions& options) { return Restorer{options}.run(); }
+Result<RestoreReport> restore(const RestoreOptions& options) { return Restorer{options}.run(); }
 
 }  // namespace anel

@@ -6,6 +6,8 @@
 // not start a new, empty log in the folder.
 #pragma once
 
+#include <sys/types.h>
+
 #include "ring/services/inspect/repair.hpp"
 
 namespace anel {
@@ -15,15 +17,26 @@ struct RestoreOptions {
     std::filesystem::path folder;  ///< must be new, empty, or left by an unfinished restore
     bool accept_loss = false;
     bool as_replica = false;  ///< keep the existing ledger, so that the node can rejoin its replicated log
+    /// If not 0, the oldest files are left out until the output and its index fit in this size.
+    std::uint64_t retention_bytes = 0;
+    std::optional<mode_t> mode{};  ///< the mode of `folder` if it is new; defaults to that of the backup
     Progress progress = no_progress;
     /// A hook for changing the owner of the copied files. It runs with the permissions of the user who started the
     /// restore.
     std::function<void()> copied = [] {};
 };
 
+struct RestoreReport : RepairReport {
+    explicit RestoreReport(RepairReport adoption) : RepairReport{std::move(adoption)} {}
+
+    std::uint64_t files_left_out = 0;     ///< because of `retention_bytes`
+    Sequence first_sequence;              ///< the oldest message in the restored folder
+    bool has_unverified_readers = false;  ///< an earlier release wrote the backup, and did not list their cursors
+};
+
 /// Returns the findings for the restored folder. Fails with `folder_unusable` if there is no backup, or if the folder
 /// is in use or not empty. Fails with `modified_externally` or `ledger_damaged` if the backup is incomplete. May also
 /// fail with `disk_full`, `io_failed` or `sync_failed`.
-[[nodiscard]] Result<RepairReport> restore(const RestoreOptions& options);
+[[nodiscard]] Result<RestoreReport> restore(const RestoreOptions& options);
 
 }  // namespace anel

@@ -16,9 +16,6 @@
 namespace anel {
 namespace {
 
-/// The temporary name of the old `.anel` after it has been replaced and before it is deleted.
-constexpr const char* replaced_ledger = ".anel.replaced";
-
 enum class CutText { dropped, kept };
 
 Result<bool> is_committed(const Folders& folders, const char* ledger) {
@@ -113,7 +110,7 @@ Result<void> move_in(FileSystem& files, const Folders& staged, const std::string
     // link() cannot overwrite a file, so link to a temporary name and then rename it. If an interrupted run already put
     // the file in place, rename() does nothing, so we must delete the temporary name ourselves.
     const int data = staged.data.get();
-    const auto hidden = ".output.update";
+    const auto* hidden = moving_output;
     files.unlink(data, hidden);
     const int error = files.link(file.get(), data, hidden) == 0 ? 0 : errno;
     file = {};

@@ -16,6 +16,10 @@ namespace anel {
 
 /// The subfolder of the backup in which an update is prepared.
 inline constexpr const char* staging_folder = ".anel.update";
+/// The temporary name of the old `.anel` after it has been replaced and before it is deleted.
+inline constexpr const char* replaced_ledger = ".anel.replaced";
+/// The temporary name of an output file on its way from the staging folder into the backup.
+inline constexpr const char* moving_output = ".output.update";
 
 /// Opens the backup so that Folders::anel refers to the staging folder. Creates any missing folders.
 [[nodiscard]] Result<Folders> open_staged_ledger(FileSystem& files, const std::filesystem::path& backup);

@@ -7,8 +7,10 @@
 
 #include "common/plural.hpp"
 #include "common/reading/source.hpp"
+#include "ring/ledger/markers.hpp"
 #include "ring/node/settings/ledger_settings.hpp"
 #include "ring/os/clock.hpp"
+#include "ring/os/file_lock.hpp"
 #include "ring/os/folder_lock.hpp"
 #include "ring/services/reading/folder_reader.hpp"
 #include "ring/tools/cli/commands.hpp"
@@ -37,6 +39,10 @@ Result<RetentionLimits> retention_limits_of(const PruneFlags& flags) {
     if (given.empty()) {
         FileSystem files;
         const auto ledger = ANEL_TRY(open_to_read(files, flags.folder));
+        if (ANEL_TRY(has_marker(ledger.folders, Marker::backup))) {
+            return failure(ErrorCode::bad_configuration, flags.folder + " is a backup, which has no limits of its own",
+                           "specify --retention-bytes or --retention-days");
+        }
         settings = ANEL_TRY(read_settings(files, ledger.folders));
     }
     if (settings.retention.any()) return settings.retention;
@@ -49,8 +55,14 @@ Result<PruneReport> prune_by_hand(const PruneFlags& flags, RetentionLimits limit
                                    sleep_for(10ms);
                                    return true;
                                }};
-    const auto locked = ANEL_TRY(open_folder_to_read(flags.folder));
-    ANEL_TRY(share_folder_lock(locked.data.get(), locked));
+    auto locked = ANEL_TRY(open_folder_to_read(flags.folder));
+    ANEL_TRY(open_inner_folders(locked));
+    // A restore or an upload copies a backup file by file, so no file may disappear meanwhile.
+    if (flags.dry_run || !ANEL_TRY(has_marker(locked, Marker::backup))) {
+        ANEL_TRY(share_folder_lock(locked.data.get(), locked));
+    } else if (lock_file(locked.data.get(), LockKind::exclusive) == Lock::busy) {
+        return unusable(flags.folder + " is being updated, restored or uploaded", "try again when that has finished");
+    }
     FileSystem files;
     // A rotated file cannot be deleted until a checkpoint covers it. Wait briefly for that checkpoint, in case the user
     // has just run `anel rotate`.
@@ -140,7 +152,7 @@ Command prune_command() {
     command.footer =
         "Safe while the ring runs. Deletes only whole rotated files that all named readers have read.\n"
         "Without a limit option, the ledger's own limits apply (see anel settings).\n"
-        "This is also the way to drop old files from a backup.\n"
+        "With a limit option, this is also the way to drop old files from a backup.\n"
         "Exit codes: 0 the folder is within the limits, 1 the folder still exceeds a limit (for example, because\n"
         "a reader is behind) or a file cannot be deleted, 2 usage error or no ledger.\n\n"
         "Example:\n"

@@ -2,12 +2,17 @@
 #include "ring/services/backup/restore.hpp"
 
 #include <fmt/format.h>
+#include <sys/stat.h>
+
+#include <algorithm>
 
 #include "common/plural.hpp"
+#include "ring/node/settings/ledger_settings.hpp"
 #include "ring/tools/cli/commands.hpp"
 #include "ring/tools/cli/files_of_root.hpp"
 #include "ring/tools/cli/progress_line.hpp"
 #include "ring/tools/cli/report_json.hpp"
+#include "ring/tools/cli/this_machine.hpp"
 #include "ring/tools/key/key.hpp"
 
 namespace anel::command {
@@ -16,17 +21,54 @@ namespace {
 struct RestoreFlags {
     std::string backup;
     std::string folder;
+    std::string retention_bytes;
     bool accept_loss = false;
     bool replica = false;
     bool json = false;
 };
 
+/// If the package's nodes use this folder, returns the mode that the package gives it, and adopts the nodes' umask. The
+/// backup's own mode may come from the tool that downloaded it.
+std::optional<mode_t> prepare_package_modes(const std::filesystem::path& folder) {
+    std::error_code ignored;
+    const auto without_slash = (absolute(folder, ignored) / "").lexically_normal().parent_path();
+    if (package_nodes_of(without_slash).empty()) return std::nullopt;
+    ::umask(S_IWGRP | S_IWOTH);
+    return S_IRWXU | S_IRGRP | S_IXGRP;
+}
+
+void print_reservations(const RestoreReport& report, const RestoreFlags& flags) {
+    if (report.files_left_out > 0) {
+        fmt::print("left out: {}, with the messages before sequence {}. Keep {}, which still has them\n",
+                   plural(report.files_left_out, "old file"), report.first_sequence.value, flags.backup);
+    }
+    if (std::ranges::any_of(report.findings, [](const AuditFinding& finding) {
+            return finding.kind == FindingKind::incomplete && finding.text.starts_with(".anel/");
+        })) {
+        fmt::print(
+            "not verified: keys and settings that differ from the backup's list are left out, and cursors that "
+            "it does not confirm are rewound\n");
+    }
+    if (report.has_unverified_readers) {
+        fmt::print(
+            "not verified: the cursors of named readers, because this backup has no checksums for them. Check "
+            "them with anel reader list {}\n",
+            flags.folder);
+    }
+}
+
 int run(const RestoreFlags& flags) {
+    Values given;
+    if (!flags.retention_bytes.empty()) given["retention_bytes"] = flags.retention_bytes;
+    const auto limits = with_values({}, {"flag", given});
+    if (!limits) return fail("restore", limits.error());
     ProgressLine progress{"restore"};
     auto report = restore({.backup = flags.backup,
                            .folder = flags.folder,
                            .accept_loss = flags.accept_loss,
                            .as_replica = flags.replica,
+                           .retention_bytes = limits->retention.bytes,
+                           .mode = prepare_package_modes(flags.folder),
                            .progress = progress.callback(),
                            .copied = [&] { static_cast<void>(give_files_of_root(flags.folder)); }});
     progress.clear();
@@ -35,19 +77,21 @@ int run(const RestoreFlags& flags) {
     if (flags.json) {
         print_json({{"last_round", report->last_round.value},
                     {"last_sequence", report->last_sequence.value},
+                    {"first_sequence", report->first_sequence.value},
                     {"findings", json_of(report->findings)},
                     {"key_names", clients_in(flags.folder)}});
         return exit_success;
     }
     for (const auto& finding : report->findings)
         fmt::print("{}: {}\n", flags.accept_loss ? "accepted" : "repaired", finding.text);
+    print_reservations(*report, flags);
     fmt::print("restored and verified: {} of output, up to sequence {}. Start {} on {}\n",
                plural(report->output_bytes - report->removed_bytes, "byte"), report->last_sequence.value,
                flags.replica ? "the node with ANEL_LEDGER" : "the ring", flags.folder);
     if (flags.replica) return exit_success;
     if (report->is_of_replica)
         fmt::print("This is a standalone ring. To rejoin a ring on several machines, use --replica instead.\n");
-    if (!report->has_contents && report->removed_files > 0) {
+    if (!report->has_contents && report->removed_files > 0 && report->files_left_out == 0) {
         fmt::print(
             "The {} missing. Backups from earlier releases do not record whether files were deleted on purpose.\n",
             report->removed_files == 1 ? "oldest file is" : fmt::format("{} oldest files are", report->removed_files));
@@ -65,6 +109,8 @@ Command restore_command() {
         true;
     command.add("folder", &flags->folder, "A new or empty folder", "FOLDER").required = true;
     command.add("--accept-loss", &flags->accept_loss, "Restore the rest if parts of the backup are missing or damaged");
+    command.add("--retention-bytes", &flags->retention_bytes,
+                "Leave out the oldest files, so that the output and its index fit in this size, such as 20G", "BYTES");
     command.add("--replica", &flags->replica, "Restore one machine of a ring whose NATS stream has survived")
         .excludes = {"--accept-loss"};
     command.add("--json", &flags->json, "Print the report as JSON");
