@@ -14,7 +14,7 @@ FROM debian:${ANEL_DEBIAN:-trixie}-slim AS base
 FROM base AS runtime-base
 # These are patterns, because each release of Debian has other versions of the libraries.
 RUN apt-get update \
-    && apt-get install -y --no-install-recommends libzmq5 '^libfmt[0-9]+$' '^libspdlog1[.][0-9]+$' \
+    && apt-get install -y --no-install-recommends libzmq5 '^libfmt[0-9]+$' \
         '^libprometheus-cpp-core1[.][0-9]+$' '^libnats3[.][0-9]+' libzstd1 libxxhash0 '^libtomlplusplus3(t64)?$' \
         '^libssl3(t64)?$' zlib1g \
     && rm -rf /var/lib/apt/lists/*
@@ -43,7 +43,7 @@ COPY LICENSE build/release/bin/anel* /opt/anel/
 FROM base AS build
 RUN apt-get update \
     && apt-get install -y --no-install-recommends g++ cmake ninja-build pkg-config libzmq3-dev cppzmq-dev \
-        libmsgpack-cxx-dev libboost-dev libfmt-dev libspdlog-dev libexpected-dev \
+        libmsgpack-cxx-dev libboost-dev libfmt-dev libexpected-dev \
         nlohmann-json3-dev libxxhash-dev prometheus-cpp-dev libnats-dev libssl-dev libzstd-dev \
         zlib1g-dev libtomlplusplus-dev \
     && rm -rf /var/lib/apt/lists/*

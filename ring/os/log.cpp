@@ -1,12 +1,15 @@
 #include "ring/os/log.hpp"
 
 #include <fmt/format.h>
-#include <spdlog/pattern_formatter.h>
-#include <spdlog/sinks/base_sink.h>
-#include <spdlog/spdlog.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
+#include <atomic>
+#include <chrono>
+#include <cstdio>
+#include <ctime>
+#include <mutex>
 
 #include "common/plural.hpp"
 #include "ring/os/log_writer.hpp"
@@ -15,79 +18,90 @@
 namespace anel {
 namespace {
 
-std::string_view priority_prefix(spdlog::level::level_enum level) {
-    if (level >= spdlog::level::err) return "<3>";
-    if (level == spdlog::level::warn) return "<4>";
-    return level == spdlog::level::info ? "<6>" : "<7>";
-}
-
-class PriorityFlag final : public spdlog::custom_flag_formatter {
-public:
-    void format(const spdlog::details::log_msg& message, const std::tm&, spdlog::memory_buf_t& line) override {
-        line.append(priority_prefix(message.level));
-    }
-    [[nodiscard]] std::unique_ptr<custom_flag_formatter> clone() const override {
-        return std::make_unique<PriorityFlag>();
-    }
+struct LevelNames {
+    std::string_view setting;
+    char letter;
+    std::string_view priority;  ///< for journald
 };
 
-class StderrSink final : public spdlog::sinks::base_sink<std::mutex> {
+/// In the order of LogLevel.
+constexpr std::array<LevelNames, 4> level_names{
+    {{"debug", 'D', "<7>"}, {"info", 'I', "<6>"}, {"warn", 'W', "<4>"}, {"error", 'E', "<3>"}}};
+
+const LevelNames& names_of(LogLevel level) { return level_names.at(static_cast<std::size_t>(level)); }
+
+/// For example, "2026-03-01T09:30:00.125Z".
+std::string log_time() {
+    const auto now = std::chrono::system_clock::now().time_since_epoch();
+    const auto seconds = std::chrono::floor<std::chrono::seconds>(now);
+    const std::time_t whole = seconds.count();
+    std::tm utc{};
+    ::gmtime_r(&whole, &utc);
+    return fmt::format("{}-{:02}-{:02}T{:02}:{:02}:{:02}.{:03}Z", utc.tm_year + 1900, utc.tm_mon + 1, utc.tm_mday,
+                       utc.tm_hour, utc.tm_min, utc.tm_sec, (now - seconds) / std::chrono::milliseconds{1});
+}
+
+std::atomic<std::size_t> lowest_log_level{static_cast<std::size_t>(LogLevel::info)};
+std::atomic<bool> is_log_started{false};
+
+class StderrLog {
 public:
-    LogWriter& writer = *new LogWriter{STDERR_FILENO, [this](std::uint64_t lines) { report_dropped(lines); }};
+    /// Never destroyed, because its thread may still run while the program exits.
+    static StderrLog& get() {
+        static auto& log = *new StderrLog;
+        return log;
+    }
+
+    void write(LogLevel level, std::string_view text) {
+        const std::lock_guard lock{mutex_};
+        const auto& names = names_of(level);
+        const auto start = to_journal_ ? std::string{names.priority} : fmt::format("{} {} ", log_time(), names.letter);
+        writer_.write(fmt::format("{}{}{}\n", start, name_, text));
+    }
+    void set_name(std::string name) {
+        const std::lock_guard lock{mutex_};
+        name_ = std::move(name);
+    }
+    void finish(const std::string& last_line) { writer_.finish(last_line); }
 
 private:
-    void sink_it_(const spdlog::details::log_msg& message) override {
-        spdlog::memory_buf_t line;
-        formatter_->format(message, line);
-        writer.write({line.data(), line.size()});
-    }
-    void flush_() override {}
     void report_dropped(std::uint64_t lines) {
-        const auto text =
-            fmt::format("dropped {}, because standard error was not being read", plural(lines, "log line"));
-        log({{}, spdlog::level::warn, text});
+        write(LogLevel::warning,
+              fmt::format("dropped {}, because standard error was not being read", plural(lines, "log line")));
     }
+
+    bool to_journal_ = logs_to_journal();
+    std::mutex mutex_;  ///< guards the name, and keeps the lines in the order of their times
+    std::string name_;
+    LogWriter& writer_ = *new LogWriter{STDERR_FILENO, [this](std::uint64_t lines) { report_dropped(lines); }};
 };
-
-/// Never destroyed, because its thread may still run while the program exits.
-const std::shared_ptr<StderrSink>& stderr_sink() {
-    static const auto& sink = *new std::shared_ptr<StderrSink>{std::make_shared<StderrSink>()};
-    return sink;
-}
-
-/// @param name  the prefix of each message
-void set_log_pattern(const std::string& name) {
-    const std::string start = logs_to_journal() ? "%*" : "%Y-%m-%dT%H:%M:%S.%eZ %L ";
-    auto formatter = std::make_unique<spdlog::pattern_formatter>(spdlog::pattern_time_type::utc);
-    formatter->add_flag<PriorityFlag>('*');
-    formatter->set_pattern(start + name + "%v");
-    spdlog::set_formatter(std::move(formatter));
-}
 
 }  // namespace
 
 void write_log(LogLevel level, fmt::string_view format, fmt::format_args arguments) {
-    constexpr std::array levels{spdlog::level::debug, spdlog::level::info, spdlog::level::warn, spdlog::level::err};
-    const auto wanted = levels.at(static_cast<std::size_t>(level));
-    auto* log = spdlog::default_logger_raw();
-    if (log->should_log(wanted)) log->log(wanted, spdlog::string_view_t{fmt::vformat(format, arguments)});
+    if (static_cast<std::size_t>(level) < lowest_log_level) return;
+    const auto text = fmt::vformat(format, arguments);
+    if (is_log_started) StderrLog::get().write(level, text);
+    else std::fputs((text + '\n').c_str(), stderr);
 }
 
 void start_log(const std::string& level) {
-    auto log = std::make_shared<spdlog::logger>("aneld", stderr_sink());
-    log->set_level(spdlog::level::from_str(level));
-    spdlog::set_default_logger(std::move(log));
-    set_log_pattern("");
+    const auto* found = std::ranges::find(level_names, level, &LevelNames::setting);
+    lowest_log_level = static_cast<std::size_t>(found - level_names.begin());
+    StderrLog::get();
+    is_log_started = true;
 }
+
+void silence_log() { lowest_log_level = level_names.size(); }
 
 void name_in_log(std::optional<NodeId> id) {
-    set_log_pattern(fmt::format("node {}: ", id ? std::to_string(id->value) : "?"));
+    StderrLog::get().set_name(fmt::format("node {}: ", id ? std::to_string(id->value) : "?"));
 }
 
-void finish_log(const std::string& last_line) { stderr_sink()->writer.finish(last_line); }
+void finish_log(const std::string& last_line) { StderrLog::get().finish(last_line); }
 
 int report_exit(const ExitStatus& status) {
-    const auto prefix = priority_prefix(status.exit_code == 0 ? spdlog::level::info : spdlog::level::err);
+    const auto prefix = names_of(status.exit_code == 0 ? LogLevel::info : LogLevel::error).priority;
     finish_log(status.text.empty() ? "" : fmt::format("{}aneld: {}\n", logs_to_journal() ? prefix : "", status.text));
     return status.exit_code;
 }

@@ -1,7 +1,5 @@
 // Logging for nodes and gateways. Each line starts with the time and level. Under journald, which adds its own
 // timestamps, it starts with the priority instead (sd-daemon(3)).
-//
-// Only log.cpp includes spdlog, because its templates add eight seconds of compile time per file.
 #pragma once
 
 #include <fmt/core.h>
@@ -37,9 +35,12 @@ void log_error(fmt::format_string<Args...> format, Args&&... args) {
     write_log(LogLevel::error, format, fmt::make_format_args(args...));
 }
 
-/// Sends the log to standard error.
+/// Starts the thread that writes the log. Until then, messages go directly to standard error, without a time or level.
 /// @param level  the minimum level to log: "debug", "info", "warn" or "error"
 void start_log(const std::string& level);
+
+/// Discards all messages from now on.
+void silence_log();
 
 /// Adds the node's id to every log line. Safe to call while other threads are logging.
 void name_in_log(std::optional<NodeId> id);

@@ -2,7 +2,6 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <malloc.h>
-#include <spdlog/spdlog.h>
 
 #include <CLI/CLI.hpp>
 #include <atomic>
@@ -10,6 +9,7 @@
 #include <sstream>
 #include <thread>
 
+#include "ring/os/log.hpp"
 #include "tests/simulation/simulation.hpp"
 #include "tests/simulation/stories.hpp"
 #include "tests/simulation/workers.hpp"
@@ -236,7 +236,7 @@ int main(int argc, char** argv) {
                    "as --trace, with the calls on files of this node: 2; or of 'reader 0', backup, all");
     app.add_flag("--twice", options.twice, "each seed twice, with the same history");
     CLI11_PARSE(app, argc, argv);
-    spdlog::set_level(spdlog::level::off);
+    anel::silence_log();
     try {
         if (options.kinds) return print_kinds();
         static_cast<void>(options.range());

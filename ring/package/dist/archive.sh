@@ -10,7 +10,7 @@ packaged=(libc6-dev libssl-dev libsodium-dev libzstd-dev zlib1g-dev libxxhash-de
     libboost-dev libmsgpack-cxx-dev libexpected-dev nlohmann-json3-dev)
 # The other libraries are built from Debian 13's source packages, in this order. Debian's static libzmq needs Kerberos,
 # which has no static build.
-compiled=(zeromq3 cppzmq fmtlib spdlog prometheus-cpp tomlplusplus nats.c)
+compiled=(zeromq3 cppzmq fmtlib prometheus-cpp tomlplusplus nats.c)
 
 options_of() {
     case "$1" in
@@ -21,7 +21,6 @@ options_of() {
         echo -DZMQ_HAVE_{{SOCK,O,EVENTFD}_CLOEXEC,SO_KEEPALIVE,TCP_KEEP{CNT,IDLE,INTVL},GETRANDOM}=1 ;;
     cppzmq) echo -DCPPZMQ_BUILD_TESTS=OFF ;;
     fmtlib) echo -DFMT_DOC=OFF -DFMT_TEST=OFF ;;
-    spdlog) echo -DSPDLOG_BUILD_EXAMPLE=OFF -DSPDLOG_FMT_EXTERNAL=ON ;;
     prometheus-cpp) echo -DENABLE_{PULL,PUSH,TESTING}=OFF -DUSE_THIRDPARTY_LIBRARIES=OFF ;;
     nats.c) echo -DNATS_BUILD_{EXAMPLES,STREAMING,LIB_SHARED}=OFF -DBUILD_TESTING=OFF -DNATS_BUILD_USE_SODIUM=ON ;;
     esac

@@ -1,8 +1,6 @@
 // The keys of a ring on several machines: real folders and key syncs, and an engine in memory that can go back in time.
 #include "ring/services/replicated/key_sync.hpp"
 
-#include <spdlog/spdlog.h>
-
 #include <algorithm>
 #include <atomic>
 #include <boost/test/unit_test.hpp>
@@ -40,8 +38,6 @@ public:
     KeyMachine(KeyServers& servers, std::uint64_t id) : servers_{servers}, id_{id} {
         folders = open_data_folder(folder_.path(), std::nullopt).value();
         BOOST_REQUIRE(make_inner_folders(files, folders));
-        // Before any thread, as in a node. The thread sanitizer cannot see the guard in Debian's library that makes it.
-        spdlog::default_logger();
     }
     ~KeyMachine() override { stop(); }
 

@@ -1,9 +1,9 @@
 // What the log says of clients is worth a line, and a flood of it is one line every few seconds.
-#include <spdlog/sinks/ostream_sink.h>
-#include <spdlog/spdlog.h>
+#include <sys/mman.h>
+#include <unistd.h>
 
 #include <boost/test/unit_test.hpp>
-#include <sstream>
+#include <string>
 
 #include "ring/node/observer.hpp"
 
@@ -44,11 +44,9 @@ BOOST_AUTO_TEST_CASE(an_observer_counts_requests_that_could_never_be_taken_and_n
 }
 
 BOOST_AUTO_TEST_CASE(an_observer_says_once_why_each_epoch_ends) {
-    std::ostringstream log;
-    const auto usual = spdlog::default_logger();
-    spdlog::set_default_logger(
-        std::make_shared<spdlog::logger>("test", std::make_shared<spdlog::sinks::ostream_sink_st>(log)));
-    spdlog::default_logger()->set_pattern("%v");
+    const int usual = ::dup(STDERR_FILENO);
+    const int captured = ::memfd_create("log", 0);
+    BOOST_REQUIRE(::dup2(captured, STDERR_FILENO) >= 0);
     Observer observer{NodeId{0}};
     const auto now_in = [&](Phase phase, std::optional<Epoch> epoch) {
         NodeStatus status;
@@ -62,8 +60,12 @@ BOOST_AUTO_TEST_CASE(an_observer_says_once_why_each_epoch_ends) {
     now_in(Phase::calling, std::nullopt);
     now_in(Phase::entering, Epoch{2});
     now_in(Phase::seeking, std::nullopt);
-    spdlog::set_default_logger(usual);
-    BOOST_TEST(log.str() ==
+    std::string log(static_cast<std::size_t>(::lseek(captured, 0, SEEK_END)), ' ');
+    BOOST_TEST(::pread(captured, log.data(), log.size(), 0) == std::ssize(log));
+    ::dup2(usual, STDERR_FILENO);
+    ::close(usual);
+    ::close(captured);
+    BOOST_TEST(log ==
                "epoch 1: nodes 0, coordinator 0; why: node 0 started\n"
                "epoch 1 ends: the token is overdue at node 0\n"
                "epoch 2: nodes 0, coordinator 0; why: the token is overdue at node 0\n"

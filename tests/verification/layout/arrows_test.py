@@ -48,9 +48,9 @@ ARROWS = {
     "ring/tools": ["client", "ring"],
 }
 # Headers and symbols of sockets, files, clocks, threads, loggers, the environment and chance.
-IMPURE_HEADERS = ["zmq*", "spdlog/*", "fstream", "iostream", "filesystem", "thread", "mutex", "atomic", "future",
+IMPURE_HEADERS = ["zmq*", "fstream", "iostream", "filesystem", "thread", "mutex", "atomic", "future",
                   "unistd.h", "fcntl.h", "sys/*", "common/random_number.hpp"]
-IMPURE_SYMBOLS = ["zmq_*", "spdlog::*", "pthread_*", "std::thread::*", "*::now()", "std::random_device::*", "getenv", "rand",
+IMPURE_SYMBOLS = ["zmq_*", "pthread_*", "std::thread::*", "*::now()", "std::random_device::*", "getenv", "rand",
                   "random", "getrandom", "time", "clock_gettime", "gettimeofday", "nanosleep"]
 FILE_SYMBOLS = ["fopen*", "open", "open64", "openat*", "read", "write", "socket"]
 
@@ -84,7 +84,7 @@ def wrong_arrows(root):
         if room == "ring/core":
             refused += matching(headers, IMPURE_HEADERS)
         if room == "common":
-            refused += matching(headers, ["zmq*", "spdlog/*", "thread", "mutex", "common/random_number.hpp"])
+            refused += matching(headers, ["zmq*", "thread", "mutex", "common/random_number.hpp"])
         wrong += [f"{file} includes {header}" for header in refused]
     return wrong
 
