@@ -45,11 +45,32 @@ down() {
     rm -f "$stage/up"
 }
 
+# A container that crashes is restarted, and the ring fails over. So each exit is recorded, and judged at the end.
+watch_exits() {
+    local field format=
+    for field in com.docker.compose.service exitCode com.docker.compose.oneoff; do format+="{{index .Actor.Attributes \"$field\"}} "; done
+    docker events -f event=die -f "label=com.docker.compose.project=$project" --format "$format" >"$stage/exits" 8>&- 9>&- &
+    exit_watcher=$!
+}
+# No container may die of a signal other than SIGINT, SIGKILL or SIGTERM. A node or a gateway may exit only with 0, or with a
+# code that the test has put in $may_exit.
+may_exit=
+check_exits() {
+    [ -n "${exit_watcher:-}" ] || return 0
+    kill "$exit_watcher" 2>/dev/null || true
+    awk -v allowed=" 0 130 137 143 $may_exit " '
+        !index(allowed, " " $2 " ") && ($2 > 128 || $1 ~ /^(cluster_sync|node|gateway)/ && $3 != "True") {
+            print "compose test: FAILED: " $1 " exited with " $2 ", which the test did not ask for"; failed = 1
+        }
+        END { exit failed }' "$stage/exits"
+}
+
 # On every way out, also that of a timeout's SIGTERM.
 clean_up() {
     local result=$?
     trap - EXIT
     trap '' INT TERM
+    check_exits || result=1
     if [ -f "$stage/up" ]; then
         if [ "$result" -ne 0 ]; then
             tail -n 24 "$ANEL_SHARED_DATA/output.txt" 2>/dev/null | cut -c1-120 || true
@@ -146,6 +167,7 @@ build_image() {
     local version compose_limit=1800 # compilers take their time on a busy machine
     stage_clone "$1"
     engine_start
+    watch_exits
     if [ -n "${ANEL_IMAGE_FILE:-}" ]; then
         rm -rf "$stage/build"
         load_image

@@ -23,6 +23,7 @@ if [ "$1" != --from-sources ]; then
 fi
 stage_clone "$programs"
 engine_start
+watch_exits
 
 is_attached() { kill -0 "$attached" || { tail -n 40 "$log"; fail "docker compose up has ended"; }; }
 has_containers() { is_attached && [ -n "$(containers)" ]; }
@@ -119,6 +120,7 @@ chown -R 0:0 shared_data
 docker compose run --rm -T setup >"$log" 2>&1 || { cat "$log"; fail "setup"; }
 [ -z "$(find shared_data ! -uid 1000)" ] || fail "the nodes cannot continue a ledger that root has made with ./dev up"
 
+may_exit=12
 rm -r shared_data/.anel
 ! docker compose up >"$log" 2>&1 </dev/null || fail "up succeeds without the ledger"
 tail -n 20 "$log" | grep -q "there is no ledger beside it" || { cat "$log"; fail "the reason is not among the last lines"; }

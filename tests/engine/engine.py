@@ -36,8 +36,15 @@ def find_server():
     return found.stdout.strip()
 
 
+class Server(Node):
+    """A NATS server. It is not our program, so the tests do not judge how it ends."""
+
+    def spawn(self, command, **options):
+        return subprocess.Popen(command, **options)
+
+
 class Engine:
-    """The servers, as `Node`s that can be killed, paused and started again. hosts: their addresses; none: on loopback."""
+    """The servers, which can be killed, paused and started again. hosts: their addresses; none: on loopback."""
 
     def __init__(self, folder, count=3, sync="always", hosts=None):
         program = find_server()
@@ -50,7 +57,7 @@ class Engine:
             own = os.path.join(folder, f"server_{number}")
             os.makedirs(own, exist_ok=True)
             self.configure(number, sync)
-            server = Node(number, program, dict(os.environ), own + ".log")
+            server = Server(number, program, dict(os.environ), own + ".log")
             server.command += ["-c", own + ".conf"]
             self.servers.append(server)
 

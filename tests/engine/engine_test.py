@@ -212,8 +212,7 @@ class EngineTest(unittest.TestCase):
             ring.wait_healthy([1])
             epoch = ring.status(1)["epoch"]
             old.resume()
-            wait_until(lambda: not old.running, "the old node has ended")
-            self.assertEqual(old.exit_code, 12)
+            self.assertEqual(old.process.wait(TIMEOUT), 12)
             self.assertRegex(ring.log_tail(0), "another ledger.*If the servers lose the log")
             self.assertEqual(ring.status(1)["epoch"], epoch)
 
@@ -228,9 +227,7 @@ class EngineTest(unittest.TestCase):
             node.pause()
             subprocess.run(["cp", "-rT", snapshot, ring.data], check=True)
             node.resume()
-            with Load(ring):
-                wait_until(lambda: not node.running, "the node has ended")
-            self.assertEqual(node.exit_code, 12)
+            self.assertEqual(node.process.wait(TIMEOUT), 12)
             self.assertIn("was rolled back to an earlier state", ring.log_tail(0))
             node.start()
             ring.wait_healthy()

@@ -126,6 +126,7 @@ class UpgradeTest(unittest.TestCase):
         finish(self, ring, load)
 
     def check_all_end(self, ring):
+        ring.may_exit(12)
         wait_until(lambda: not any(node.running for node in ring.nodes), "all nodes end")
         for node in ring.nodes:
             self.assertRegex(ring.log_tail(node.id, 1), r"upgrade from nats-server 2\.10.*anel migrate")

@@ -5,7 +5,6 @@ import contextlib
 import os
 import resource
 import select
-import subprocess
 import time
 import unittest
 
@@ -217,10 +216,8 @@ class Bounds(unittest.TestCase):
     def with_files(self, ring, most):
         """Starts node 0 with this limit of open files."""
         node = ring.nodes[0]
-        with open(node.log, "ab") as log:
-            node.process = subprocess.Popen(
-                [ANELD], env=node.environment, stdin=subprocess.DEVNULL, stdout=log, stderr=log,
-                preexec_fn=lambda: resource.setrlimit(resource.RLIMIT_NOFILE, (64, most)))
+        node.command = ["prlimit", f"--nofile=64:{most}", ANELD]
+        node.start()
 
     def test_strangers_at_the_ports_for_nodes_cannot_use_up_the_open_files(self):
         link, = free_ports(1)

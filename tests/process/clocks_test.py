@@ -58,6 +58,6 @@ class Clocks(ReadingTest):
 
 if __name__ == "__main__":
     if not LIBRARIES:
-        print("skipped: it needs libfaketime: ./dev install full")
+        print("skipped: it needs libfaketime: ./dev install libfaketime")
         sys.exit(77)
     main()

@@ -183,6 +183,7 @@ class Exec(ReadingTest):
         watch = self.start("watch", *forward)
         line = next(line for line in watch.stderr if b"--skip" in line).decode()
         watch.terminate()
+        self.assertEqual(watch.wait(TIMEOUT), 1)
         self.assertIn("sequence 6 not delivered", line)
         self.assertEqual((watch.stdout.read(), self.committed(ring)), (lines(numbered(1, 5)), 5))
         self.assert_fails(run("read", *forward, "--skip", "6"), 2, "allowed: keys")

@@ -92,6 +92,7 @@ class ThinVolume(contextlib.ExitStack):
 
 XFS = ("mkfs.xfs", "-q")
 EXT4 = ("mkfs.ext4", "-q", "-b", "4096", "-E", "nodiscard")
+VOLUME_LOST = (10, 11, 12)  # the exit code depends on which file a node touches first
 
 
 class LostVolume(unittest.TestCase):
@@ -141,6 +142,7 @@ class LostVolume(unittest.TestCase):
             with self.subTest(make[0], has_text=has_text), self.ring_on(make) as (volume, ring):
                 if has_text:
                     run("sync", os.path.join(ring.data, "output.txt"))
+                ring.may_exit(*VOLUME_LOST)
                 volume.drop_out()
                 ring.nodes[0].kill()
                 volume.mount_again()
@@ -150,6 +152,7 @@ class LostVolume(unittest.TestCase):
         with self.ring_on(XFS, nodes=2) as (volume, ring):
             sleeper = ring.nodes[1]
             sleeper.pause()
+            ring.may_exit(*VOLUME_LOST)
             volume.drop_out()
             ring.nodes[0].kill()
             volume.mount_again()
@@ -174,6 +177,7 @@ class LostVolume(unittest.TestCase):
         for make in (XFS, EXT4):
             with self.subTest(make[0]), self.ring_on(make) as (volume, ring):
                 volume.sync()
+                ring.may_exit(10)
                 with volume.full_pool():
                     with subprocess.Popen([os.path.join(BINARIES, "anel"), "send", "--nodes", ring.addresses(),
                                            "--timeout", str(TIMEOUT), "x" * 100_000], stderr=subprocess.DEVNULL,

@@ -69,8 +69,8 @@ class Namespaces(unittest.TestCase):
             mounted = ("mount -t tmpfs none /run && mkdir -p ${2%/*} && touch $2 && mount --bind $1 $2 && shift 2 && "
                        'exec "$@"')
             with_secret = ["unshare", "--mount", "sh", "-c", mounted, "sh", public, "/run/secrets/anel_clients/alice.key"]
-            ring.nodes[0].process = subprocess.Popen([*with_secret, ANELD], env=ring.nodes[0].environment,
-                                                     stderr=subprocess.DEVNULL, stdout=subprocess.DEVNULL)
+            ring.nodes[0].command = [*with_secret, ANELD]
+            ring.nodes[0].start()
             ring.wait_needs_keys(1)
             alice = ("--nodes", f"127.0.0.1:{ring.nodes[0].port}", "--key", ring.key("alice"), "hello")
             ring.wait_told('"durable":1', *alice)

@@ -95,6 +95,7 @@ class Outside(unittest.TestCase):
             ring.wait_healthy()
             self.push(ring, 20)
             self.assertIn("stop all nodes first", self.repair(ring, code=2))
+            ring.may_exit(11, 12)
             deed(path_in(ring, part if isinstance(part, str) else part(ring)))
             with Dealer(ring, 0, "other", 1) as client:  # nobody will ack this
                 client.send("hello", "other", 1, 0)
@@ -146,6 +147,7 @@ class Outside(unittest.TestCase):
         with Ring(BINARIES, nodes=3, settings={"ANEL_SEGMENT_BYTES": "256KiB"}) as ring:  # 39 rounds
             ring.wait_healthy()
             self.push(ring, 20)
+            ring.may_exit(12)
             edit_start(path_in(ring, "output.txt"))
             with Dealer(ring, 0, "other", 1) as client:
                 client.hello()
@@ -208,6 +210,7 @@ class Outside(unittest.TestCase):
             self.push(ring, 20)
             place = path_in(ring, part(ring))
             kept = copy_of(place)
+            ring.may_exit(12)
             os.truncate(place, 0)
             provoke(ring)
             wait_until(lambda: any(node.exit_code == 12 for node in ring.nodes), "who comes upon it ends")
@@ -259,6 +262,7 @@ class Outside(unittest.TestCase):
             self.assertTrue(segment > 1 or views == 1)
             place, kept = path_in(ring, ".anel", "checkpoint"), path_in(ring, "..", "kept")
             shutil.copytree(place, kept)
+            ring.may_exit(11, 12)
             deed(place)
             with Dealer(ring, 0, "keeper", 7) as client:
                 self.assertEqual(client.hello(20)[:3], ["welcome", "keeper", 20])

@@ -5,7 +5,7 @@ import shutil
 import subprocess
 import unittest
 
-from tests.support.process import BINARIES, Ring, main, push_text, wait_until
+from tests.support.process import BINARIES, TIMEOUT, Ring, main, push_text, wait_until
 
 
 def copy_in_place(source, target):
@@ -20,8 +20,7 @@ def copy_in_place(source, target):
 class PutBack(unittest.TestCase):
     def check_ends_and_starts_again(self, ring, sleeper, why, messages):
         sleeper.resume()
-        wait_until(lambda: not sleeper.running, "the node that slept has ended")
-        self.assertEqual(sleeper.exit_code, 12)
+        self.assertEqual(sleeper.process.wait(TIMEOUT), 12)
         self.assertIn(why, ring.log_tail(0))
         sleeper.start()
         ring.wait_healthy()

@@ -234,7 +234,7 @@ class Scripts(ReadingTest):
         self.ring.write([b"ready"])
         for watch in [self.start("watch", where, "--raw", "-n", 1) for where in self.ring.places()]:
             self.assertEqual(watch.stdout.readline(), b"ready\n")
-            watch.stdout.close()
+            watch.may_exit(-signal.SIGPIPE).stdout.close()
             self.assertEqual((watch.wait(TIMEOUT), watch.stderr.read()), (-signal.SIGPIPE, b""))
 
     def test_output_that_cannot_be_written_is_no_success_and_does_not_move_the_cursor(self):

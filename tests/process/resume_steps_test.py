@@ -27,7 +27,7 @@ class Steps(Sending):
                     self.log.rename(self.logs / f"app.log.{20260000 + self.written}")
                 self.write(2)
                 before = self.state()["runs"]
-                sender = self.start_traced("-e", f"inject=/^{call}:signal=KILL:when={number}")
+                sender = self.start_traced("-e", f"inject=/^{call}:signal=KILL:when={number}").may_exit(-signal.SIGKILL)
 
                 def has_all():
                     state = self.state()

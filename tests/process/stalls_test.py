@@ -12,6 +12,7 @@ from tests.support.gateway import Gateway
 from tests.support.process import BINARIES, IMPATIENT, TIMEOUT, Dealer, Ring, is_stopped, main, open_bytes, push_text, wait_until
 from tests.support.reading import KnownRing, ReadingTest, run
 from tests.support.slow_disk import FOREVER, SlowDisk
+from tests.support.watched import Watched
 
 
 def log_of(node):
@@ -120,7 +121,7 @@ class BlockedLog(unittest.TestCase):
             self.full_pipe(pipe)
             blocked = ["sh", "-c", f'exec "$@" 2>{pipe}', "sh"]
             gateway = Gateway(ring, before=blocked)
-            gateway.process = subprocess.Popen(gateway.command)
+            gateway.process = Watched(gateway.command)
             self.addCleanup(gateway.kill)
 
             def is_ready():

@@ -180,6 +180,7 @@ class Scripts(unittest.TestCase):
                     self.assertEqual(json.load(answer)["node"], node)
             up.send_signal(signal.SIGINT)
             self.assertEqual(up.wait(30), 0)
+            self.assertIn("node 0: exit code 0, node 1: exit code 0", up.stderr.read())
             up.stderr.close()
 
     def test_a_ring_without_room_for_its_ports_is_refused_in_one_line(self):

@@ -10,6 +10,7 @@ import subprocess
 
 from tests.support.process import TIMEOUT, free_ports, wait_until
 from tests.support.readers import ANEL
+from tests.support.watched import Watched, check_exits, reap
 
 
 def make_certificate(folder, name):
@@ -69,13 +70,15 @@ class Gateway:
 
     def start(self):
         with self.log.open("wb") as log:
-            self.process = subprocess.Popen(self.command, stdin=self.input, stdout=log, stderr=log)
+            self.process = Watched(self.command, f"the gateway with the log {self.log}", stdin=self.input,
+                                   stdout=log, stderr=log)
         wait_until(lambda: "listening on" in self.log.read_text() or self.process.poll() is not None, "the gateway starts")
-        assert self.process.poll() is None, self.log.read_text()
+        assert self.process.poll() is None, f"exit code {self.process.wait()}: {self.log.read_text()}"
 
     def kill(self):
         self.process.kill()
-        self.process.wait()
+        reap(self.process)
+        check_exits([self.process])
 
     def connect(self, data=b""):
         connection = socket.create_connection(("127.0.0.1", self.port), TIMEOUT)

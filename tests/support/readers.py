@@ -1,10 +1,10 @@
 """Rings whose output is read by others, and those who read it."""
 
 import os
-import signal
 import subprocess
 
 from tests.support.process import BINARIES, Ring, free_ports, wait_until
+from tests.support.watched import Watched
 
 ANEL = os.path.join(BINARIES, "anel")
 
@@ -30,7 +30,7 @@ class Program:
     def __init__(self, ring, name, *command):
         self.path = os.path.join(ring.folder, name)
         with open(self.path, "wb") as out, open(self.path + ".err", "wb") as err:
-            self.process = subprocess.Popen(command, stdout=out, stderr=err, stdin=subprocess.DEVNULL)
+            self.process = Watched(command, stdout=out, stderr=err, stdin=subprocess.DEVNULL)
 
     @property
     def bytes(self):
@@ -46,10 +46,7 @@ class Program:
         return self
 
     def __exit__(self, *_):
-        if self.process.poll() is None:
-            self.process.send_signal(signal.SIGCONT)
-            self.process.kill()
-        self.process.wait()
+        self.process.__exit__(None, None, None)
 
     def check(self, test, output):
         wait_until(lambda: len(self.bytes) >= len(output), f"{self.path} has {len(output)} bytes")

@@ -16,6 +16,7 @@ import unittest
 from tests.support.load import numbers_in
 from tests.support.process import TIMEOUT, Dealer, wait_until
 from tests.support.readers import ANEL, RingWithFeeds
+from tests.support.watched import Watched
 
 FORMATS = ("classic", "jsonl")
 csv.field_size_limit(2**30)
@@ -140,11 +141,10 @@ class ReadingTest(unittest.TestCase):
         return out
 
     def start(self, *words, **options):
-        """Starts `anel`, which ends with the test."""
+        """Starts `anel`, which ends with the test. Unless it forwards, it may finish before that."""
         pipes = {"stdout": subprocess.PIPE, "stderr": subprocess.PIPE}
-        process = self.enterContext(subprocess.Popen([ANEL, *map(str, words)], **pipes | options))
-        self.addCleanup(process.kill)
-        return process
+        process = self.enterContext(Watched([ANEL, *map(str, words)], **pipes | options))
+        return process if "--exec" in words else process.may_exit(0)
 
     def everywhere(self, ring, *options, command="read"):
         """What the command gives, which must be the same from the folder and from the feed."""

@@ -8,6 +8,7 @@ import unittest
 
 from anel.producer_state import parse_state
 from tests.support.process import BINARIES, TIMEOUT, Dealer, Ring, wait_until
+from tests.support.watched import Watched
 
 
 def numbered(first, last, word="line"):
@@ -42,11 +43,9 @@ class Sending(unittest.TestCase):
             command += ["--grace-period", str(TIMEOUT)]  # one slow sync outlasts the default
         environment = {name: value for name, value in os.environ.items() if not name.startswith(("ANEL_", "XDG_"))}
         with self.errors.open("ab") as errors:
-            sender = subprocess.Popen(command, env=environment | {"HOME": str(self.home)}, cwd=self.logs, bufsize=0,
-                                      stdout=subprocess.PIPE, stderr=errors, stdin=subprocess.PIPE, **options)
-        self.enterContext(sender)
-        self.addCleanup(sender.kill)
-        return sender
+            sender = Watched(command, env=environment | {"HOME": str(self.home)}, cwd=self.logs, bufsize=0,
+                             stdout=subprocess.PIPE, stderr=errors, stdin=subprocess.PIPE, **options)
+        return self.enterContext(sender)
 
     def send(self, *arguments, code=0, given=b"", **options):
         """Runs a sender to its end. @return what it has said on standard error"""

@@ -4,6 +4,8 @@
         ring.wait_healthy()
         ...
         ring.output().messages            # output.txt by a parser of its own
+
+A node that ends in a way that the test did not ask for fails the test when the block ends (watched.py).
 """
 
 import glob
@@ -25,6 +27,7 @@ import zmq.auth
 
 from tests.support.harness import TIMEOUT, TimedOut, wait_until
 from tests.support.ports import free_ports
+from tests.support.watched import Watched, check_exits, reap
 
 SEPARATOR = b"#" * 56
 # A ring of a test bears any silence, so that a node which gets no processor causes no view change. A test that wants the
@@ -108,6 +111,7 @@ class Node:
         self.environment = environment
         self.log = log
         self.process = None
+        self.processes = []  # one for each start
 
     @property
     def port(self):
@@ -136,8 +140,17 @@ class Node:
         if "ANEL_FAIL_POINTS" in self.environment:  # what people run has no such points
             command = [os.path.join(os.path.dirname(command[0]), "failing_aneld"), *command[1:]]
         with open(self.log, "ab") as log:
-            self.process = subprocess.Popen(command, env=self.environment, stdin=subprocess.DEVNULL,
-                                            stdout=log, stderr=log)
+            self.process = self.spawn(command, env=self.environment, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+        self.processes.append(self.process)
+        if "=exit" in self.environment.get("ANEL_FAIL_POINTS", ""):
+            self.may_exit(77)
+
+    def spawn(self, command, **options):
+        return Watched(command, f"node {self.id}", **options)
+
+    def may_exit(self, *codes):
+        """Until its next start, the node may exit with one of these codes."""
+        self.process.may_exit(*codes)
 
     def signal(self, number):
         if self.running:
@@ -146,7 +159,7 @@ class Node:
     def kill(self):
         """kill -9."""
         self.signal(signal.SIGKILL)
-        self.process.wait()
+        reap(self.process)
 
     def pause(self):
         self.signal(signal.SIGSTOP)
@@ -161,7 +174,7 @@ class Node:
         self.resume()
         self.signal(signal.SIGTERM)
         try:
-            return self.process.wait(TIMEOUT)
+            return reap(self.process, TIMEOUT)
         except subprocess.TimeoutExpired:
             self.kill()
             raise TimedOut(f"node {self.id} did not end within {TIMEOUT} s of SIGTERM") from None
@@ -205,13 +218,26 @@ class Ring:
                 node.resume()
                 node.kill()
         self.context.destroy(linger=0)
+        try:
+            check_exits(process for node in self.nodes for process in node.processes)
+        except AssertionError:
+            self.show_logs()
+            raise
         if kind is not None:
-            print(f"\nthe ring's folder is kept: {self.folder}", file=sys.stderr)
-            for node in self.nodes:
-                print(f"--- node {node.id}, last lines of {node.log}", file=sys.stderr)
-                print(self.log_tail(node.id), file=sys.stderr)
+            self.show_logs()
         elif self.own_folder:
             shutil.rmtree(self.folder, ignore_errors=True)
+
+    def show_logs(self):
+        print(f"\nthe ring's folder is kept: {self.folder}", file=sys.stderr)
+        for node in self.nodes:
+            print(f"--- node {node.id}, last lines of {node.log}", file=sys.stderr)
+            print(self.log_tail(node.id), file=sys.stderr)
+
+    def may_exit(self, *codes):
+        """Until its next start, each node may exit with one of these codes."""
+        for node in self.nodes:
+            node.may_exit(*codes)
 
     def start(self):
         for node in self.nodes:

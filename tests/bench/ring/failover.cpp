@@ -48,7 +48,7 @@ private:
             if (victims[victim] <= 0) return fmt::format("node {} has ended by itself", victim);
         }
         acked_.watch_gaps();
-        for (const auto& [victim, pid] : victims) ::kill(pid, signal);
+        for (const auto& [victim, pid] : victims) ring_.signal_node(pid, signal);
         if (!wait_for_acks()) return fmt::format("no acks came for 20 s after signal {} to node {}", signal, first);
         gaps.hit.add(acked_.longest_gap());
         acked_.watch_gaps();

@@ -66,7 +66,7 @@ int run_once(const Options& options, nlohmann::json& result) {
     if (const auto problem = ring.prepare(); !problem.empty()) return fail(problem, exit_usage);
     if (const auto problem = ring.start(); !problem.empty()) return fail(problem, exit_wrong);
     const bool measured = kind.measure(ring, options, result);
-    ring.stop();
+    if (!ring.stop()) return exit_wrong;
     if (!ring.ours()) return measured ? exit_success : exit_wrong;
     const bool verified = ring.verify();
     result["verified"] = verified;

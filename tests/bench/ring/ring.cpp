@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <csignal>
 #include <cstdlib>
 #include <thread>
 
@@ -55,6 +56,27 @@ bool Ring::wait_whole() {
 }
 
 std::string Ring::start_node(std::uint64_t node) { return processes_->start_node(node); }
+
+void Ring::signal_node(pid_t pid, int signal) {
+    if (signal == SIGKILL) asked_endings_[pid] = "signal 9";
+    if (signal == SIGTERM) asked_endings_[pid] = "exit code 0";
+    ::kill(pid, signal);
+}
+
+bool Ring::stop() {
+    reap();
+    for (const auto& child : children_.all()) {
+        if (child.running) asked_endings_[child.pid] = "exit code 0";
+    }
+    children_.stop("node", 60s);
+    bool as_asked = true;
+    for (const auto& child : children_.all()) {
+        if (child.ending == asked_endings_[child.pid]) continue;
+        fmt::print(stderr, "bench_ring: {} ended with {}; see {}\n", child.name, child.ending, child.log.string());
+        as_asked = false;
+    }
+    return as_asked;
+}
 
 bool Ring::verify() {
     const auto log = folder_ / "verify.log";

@@ -3,6 +3,7 @@
 
 #include <chrono>
 #include <filesystem>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -32,7 +33,10 @@ public:
     [[nodiscard]] bool ours() const { return options_.to.empty(); }
     [[nodiscard]] bool wait_whole();
     [[nodiscard]] std::string start_node(std::uint64_t node);
-    void stop() { children_.stop("node", std::chrono::seconds{10}); }
+    /// Sends a signal to a node. SIGKILL and SIGTERM allow it to end.
+    void signal_node(pid_t pid, int signal);
+    /// Stops the nodes. @return whether each has ended as it was asked to.
+    [[nodiscard]] bool stop();
     /// Runs `anel verify` on the output, in a process of its own.
     [[nodiscard]] bool verify();
     /// Removes the rotated files of the output. Under full load the output grows by gigabytes a minute, and
@@ -58,6 +62,7 @@ private:
 
     const Options& options_;
     Children children_;
+    std::map<pid_t, std::string> asked_endings_;  ///< in the words of Children::Child::ending
     std::optional<LocalRing> processes_;
     std::filesystem::path folder_;
     bool own_folder_ = false;

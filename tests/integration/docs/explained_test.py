@@ -8,6 +8,7 @@ import tempfile
 import unittest
 
 from tests.integration.docs.common import BINARIES, REPOSITORY, need_default_ports, wait_healthy
+from tests.support.watched import SHELL_REPORTS_CRASH
 
 # What each experiment must print. The first block only names helpers.
 EXPECTED = {
@@ -36,15 +37,16 @@ class Explained(unittest.TestCase):
         self.folder = tempfile.TemporaryDirectory()
         self.environment = {**os.environ, "PATH": f"{BINARIES}:{os.environ['PATH']}"}
         self.ring = subprocess.Popen(["anel", "up", "--clients", "0", "--quiet"], cwd=self.folder.name, env=self.environment,
-                                     stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+                                     stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True)
         wait_healthy()
 
     def tearDown(self):
         # Whatever an experiment left behind, in the ring of this test alone.
         self.bash(dict(blocks())["helpers"] + "kill -CONT $(pids); kill -9 $(pids); true", 60)
         self.ring.kill()
-        self.ring.wait()
+        said = self.ring.communicate()[1]
         self.folder.cleanup()
+        self.assertLessEqual(set(re.findall(r"node \d ended with ([^;]*)", said)), {"signal 9", "exit code 0"}, said)
 
     def bash(self, commands, seconds):
         return subprocess.run(["bash", "-c", commands], cwd=self.folder.name, env=self.environment, text=True, check=False,
@@ -57,6 +59,7 @@ class Explained(unittest.TestCase):
             with self.subTest(title):
                 done = self.bash(f"{helpers}\nset -e\n{commands}", 180)
                 self.assertEqual(done.returncode, 0, f"{title}:\n{done.stdout}")
+                self.assertNotRegex(done.stdout, SHELL_REPORTS_CRASH)
                 for expected in EXPECTED[title]:
                     self.assertRegex(done.stdout, re.compile(expected, re.MULTILINE), title)
 

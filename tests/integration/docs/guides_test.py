@@ -7,6 +7,7 @@ does what systemctl would do. package.systemd follows the same guides with the r
 import os
 import re
 import socket
+import sys
 import unittest
 
 from tests.integration.docs.common import BINARIES, REPOSITORY, free_ports
@@ -110,7 +111,7 @@ class Guides(unittest.TestCase):
 
     def test_clients(self):
         client = REPOSITORY / "client"
-        self.play(f"$ printf 'one\\ntwo\\n' | PYTHONPATH={client}/python /usr/bin/python3 -B {client}/example/push.py "
+        self.play(f"$ printf 'one\\ntwo\\n' | PYTHONPATH={client}/python {sys.executable} -B {client}/example/push.py "
                   f"{self.ring.addresses()} tea\n", *sessions("CLIENTS"))
 
     def test_scale(self):

@@ -5,6 +5,7 @@ import os
 import pathlib
 import re
 import subprocess
+import sys
 import unittest
 
 from tests.integration.docs.common import BINARIES, REPOSITORY, TIMEOUT, free_ports
@@ -64,7 +65,7 @@ class Reading(unittest.TestCase):
         self.shell("anel send removed; anel rotate; anel send one two; rm shared_data/output.000001.txt")
         protocol = (REPOSITORY / "docs" / "PROTOCOL.md").read_text(encoding="utf-8")
         program, = blocks(protocol.split("# Part 3")[1], "python")
-        with subprocess.Popen(["timeout", str(TIMEOUT), "/usr/bin/python3", "-c", program.replace("7001", str(port))],
+        with subprocess.Popen(["timeout", str(TIMEOUT), sys.executable, "-c", program.replace("7001", str(port))],
                               stdout=subprocess.PIPE) as reader:
             self.shell("anel send three")
             expected = b"2 b'one'\n3 b'two'\n4 b'three'\n"

@@ -6,6 +6,7 @@ import re
 import shlex
 import signal
 import subprocess
+import sys
 import tempfile
 import unittest
 
@@ -44,8 +45,10 @@ class Readme(unittest.TestCase):
         folder = self.enterContext(tempfile.TemporaryDirectory())
         screen = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()), "screen")
         shown = without_numbers(block("README.md", "text"))
+        # In any other build, `./dev up` would compile everything a second time.
+        program = "./dev" if BINARIES == REPOSITORY / "build/release/bin" else BINARIES / "anel"
         with screen.open("wb") as file, \
-                subprocess.Popen(["./dev", "up", folder], cwd=REPOSITORY, stdout=file, stderr=file) as up:
+                subprocess.Popen([program, "up", folder], cwd=REPOSITORY, stdout=file, stderr=file) as up:
             try:
                 wait_until(lambda: up.poll() is not None or shown in without_numbers(screen.read_text()), "a round is shown")
                 for name in "README.md", "README.pt-BR.md":
@@ -54,11 +57,12 @@ class Readme(unittest.TestCase):
                 up.send_signal(signal.SIGINT)
         self.assertEqual(up.returncode, 0, screen.read_text())
         self.assertRegex(screen.read_text(), r"rounds?,")
+        self.assertEqual(re.findall(r"node \d: ([^,\n]*)", screen.read_text()), ["exit code 0"] * 5, screen.read_text())
         subprocess.run([BINARIES / "anel", "verify", folder], check=True)
 
     def check_the_client(self, program, folder):
         self.assertEqual(len(program.splitlines()), 5)
-        printed = subprocess.check_output(["/usr/bin/python3", "-B", "-c", program], cwd=REPOSITORY, text=True, timeout=TIMEOUT,
+        printed = subprocess.check_output([sys.executable, "-B", "-c", program], cwd=REPOSITORY, text=True, timeout=TIMEOUT,
                                           env={"PYTHONPATH": "client/python"})
         sequence = printed.split()[-1].replace("None", "1..")  # on a busy machine it is resent, and its number can get lost
         stored = subprocess.check_output([BINARIES / "anel", "read", folder, "--sequence", sequence, "--raw"], text=True)
@@ -106,7 +110,7 @@ class Readme(unittest.TestCase):
     def test_dev_installs_what_the_clients_of_other_languages_need(self):
         """Or the tests would pass over them without a word."""
         wanted = {word for words in commands("docs/guides/CLIENTS.md") if words[0] == "apt-get" for word in words[2:]}
-        installed = subprocess.check_output(["./dev", "packages", "languages", "test", "full"], cwd=REPOSITORY, text=True)
+        installed = subprocess.check_output(["./dev", "packages", "languages", "test", "golang-go"], cwd=REPOSITORY, text=True)
         self.assertGreater(len(wanted), 10)
         self.assertEqual(wanted - set(installed.split()), set())
 

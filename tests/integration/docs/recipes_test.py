@@ -13,11 +13,13 @@ import shutil
 import signal
 import socket
 import subprocess
+import sys
 import unittest
 
 from tests.integration.docs.common import BINARIES, REPOSITORY, TIMEOUT, wait_until
 from tests.support.harness import enter_namespaces, skip_file  # after common, which says where they are
 from tests.support.ring import Ring
+from tests.support.watched import Watched, reap
 
 PAGE = (REPOSITORY / "docs" / "guides" / "RECIPES.md").read_text(encoding="utf-8")
 TOOLS = REPOSITORY / "build" / "tools"
@@ -57,11 +59,11 @@ class Recipe(unittest.TestCase):
         return [re.sub(r"/var/log|/run|/srv", str(self.folder), block)
                 for block in re.findall(r"^```\w*\n(.*?)^```", section, re.MULTILINE | re.DOTALL)]
 
-    def start(self, *command, **options):
+    def start(self, *command, popen=subprocess.Popen, **options):
         """In a process group of its own, which ends with the test."""
         with self.errors.open("ab") as errors:
-            started = subprocess.Popen(command, env=self.environment, start_new_session=True, bufsize=0,
-                                       **{"stdout": subprocess.DEVNULL, "stderr": errors} | options)
+            started = popen(command, env=self.environment, start_new_session=True, bufsize=0,
+                            **{"stdout": subprocess.DEVNULL, "stderr": errors} | options)
         self.enterContext(started)
         self.addCleanup(self.kill, started)
         return started
@@ -69,9 +71,10 @@ class Recipe(unittest.TestCase):
     @staticmethod
     def kill(started):
         if started.returncode is None:
+            started.kill()
             with contextlib.suppress(ProcessLookupError):
                 os.killpg(started.pid, signal.SIGKILL)
-            started.wait()
+            reap(started)
 
     def new_lines(self):
         lines = [f"order {len(self.expected) + number}" for number in range(LINES)]
@@ -93,7 +96,7 @@ class Recipe(unittest.TestCase):
     def prove(self, command, produce, rotate=lambda: None):
         produce(self.new_lines())
         for node in self.ring.nodes:
-            sender = self.start("bash", "-c", command)
+            sender = self.start("bash", "-c", command, popen=Watched)
             self.wait_for(len(self.expected))
             rotate()
             produce(self.new_lines())
@@ -106,7 +109,7 @@ class Recipe(unittest.TestCase):
             produce(self.new_lines())
             rotate()
             produce(self.new_lines())
-        self.start("bash", "-c", command)
+        self.start("bash", "-c", command, popen=Watched)
         self.wait_for(len(self.expected))
         self.assertEqual(self.orders(), self.expected)
 
@@ -163,7 +166,7 @@ class Logging(Recipe):
         self.environment["PYTHONPATH"] = str(REPOSITORY / "client" / "python")
         loop = "for line in open(0):\n    logging.info(line.strip())\n    print(line, end='', flush=True)\n"
         for node in self.ring.nodes:
-            application = self.start("/usr/bin/python3", "-c", self.blocks("Python's logging")[0] + loop,
+            application = self.start(sys.executable, "-c", self.blocks("Python's logging")[0] + loop,
                                      stdin=subprocess.PIPE, stdout=subprocess.PIPE)
             before = len(self.orders())
             lines = [f"order {node.id}{number:04}" for number in range(LINES)]

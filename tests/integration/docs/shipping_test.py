@@ -21,6 +21,7 @@ from tests.support.gateway import Gateway, answer_on, make_certificate, request_
 from tests.support.harness import TIMEOUT, wait_until
 from tests.support.kubernetes import from_debian
 from tests.support.process import free_ports
+from tests.support.watched import Watched
 
 TOKEN = "0123456789abcdef"
 RELEASE = platform.freedesktop_os_release()["VERSION_CODENAME"]
@@ -147,7 +148,8 @@ class Sinks(WithPostgreSQL):
     AWKWARD = ['C:\\new "quoted" a|b,c', "\\.", "two\nlines\t\x01\x02\x1f", "José"]
 
     def forward(self, options=""):
-        return self.start("sh", "-c", f"exec {next(player.blocks('FORWARDING'))[2].strip()} {self.ring.data} {options}", cwd=self.folder)
+        return self.start("sh", "-c", f"exec {next(player.blocks('FORWARDING'))[2].strip()} {self.ring.data} {options}",
+                          cwd=self.folder, popen=Watched)
 
     def send(self, messages):
         subprocess.run(["anel", "send", "-z", "-"], input="\0".join(messages).encode(), env=self.environment, check=True, capture_output=True)

@@ -29,7 +29,8 @@ def record(binaries):
     nodes = f"127.0.0.1:{clients}..{clients + 4}"
     environment = {**os.environ, "ANEL_NODES": nodes, "NO_COLOR": "1", "ANEL_SILENCE_MS": "600000"}
     with tempfile.TemporaryDirectory() as folder:
-        ring = subprocess.Popen([anel, "up", "shared_data", "--base-port", str(clients)], cwd=folder, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True)
+        ring = subprocess.Popen([anel, "up", "shared_data", "--base-port", str(clients)], cwd=folder, text=True,
+                                stdout=subprocess.PIPE, stderr=subprocess.PIPE)
 
         def typed(*words):
             done = subprocess.run([anel, *words], cwd=folder, env=environment, capture_output=True, text=True, timeout=60,
@@ -41,8 +42,8 @@ def record(binaries):
                     ("anel verify shared_data", typed("verify", "shared_data"))]
         finally:
             ring.send_signal(signal.SIGINT)
-            ring.stdout.read()
-            ring.wait(30)
+            summary = ring.communicate(timeout=30)[1]
+        assert summary.count(": exit code 0") == 5, summary
     for port in range(5):  # the ports that people have
         said = [(command, [line.replace(f"127.0.0.1:{clients + port}", f"127.0.0.1:{5000 + port}") for line in lines])
                 for command, lines in said]

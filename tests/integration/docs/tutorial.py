@@ -9,9 +9,11 @@ A block marked `sh` or `python` is run. A block marked `text` after it is its st
 import re
 import subprocess
 import sys
+import tempfile
 import time
 
 from tests.support.harness import REPOSITORY
+from tests.support.watched import SHELL_REPORTS_CRASH
 
 DOCS = REPOSITORY / "docs" / "start"
 TIMEOUT = 120  # only ends a hang
@@ -25,8 +27,8 @@ VARIES = {
 UNSAFE_DISK = re.compile(r"^warning: .* a power cut can lose acked messages.*\n", re.MULTILINE)
 # These only look at the ring. They are typed again until it has come that far, as a person would do.
 LOOKS = ("tail ", "anel status")
-# The exit code of `wait` is that of the node which was killed.
-REPORT_FAILURES = """set -o pipefail; trap '[[ $BASH_COMMAND = wait* ]] || echo "FAILED: $BASH_COMMAND"' ERR\n"""
+# `wait` has the exit code of the process that SIGKILL or SIGTERM has ended.
+REPORT_FAILURES = """set -o pipefail; trap '[[ "$? $BASH_COMMAND" =~ ^(137|143)\\ wait ]] || echo "FAILED: $BASH_COMMAND"' ERR\n"""
 END = "-- end of the block --\n"
 
 
@@ -70,10 +72,18 @@ def check(page, shell, commands, shown):
 
 
 def follow(page, shell_command, **options):
-    with subprocess.Popen(shell_command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, **options) as shell:
-        typed(shell, REPORT_FAILURES + "trap 'jobs -p | xargs -r kill; wait' EXIT\n")
-        for language, code, shown in steps(page):
-            check(page, shell, f"/usr/bin/python3 <<'END'\n{code}END\n" if language == "python" else code, shown)
+    with tempfile.TemporaryFile("w+", errors="replace") as errors:
+        try:
+            with subprocess.Popen(shell_command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=errors, text=True,
+                                  **options) as shell:
+                typed(shell, REPORT_FAILURES + "trap 'jobs -p | xargs -r kill; wait' EXIT\n")
+                for language, code, shown in steps(page):
+                    check(page, shell, f"{sys.executable} <<'END'\n{code}END\n" if language == "python" else code, shown)
+        finally:
+            errors.seek(0)
+            sys.stderr.write(said := errors.read())
+    if crash := re.search(SHELL_REPORTS_CRASH, said):
+        raise AssertionError(f"{page}: process {crash[0]}")
 
 
 if __name__ == "__main__":

@@ -13,6 +13,7 @@ import unittest
 
 from tests.integration.docs.common import REPOSITORY, TIMEOUT, wait_until
 from tests.integration.docs.recipes_test import TOOLS, Recipe, program
+from tests.support.watched import Watched
 
 PAGE = (REPOSITORY / "docs" / "reference" / "sending.md").read_text(encoding="utf-8")
 
@@ -44,6 +45,7 @@ int main() {
 """
 PYTHON = """
 import logging, logging.handlers, sys
+import sys
 logging.basicConfig(level="INFO", handlers=[logging.handlers.%s])
 for line in sys.stdin:
     logging.info(line.strip())
@@ -61,7 +63,7 @@ class Writers(Recipe):
         line, = [line for line in PAGE.splitlines() if line.startswith("| ") and row in line.split("|")[1]]
         self.assertRegex(line, r"\| yes \|$", "the table says that it was run")
         options = shlex.split(re.search(r"`(--follow [^`]*)`", line)[1])
-        return self.start("anel", "send", "--id", "app", *options, cwd=self.logs)
+        return self.start("anel", "send", "--id", "app", *options, cwd=self.logs, popen=Watched)
 
     def fed(self, *command, confirms=True):
         """Starts a writer that logs the lines of its standard input. @return a function that gives it some"""
@@ -140,10 +142,10 @@ class Writers(Recipe):
 
     def test_python_by_size(self):
         handler = 'RotatingFileHandler("app.log", maxBytes=1000, backupCount=100)'
-        self.check("Python", self.fed("/usr/bin/python3", "-c", PYTHON % handler))
+        self.check("Python", self.fed(sys.executable, "-c", PYTHON % handler))
 
     def test_python_by_time(self):
-        feed = self.fed("/usr/bin/python3", "-c", PYTHON % 'TimedRotatingFileHandler("app.log", when="S")')
+        feed = self.fed(sys.executable, "-c", PYTHON % 'TimedRotatingFileHandler("app.log", when="S")')
 
         def produce(lines):
             """The last line is given when the period is over."""

@@ -142,4 +142,6 @@ chmod 750 $data
 start
 fails as nobody cat $data/output.txt
 anel verify $data
+# systemd restarts a service that crashes.
+! journalctl --quiet | grep -E 'anel.*code=(dumped|killed), status=[0-9]+/(ABRT|SEGV|BUS|ILL|FPE|SYS)' || exit 1
 touch /test/passed

@@ -248,6 +248,7 @@ services() {
     quiet_dpkg -r anel
     [ -z "$(pgrep -x aneld)" ] || fail "nodes run on without the package"
     grep -q 'left the ring' <(journalctl --quiet -u aneld@0) || fail "the package does not let nodes leave the ring"
+    ! journalctl --quiet | grep -E 'anel.*code=(dumped|killed), status=[0-9]+/(ABRT|SEGV|BUS|ILL|FPE|SYS)' || fail "a service crashed"
     quiet_dpkg -i "$package"
     say "the same as services: started again where that helps, and told to leave"
 }

@@ -155,6 +155,7 @@ class Campaign:
         with open(node.log, encoding="utf-8", errors="replace") as file:
             line = file.readlines()[-1].strip()
         print(f"  node {node.id} ended with {node.exit_code}: {line}", flush=True)
+        node.process.wait()  # accepts its exit code, but not a crash
         self.events.append(Ended(node.exit_code, line, is_stale))
         return line
 
@@ -196,6 +197,7 @@ class Campaign:
         other = Node(node.id, node.command[0], environment | {"ANEL_DATA": folder} | settings, folder + ".log")
         before = output_of(folder)
         other.start()
+        other.may_exit(11, 12)
         self.nodes[node.id] = other
         try:
             wait_until(lambda: not other.running or self.ring.is_healthy([node.id]), "it takes messages, or has ended")

@@ -83,6 +83,8 @@ class Body:
             if points:
                 self.node.environment["ANEL_FAIL_POINTS"] = points
             self.node.start()
+            if may_end:
+                self.node.may_exit(*may_end)
 
     def check_end(self):
         """No node ends by itself, and who is told to leave says 0."""

@@ -64,6 +64,7 @@ mark begin 0
 start_node 0
 first=$!
 start_node 1
+second=$!
 wait_until $first anel status --healthy >/dev/null 2>&1
 anel sign --new-key example.com/cuts --signing-key signing.key >/dev/null
 mark signing_key 0
@@ -76,8 +77,9 @@ step 0
 step 1
 mv logs/app.log logs/app.log.1 && touch logs/app.log
 kill -9 $first
-wait $first || true
+wait $first || [ $? = 137 ]
 start_node 0
+first=$!
 step 2
 steps=3
 until [ "$recycled$archived$pruned" = yesyesyes ] || [ $steps = 40 ]; do
@@ -95,4 +97,6 @@ mark key 0
 export ANEL_KEY=app.key
 send_orders $((steps * 50 + 51)) $((steps * 50 + 60))
 read_on 1
+kill -0 $first  # the ring would have hidden a crash
+kill -0 $second
 report history 0 /tmp/history

@@ -1,0 +1,85 @@
+"""Processes whose crashes fail the test. A ring fails over, so a crashed node would otherwise go unnoticed."""
+
+import atexit
+import os
+import signal
+import subprocess
+import sys
+import threading
+
+# What bash prints when a crash ends one of its jobs.
+SHELL_REPORTS_CRASH = r"\d+ (Aborted|Segmentation fault|Bus error|Illegal instruction|Floating point exception)"
+
+_unchecked = set()
+
+
+class Watched(subprocess.Popen):
+    """A process that may end only as the test has asked, in one of three ways:
+
+    - The test sends it SIGKILL, or a signal that stops it gracefully.
+    - The test waits for its exit code with wait() or communicate(). That never excuses death by a signal.
+    - The test announces exit codes with may_exit().
+
+    Leaving a `with` block kills and checks it. A process that nobody has checked is checked when the test program ends.
+    """
+
+    def __init__(self, command, name=None, **options):
+        self.name = name or " ".join(map(str, command))
+        self.allowed = set()
+        self.parent = os.getpid()
+        super().__init__(command, **options)
+        _unchecked.add(self)
+
+    def may_exit(self, *codes):
+        self.allowed.update(codes)
+        return self
+
+    def send_signal(self, sig):
+        if self.poll() is None and sig == signal.SIGKILL:
+            self.may_exit(-sig)
+        elif self.poll() is None and sig in (signal.SIGTERM, signal.SIGINT, signal.SIGHUP):
+            self.may_exit(0, -sig)  # the signal kills a process that has not set its handlers yet
+        super().send_signal(sig)
+
+    def wait(self, timeout=None):
+        if (code := super().wait(timeout)) >= 0:
+            self.may_exit(code)
+        return code
+
+    def __exit__(self, *error):
+        self.kill()
+        reap(self)
+        try:
+            check_exits([self])
+        finally:
+            super().__exit__(*error)
+
+
+def reap(process, timeout=None):
+    """Waits for the process without accepting its exit code. @return that code"""
+    return subprocess.Popen.wait(process, timeout)
+
+
+def check_exits(processes):
+    """Fails if any of these has ended in a way that the test did not ask for. Each is reported once."""
+    ended = [process for process in processes if process in _unchecked and process.poll() is not None]
+    if threading.current_thread() is threading.main_thread():  # an error in another thread may get lost
+        _unchecked.difference_update(ended)
+    faults = [f"{process.name} {_ending(process.returncode)}, which the test did not ask for"
+              for process in ended if process.returncode not in process.allowed]
+    if faults:
+        raise AssertionError("; ".join(faults))
+
+
+def _ending(code):
+    return f"exited with {code}" if code >= 0 else f"was killed by signal {-code} ({signal.strsignal(-code)})"
+
+
+@atexit.register
+def _check_the_rest():
+    try:
+        check_exits([process for process in _unchecked if process.parent == os.getpid()])
+    except AssertionError as error:
+        sys.stdout.flush()
+        print(f"AssertionError: {error}", file=sys.stderr, flush=True)
+        os._exit(1)  # an exit handler has no other way to change the exit code
