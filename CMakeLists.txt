@@ -1,5 +1,14 @@
 cmake_minimum_required(VERSION 3.25)
+# The defaults, so that `cmake -B build` gives the programs that people run.
+if(CMAKE_SOURCE_DIR STREQUAL CMAKE_CURRENT_SOURCE_DIR)
+  set(CMAKE_CXX_FLAGS_RELEASE -O2 CACHE STRING "Flags of the C++ compiler for Release builds")
+  # Most of the time that a file takes to compile goes into headers and templates that its neighbours have, too.
+  option(CMAKE_UNITY_BUILD "Compile neighbouring files as one; off: file by file" ON)
+endif()
 project(anel VERSION 1.2.0 DESCRIPTION "A durable token ring on ZeroMQ" LANGUAGES C CXX)
+if(PROJECT_IS_TOP_LEVEL AND NOT CMAKE_BUILD_TYPE AND NOT CMAKE_CONFIGURATION_TYPES)
+  set(CMAKE_BUILD_TYPE Release CACHE STRING "Release, Debug, RelWithDebInfo or MinSizeRel" FORCE)
+endif()
 
 include(CMakeDependentOption)
 option(ANEL_PROGRAMS "Build aneld and anel; off: only the C++ client library" ${PROJECT_IS_TOP_LEVEL})
@@ -14,8 +23,6 @@ set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
-# Most of the time that a file takes to compile goes into headers and templates that its neighbours have, too. So all
-# presets but `dev` compile neighbours as one (CMAKE_UNITY_BUILD).
 set(CMAKE_UNITY_BUILD_BATCH_SIZE 40)
 
 # A compiler takes up to 1.2 GiB, and Ninja would start more of them than there are processors. So only as many run at once
@@ -88,7 +95,6 @@ if(NOT ANEL_PROGRAMS)
   return()
 endif()
 
-find_package(spdlog REQUIRED)
 find_package(nlohmann_json REQUIRED)
 add_subdirectory(ring)
 if(ANEL_PACKAGING)
@@ -96,9 +102,10 @@ if(ANEL_PACKAGING)
 endif()
 if(ANEL_TESTS)
   enable_testing()
-  find_package(Boost CONFIG REQUIRED COMPONENTS unit_test_framework)
-  find_package(CLI11 REQUIRED)  # for the simulator and the bench
-  add_subdirectory(tests)
+  add_subdirectory(tests EXCLUDE_FROM_ALL)
+  add_custom_target(test_programs ALL)
+  get_property(programs GLOBAL PROPERTY ANEL_TEST_PROGRAMS)
+  add_dependencies(test_programs aneld ${programs})
 endif()
 
 install(TARGETS aneld anel RUNTIME COMPONENT programs)

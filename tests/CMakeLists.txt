@@ -1,7 +1,40 @@
 # Every folder registers its own tests. tests/run.py runs them, and docs/internals/TESTING.md says what belongs in which tier.
 
+set(ANEL_TIER quick CACHE STRING "The last tier that the default target builds and that ctest runs: quick, full or release")
+set(tiers quick full release)
+list(FIND tiers "${ANEL_TIER}" last_tier)
+if(last_tier LESS 0)
+  message(FATAL_ERROR "invalid ANEL_TIER '${ANEL_TIER}': must be quick, full or release")
+endif()
+math(EXPR count "${last_tier} + 1")
+list(SUBLIST tiers 0 ${count} default_tiers)
+
+# The programs build without these. The simulator needs Boost.Context, and it and the bench need CLI11.
+find_package(Boost CONFIG QUIET COMPONENTS unit_test_framework context)
+find_package(CLI11 QUIET)
+if(NOT TARGET Boost::unit_test_framework OR NOT TARGET Boost::context OR NOT CLI11_FOUND)
+  set(text "The tests need Boost.Test, Boost.Context and CLI11. Install them, and run CMake again.")
+  message(STATUS ${text})
+  add_test(NAME dependencies COMMAND sh -c "echo '${text}' && false")
+  return()
+endif()
+
+# The first Python that has the modules. Debian's own may be hidden by another one on the PATH.
+function(has_modules result program)
+  execute_process(COMMAND ${program} -c "import gevent, msgpack, yaml, zmq" RESULT_VARIABLE failed OUTPUT_QUIET ERROR_QUIET)
+  if(failed)
+    set(${result} FALSE PARENT_SCOPE)
+  endif()
+endfunction()
+find_program(ANEL_PYTHON python3 VALIDATOR has_modules DOC "The Python that runs the tests")
+set(python ${ANEL_PYTHON})
+if(NOT ANEL_PYTHON)
+  message(STATUS "The tests in Python need python3 with the modules gevent, msgpack, yaml and zmq.")
+  set(python python3)
+endif()
+
 # anel_test(NAME [TIER full|release|none] [SANITIZED] [ASAN] [TSAN] [TIMED] [COMPILES] [LOCK RESOURCE] [NEEDS TARGET...]
-#           [COMMAND WORD...])
+#           [PACKAGES NAME...] [COMMAND WORD...])
 #
 # Registers FOLDER.NAME, with its tier as a label. Without a COMMAND it runs NAME_test.py or NAME_test.sh of the folder.
 #   TIER       `quick` if none is named; `none`: it runs only as a TIMED test
@@ -11,8 +44,9 @@
 #   COMPILES   it runs a compiler, so no other test runs beside it
 #   LOCK       no other test with this lock runs beside it
 #   NEEDS      what a script runs besides the product
+#   PACKAGES   what `./dev test` installs for it besides the set `test`: sets of `dev`, or Debian packages
 function(anel_test name)
-  cmake_parse_arguments(PARSE_ARGV 1 test "SANITIZED;ASAN;TSAN;TIMED;COMPILES" "TIER;LOCK" "NEEDS;COMMAND")
+  cmake_parse_arguments(PARSE_ARGV 1 test "SANITIZED;ASAN;TSAN;TIMED;COMPILES" "TIER;LOCK" "NEEDS;PACKAGES;COMMAND")
   file(RELATIVE_PATH folder ${PROJECT_SOURCE_DIR}/tests ${CMAKE_CURRENT_SOURCE_DIR})
   string(REGEX REPLACE "^(integration/|verification/)?([^/]+).*" "\\2" folder ${folder})
   if(ANEL_SANITIZE AND NOT test_SANITIZED)
@@ -26,6 +60,7 @@ function(anel_test name)
   else()
     set(labels quick)
   endif()
+  set(tier ${labels})
   if(test_TIMED AND NOT ANEL_SANITIZE)
     list(APPEND labels limits)
   endif()
@@ -37,7 +72,7 @@ function(anel_test name)
     set(test_COMMAND ${script}.sh ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
   endif()
 
-  # The runner builds only what these labels name.
+  # The runner installs and builds only what these labels name.
   list(GET test_COMMAND 0 program)
   if(TARGET ${program})
     list(APPEND test_NEEDS ${program})
@@ -45,14 +80,21 @@ function(anel_test name)
     list(APPEND test_NEEDS ${CMAKE_MATCH_1})
   else()
     list(APPEND test_NEEDS product)
+    list(APPEND test_PACKAGES test)
   endif()
+  if(tier IN_LIST default_tiers)
+    set_property(GLOBAL APPEND PROPERTY ANEL_TEST_PROGRAMS ${test_NEEDS})
+  else()
+    set(only_on_request CONFIGURATIONS AllTiers)  # the runner passes `-C AllTiers` to ctest
+  endif()
+  list(TRANSFORM test_PACKAGES PREPEND packages=)
   list(TRANSFORM test_NEEDS PREPEND target=)
-  list(APPEND labels ${test_NEEDS})
+  list(APPEND labels ${test_NEEDS} ${test_PACKAGES})
 
-  add_test(NAME ${folder}.${name} COMMAND ${test_COMMAND} WORKING_DIRECTORY ${CMAKE_BINARY_DIR})
+  add_test(NAME ${folder}.${name} COMMAND ${test_COMMAND} ${only_on_request} WORKING_DIRECTORY ${CMAKE_BINARY_DIR})
   set_tests_properties(${folder}.${name} PROPERTIES
     LABELS "${labels}" SKIP_RETURN_CODE 77 RUN_SERIAL ${test_COMPILES} RESOURCE_LOCK "${test_LOCK}"
-    ENVIRONMENT "ANEL_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY};PYTHONDONTWRITEBYTECODE=1;PYTHONPATH=${python_path}")
+    ENVIRONMENT "ANEL_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY};DEV_NO_INSTALL=1;PYTHONDONTWRITEBYTECODE=1;PYTHONPATH=${python_path}")
 endfunction()
 
 # What any script may use: all that is installed, and the node with fail points.
@@ -62,10 +104,11 @@ if(ANEL_PACKAGING)
   add_dependencies(product anel_library manuals)
 endif()
 
-set(python /usr/bin/python3)  # Debian's own, which has the modules that apt-get installs
 set(python_path ${PROJECT_SOURCE_DIR}:${PROJECT_SOURCE_DIR}/client/python)  # the packages `tests` and `anel`
-# Tests are always compiled with their neighbours, so a unit test keeps its helpers inside its suite, which is a namespace.
-set(CMAKE_UNITY_BUILD ON)
+# Tests are usually compiled with their neighbours, so a unit test keeps its helpers inside its suite, which is a namespace.
+if(ANEL_GROUP_TESTS)  # for lint, which would otherwise parse Boost.Test once for each file
+  set(CMAKE_UNITY_BUILD ON)
+endif()
 set(CMAKE_UNITY_BUILD_BATCH_SIZE 20)  # more would need too much memory
 # Optimising a test takes longer than running it. The code under test is optimised as always.
 anel_profile(test -O0 <boost/test/unit_test.hpp> <boost/test/data/test_case.hpp> <fstream> <nlohmann/json.hpp>)

@@ -15,7 +15,8 @@ HOSTILE = "asan:process.*"
 STORAGE = ("unit.ledger.* asan:unit.ledger* asan:unit.replicated simulation.* kernels.* process.disk process.full_disk "
            "process.lost_volume process.journal process.rotation process.put_back process.stalls process.retention")
 RING = "simulation.* chaos.* process.* bench.* engine.* compatibility.*"
-CLIENTS = "interop.* install.* chaos.processes process.slow_link process.names"
+CLIENTS = "interop.* install.* chaos.processes process.slow_link process.names process.outages"
+ARCHIVES = "process.archives process.search process.removal"
 # The tests of `full` that a path selects. The first matching pattern counts, and a path without one selects all tests.
 AFFECTED = {
     "ring/package/*": "package.* compose.first",
@@ -27,12 +28,15 @@ AFFECTED = {
     "docs/*": "docs.site docs.explained",
     "*.md": "docs.site",
     "mkdocs.yml": "docs.site",
+    "environment.yml": "",
     "findings/*": "",
     ".ci/last-green": "",
     "ring/core/*": f"asan:* {RING}",
     "ring/node/*": f"asan:* {RING} page.* tsan:*",
     "ring/transport/*": f"asan:* {RING} tsan:unit.transport",
+    "ring/ledger/output/*": f"{HOSTILE} {STORAGE} {ARCHIVES}",
     "ring/ledger/*thread*": f"{HOSTILE} {STORAGE} tsan:unit.ledger*",
+    "ring/ledger/read.*": f"{HOSTILE} {STORAGE} {ARCHIVES}",
     "ring/ledger/*": f"{HOSTILE} {STORAGE}",
     "ring/os/*": f"asan:* tsan:* {STORAGE} process.* package.*",
     "ring/services/replicated/*": "asan:* engine.* simulation.* compatibility.* compose.three_machines tsan:unit.replicated",

@@ -20,7 +20,7 @@ import sys
 from tests import changes
 from tests.changes import ROOT
 
-BUILD = ROOT / "build/dev"
+BUILD = ROOT / "build/lint"
 
 
 @functools.cache

@@ -6,6 +6,7 @@
 
 Names after the tier choose tests: `unit` is all unit tests, `process.life` is one test, `asan:unit.core` is one with the
 address sanitizer, and `asan:` is all of those. `limits:process.http` runs alone, and must meet its time limits.
+A test that is named runs whatever its tier is. Only what the chosen tests need is installed and built.
 
 Exit codes: 0 no test failed, 1 a test or the build failed, or --strict met a skip, 2 usage, 130 interrupted.
 """
@@ -37,6 +38,7 @@ BUILD = ROOT / "build"
 ALLOWED_SKIPS = ROOT / "tests" / "allowed_skips.txt"
 LEFT_BEHIND = BUILD / "failed"  # the folders of tests that failed
 TIERS = ["quick", "full", "release"]  # each adds the tests with its label
+ALL_TIERS = ["-C", "AllTiers"]  # without this, ctest has only the tiers up to ANEL_TIER
 # The ways to run a test, by the prefix of its name, and the preset that each builds.
 PRESETS = {"": "release", "asan:": "asan", "tsan:": "tsan", "limits:": "release"}
 # What `release` adds, in parts that are meant to take half an hour at most on two cores.
@@ -55,7 +57,7 @@ PARTS = {
     "fuzz": ["fuzz"],
     "programs": ["package", "interop", "docs", "bench", "compatibility"],
     "newest": ["install"],
-    "other-debian": ["systems"],
+    "other-debian": ["systems.other_debian"],
     "dist": ["dist"],
     "asan": ["asan:"],
     "tsan": ["tsan:"],
@@ -105,14 +107,30 @@ def is_chosen(test, names):
     return not names or any(test == name or test.startswith(name if name.endswith(":") else name + ".") for name in names)
 
 
+def labels_of(test):
+    return {label for one in test.get("properties", []) if one["name"] == "LABELS" for label in one["value"]}
+
+
 def tests_of(prefix):
     """{name: labels} of all tests with this prefix."""
-    listed = json.loads(subprocess.check_output(["ctest", "--test-dir", BUILD / PRESETS[prefix], "--show-only=json-v1"]))
-    tests = {prefix + test["name"]: set(one["value"])
-             for test in listed["tests"] for one in test["properties"] if one["name"] == "LABELS"}
+    listed = json.loads(subprocess.check_output(["ctest", "--test-dir", BUILD / PRESETS[prefix], *ALL_TIERS,
+                                                 "--show-only=json-v1"]))
+    tests = {prefix + test["name"]: labels_of(test) for test in listed["tests"] if labels_of(test)}
     if prefix == "limits:":
         return {test: labels - set(TIERS) | {"release"} for test, labels in tests.items() if "limits" in labels}
     return tests
+
+
+def select(known, names, tiers, is_strict):
+    """The tests of these tiers that the names ask for. Unless `is_strict`, a full name counts in any tier, and a folder
+    that has no test in these tiers gives those of its first tier. @return {name: labels}"""
+    chosen = {test for test, labels in known.items() if tiers & labels and is_chosen(test, names)}
+    for name in [] if is_strict else names:
+        chosen |= {name} & known.keys()
+        for tier in TIERS:
+            if not any(is_chosen(test, [name]) for test in chosen):
+                chosen |= {test for test, labels in known.items() if tier in labels and is_chosen(test, [name])}
+    return {test: labels for test, labels in known.items() if test in chosen}
 
 
 def choose(options):
@@ -123,12 +141,13 @@ def choose(options):
     for preset in {PRESETS[prefix] for prefix in prefixes}:
         dev("configure", preset)
     known = {test: labels for prefix in prefixes for test, labels in tests_of(prefix).items()}
-    chosen = {test: labels for test, labels in known.items() if tiers & labels and is_chosen(test, options.names)}
+    if not known:
+        sys.exit("dev test: the tests need Boost.Test, Boost.Context and CLI11, and CMake did not find them all")
+    chosen = select(known, options.names, tiers, is_strict=options.rest)
     for name in options.names:
         if not any(is_chosen(test, [name]) for test in chosen):
-            others = [tier for tier in TIERS if tier in known.get(name, [])]
-            way = f"run ./dev test {others[0]} {name}" if others else "--list names those that it has"
-            print(f"dev test: this tier has no test '{name}'; {way}", file=sys.stderr)
+            where = "this tier adds" if options.rest else "there is"
+            print(f"dev test: {where} no test '{name}'; ./dev test release --list names them all", file=sys.stderr)
             sys.exit(2)
     return chosen
 
@@ -142,15 +161,17 @@ def narrow_to_change(chosen):
     return {test: labels for test, labels in chosen.items() if test not in left_out}, lines
 
 
-def build(chosen, tier):
-    """Installs the packages of the tier, and builds the programs that these tests run."""
-    if tier != "quick":
-        dev("install-tier", tier)
+def needs(kind, tests):
+    """The values of the labels KIND=VALUE of these tests."""
+    return sorted({label.partition("=")[2] for labels in tests.values() for label in labels if label.startswith(f"{kind}=")})
+
+
+def build(chosen):
+    """Installs the packages that these tests need, and builds the programs that they run."""
+    dev("install", "--for-tests", *needs("packages", chosen))
     for preset in dict.fromkeys(PRESETS.values()):
-        targets = {label.removeprefix("target=") for test, labels in chosen.items() for label in labels
-                   if PRESETS[prefix_of(test)] == preset and label.startswith("target=")}
-        if targets:
-            dev("compile", preset, *sorted(targets))
+        if targets := needs("target", {test: labels for test, labels in chosen.items() if PRESETS[prefix_of(test)] == preset}):
+            dev("compile", preset, *targets)
 
 
 def unexpected_skips(results, allowed):
@@ -187,7 +208,8 @@ def environment_for(prefix, folder):
 
 def run_ctest(prefix, tests, options, folder):
     """Shows a line for each test that ends, and the output of one that fails. @return the Results"""
-    preset, tier, environment = PRESETS[prefix], options.tier, environment_for(prefix, folder)
+    preset, environment = PRESETS[prefix], environment_for(prefix, folder)
+    is_long = any("release" in labels for labels in tests.values())
     report = BUILD / preset / "report.xml"
     report.unlink(missing_ok=True)
     # Tests of processes wait for most of their time, so more run at once than there are processors. Under the thread
@@ -196,8 +218,8 @@ def run_ctest(prefix, tests, options, folder):
     processors = len(os.sched_getaffinity(0))
     at_once = {"limits:": 1, "tsan:": processors}.get(prefix, 2 * processors)
     names = "|".join(re.escape(test.removeprefix(prefix)) for test in tests)
-    command = ["ctest", "--test-dir", BUILD / preset, "--tests-regex", f"^({names})$", "--parallel", str(at_once),
-               "--timeout", str(6 * 3600 if tier == "release" else 2400), "--output-junit", report, "--output-on-failure",
+    command = ["ctest", "--test-dir", BUILD / preset, *ALL_TIERS, "--tests-regex", f"^({names})$", "--parallel", str(at_once),
+               "--timeout", str(6 * 3600 if is_long else 2400), "--output-junit", report, "--output-on-failure",
                "--test-output-size-passed", "1000000", "--test-output-size-failed", "1000000"]
     if options.repeat:
         command += ["--repeat", f"until-fail:{options.repeat}"]
@@ -286,7 +308,7 @@ def close(results, tier, seconds, selection):
     if failed := [result for result in results if result.verdict == "failed"]:
         print(f"== failed; their folders are in {LEFT_BEHIND.relative_to(ROOT)}, and each command runs one again")
         seed = f"ANEL_SEED={os.environ['ANEL_SEED']} " if "ANEL_SEED" in os.environ else ""
-        verb = "test" if tier == "quick" else f"test {tier}"
+        verb = "test" if PRESETS[""] == "release" else f"test --preset {PRESETS['']}"
         for result in failed:
             case = result.failed_case()
             print(f"  {seed}./dev {verb} {result.name}" + (f"    # {case}" if case else ""))
@@ -305,7 +327,10 @@ def parse():
     parser.add_argument("--part", choices=PARTS, metavar="NAME", help="one part of `release`: " + ", ".join(PARTS))
     parser.add_argument("--strict", action="store_true", help="a skip fails, unless tests/allowed_skips.txt has it")
     parser.add_argument("--repeat", type=int, metavar="N", help="runs the named tests N times under CPU load, or until they fail")
+    parser.add_argument("--preset", choices=["release", "dev"], default="release",
+                        help="dev: a debug build, file by file, in which a changed line recompiles one file")
     options = parser.parse_intermixed_args()
+    PRESETS[""] = options.preset
     options.tier = options.names.pop(0) if options.names and options.names[0] in TIERS else "quick"
     if options.part:
         options.tier, options.rest, options.names = "release", True, PARTS[options.part]
@@ -324,7 +349,7 @@ def main():
     if options.list:
         print(*chosen, sep="\n")
         return 0
-    build(chosen, options.tier)
+    build(chosen)
     if options.tier == "release":  # the other tiers have fixed seeds
         print(f"== ANEL_SEED={os.environ.setdefault('ANEL_SEED', str(random.randrange(2**31)))}")
     shutil.rmtree(LEFT_BEHIND, ignore_errors=True)
@@ -332,7 +357,7 @@ def main():
         if options.repeat:
             start_load()
         results = [result for prefix, tests in itertools.groupby(chosen, prefix_of)
-                   for result in run_ctest(prefix, list(tests), options, folder)]
+                   for result in run_ctest(prefix, {test: chosen[test] for test in tests}, options, folder)]
         # Exit codes do not show all that a sanitizer finds: a test may kill a node, or expect a command to fail.
         for preset in "asan", "tsan":
             if reports := sanitizer_reports(folder, preset):

@@ -34,14 +34,14 @@ if(CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)
   set_target_properties(bench_counting PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${CMAKE_RUNTIME_OUTPUT_DIRECTORY} PREFIX "")
 endif()
 
-anel_test(counts TIER full TIMED NEEDS ${counting})
+anel_test(counts TIER full TIMED NEEDS ${counting} PACKAGES strace)
 anel_test(costs TIER full TIMED NEEDS bench_ring)
 anel_test(reading TIER none TIMED)
 # The bench itself: how it writes its page, a moment of it, and a few of the clients of its long runs.
-anel_test(page TIER release)
+anel_test(page TIER release PACKAGES bench)
 set(bench ${python} ${CMAKE_CURRENT_SOURCE_DIR}/bench.py --quick --binaries ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
 set(programs bench_events bench_load bench_pipeline bench_ring)
-anel_test(moment TIER release NEEDS ${programs} COMMAND ${bench} --results ${CMAKE_CURRENT_BINARY_DIR}/results
+anel_test(moment TIER release NEEDS ${programs} PACKAGES bench COMMAND ${bench} --results ${CMAKE_CURRENT_BINARY_DIR}/results
           --only pair,disk,flock-64-100,anel-unbatched,pipeline-unbatched,pipeline-latency,anel-idle,read-classic,wait-sqlite-5)
-anel_test(clients TIER release NEEDS ${programs} COMMAND ${bench} --results ${CMAKE_CURRENT_BINARY_DIR}/clients
+anel_test(clients TIER release NEEDS ${programs} PACKAGES bench COMMAND ${bench} --results ${CMAKE_CURRENT_BINARY_DIR}/clients
           --long --only long-clients --clients 50)

@@ -1,6 +1,6 @@
 # Rings whose ledger three real NATS servers store; nodes and servers are killed, frozen and replaced. Whole machines
 # lose their power, or are cut off the network: only root can do that.
-anel_test(engine TIER full TIMED)
+anel_test(engine TIER full TIMED PACKAGES nats-server)
 anel_test(servers TIER full)
 anel_test(reading TIER full)
 anel_test(retention TIER full NEEDS driven_reader)
@@ -9,12 +9,12 @@ anel_test(keys TIER full COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/keys_test
 anel_test(keys.slow TIER release COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/keys_test.py -v Slow)
 anel_test(probes TIER full)
 anel_test(cursors TIER full)
-anel_test(power TIER full)
-anel_test(machines TIER full NEEDS engine_wires)
-anel_test(night TIER full)
-anel_test(campaign TIER release NEEDS engine_wires
+anel_test(power TIER full PACKAGES filesystems iproute2)
+anel_test(machines TIER full NEEDS engine_wires PACKAGES iproute2)
+anel_test(night TIER full PACKAGES filesystems iproute2)
+anel_test(campaign TIER release NEEDS engine_wires PACKAGES filesystems iproute2
           COMMAND env ANEL_TURNS=100 ${python} ${CMAKE_CURRENT_SOURCE_DIR}/campaign_test.py -v)
-anel_test(distance TIER release)
+anel_test(distance TIER release PACKAGES iproute2)
 anel_test(upgrade TIER release)
 anel_test(operator TIER release)
 

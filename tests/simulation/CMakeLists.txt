@@ -1,5 +1,4 @@
 # The deterministic simulator: whole rings of production nodes with their ledgers in one process, from a seed.
-find_package(Boost CONFIG REQUIRED COMPONENTS context)
 pkg_check_modules(zstd_of_judge REQUIRED IMPORTED_TARGET libzstd)
 # The unit tests of the ledger cut the power of the same disk.
 add_library(simulated_disk STATIC system/disk.cpp system/disk_images.cpp system/page_cache.cpp system/power_cut.cpp)

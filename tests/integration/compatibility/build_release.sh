@@ -12,6 +12,8 @@ flock 9
 if [ ! -e "$source/built" ]; then
     git cat-file -e "$commit" 2>/dev/null || { echo "skipped: this clone does not have release $1" >&2; exit 77; }
     git archive "$commit" | tar -x -C "$source"
+    # shellcheck disable=SC2046  # a list of names
+    ./dev install $("$source/dev" packages build package) >&2  # or the old script would install them, even in a test
     ANEL_WERROR=OFF "$source/dev" package >"$source.log" 2>&1 || { tail -n 20 "$source.log" >&2; exit 1; }
     touch "$source/built"
 fi

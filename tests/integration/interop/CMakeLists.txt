@@ -11,12 +11,12 @@ foreach(name session parts outages client)
 endforeach()
 anel_test(python_program TIMED)
 anel_test(python_faults TIER full)
-anel_test(python_logging TIER full)
+anel_test(python_logging TIER full PACKAGES python3-gunicorn)
 
 # The producers of both libraries.
 set(producer ${python} ${CMAKE_CURRENT_SOURCE_DIR}/producer_test.py)
 anel_test(producer_Python TIER full COMMAND ${producer} Python -v)
-anel_test(producer_Cpp TIER full COMPILES COMMAND ${producer} C++ -v)
+anel_test(producer_Cpp TIER full COMPILES PACKAGES libsqlite3-dev COMMAND ${producer} C++ -v)
 
 # The readers of both libraries, and the programs of docs/guides/READING.md.
 add_executable(driven_reader driven_reader.cpp)
@@ -27,11 +27,11 @@ anel_test(reader TIER full NEEDS driven_reader)
 # The clients of docs/guides/CLIENTS.md. A language that is not installed is skipped, and the test says what is missing.
 set(example ${python} ${CMAKE_CURRENT_SOURCE_DIR}/examples_test.py)
 anel_test(example_JavaScript TIER full COMMAND ${example} JavaScript -v)
-anel_test(example_Go TIER full COMMAND ${example} Go -v Consumer)
+anel_test(example_Go TIER full PACKAGES languages golang-go COMMAND ${example} Go -v Consumer)
 foreach(language Perl PHP Ruby Python)
-  anel_test(example_${language} TIER full COMMAND ${example} ${language} -v Sender)
+  anel_test(example_${language} TIER full PACKAGES languages COMMAND ${example} ${language} -v Sender)
 endforeach()
 foreach(language Java Rust)
-  anel_test(example_${language} TIER full COMPILES COMMAND ${example} ${language} -v Sender)
+  anel_test(example_${language} TIER full COMPILES PACKAGES languages COMMAND ${example} ${language} -v Sender)
 endforeach()
-anel_test(go TIER release COMPILES)  # Go is a large install
+anel_test(go TIER release COMPILES PACKAGES go)  # Go is a large install

@@ -1,4 +1,4 @@
 # What Prometheus and Grafana are given, the page behind a proxy with TLS, and the page itself in a headless Chromium.
-foreach(name observe proxy browser)
-  anel_test(${name} TIER full)
-endforeach()
+anel_test(observe TIER full PACKAGES prometheus)
+anel_test(proxy TIER full PACKAGES caddy)
+anel_test(browser TIER full PACKAGES page)

@@ -1,2 +1,2 @@
 # `./dev up` and `./dev test` on the release of Debian that this machine does not run.
-anel_test(other_debian TIER release COMPILES COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run.sh other)
+anel_test(other_debian TIER release COMPILES PACKAGES image iproute2 COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run.sh other)

@@ -4,7 +4,7 @@ anel_test(judge)
 anel_test(history)
 anel_test(operator TIER full)
 anel_test(processes TIER full COMMAND ${chaos} --seconds 20 --seed 1 --operator 0)
-anel_test(partition TIER full TIMED)
+anel_test(partition TIER full TIMED PACKAGES iproute2)
 anel_test(campaign TIER release COMMAND ${chaos} --seconds 300 --operator 0)
 anel_test(operator_campaign TIER release
   COMMAND env ANEL_TURNS=100 ${python} ${CMAKE_CURRENT_SOURCE_DIR}/operator_test.py)

@@ -4,7 +4,7 @@ target_link_libraries(fuzzed_parsers PUBLIC anel_client anel_streams ring_feed r
   ring_replicated ring_signing ring_transport PkgConfig::xxhash fmt::fmt nlohmann_json::nlohmann_json)
 
 if(NOT ANEL_SANITIZE MATCHES fuzzer)
-  anel_test(parsers TIER release COMPILES COMMAND ${PROJECT_SOURCE_DIR}/dev fuzz 60)
+  anel_test(parsers TIER release COMPILES PACKAGES fuzz COMMAND ${PROJECT_SOURCE_DIR}/dev fuzz 60)
   return()
 endif()
 

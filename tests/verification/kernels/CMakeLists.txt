@@ -1,7 +1,7 @@
 # Debian's own kernels in QEMU.
-anel_test(power TIER full)
-anel_test(power_campaign TIER release)
-anel_test(io_errors TIER release)
-anel_test(shares TIER release)
-anel_test(power_nats TIER release)
-anel_test(arm64 TIER release COMPILES)
+anel_test(power TIER full PACKAGES guest)
+anel_test(power_campaign TIER release PACKAGES guest)
+anel_test(io_errors TIER release PACKAGES guest)
+anel_test(shares TIER release PACKAGES guest)
+anel_test(power_nats TIER release PACKAGES guest)
+anel_test(arm64 TIER release COMPILES PACKAGES guest arm64)

@@ -1,7 +1,8 @@
 # Rules of the repository that a program can check.
 anel_test(arrows TIER full)
 anel_test(build TIER full COMPILES)
+anel_test(dev)
 anel_test(runner)
-anel_test(changes TIER full)
-anel_test(style TIER full)
-anel_test(lint TIER full COMPILES COMMAND ${PROJECT_SOURCE_DIR}/dev lint --changed)
+anel_test(changes TIER full PACKAGES git)
+anel_test(style TIER full PACKAGES style)
+anel_test(lint TIER full COMPILES PACKAGES lint COMMAND ${PROJECT_SOURCE_DIR}/dev lint --changed)

@@ -1,21 +1,52 @@
-"""One build serves `./dev up` and `./dev test`, each of which configures it again."""
+"""Plain CMake builds what `./dev` builds, plain CTest runs the first tier, and the preset `dev` compiles file by file."""
 
+import json
 import pathlib
 import subprocess
 import tempfile
 import unittest
 
+from tests import run
 from tests.support.harness import REPOSITORY
 
 
 class Build(unittest.TestCase):
-    def test_configuring_a_second_time_changes_no_command_of_the_compiler(self):
-        folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
-        commands = []
-        for _ in range(2):
-            subprocess.run(["cmake", "--preset", "release", "-B", folder], cwd=REPOSITORY, capture_output=True, check=True)
-            commands.append(set((folder / "compile_commands.json").read_text(encoding="utf-8").splitlines()))
-        self.assertEqual(commands[0] ^ commands[1], set())
+    def setUp(self):
+        self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+
+    def configure(self, *options):
+        """@return the commands of the compiler"""
+        subprocess.run(["cmake", "-B", self.folder, *options], cwd=REPOSITORY, capture_output=True, check=True)
+        return {one["command"] for one in json.loads((self.folder / "compile_commands.json").read_text(encoding="utf-8"))}
+
+    def labels(self):
+        listed = json.loads(subprocess.check_output(["ctest", "--test-dir", self.folder, "--show-only=json-v1"]))
+        return set().union(*map(run.labels_of, listed["tests"]))
+
+    def test_the_preset_and_a_second_run_change_no_command_of_the_compiler(self):
+        plain = self.configure("-G", "Ninja")
+        self.assertEqual(plain ^ self.configure("--preset", "release"), set())
+        token_handler, = (command for command in plain if "token_handler.cpp" in command)
+        self.assertIn(" -O2 ", token_handler)
+
+    def test_the_default_target_builds_the_programs_of_the_tests_that_ctest_runs_and_no_others(self):
+        for tier in "quick", "full":
+            self.configure("-G", "Ninja", f"-DANEL_TIER={tier}")
+            labels = self.labels()
+            self.assertEqual(labels & {*run.TIERS, "none"}, {"quick", tier})
+            needed = run.needs("target", {"all": labels})
+            built, wanted = (set(subprocess.check_output(["ninja", "-C", self.folder, "-t", "commands", *targets]).splitlines())
+                             for targets in (["all"], needed))
+            self.assertEqual(built ^ wanted, set())
+
+    def test_the_programs_do_not_need_the_libraries_of_the_tests_and_ctest_names_them(self):
+        self.configure("-G", "Ninja", "-DCMAKE_DISABLE_FIND_PACKAGE_CLI11=ON")
+        done = subprocess.run(["ctest", "--test-dir", self.folder, "--output-on-failure"], capture_output=True, text=True, check=False)
+        self.assertNotEqual(done.returncode, 0)
+        self.assertIn("CLI11", done.stdout)
+
+    def test_the_preset_dev_compiles_each_file_by_itself(self):
+        self.assertEqual([command for command in self.configure("--preset", "dev") if "/Unity/" in command], [])
 
 
 if __name__ == "__main__":

@@ -92,6 +92,14 @@ class Selecting(unittest.TestCase):
         for path in "dev", "common/blob.hpp", "tests/support/ring.py", "new/file":
             self.assertEqual(changes.affected(TESTS, [path]), set(TESTS), path)
 
+    def test_clients_select_the_outages_and_archives_select_their_readers(self):
+        for path in "client/src/session/dialer.cpp", "client/python/anel/dialer.py", "common/reading/tailer.cpp":
+            self.assertTrue(changes.affected(["process.outages"], [path]), path)
+        self.assertIn("process.outages", [test["name"] for test in labelled("full")])
+        tests = {"process.archives", "process.search", "process.removal"}
+        for path in "ring/ledger/output/archive.cpp", "ring/services/retention/compress.cpp":
+            self.assertEqual(changes.affected(tests, [path]), tests, path)
+
     def test_each_test_has_one_turn_in_a_rotation_unless_it_needs_its_own_build(self):
         turns = [changes.rotating_share([*TESTS, "tsan:unit.feed"], f"{commit:x}") for commit in range(changes.ROTATION)]
         self.assertCountEqual([test for turn in turns for test in turn], TESTS)

@@ -1,4 +1,4 @@
-"""The runner of the tests fails on a skip that is not listed, and its parts cover the last tier."""
+"""The runner of the tests fails on a skip that is not listed, and its parts cover the last tier. A named test is cheap to run."""
 
 import json
 import pathlib
@@ -11,7 +11,8 @@ from tests.support.harness import BINARIES, REPOSITORY
 
 
 def labelled(label):
-    command = ["ctest", "--test-dir", pathlib.Path(BINARIES).parent, "--show-only=json-v1", "--label-regex", f"^{label}$"]
+    command = ["ctest", "--test-dir", pathlib.Path(BINARIES).parent, "-C", "AllTiers", "--show-only=json-v1",
+               "--label-regex", f"^{label}$"]
     return json.loads(subprocess.check_output(command))["tests"]
 
 
@@ -25,6 +26,16 @@ class Runner(unittest.TestCase):
             return [result.name for result in run.unexpected_skips(results, allowed)]
         self.assertEqual(failed("# *\n"), ["a.whole", "a.case", "a.silent"])
         self.assertEqual(failed("a.case, *: no IPv6\na.whole: another reason\n"), ["a.whole", "a.silent"])
+
+    def test_a_name_selects_its_test_in_any_tier_and_a_folder_only_its_cheapest_tests(self):
+        known = {"a.one": {"quick"}, "a.two": {"full"}, "a.two.long": {"release"}, "b.one": {"full"}, "b.two": {"release"}}
+        for name, wanted in {"a": ["a.one"], "a.two": ["a.two"], "a.two.long": ["a.two.long"], "b": ["b.one"], "c": []}.items():
+            self.assertEqual(list(run.select(known, [name], {"quick"}, is_strict=False)), wanted)
+        self.assertEqual(list(run.select(known, ["a.two"], {"release"}, is_strict=True)), ["a.two.long"])
+
+    def test_a_unit_test_needs_only_its_own_program(self):
+        tests = {"unit.client": run.labels_of(test) for test in labelled("full") if test["name"] == "unit.client"}
+        self.assertEqual((run.needs("target", tests), run.needs("packages", tests)), (["unit_client"], []))
 
     def test_each_test_that_checks_a_time_is_in_the_part_that_enforces_it(self):
         commands = {word for test in labelled("limits") for word in test["command"]}

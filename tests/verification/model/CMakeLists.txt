@@ -1,4 +1,4 @@
 # The models, checked with Spin; `run.sh large` is for people with time.
 foreach(name small breaks)
-  anel_test(${name} TIER release COMPILES COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run.sh ${name})
+  anel_test(${name} TIER release COMPILES PACKAGES model COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run.sh ${name})
 endforeach()

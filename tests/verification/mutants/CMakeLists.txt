@@ -2,5 +2,5 @@
 set(mutants ${python} ${CMAKE_CURRENT_SOURCE_DIR}/run.py)
 anel_test(apply COMMAND ${mutants} --check)
 foreach(shard RANGE 1 5)
-  anel_test(all.${shard} TIER release COMPILES COMMAND ${mutants} --shard ${shard} 5)
+  anel_test(all.${shard} TIER release COMPILES PACKAGES mutants COMMAND ${mutants} --shard ${shard} 5)
 endforeach()

@@ -1,0 +1,38 @@
+# Everything that `./dev up` and `./dev test` need, on any Linux and without root:
+#
+#   micromamba create -f environment.yml && micromamba activate anel
+#
+# conda-forge has no libnats, so this build cannot replicate across machines.
+name: anel
+channels:
+  - conda-forge
+  - nodefaults
+dependencies:
+  # The programs
+  - gxx
+  - cmake >=3.25
+  - make
+  - ninja
+  - pkg-config
+  - zeromq
+  - cppzmq
+  - msgpack-cxx
+  - libboost-devel
+  - prometheus-cpp
+  - fmt
+  - cpp-expected
+  - nlohmann_json
+  - xxhash
+  - openssl
+  - zstd
+  - zlib
+  - tomlplusplus
+  # The tests
+  - cli11
+  - python >=3.11
+  - pyzmq
+  - msgpack-python
+  - gevent
+  - pyyaml
+  - curl
+  - jq
