@@ -1,8 +1,10 @@
 #include "ring/services/keys/client_folder.hpp"
 
+#include <fmt/format.h>
 #include <sys/inotify.h>
 
 #include <algorithm>
+#include <cerrno>
 
 #include "common/try.hpp"
 #include "ring/os/log.hpp"
@@ -14,18 +16,35 @@ namespace {
 
 constexpr auto comes_or_goes = IN_CREATE | IN_CLOSE_WRITE | IN_MOVE | IN_DELETE | IN_ATTRIB;
 
+/// Key files have no checksum, but the public key follows from the secret key.
+Result<KeyPair> matching_pair(const Certificate& stored, const std::filesystem::path& file) {
+    std::string derived(stored.public_key.size(), '\0');
+    if (!stored.secret_key.empty() && zmq_curve_public(derived.data(), stored.secret_key.c_str()) == 0 &&
+        derived == stored.public_key) {
+        return KeyPair{stored.public_key, stored.secret_key};
+    }
+    return failure(ErrorCode::malformed,
+                   fmt::format("{} is damaged: its secret-key does not match its public-key", file.string()));
+}
+
 /// The key pair that identifies all nodes to clients with keys. The first process that needs it creates it.
 Result<KeyPair> own_pair(FileSystem& files, const Folders& folders) {
-    auto fresh = new_key_pair();
-    if (!fresh) return fresh;
-    return server_certificate(files, folders, {fresh->public_key, fresh->secret, {}}).map([](const Certificate& pair) {
-        return KeyPair{pair.public_key, pair.secret_key};
-    });
+    const auto fresh = ANEL_TRY(new_key_pair());
+    return matching_pair(ANEL_TRY(server_certificate(files, folders, {fresh.public_key, fresh.secret, {}})),
+                         server_secret_path(folders));
 }
 
 Result<std::string> status_key(FileSystem& files, const Folders& folders) {
     const auto fresh = ANEL_TRY(new_key_pair());
-    return ANEL_TRY(status_certificate(files, folders, {fresh.public_key, fresh.secret, {}})).public_key;
+    const auto stored = ANEL_TRY(status_certificate(files, folders, {fresh.public_key, fresh.secret, {}}));
+    return ANEL_TRY(matching_pair(stored, folders.path / ledger_folder / status_key_file)).public_key;
+}
+
+/// Checks the copy of the ring's public key that `anel status` uses.
+Result<void> check_public_key(const Folders& folders, const KeyPair& own) {
+    const auto path = folders.path / ledger_folder / server_public;
+    if (ANEL_TRY(read_stored_certificate(path)).public_key == own.public_key) return {};
+    return failure(ErrorCode::malformed, fmt::format("{} is not the ring's public key", path.string()));
 }
 
 }  // namespace
@@ -78,14 +97,23 @@ ClientKeys ClientFolder::scan(std::vector<std::string>& problems) {
     }
     if (!keys.needed) return keys;
     if (key_files->empty()) problems.emplace_back(nobody_has_a_key);
-    const auto missed = [&](std::string what, const Error& error) {
+    // `name` is the file's path in `.anel`, or empty if it is a mounted secret.
+    const auto missed = [&](std::string what, Error error, const std::string& name = {}) {
         if (error.code == ErrorCode::io_failed) keys.certain = keys.complete = false;
+        const bool is_damage = error.code == ErrorCode::malformed || error.error_number == ENOENT;
+        if (is_damage && !name.empty() && error.hint.text.empty()) error.hint = damaged_key_hint(*folders, name);
         problems.push_back(fmt::format("{}: {}", what, error.message()));
     };
-    if (auto own = own_pair(files, *folders)) keys.own = std::move(*own);
-    else missed("clients with keys cannot be served", own.error());
+    const bool is_mounted = server_secret_path(*folders) == secret_ring_key;
+    if (auto own = own_pair(files, *folders)) {
+        const auto is_published = is_mounted ? Result<void>{} : check_public_key(*folders, *own);
+        if (!is_published) missed("anel status needs a client key here", is_published.error(), server_public);
+        keys.own = std::move(*own);
+    } else {
+        missed("clients with keys cannot be served", own.error(), is_mounted ? "" : server_secret);
+    }
     if (auto key = status_key(files, *folders)) keys.status_keys = {*key};
-    else missed("anel status needs a client key here", key.error());
+    else missed("anel status needs a client key here", key.error(), status_key_file);
     // Create the clients folder, so that nodes without the mounted secrets also require keys.
     const bool has_secrets = std::ranges::any_of(*key_files, &ClientFile::is_secret);
     if (has_secrets && !is_named(folders->anel.get(), clients_folder).value_or(true)) {
@@ -93,8 +121,9 @@ ClientKeys ClientFolder::scan(std::vector<std::string>& problems) {
         if (!made) missed("other nodes may serve clients without a key", made.error());
     }
     for (const auto& file : *key_files) {
+        const auto name = file.is_secret ? "" : fmt::format("{}/{}.key", clients_folder, file.name);
         if (file.rights) keys.clients[file.key] = {file.name, *file.rights};
-        else missed(fmt::format("client {} is not authorized", file.name), file.rights.error());
+        else missed(fmt::format("client {} is not authorized", file.name), file.rights.error(), name);
     }
     return keys;
 }

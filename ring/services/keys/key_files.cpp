@@ -151,6 +151,16 @@ Result<Folders> open_key_folders(const std::filesystem::path& data) {
     return unusable(fmt::format("there is no ledger in {}", data.string()));
 }
 
+std::string damaged_key_hint(const Folders& folders, const std::string& name) {
+    const auto path = folders.path / ledger_folder / name;
+    if (name == server_secret)
+        return fmt::format("run cp -p BACKUP/.anel/{} {}, where BACKUP is any backup of this ring", name,
+                           path.string());
+    if (!name.starts_with(clients_folder)) return fmt::format("run rm {}, and restart the nodes", path.string());
+    return fmt::format("correct the file, or run rm {} && anel key new {} {}, and give the client its new key",
+                       path.string(), path.stem().string(), folders.path.string());
+}
+
 std::filesystem::path server_secret_path(const Folders& folders) {
     std::error_code ignored;
     return std::filesystem::exists(secret_ring_key, ignored) ? std::filesystem::path{secret_ring_key}
@@ -207,7 +217,7 @@ Result<std::string> page_token(FileSystem& files, const std::filesystem::path& d
     if (text.size() >= token_letters) return text;
     return failure(ErrorCode::malformed,
                    fmt::format("{} is too short", (folders.path / ledger_folder / page_secret).string()),
-                   "remove it, and restart the nodes");
+                   damaged_key_hint(folders, page_secret));
 }
 
 Result<bool> keys_are_needed(const Folders& folders) {
