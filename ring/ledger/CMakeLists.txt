@@ -2,6 +2,7 @@
 # journal (segments, records, checkpoints, index), and the top-level API for nodes.
 add_library(ring_ledger STATIC
   output/archive.cpp
+  output/discarded_text.cpp
   output/output_rotated.cpp
   output/output_next_file.cpp
   output/output_reader.cpp

@@ -62,6 +62,15 @@ Result<void> check_files(const Folders& folders, const LedgerFile& file, const O
     return {};
 }
 
+Result<void> check_not_from_backup(const Folders& folders, const Segment& newest) {
+    if (!newest.is_partial_copy()) return {};
+    return ledger_damaged(
+        fmt::format(
+            "{}/.anel/journal/{} comes from a backup, so it lacks any rounds that were written after that backup",
+            folders.path.string(), newest.number().value),
+        hints::salvage(folders.path, "move the original file back if you still have it, even if it is damaged. Then "));
+}
+
 Result<void> check_no_remains(FileSystem& files, const Folders& folders) {
     auto replaced = ANEL_TRY(is_named(folders.data.get(), fmt::format("{}/ledger", unfinished_ledger)));
     if (replaced && !folders.anel.valid()) {
@@ -72,19 +81,9 @@ Result<void> check_no_remains(FileSystem& files, const Folders& folders) {
         if (!folder->valid() || ANEL_TRY(list_numbers(folder->get(), name)).empty()) continue;
         // Another node may have created the ledger since we checked.
         if (!ANEL_TRY(LedgerFile::open(files, folders, true))) {
-            if (ANEL_TRY(is_bound_to_log(folders))) {
-                return ledger_damaged(fmt::format("{}/.anel/ledger is missing", folders.path.string()),
-                                      hints::start_on_backup);
-            }
-            auto hint = hints::put_back(folders.path);
-            hint.text += fmt::format(
-                "; you can also use a copy of that file if it is not older than the last repair with --adopt (then "
-                "anel repair "
-                "--adopt {})",
-                folders.path.string());
             return ledger_damaged(
                 fmt::format("{}/.anel/ledger is missing, but .anel/{} exists", folders.path.string(), name),
-                std::move(hint));
+                hint_for(folders, hints::put_back(folders.path)));
         }
     }
     return {};

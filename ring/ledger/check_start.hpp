@@ -4,6 +4,7 @@
 
 #include "ring/ledger/journal/checkpoint_file.hpp"
 #include "ring/ledger/journal/ledger_file.hpp"
+#include "ring/ledger/journal/segment.hpp"
 #include "ring/ledger/output/output_reader.hpp"
 
 namespace anel {
@@ -16,6 +17,10 @@ namespace anel {
 
 /// Fails with `modified_externally` if `.anel/ledger` or output.txt is a copy rather than the original file.
 [[nodiscard]] Result<void> check_files(const Folders& folders, const LedgerFile& file, const OutputReader& output);
+
+/// Fails with `ledger_damaged` if the newest segment of a live folder is a backup's partial copy. Recovery would
+/// otherwise mistake the text of all later rounds for the remains of a power cut.
+[[nodiscard]] Result<void> check_not_from_backup(const Folders& folders, const Segment& newest);
 
 /// Returns the identity that output.txt must have while `file` is the newest output file.
 [[nodiscard]] const FileIdentity& output_of(const LedgerIdentity& identity, const OutputFile& file);

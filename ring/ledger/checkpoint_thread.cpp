@@ -232,7 +232,8 @@ Result<CheckpointThread::Walk> CheckpointThread::begin_walk(const std::optional<
     walk.position = ANEL_TRY(walk.segment->position_at(previous ? previous->round.value - base : 0));
     if (previous) {
         if (walk.position.hash != previous->hash) {
-            return ledger_damaged(fmt::format("the journal does not continue checkpoint {}", previous->round.value));
+            return ledger_damaged(fmt::format("the journal does not continue checkpoint {}", previous->round.value),
+                                  hints::salvage(view_.folders.path));
         }
         walk.gaps = previous->gaps;
         const auto& manifest = output_.manifest();
@@ -285,7 +286,8 @@ Result<CheckpointThread::Walk> CheckpointThread::walk_to(Round round, const std:
         auto begin = ANEL_TRY(walk.segment->position_at(0));
         if (begin.hash != hash || begin.round != walk.position.round) {
             return ledger_damaged(
-                fmt::format(".anel/journal/{} does not continue the one before it", walk.segment->number().value));
+                fmt::format(".anel/journal/{} does not continue the one before it", walk.segment->number().value),
+                hints::salvage(view_.folders.path));
         }
         walk.position = begin;
         ANEL_TRY(take_gap(walk));

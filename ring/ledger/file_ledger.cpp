@@ -48,7 +48,7 @@ Result<void> FileLedger::check_names(const Segment& segment, std::uint64_t bytes
     if (status->bytes < bytes) {
         return modified_externally(
             fmt::format("{} was shortened to {}, but {} were written", name, plural(status->bytes, "byte"), bytes),
-            hints::put_back(folders_.path));
+            hints::salvage(folders_.path));
     }
     return file_.check_name(folders_);
 }

@@ -22,6 +22,8 @@
 
 namespace anel {
 
+using WarningCallback = std::function<void(const std::string&)>;
+
 struct LedgerOptions {
     std::filesystem::path folder;  ///< the data folder, with output.txt and `.anel`
     /// The format and settings apply only when a new ledger is created.
@@ -34,6 +36,7 @@ struct LedgerOptions {
     std::optional<LedgerId> replica_of;
     DurableCallback durable;  ///< called on a ledger thread, or from within sync()
     SyncTookCallback sync_took;
+    WarningCallback warn;         ///< may be called on any thread
     FileSystem* files = nullptr;  ///< null selects the real file system
 
     // For tests.
@@ -157,6 +160,8 @@ private:
     /// Counts and syncs the records in the sealed segment, and repairs the output for the rounds that are certain to be
     /// kept. Returns the header for the next segment.
     [[nodiscard]] Result<SegmentHeader> complete_sealed(PreparedSegment& prepared, Epoch epoch);
+    /// Saves a copy of the text after the last round, and tells the operator where it is.
+    [[nodiscard]] Result<void> save_torn_text(const Segment& last, const ByteRange& torn);
 
     // check_contains.cpp
     [[nodiscard]] Result<bool> contains(const Tip& known);
@@ -186,6 +191,7 @@ private:
     bool is_pinned_ = true;    ///< false if the last commit() could not pin its slot and had to wait for a sync
     WallTime own_us_ = 0;      ///< see OutputFill::own_us
     bool is_replica_ = false;  ///< LedgerOptions::replica_of
+    WarningCallback warn_;
     OutputRecovery recovery_{view(), output_};
     OutputHandover handover_;
     std::map<SegmentNumber, std::unique_ptr<Segment>> segments_;  ///< the two newest segments

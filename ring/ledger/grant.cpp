@@ -8,16 +8,19 @@
 // For example, the power fails while segment 8 holds rounds 51 to 60. Some of those rounds may be missing from
 // output.txt, and the file may end with partly written text. The next grant seals segment 8, rewrites the rounds since
 // the last checkpoint, and creates segment 9. Its header records that round 60 ends at byte 7000, and that new text
-// starts at byte 7300, the size of output.txt. Bytes 7000 to 7300 are then overwritten with spaces. This must wait
-// until segment 9 exists, because another node could still create that segment first, with different offsets.
+// starts at byte 7300, the size of output.txt. Bytes 7000 to 7300 are saved (output/discarded_text.hpp), and then
+// overwritten with spaces. The copy must be durable before segment 9 exists, because from then on any node may write the
+// spaces. They must not be written earlier, because another node could still create that segment, with other offsets.
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <cerrno>
 
 #include "common/assert.hpp"
+#include "common/plural.hpp"
 #include "ring/ledger/file_ledger.hpp"
 #include "ring/ledger/journal/spares.hpp"
+#include "ring/ledger/output/discarded_text.hpp"
 #include "ring/os/errors.hpp"
 #include "ring/os/fail_points.hpp"
 
@@ -135,11 +138,12 @@ Result<SegmentHeader> FileLedger::complete_sealed(PreparedSegment& prepared, Epo
     // After a power cut, the file may end with arbitrary bytes. In all other cases, discard trailing bytes only if they
     // look like the text of a round that the journal has lost.
     const bool is_torn = last.from_earlier_boot() || ANEL_TRY(output_.has_torn_round_at(tip.output_end, format()));
-    if (is_torn && is_replica_) {
-        ANEL_TRY(output_.cut_off(header.base_offset));
-    } else if (is_torn) {
-        // Start the new text after the leftover bytes, which link_next() will overwrite with spaces.
-        header.base_offset = std::max(header.base_offset, ANEL_TRY(output_.size()));
+    if (is_torn) {
+        const ByteRange torn{tip.output_end, std::max(tip.output_end, ANEL_TRY(output_.size()))};
+        ANEL_TRY(save_torn_text(last, torn));
+        // On a shared folder, the new text starts after the leftover bytes, which link_next() overwrites with spaces.
+        if (is_replica_) ANEL_TRY(output_.cut_off(torn.begin));
+        else header.base_offset = torn.end;
     }
     if (prepared.output) {
         header.output = *prepared.output;
@@ -149,6 +153,20 @@ Result<SegmentHeader> FileLedger::complete_sealed(PreparedSegment& prepared, Epo
         header.output.base_sequence = tip.sequence;
     }
     return header;
+}
+
+Result<void> FileLedger::save_torn_text(const Segment& last, const ByteRange& torn) {
+    // If another node has created the next segment since we counted the records, we have read its new text.
+    const auto confirm = [&] { return view().check_is_newest(last); };
+    const auto copy = ANEL_TRY(with_space_of_spares(
+        files_, folders_, [&] { return save_discarded_text(files_, folders_, output_, torn, confirm); }));
+    if (copy && warn_) {
+        warn_(
+            fmt::format("recovery removes {} without a journal record from the end of output.txt; they are saved in "
+                        "{}. This is normal after a power or disk failure",
+                        plural(torn.end - torn.begin, "byte"), copy->string()));
+    }
+    return {};
 }
 
 Result<SegmentNumber> FileLedger::make_next(PreparedSegment prepared, Epoch epoch) {

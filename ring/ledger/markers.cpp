@@ -78,6 +78,13 @@ Hint hint_for(const Folders& folders, Hint hint) {
     return is_bound_to_log(folders).value_or(false) ? Hint{std::move(hint.for_replica)} : hint;
 }
 
+Error with_hint_for(const std::filesystem::path& folder, Error error) {
+    if (error.hint.for_replica.empty()) return error;
+    if (auto folders = open_folder_to_read(folder); folders && open_inner_folders(*folders))
+        error.hint = hint_for(*folders, std::move(error.hint));
+    return error;
+}
+
 Result<void> check_not_closed(const Folders& folders) {
     if (ANEL_TRY(has_marker(folders, Marker::unfinished))) {
         return unusable(fmt::format("{} is an incomplete copy because anel restore or anel migrate has not finished",

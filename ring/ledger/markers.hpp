@@ -45,6 +45,8 @@ inline constexpr std::string_view unfinished_restore = "restore\n";
 [[nodiscard]] Result<bool> is_bound_to_log(const Folders& folders);
 /// Returns `hint.for_replica` if the folder follows a replicated log, and `hint` otherwise.
 [[nodiscard]] Hint hint_for(const Folders& folders, Hint hint);
+/// Applies hint_for() to an error from code that does not know whether the folder is a replica.
+[[nodiscard]] Error with_hint_for(const std::filesystem::path& folder, Error error);
 
 /// Fails with `folder_unusable` if the folder is marked as moved or unfinished.
 [[nodiscard]] Result<void> check_not_closed(const Folders& folders);

@@ -21,8 +21,8 @@ Result<void> inspect_output(FileSystem& files, const Folders& folders, bool adop
     if (!adopt) {
         return unusable(fmt::format("{} is not empty ({}), and there is no ledger beside it",
                                     (folders.path / output_name).string(), plural(size, "byte")),
-                        fmt::format("if its .anel was removed, restore it; otherwise move the file away, or keep its "
-                                    "text with anel repair --adopt {}",
+                        fmt::format("if its .anel was moved, move it back. Otherwise, move the file away, or keep its "
+                                    "text with anel repair --adopt {}; either way, the new ring will have no keys",
                                     folders.path.string()));
     }
     auto whole = ANEL_TRY(output->ends_with_line_feed());
@@ -106,10 +106,12 @@ Result<std::unique_ptr<FileLedger>> FileLedger::open(const LedgerOptions& option
 
 Result<void> FileLedger::start(const LedgerOptions& options) {
     is_replica_ = options.replica_of.has_value();
+    warn_ = options.warn;
     auto callback = options.durable ? options.durable : [](const tl::expected<Round, Error>&) {};
     sync_ = std::make_unique<SyncThread>(files_, file_, std::move(callback), options.sync_took);
     auto own = ANEL_TRY(OutputWriter::reopen(files_, folders_));
     ANEL_TRY(go_to_newest());
+    if (newest() != nullptr) ANEL_TRY(check_not_from_backup(folders_, *newest()));
     if (newest() != nullptr) ANEL_TRY(recovery_.inspect(*newest()));
     if (newest() != nullptr && !recovery_.may_lack_text()) {
         // If the disk is full, retry on the next write.

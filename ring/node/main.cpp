@@ -116,6 +116,7 @@ LedgerOptions ledger_options_of(const Settings& settings, FileSystem& files, Sha
     options.sync_took = [&](std::chrono::microseconds took) {
         sync_us.observe(static_cast<std::uint64_t>(took.count()));
     };
+    options.warn = [](const std::string& text) { log_warning("{}", text); };
     options.durable = [&](const Result<Round>& durable) {
         answers.put(durable.map([](Round round) -> Input { return BecameDurable{round}; }));
     };

@@ -44,19 +44,19 @@ inline std::string cut_off(const std::filesystem::path& folder, std::uint64_t by
     return fmt::format("stop all nodes, save the appended text elsewhere if you need it, and run truncate -s {} {}",
                        bytes, (folder / "output.txt").string());
 }
-/// The hint for missing ledger data that cannot be rebuilt from other files.
-inline Hint put_back(const std::filesystem::path& folder) {
-    return {
-        fmt::format("stop all nodes and restore it, or restore a full backup. As a last resort, start a new ledger in "
-                    "{}, which numbers its messages from 1 again (reference/restoring.md explains how to keep the "
-                    "keys)",
-                    folder.string()),
-        start_on_backup};
+/// The hint for a damaged journal, checkpoint, manifest or ledger header. Never suggest a backup instead: its files lack
+/// the newest messages, and may contain keys that have been revoked since.
+/// @param before  text to prepend, such as a preferred alternative
+inline Hint salvage(const std::filesystem::path& folder, std::string_view before = "") {
+    return {fmt::format("{}stop all nodes and run anel repair --adopt --accept-loss {}, which keeps the keys and all "
+                        "intact messages",
+                        before, folder.string()),
+            fmt::format("{}{}", before, start_on_backup)};
 }
-
-/// The hint for an unreadable file. The error's cause already contains the file name.
-inline constexpr const char* good_copy =
-    "stop all nodes and restore an intact copy of that file, or start a new ledger (reference/restoring.md)";
+/// The hint for a part of the ledger that is missing.
+inline Hint put_back(const std::filesystem::path& folder) {
+    return salvage(folder, "if it was moved, move it back; otherwise ");
+}
 
 }  // namespace hints
 }  // namespace anel

@@ -135,7 +135,7 @@ Result<std::optional<CheckpointMark>> newest_mark(FileSystem& files, const Folde
 
 tl::unexpected<Error> checkpoint_is_damaged(const Folders& folders) {
     return ledger_damaged(fmt::format("the newest checkpoint in {}/.anel/checkpoint is damaged", folders.path.string()),
-                          hints::good_copy);
+                          hints::salvage(folders.path));
 }
 
 Result<void> trim_below(FileSystem& files, const Folders& folders, const CheckpointMark& mark) {

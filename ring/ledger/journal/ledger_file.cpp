@@ -28,11 +28,11 @@ Result<std::optional<LedgerFile>> LedgerFile::open(FileSystem& files, const Fold
     const std::string what = (folders.path / ".anel/ledger").string();
     const auto header = ANEL_TRY(read_header<LedgerHeader>(fd.get(), MappedPage::bytes, what));
     if (header.magic != ledger_magic) {
-        return ledger_damaged(fmt::format("{} is not a ledger file", what), hints::good_copy);
+        return ledger_damaged(fmt::format("{} is not a ledger file", what), hints::salvage(folders.path));
     }
     ANEL_TRY(check_version(header.version, what));
     if (header.crc != crc_of_header(header) || header.identity.format > OutputFormat::jsonl) {
-        return ledger_damaged(fmt::format("{} is damaged (its checksum is wrong)", what), hints::good_copy);
+        return ledger_damaged(fmt::format("{} is damaged (its checksum is wrong)", what), hints::salvage(folders.path));
     }
     LedgerFile file;
     file.identity_ = header.identity;

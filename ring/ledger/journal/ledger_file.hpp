@@ -50,6 +50,13 @@ public:
     /// Creates and syncs the file. Returns false if another node created it first.
     [[nodiscard]] static Result<bool> create(FileSystem& files, const Folders& folders, const LedgerIdentity& identity);
 
+    /// Stands in for a damaged file. Only identity() may be called on the result.
+    [[nodiscard]] static LedgerFile in_memory(const LedgerIdentity& identity) {
+        LedgerFile file;
+        file.identity_ = identity;
+        return file;
+    }
+
     [[nodiscard]] const LedgerIdentity& identity() const { return identity_; }
     [[nodiscard]] int fd() const { return fd_.get(); }
     /// Returns the file's current identity. This differs from identity().file if the file is a copy.

@@ -15,7 +15,6 @@
 namespace anel {
 namespace {
 
-constexpr std::uint32_t record_magic = 0x524c4e41;  // "ANLR"
 constexpr std::size_t crc_begins = offsetof(RecordHeader, length);
 
 // SessionEntry is written to disk byte for byte. This fails to compile if the fields are reordered.
@@ -140,6 +139,13 @@ Position position_after(const RecordHeader& header, const Position& before) {
             .wall_us = header.wall_us,
             .output_end = header.output_offset + header.text_bytes,
             .hash = hash_of(header)};
+}
+
+Position position_before(const RecordHeader& header) {
+    return {.round = {header.round - 1},
+            .sequence = {header.first - 1},
+            .output_end = header.output_offset,
+            .hash = header.previous_hash};
 }
 
 std::optional<std::string> fault_of(const RecordHeader& header, const Position& before) {

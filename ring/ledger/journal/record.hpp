@@ -41,6 +41,7 @@ struct RecordHeader {
     std::uint32_t tag = 0;  ///< always 0 in memory; see toggle_tag()
 };
 
+inline constexpr std::uint32_t record_magic = 0x524c4e41;  // "ANLR"
 inline constexpr std::size_t record_header_bytes = sizeof(RecordHeader);
 inline constexpr std::uint64_t record_bytes_max = std::uint64_t{1} << 31U;
 
@@ -58,6 +59,9 @@ RecordHeader encode_record(const RoundRecord& record, const Position& before, By
 
 /// Returns the position after a record that starts at `before`.
 [[nodiscard]] Position position_after(const RecordHeader& header, const Position& before);
+
+/// Returns the position at which a record claims to start. Pass it to fault_of() to check a header on its own.
+[[nodiscard]] Position position_before(const RecordHeader& header);
 
 /// Validates the header of a record that starts at `before`. Returns a description of the problem, if any.
 [[nodiscard]] std::optional<std::string> fault_of(const RecordHeader& header, const Position& before);

@@ -62,28 +62,29 @@ Bytes Segment::first_pages(SegmentHeader header) {
     return pages;
 }
 
-Result<std::unique_ptr<Segment>> Segment::open(FileSystem& files, int journal, SegmentNumber number, LedgerId ledger,
-                                               const BootId& boot, Access access) {
+Result<std::unique_ptr<Segment>> Segment::open(FileSystem& files, const Folders& folders, SegmentNumber number,
+                                               LedgerId ledger, const BootId& boot, Access access) {
     const bool write = access == Access::write;
     const std::string name = std::to_string(number.value);
     const std::string what = fmt::format(".anel/journal/{}", name);
-    auto fd = ANEL_TRY(open_existing(files, journal, name, write ? O_RDWR : O_RDONLY));
+    auto fd = ANEL_TRY(open_existing(files, folders.journal.get(), name, write ? O_RDWR : O_RDONLY));
     if (!fd.valid()) return nullptr;
     std::unique_ptr<Segment> segment{new Segment};
     segment->inode_ = ANEL_TRY(status_of(fd.get(), what)).inode;
+    segment->folder_ = folders.path;
     segment->fd_ = std::move(fd);
     auto& header = segment->header_ = ANEL_TRY(read_header<SegmentHeader>(segment->fd(), MappedPage::bytes, what));
     if (header.magic != segment_magic) {
-        return ledger_damaged(fmt::format("{} is not a journal segment", what), hints::good_copy);
+        return ledger_damaged(fmt::format("{} is not a journal segment", what), hints::salvage(folders.path));
     }
     ANEL_TRY(check_version(header.version, what));
     if (header.crc != crc_of_header(header) || header.number != number.value || header.ledger != ledger.value) {
         return ledger_damaged(fmt::format("the header of {} is damaged or belongs to another ledger", what),
-                              hints::good_copy);
+                              hints::salvage(folders.path));
     }
     segment->counters_ = ANEL_TRY(MappedPage::map(segment->fd(), write, what));
     segment->from_earlier_boot_ = header.boot != boot;
-    segment->end_ = segment->base();
+    segment->end_ = base_of(header);
     return segment;
 }
 
@@ -91,14 +92,14 @@ std::optional<FileStatus> Segment::status_in(int journal) const {
     return status_if_same(journal, std::to_string(header_.number).c_str(), inode_);
 }
 
-Position Segment::base() const {
+Position Segment::base_of(const SegmentHeader& header) {
     return {.slots = 0,
             .file_offset = records_begin,
-            .round = {header_.base_round},
-            .sequence = {header_.base_sequence},
-            .wall_us = header_.base_wall_us,
-            .output_end = header_.base_offset,
-            .hash = header_.base_hash};
+            .round = {header.base_round},
+            .sequence = {header.base_sequence},
+            .wall_us = header.base_wall_us,
+            .output_end = header.base_offset,
+            .hash = header.base_hash};
 }
 
 Result<bool> Segment::try_decide(std::uint64_t slots) { return counters_.exchange(0, slots, slots + 1); }
@@ -227,7 +228,7 @@ Result<Position> Segment::position_at(std::uint64_t slots) {
         ahead = ahead.subspan(std::min<std::uint64_t>(header.length, ahead.size()));
     }
     if (slots == end_.slots) return end_;
-    if (slots == 0) return base();
+    if (slots == 0) return base_of(header_);
     auto header = ANEL_TRY(header_at(slots));
     Position before;
     before.slots = slots - 1;
@@ -286,7 +287,13 @@ void Segment::append(const RecordHeader& header) {
 tl::unexpected<Error> Segment::damaged(std::uint64_t slot, std::uint64_t offset, std::string_view why) const {
     auto cause = fmt::format("the record of round {} (.anel/journal/{}, slot {}, byte {}) cannot be read back: {}",
                              header_.base_round + slot, header_.number, slot, offset, why);
-    if (slot <= final_slots_.value_or(durable())) return ledger_damaged(std::move(cause), hints::good_copy);
+    if (slot <= final_slots_.value_or(durable())) {
+        auto hint = hints::salvage(folder_);
+        hint.for_replica =
+            "restart its node, which fetches the round from the servers if they still have it. If that fails, " +
+            hint.for_replica;
+        return ledger_damaged(std::move(cause), std::move(hint));
+    }
     return failure(ErrorCode::sync_failed, std::move(cause),
                    "the disk has lost a write that was not synced yet; check the disk, and restart the node");
 }

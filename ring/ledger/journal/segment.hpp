@@ -59,13 +59,18 @@ public:
     static constexpr std::uint64_t records_begin = 8192;
     /// The index of the counter in which complete() records how many bytes are known to be on disk.
     static constexpr std::size_t stored_bytes_counter = 3;
+    /// The index of the counter that `anel backup` sets in its copy of a segment that may still grow.
+    static constexpr std::size_t partial_copy_counter = 4;
 
     /// Returns null if the file does not exist. Fails with `ledger_damaged` for a bad header, or `unsupported` for an
     /// unknown version. Prefer LedgerView::open_segment(), which also detects trimmed segments.
-    [[nodiscard]] static Result<std::unique_ptr<Segment>> open(FileSystem& files, int journal, SegmentNumber number,
-                                                               LedgerId ledger, const BootId& boot, Access access);
+    [[nodiscard]] static Result<std::unique_ptr<Segment>> open(FileSystem& files, const Folders& folders,
+                                                               SegmentNumber number, LedgerId ledger,
+                                                               const BootId& boot, Access access);
     /// The first two pages of a new segment.
     [[nodiscard]] static Bytes first_pages(SegmentHeader header);
+    /// The position before the first record of a segment with this header.
+    [[nodiscard]] static Position base_of(const SegmentHeader& header);
 
     [[nodiscard]] SegmentNumber number() const { return {header_.number}; }
     [[nodiscard]] Epoch epoch() const { return {header_.epoch}; }
@@ -81,6 +86,7 @@ public:
     [[nodiscard]] std::uint64_t state() const { return counters_.load(0); }
     [[nodiscard]] std::uint64_t decided() const { return state() & ~sealed_bit; }
     [[nodiscard]] bool sealed() const { return (state() & sealed_bit) != 0; }
+    [[nodiscard]] bool is_partial_copy() const { return counters_.load(partial_copy_counter) != 0; }
     /// At least this many slots are durable.
     [[nodiscard]] std::uint64_t durable() const { return counters_.load(1); }
     /// Returns the total size of the records that are decided but not yet synced, including those written by other
@@ -146,7 +152,6 @@ public:
 
 private:
     Segment() = default;
-    [[nodiscard]] Position base() const;
     /// Decodes the header at the start of `bytes` and removes its tag.
     [[nodiscard]] RecordHeader header_in(BytesView bytes) const {
         return toggle_tag(decode_header(bytes), header_.life);
@@ -157,6 +162,7 @@ private:
     /// Counts the valid records, scanning from `at` up to slot `last`.
     [[nodiscard]] Result<std::uint64_t> count_from(Position at, std::uint64_t last, const ReadAt& read) const;
 
+    std::filesystem::path folder_;  ///< the data folder, for hints
     Descriptor fd_;
     std::uint64_t inode_ = 0;
     MappedPage counters_;

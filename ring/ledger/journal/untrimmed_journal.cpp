@@ -16,7 +16,7 @@ Result<bool> LedgerView::is_trimmed(SegmentNumber number) const {
 }
 
 Result<std::unique_ptr<Segment>> LedgerView::open_segment(SegmentNumber number, Access access) const {
-    auto segment = Segment::open(files, folders.journal.get(), number, id(), boot, access);
+    auto segment = Segment::open(files, folders, number, id(), boot, access);
     if (segment && !*segment) return nullptr;
     // The files of trimmed segments get reused, so open the file first and then check whether it was trimmed. If not,
     // we have the right file, and holding it open prevents reuse. If so, ignore any error from opening it, since it may
@@ -25,12 +25,16 @@ Result<std::unique_ptr<Segment>> LedgerView::open_segment(SegmentNumber number, 
     return segment;
 }
 
-Result<void> LedgerView::unless_superseded(const Segment& segment, Result<void> check) const {
-    if (check || check.error().code != ErrorCode::modified_externally) return check;
+Result<void> LedgerView::check_is_newest(const Segment& segment) const {
     // Look for the next segment before reading the checkpoint, so that we cannot miss a segment that is trimmed in
     // between.
     const bool next = ANEL_TRY(is_named(folders.journal.get(), std::to_string(segment.number().next().value)));
     if (next || ANEL_TRY(is_trimmed(segment.number()))) return epoch_must_end("the ring has moved past this segment");
+    return {};
+}
+
+Result<void> LedgerView::unless_superseded(const Segment& segment, Result<void> check) const {
+    if (!check && check.error().code == ErrorCode::modified_externally) ANEL_TRY(check_is_newest(segment));
     return check;
 }
 
@@ -69,7 +73,7 @@ Result<UntrimmedJournal> find_untrimmed_journal(const LedgerView& view) {
             return ledger_damaged(fmt::format("the journal in {} begins with segment {}, and .anel/checkpoint has no "
                                               "valid checkpoint that covers the earlier ones",
                                               folders.path.string(), lowest),
-                                  hints::put_back(folders.path));
+                                  hints::salvage(folders.path));
         }
         if (now == mark) return missing_segment(folders, {lowest - 1});
     }

@@ -26,6 +26,8 @@ struct LedgerView {
     /// segment.
     [[nodiscard]] Result<std::unique_ptr<Segment>> open_segment(SegmentNumber number, Access access) const;
 
+    /// Fails with `epoch_must_end` if the journal has had a later segment.
+    [[nodiscard]] Result<void> check_is_newest(const Segment& segment) const;
     /// Filters out false alarms from a check of output.txt. If a newer segment exists, other nodes may have changed the
     /// file while this node was paused, so `modified_externally` is converted to `epoch_must_end`. Other results are
     /// returned unchanged.

@@ -61,27 +61,37 @@ Result<Chunks> list_chunks(int anel) {
     return chunks;
 }
 
+/// Returns the intact entries of a chunk, or nullopt if it is missing.
+Result<std::optional<std::vector<OutputFile>>> read_manifest_chunk(FileSystem& files, int anel, std::uint64_t chunk) {
+    const auto fd = ANEL_TRY(open_existing(files, anel, chunk_name(chunk), O_RDONLY));
+    if (!fd.valid()) return std::nullopt;
+    Bytes bytes(chunk_entries * entry_bytes);
+    const auto got = ANEL_TRY(read_at(fd.get(), bytes, 0, ".anel/manifest"));
+    std::vector<OutputFile> intact;
+    for (std::uint64_t at = 0; at + sizeof(Entry) <= got; at += entry_bytes) {
+        Entry entry;
+        std::memcpy(&entry, bytes.data() + at, sizeof entry);
+        if (entry.crc == entry_of(entry.file).crc && entry.file.number == chunk + at / entry_bytes)
+            intact.push_back(entry.file);
+    }
+    return intact;
+}
+
 Result<Manifest> read_chunks(FileSystem& files, int anel, const Chunks& chunks) {
     Manifest manifest;
     std::uint64_t next = chunks.first;
     const auto damaged = [&] {
         return ledger_damaged(
-            fmt::format(".anel/{} is damaged or missing (entry {})", chunk_name(chunk_of(next)), next),
-            hints::good_copy);
+            fmt::format(".anel/{} is damaged or missing (entry {})", chunk_name(chunk_of(next)), next));
     };
-    Bytes bytes(chunk_entries * entry_bytes);
     for (auto chunk = chunks.first; chunk <= chunks.last; chunk += chunk_entries) {
-        const auto fd = ANEL_TRY(open_existing(files, anel, chunk_name(chunk), O_RDONLY));
-        if (!fd.valid() || next != chunk) return damaged();
-        const auto got = ANEL_TRY(read_at(fd.get(), bytes, 0, ".anel/manifest"));
-        for (std::uint64_t at = 0; at + sizeof(Entry) <= got; at += entry_bytes) {
-            Entry entry;
-            std::memcpy(&entry, bytes.data() + at, sizeof entry);
-            // Skip an invalid last entry, which a power cut may have left half-written. Nothing depends on it yet. A
-            // bad entry followed by a good one indicates corruption.
-            if (entry.crc != entry_of(entry.file).crc || entry.file.number != chunk + at / entry_bytes) continue;
-            if (entry.file.number != next) return damaged();
-            manifest.push_back(entry.file);
+        const auto entries = ANEL_TRY(read_manifest_chunk(files, anel, chunk));
+        if (!entries || next != chunk) return damaged();
+        // An invalid last entry is ignored, because a power cut may have left it half-written, and nothing depends on
+        // it yet. A bad entry followed by a good one indicates corruption.
+        for (const auto& file : *entries) {
+            if (file.number != next) return damaged();
+            manifest.push_back(file);
             ++next;
         }
     }
@@ -123,9 +133,21 @@ Result<Manifest> read_manifest(FileSystem& files, int anel) {
     return failure(ErrorCode::io_failed, ".anel/manifest changes faster than it can be read");
 }
 
+Result<std::vector<OutputFile>> intact_manifest_entries(FileSystem& files, int anel) {
+    std::vector<OutputFile> intact;
+    const auto chunks = ANEL_TRY(list_chunks(anel));
+    for (auto chunk = chunks.first; chunk <= chunks.last; chunk += chunk_entries) {
+        if (const auto entries = ANEL_TRY(read_manifest_chunk(files, anel, chunk)))
+            intact.insert(intact.end(), entries->begin(), entries->end());
+    }
+    return intact;
+}
+
+std::uint64_t first_manifest_entry(std::uint64_t oldest) { return chunk_of(std::max(oldest - 1, first_chunk)); }
+
 tl::unexpected<Error> manifest_is_cut(const std::filesystem::path& folder) {
     return ledger_damaged(fmt::format("{}/.anel/manifest.* was removed or shortened", folder.string()),
-                          hints::put_back(folder));
+                          hints::salvage(folder));
 }
 
 Result<void> write_manifest_entry(FileSystem& files, int anel, const OutputFile& file) {

@@ -60,6 +60,11 @@ private:
 /// Fails with `ledger_damaged` if a damaged or missing entry is followed by valid ones.
 [[nodiscard]] Result<Manifest> read_manifest(FileSystem& files, int anel);
 
+/// Returns the entries that are intact in a damaged manifest.
+[[nodiscard]] Result<std::vector<OutputFile>> intact_manifest_entries(FileSystem& files, int anel);
+/// Returns the number of the first entry that a manifest needs if all files before `oldest` have been deleted.
+[[nodiscard]] std::uint64_t first_manifest_entry(std::uint64_t oldest);
+
 /// Returns the error to report when the manifest has lost entries.
 [[nodiscard]] tl::unexpected<Error> manifest_is_cut(const std::filesystem::path& folder);
 

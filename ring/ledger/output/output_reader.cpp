@@ -75,6 +75,28 @@ Result<std::size_t> OutputReader::read(std::span<std::byte> into, std::uint64_t 
     return done;
 }
 
+Result<void> OutputReader::scan(const ByteRange& range, const std::function<Result<void>(BytesView)>& visit) const {
+    constexpr std::uint64_t chunk_bytes = 256 * 1024;
+    Bytes chunk;
+    for (std::uint64_t at = range.begin; at < range.end; at += chunk.size()) {
+        chunk.resize(std::min(chunk_bytes, range.end - at));
+        chunk.resize(ANEL_TRY(read(chunk, at)));
+        if (chunk.empty()) break;
+        ANEL_TRY(visit(chunk));
+    }
+    return {};
+}
+
+Result<bool> OutputReader::is_blank(const ByteRange& range) const {
+    using namespace std::string_view_literals;
+    bool has_text = false;
+    ANEL_TRY(scan(range, [&](BytesView chunk) {
+        has_text = has_text || as_text(chunk).find_first_not_of(" \n\0"sv) != std::string_view::npos;
+        return Result<void>{};
+    }));
+    return !has_text;
+}
+
 Result<bool> OutputReader::ends_with_line_feed() const {
     const auto bytes = ANEL_TRY(size());
     if (bytes == newest().base) return true;  // rotation never splits a line
@@ -111,11 +133,21 @@ void OutputReader::set_manifest(Manifest manifest) {
     std::erase_if(open_, [&](const auto& one) { return manifest_.is_trimmed(one.first); });
 }
 
+Result<Descriptor> OutputReader::open_output() const {
+    return open_existing(*files_, data_, output_name, writable_ ? O_RDWR : O_RDONLY);
+}
+
+Result<Manifest> OutputReader::stored_manifest() const {
+    auto manifest = read_manifest(*files_, anel_);
+    if (!manifest && manifest.error().code == ErrorCode::ledger_damaged) manifest.error().hint = hints::salvage(path_);
+    return manifest;
+}
+
 Result<bool> OutputReader::open_newest() {
     for (int attempt = 0; attempt < attempts_max; ++attempt) {
-        auto manifest = ANEL_TRY(read_manifest(*files_, anel_));
+        auto manifest = ANEL_TRY(stored_manifest());
         const bool waiting = ANEL_TRY(waits(manifest.back()));
-        auto fd = ANEL_TRY(open_existing(*files_, data_, output_name, writable_ ? O_RDWR : O_RDONLY));
+        auto fd = ANEL_TRY(open_output());
         if (!fd.valid()) return false;
         const auto identity = ANEL_TRY(identity_of(fd.get(), output_name));
         if (!ANEL_TRY(status_of(fd.get(), output_name)).is_regular) {
@@ -123,7 +155,7 @@ Result<bool> OutputReader::open_newest() {
         }
         // A rotation updates the manifest before it replaces output.txt. Check that neither step happened while we were
         // opening the file, so that we know which manifest entry describes it.
-        const auto manifest_now = ANEL_TRY(read_manifest(*files_, anel_));
+        const auto manifest_now = ANEL_TRY(stored_manifest());
         const bool waiting_now = ANEL_TRY(waits(manifest.back()));
         if (waiting != waiting_now || manifest.back() != manifest_now.back()) continue;
         if (waiting) manifest.pop_back();  // the last entry's file has not become output.txt yet
@@ -139,8 +171,22 @@ Result<bool> OutputReader::open_newest() {
 
 Result<OutputReader> OutputReader::open_without_newest(FileSystem& files, const Folders& folders) {
     OutputReader output{files, folders, false};
-    output.manifest_ = ANEL_TRY(read_manifest(files, output.anel_));
+    output.manifest_ = ANEL_TRY(output.stored_manifest());
     output.open_.try_emplace(output.newest().number, OpenFile{});
+    return output;
+}
+
+Result<void> OutputReader::open_newest_as(Manifest manifest) {
+    manifest_ = std::move(manifest);
+    auto& file = open_[newest().number];
+    file.fd = ANEL_TRY(open_output());
+    if (file.fd.valid()) file.identity = ANEL_TRY(identity_of(file.fd.get(), output_name));
+    return {};
+}
+
+Result<OutputReader> OutputReader::open_as(Manifest manifest, FileSystem& files, const Folders& folders) {
+    OutputReader output{files, folders, false};
+    ANEL_TRY(output.open_newest_as(std::move(manifest)));
     return output;
 }
 

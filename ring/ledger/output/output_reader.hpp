@@ -26,6 +26,8 @@ public:
     [[nodiscard]] static Result<std::optional<OutputReader>> open(FileSystem& files, const Folders& folders);
     /// Use this instead of open() when output.txt is missing. The missing file is treated as empty.
     [[nodiscard]] static Result<OutputReader> open_without_newest(FileSystem& files, const Folders& folders);
+    /// Uses `manifest` instead of the stored one, which is damaged. A missing output.txt is treated as empty.
+    [[nodiscard]] static Result<OutputReader> open_as(Manifest manifest, FileSystem& files, const Folders& folders);
 
     [[nodiscard]] bool has_newest() const { return open_.rbegin()->second.fd.valid(); }
     /// Returns the file identity of output.txt.
@@ -60,6 +62,10 @@ public:
     /// Returns the number of bytes read. Reading stops early at the end of the output, or if a file is missing,
     /// truncated or cannot be decompressed.
     [[nodiscard]] Result<std::size_t> read(std::span<std::byte> into, std::uint64_t offset) const;
+    /// Passes a range to `visit` in chunks. Stops early where read() does.
+    [[nodiscard]] Result<void> scan(const ByteRange& range, const std::function<Result<void>(BytesView)>& visit) const;
+    /// Whether a range has nothing but spaces, line feeds and NUL bytes.
+    [[nodiscard]] Result<bool> is_blank(const ByteRange& range) const;
     /// Whether the last line is complete. True for an empty output.
     [[nodiscard]] Result<bool> ends_with_line_feed() const;
     /// Whether the bytes at `offset` could have been left by a round that was lost in a crash. Such bytes start with
@@ -99,6 +105,8 @@ protected:
     OutputReader(FileSystem& files, const Folders& folders, bool writable);
     /// Reads the manifest and opens the current output.txt. Returns false if it is missing.
     [[nodiscard]] Result<bool> open_newest();
+    /// Opens output.txt as the last file of `manifest`.
+    [[nodiscard]] Result<void> open_newest_as(Manifest manifest);
     void set_manifest(Manifest manifest);
     /// @param access  the preferred open() mode; ignored by read-only instances
     [[nodiscard]] Result<Descriptor> open_rotated(const std::string& file, int access) const;
@@ -114,6 +122,8 @@ protected:
     mutable std::map<std::uint64_t, OpenFile> open_;  ///< keyed by file number; always includes the newest
 
 private:
+    [[nodiscard]] Result<Descriptor> open_output() const;
+    [[nodiscard]] Result<Manifest> stored_manifest() const;
     [[nodiscard]] std::uint64_t bytes_of_file(std::uint64_t number) const {
         return end_of(number) - manifest_.file(number).base;
     }

@@ -24,6 +24,13 @@ Result<OutputWriter> OutputWriter::reopen(FileSystem& files, const Folders& fold
     return std::move(*output);
 }
 
+Result<OutputWriter> OutputWriter::open_as(Manifest manifest, FileSystem& files, const Folders& folders) {
+    ANEL_TRY(create(files, folders));
+    OutputWriter output{files, folders};
+    ANEL_TRY(output.open_newest_as(std::move(manifest)));
+    return output;
+}
+
 Result<void> OutputWriter::create(FileSystem& files, const Folders& folders) {
     const auto fd = ANEL_TRY(open_or_make(files, folders.data.get(), output_name));
     if (files.fsync(fd.get()) != 0) return sync_failure(output_name, errno);

@@ -21,6 +21,8 @@ public:
     [[nodiscard]] static Result<std::optional<OutputWriter>> open(FileSystem& files, const Folders& folders);
     /// Like open(), but fails with `modified_externally` if output.txt is missing.
     [[nodiscard]] static Result<OutputWriter> reopen(FileSystem& files, const Folders& folders);
+    /// Uses `manifest` instead of the stored one, which is damaged. Creates output.txt if it is missing.
+    [[nodiscard]] static Result<OutputWriter> open_as(Manifest manifest, FileSystem& files, const Folders& folders);
     /// Creates and syncs an empty output.txt if none exists.
     [[nodiscard]] static Result<void> create(FileSystem& files, const Folders& folders);
 

@@ -38,6 +38,7 @@ public:
         if (report_.is_backup) ANEL_TRY(audit_contents(view_, output_, report_));
         ANEL_TRY(audit_older_text(view_, output_, untrimmed_.mark, from_, journal_begin_, progress, report_));
         audit_word_indexes(view_, scope_, progress, report_);
+        audit_discarded_text(view_.files, view_.folders, report_);
         return {};
     }
 
@@ -77,7 +78,8 @@ private:
         if (ANEL_TRY(view_.newest_mark()) != untrimmed_.mark)
             return try_again("another checkpoint was created during the read");
         const auto damage = checkpoint_is_damaged(view_.folders).value();
-        report_.add({.kind = FindingKind::sessions, .text = damage.cause, .hint = damage.hint.text});
+        report_.add(
+            {.kind = FindingKind::sessions, .text = damage.cause, .hint = hint_for(view_.folders, damage.hint).text});
         return {};
     }
 
@@ -91,6 +93,8 @@ private:
             if (newest->number() == untrimmed_.lowest) ANEL_TRY(begin_with(*newest));
             ANEL_TRY(check_segment(*newest, segments.at_newest(), sessions));
         }
+        if (newest != nullptr && !report_.has(FindingKind::ledger_copied))
+            ANEL_TRY(check_not_from_backup(view_.folders, *newest));
         report_.last_round = at_.round;
         report_.last_sequence = at_.sequence;
         report_.output_bytes = at_.output_end;
@@ -103,7 +107,7 @@ private:
                 fmt::format("the journal ends with round {}, but a checkpoint has round {}: the files in {}/.anel are "
                             "from different times",
                             at_.round.value, untrimmed_.mark->round.value, view_.folders.path.string()),
-                hints::good_copy);
+                hints::salvage(view_.folders.path));
         }
         // A single mismatched round could be a manual edit. If several rounds differ and none match, output.txt may be
         // the wrong file, so fail before a repair can overwrite it.
@@ -113,7 +117,7 @@ private:
                     "{}/output.txt does not match the journal at the expected offsets: something was inserted or "
                     "removed before byte {}, or the file and .anel are from different times",
                     view_.folders.path.string(), journal_begin_.offset),
-                "restore the correct file, or start a new ledger (reference/restoring.md)");
+                hints::salvage(view_.folders.path, "if you have the correct file, put it back; otherwise "));
         }
         return check_end(newest);
     }
@@ -156,8 +160,8 @@ private:
             report_.add({.kind = FindingKind::trailing,
                          .bytes = after,
                          .text = text + ", and they match no journal record",
-                         .hint = "this unacked text is typical of a disk failure: start a node to replace it with "
-                                 "blanks"});
+                         .hint = "this is typical of a disk failure: start a node, which saves the text and replaces "
+                                 "it with blanks"});
             return {};
         }
         const auto& folder = view_.folders.path;
@@ -179,7 +183,8 @@ private:
         const auto& header = segment.header();
         if (!continues(header)) {
             return modified_externally(
-                fmt::format(".anel/journal/{} does not continue the segment before it", header.number));
+                fmt::format(".anel/journal/{} does not continue the segment before it", header.number),
+                hints::salvage(view_.folders.path));
         }
         auto slots = ANEL_TRY(segment.slots());
         // The text of these rounds may be in a file that became output.txt after the audit started.
@@ -300,7 +305,8 @@ private:
         if (!checkpoint_ || checkpoint_->mark.round != at_.round || std::exchange(compared_, true)) return {};
         const auto& mark = checkpoint_->mark;
         if (mark.hash != at_.hash || mark.sequence != at_.sequence) {
-            return modified_externally(fmt::format("checkpoint {} does not agree with the journal", mark.round.value));
+            return modified_externally(fmt::format("checkpoint {} does not agree with the journal", mark.round.value),
+                                       hints::salvage(view_.folders.path));
         }
         if (auto fault = sessions.compare(checkpoint_->snapshot)) report_sessions(std::move(*fault));
         return {};
@@ -349,10 +355,10 @@ private:
     ReadAt read_ = [this](std::span<std::byte> into, std::uint64_t at) { return output_.read(into, at); };
 };
 
-AuditReport concluded(AuditReport report, const Result<void>& pass) {
+AuditReport concluded(AuditReport report, const Result<void>& pass, const std::filesystem::path& folder) {
     if (!pass) {
-        report.failure = pass.error();
-        report.add({.kind = FindingKind::damaged, .text = pass.error().cause, .hint = pass.error().hint.text});
+        report.failure = with_hint_for(folder, pass.error());
+        report.add({.kind = FindingKind::damaged, .text = pass.error().cause, .hint = report.failure->hint.text});
     }
     const auto fault = std::ranges::find_if(report.findings, &AuditFinding::is_fault);
     if (fault != report.findings.end()) report.difference = fault->line();
@@ -368,7 +374,7 @@ Result<AuditReport> audit_from(const LedgerView& view, OutputReader& output, Aud
         if (!pass && pass.error().code == ErrorCode::try_again) continue;
         if (!pass && pass.error().code == ErrorCode::unsupported) return tl::unexpected{pass.error()};
         const auto explained = explain_findings(view, output, report);
-        return concluded(std::move(report), pass ? explained : pass);
+        return concluded(std::move(report), pass ? explained : pass, view.folders.path);
     }
     return failure(ErrorCode::io_failed, "the journal changes faster than it can be read", "try again");
 }
@@ -381,7 +387,7 @@ Result<AuditReport> audit(const std::filesystem::path& folder, AuditScope scope,
     if (opened) return audit(opened->view(files), opened->output, scope, progress);
     const auto code = opened.error().code;
     if (code == ErrorCode::folder_unusable || code == ErrorCode::unsupported) return forward_error(opened);
-    return concluded({}, forward_error(opened));
+    return concluded({}, forward_error(opened), folder);
 }
 
 Result<AuditReport> audit(const LedgerView& view, OutputReader& output, AuditScope scope, const Progress& progress) {

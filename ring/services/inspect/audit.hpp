@@ -28,6 +28,7 @@ enum class FindingKind {
     lost,             ///< text is missing from the output and is no longer in the journal
     appended,         ///< another program wrote after the last round
     trailing,         ///< there is text after the last round, probably left by a crash or restore
+    discarded,        ///< recovery has removed text from the output, and kept a copy
     index_differs,    ///< index entries are damaged or missing, but can be rebuilt from the journal
     index_lost,       ///< older index entries are damaged or missing, so their rounds are unreadable
     word_index,       ///< an archive's word index is damaged or does not match its messages

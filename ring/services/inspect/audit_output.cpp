@@ -6,6 +6,7 @@
 
 #include "common/plural.hpp"
 #include "common/reading/source.hpp"
+#include "ring/ledger/output/discarded_text.hpp"
 #include "ring/os/errors.hpp"
 #include "ring/services/inspect/backup_contents.hpp"
 #include "ring/services/reading/word_index.hpp"
@@ -177,6 +178,15 @@ Result<void> audit_older_text(const LedgerView& view, const OutputReader& output
     }
     if (mark) report.checked_from = std::max(retained_from, std::min(from.offset, journal_begin.offset));
     return {};
+}
+
+void audit_discarded_text(FileSystem& files, const Folders& folders, AuditReport& report) {
+    const auto copies = list_discarded_text(files, folders).value_or(std::vector<std::string>{});
+    if (copies.empty() || report.has(FindingKind::discarded)) return;
+    report.add({.kind = FindingKind::discarded,
+                .is_fault = false,
+                .text = fmt::format("text that recovery removed from the output is saved in {}",
+                                    (folders.path / discarded_folder).string())});
 }
 
 void audit_word_indexes(const LedgerView& view, AuditScope scope, const Progress& progress, AuditReport& report) {

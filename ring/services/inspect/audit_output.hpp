@@ -17,6 +17,9 @@ namespace anel {
                                             const TextEnd& journal_begin, const Progress& progress,
                                             AuditReport& report);
 
+/// Mentions any text that recovery has removed from the output, unless the report already does.
+void audit_discarded_text(FileSystem& files, const Folders& folders, AuditReport& report);
+
 /// Compares each word index with the messages in its archive. Missing indexes are not reported.
 void audit_word_indexes(const LedgerView& view, AuditScope scope, const Progress& progress, AuditReport& report);
 

@@ -33,10 +33,10 @@ std::vector<ByteRange> AuditReport::ranges(FindingKind kind) const {
 }
 
 std::string_view name_of(FindingKind kind) {
-    constexpr std::array names{"ledger_copied", "output_replaced", "output_missing", "file_missing", "file_extra",
-                               "file_expired",  "differs",         "changed",        "unchecked",    "lost",
-                               "appended",      "trailing",        "index_differs",  "index_lost",   "word_index",
-                               "sessions",      "incomplete",      "damaged"};
+    constexpr std::array names{"ledger_copied", "output_replaced", "output_missing", "file_missing",  "file_extra",
+                               "file_expired",  "differs",         "changed",        "unchecked",     "lost",
+                               "appended",      "trailing",        "discarded",      "index_differs", "index_lost",
+                               "word_index",    "sessions",        "incomplete",     "damaged"};
     static_assert(names.size() == static_cast<std::size_t>(FindingKind::damaged) + 1);
     return names[static_cast<std::size_t>(kind)];
 }
@@ -100,7 +100,7 @@ std::vector<std::string> describe(const AuditReport& report) {
     }
     for (const auto& finding : report.findings) {
         using enum FindingKind;
-        if (finding.kind == trailing || finding.kind == file_expired) say(finding.line());
+        if (finding.kind == trailing || finding.kind == discarded || finding.kind == file_expired) say(finding.line());
     }
     if (report.is_of_replica) {
         say("backup: a node with ANEL_LEDGER can start directly on this folder; a standalone ring needs anel restore");

@@ -6,6 +6,7 @@
 #include <cerrno>
 
 #include "ring/ledger/markers.hpp"
+#include "ring/ledger/output/discarded_text.hpp"
 #include "ring/os/durable_file.hpp"
 #include "ring/os/folder_lock.hpp"
 #include "ring/os/privilege.hpp"
@@ -76,14 +77,6 @@ Result<void> cut_off(FileSystem& files, int folder, const std::string& name, std
     return files.fsync(file.get()) == 0 ? Result<void>{} : sync_failure(name, errno);
 }
 
-Result<void> keep_text_from(FileSystem& files, const OpenedLedger& old, std::uint64_t begin) {
-    const auto end = ANEL_TRY(old.output.size());
-    if (end <= begin) return {};
-    const auto read = [&](std::span<std::byte> into, std::uint64_t at) { return old.output.read(into, begin + at); };
-    return copy_bytes(files, read, end - begin, {}, old.folders.anel.get(), "unfinished-text",
-                      permissions_of(old.folders.data.get(), output_name));
-}
-
 /// Truncates everything that the update appended. The journal is truncated first, so that an interruption cannot leave
 /// records whose text is missing.
 Result<void> roll_back(FileSystem& files, const std::filesystem::path& backup, CutText text) {
@@ -94,7 +87,8 @@ Result<void> roll_back(FileSystem& files, const std::filesystem::path& backup, C
     ANEL_TRY(cut_off(files, old.folders.data.get(), index_name(end.file.number),
                      (indexed - end.file.base_round) * offsetof(IndexEntry, round)));
     if (old.output.newest().number == end.file.number) {
-        if (text == CutText::kept) ANEL_TRY(keep_text_from(files, old, end.at.output_end));
+        if (text == CutText::kept)
+            ANEL_TRY(save_discarded_text(files, old.folders, old.output, {end.at.output_end, UINT64_MAX}));
         ANEL_TRY(cut_off(files, old.folders.data.get(), output_name, end.at.output_end - end.file.base));
     }
     return {};
@@ -163,7 +157,8 @@ Result<void> count_appended_records(FileSystem& files, const Folders& staged) {
         const auto name = std::to_string(segment.number().value);
         const auto file = ANEL_TRY(open_existing(files, staged.journal.get(), name, O_RDWR));
         const auto slots = ANEL_TRY(segment.slots());
-        if (slots != segment.durable() || segment.sealed() != segment.final_slots().has_value())
+        const bool is_final = segment.final_slots().has_value();
+        if (slots != segment.durable() || segment.sealed() != is_final || segment.is_partial_copy() == is_final)
             ANEL_TRY(write_all(files, file.get(), {counter_page_for(segment, slots)}, 0, "backup.write", name));
         if (files.fdatasync(file.get()) != 0) return sync_failure(name, errno);
     }

@@ -29,7 +29,7 @@ inline constexpr const char* moving_output = ".output.update";
 [[nodiscard]] Result<void> settle_update(FileSystem& files, const std::filesystem::path& backup);
 
 /// Like settle_update(), for a backup that is about to become a data folder. This variant takes the lock itself and
-/// saves any truncated text in `.anel/unfinished-text`. It also recreates empty folders, which a version 1.0 backup
+/// saves any truncated text (discarded_text.hpp). It also recreates empty folders, which a version 1.0 backup
 /// loses when it is kept in an object store.
 [[nodiscard]] Result<void> settle_restored_backup(FileSystem& files, const std::filesystem::path& backup);
 

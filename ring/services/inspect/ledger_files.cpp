@@ -40,7 +40,8 @@ Bytes counter_page(std::initializer_list<std::pair<std::size_t, std::uint64_t>> 
 }
 
 Bytes counter_page_for(const Segment& segment, std::uint64_t slots) {
-    return counter_page({{0, slots | (segment.final_slots() ? Segment::sealed_bit : 0)}, {1, slots}});
+    if (segment.final_slots()) return counter_page({{0, slots | Segment::sealed_bit}, {1, slots}});
+    return counter_page({{0, slots}, {1, slots}, {Segment::partial_copy_counter, 1}});
 }
 
 Result<bool> may_be_of_replica(FileSystem& files, const Folders& folders) {

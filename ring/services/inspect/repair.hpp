@@ -23,7 +23,7 @@ struct RepairOptions {
     std::filesystem::path folder;
     RepairMode mode = RepairMode::rewrite;
     bool dry_run = false;      ///< report problems without fixing them; safe while nodes are running
-    bool accept_loss = false;  ///< adopt a backup even if it is incomplete
+    bool accept_loss = false;  ///< adopt even an incomplete backup or a damaged ledger (salvage.hpp)
     bool keep_id = false;      ///< keep the ledger id, because the folder will rejoin its replicated log
     /// The format to use if the folder has text but no ledger. Defaults to `jsonl` if the text starts with a brace.
     std::optional<OutputFormat> format{};
@@ -40,10 +40,11 @@ struct RepairReport : AuditReport {
     explicit RepairReport(AuditReport found) : AuditReport{std::move(found)} {}
 
     std::vector<std::string> archives_put_aside;  ///< the new names of damaged archives that were unpacked
-    bool is_bound_to_log = false;                 ///< the folder is a replica, so it cannot be adopted
-    bool adopted = false;                         ///< a new ledger was created (in a dry run: would be created)
-    std::optional<std::string> old_ledger;        ///< the folder to which the old ledger was moved
-    std::optional<OutputFormat> first_ledger;     ///< the new ledger's format, if the folder had no ledger before
+    std::vector<Round> repaired_records;    ///< the rounds whose damaged journal records were rebuilt from the output
+    bool is_bound_to_log = false;           ///< the folder is a replica, so it cannot be adopted
+    bool adopted = false;                   ///< a new ledger was created (in a dry run: would be created)
+    std::optional<std::string> old_ledger;  ///< the folder to which the old ledger was moved
+    std::optional<OutputFormat> first_ledger;  ///< the new ledger's format, if the folder had no ledger before
 
     /// Whether there is damage that can be fixed from the journal or by rebuilding a word index.
     [[nodiscard]] bool needs_rewrite() const {
@@ -69,7 +70,7 @@ struct RepairReport : AuditReport {
 };
 
 /// Fails with `folder_unusable` if there is nothing to repair, a node is running, or adoption was requested for a
-/// replica. Fails with `ledger_damaged` if the ledger is beyond repair. In those cases nothing is changed. Adopting an
+/// replica. Fails with `ledger_damaged` if the ledger can only be salvaged, which needs `accept_loss`. In those cases nothing is changed. Adopting an
 /// incomplete backup fails with `modified_externally`.
 [[nodiscard]] Result<RepairReport> repair(const RepairOptions& options);
 

@@ -26,7 +26,8 @@ std::string line_of(const AuditFinding& finding, const RepairReport& report, con
         case output_missing: return "missing: output.txt";
         case differs: return of_bytes(from_journal);
         case changed: return of_bytes(adopts ? "changed, accepted as it is" : "changed, older than the journal");
-        case unchecked: return of_bytes(adopts ? "accepted unchecked" : "can no longer be checked");
+        case unchecked:
+            return of_bytes(adopts ? "accepted unchecked, and kept but not served" : "can no longer be checked");
         case lost:
             if (!adopts) return of_bytes("lost, older than the journal");
             return of_bytes(options.dry_run ? "lost, would be replaced with blanks" : "lost, replaced with blanks");
@@ -34,12 +35,13 @@ std::string line_of(const AuditFinding& finding, const RepairReport& report, con
         case trailing:
             return of_bytes(report.is_restored()
                                 ? "after the last round, kept: clients may send the acked parts of it again"
-                                : "after the last round, never acked, will be replaced with blanks");
+                                : "after the last round, will be saved and replaced with blanks");
         case index_differs: return fmt::format("{}: {}", from_journal, finding.text);
         case word_index: return (wrote ? "deleted, and a node will rebuild it: " : "can be deleted: ") + finding.text;
         case index_lost:
             return (adopts ? "accepted, so readers cannot get these rounds: " : "older than the journal: ") +
                    finding.text;
+        case discarded:
         case file_missing:
         case file_extra:
         case file_expired:
@@ -88,7 +90,7 @@ std::string ending(const RepairReport& report, const RepairOptions& options) {
                            (options.folder / *report.old_ledger).string());
     }
     if (report.needs_operator()) return "CANNOT be repaired automatically: follow the advice on rotated files above";
-    if (!report.needs_rewrite()) return "nothing to do";
+    if (!report.needs_rewrite() && report.repaired_records.empty()) return "nothing to do";
     return options.dry_run ? "can be repaired" : "repaired";
 }
 
@@ -96,6 +98,8 @@ std::string ending(const RepairReport& report, const RepairOptions& options) {
 
 std::vector<std::string> describe(const RepairReport& report, const RepairOptions& options) {
     std::vector<std::string> lines;
+    for (const auto round : report.repaired_records)
+        lines.push_back(fmt::format("rebuilt from the output: the damaged journal record of round {}", round.value));
     for (const auto& finding : report.findings) lines.push_back(line_of(finding, report, options));
     for (const auto& name : report.archives_put_aside) {
         lines.push_back(

@@ -146,7 +146,7 @@ Result<void> DurableRounds::take_slots(Segment& segment, std::uint64_t slots) {
     if (last_.round.value < base) {
         return ledger_damaged(
             fmt::format(".anel/journal/{} does not continue round {}", segment.number().value, last_.round.value),
-            hints::good_copy);
+            hints::salvage(opened_.folders.path));
     }
     ANEL_TRY(segment.position_at(slots));
     for (std::uint64_t slot = last_.round.value - base + 1; slot <= slots; ++slot) {

@@ -9,6 +9,7 @@
 
 #include "ring/ledger/journal/round_index.hpp"
 #include "ring/ledger/markers.hpp"
+#include "ring/ledger/output/discarded_text.hpp"
 #include "ring/services/reading/folder_reader.hpp"
 #include "ring/services/reading/opened_ledger.hpp"
 #include "ring/services/reading/word_index.hpp"
@@ -192,6 +193,7 @@ private:
     /// they never see an output file without its index. Returns false if the output file was already deleted.
     Result<bool> remove(std::uint64_t number) {
         const int data = folders_.data.get();
+        ANEL_TRY(remove_discarded_text(files_, folders_, number));
         std::vector<Descriptor> removed;
         // The order matters. Deleting the archive last ensures that a concurrent compression cannot recreate it by
         // renaming the temporary archive.

@@ -78,22 +78,22 @@ BOOST_AUTO_TEST_CASE(outside_changes_between_runs_are_noticed_and_named_and_the_
          },
          ErrorCode::modified_externally, "was replaced by another file", "anel repair --adopt /"},
         {".anel removed", remove(".anel"), ErrorCode::folder_unusable, "there is no ledger beside it",
-         "if its .anel was removed, restore it"},
-        {"ledger removed", remove(".anel/ledger"), damaged, ".anel/ledger is missing", "also use a copy of that file"},
-        {"journal removed", remove(".anel/journal"), damaged, ".anel/journal is missing", "restore it"},
-        {"checkpoints removed", remove(".anel/checkpoint"), damaged, ".anel/checkpoint is missing", "restore it"},
-        {"the checkpoint removed", remove(".anel/checkpoint/3"), damaged, "has no valid checkpoint", "restore it"},
-        {"lowest segment removed", remove(".anel/journal/3"), damaged, ".anel/journal/3 is missing", "restore it"},
-        {"a segment removed", remove(".anel/journal/4"), damaged, ".anel/journal/4 is missing", "restore it"},
-        {"newest segment removed", remove(".anel/journal/6"), damaged, ".anel/journal/6 is missing", "restore it"},
+         "the new ring will have no keys"},
+        {"ledger removed", remove(".anel/ledger"), damaged, ".anel/ledger is missing", "move it back"},
+        {"journal removed", remove(".anel/journal"), damaged, ".anel/journal is missing", "move it back"},
+        {"checkpoints removed", remove(".anel/checkpoint"), damaged, ".anel/checkpoint is missing", "move it back"},
+        {"the checkpoint removed", remove(".anel/checkpoint/3"), damaged, "has no valid checkpoint", "--accept-loss /"},
+        {"lowest segment removed", remove(".anel/journal/3"), damaged, ".anel/journal/3 is missing", "move it back"},
+        {"a segment removed", remove(".anel/journal/4"), damaged, ".anel/journal/4 is missing", "move it back"},
+        {"newest segment removed", remove(".anel/journal/6"), damaged, ".anel/journal/6 is missing", "move it back"},
         {"two newest segments removed",
          [](const fs::path& at) {
              fs::remove(at / ".anel/journal/5");
              fs::remove(at / ".anel/journal/6");
          },
-         damaged, ".anel/journal/6 is missing", "restore it"},
+         damaged, ".anel/journal/6 is missing", "move it back"},
         {"a segment shortened", [](const fs::path& at) { fs::resize_file(at / ".anel/journal/4", 9000); }, damaged,
-         "(.anel/journal/4, slot 1, byte 8192) cannot be read back", "restore an intact copy of that file"},
+         "(.anel/journal/4, slot 1, byte 8192) cannot be read back", "--accept-loss /"},
     };
     for (const auto& deed : deeds) {
         BOOST_TEST_CONTEXT(deed.name) {
@@ -139,16 +139,16 @@ BOOST_AUTO_TEST_CASE(outside_changes_while_the_ring_runs_are_noticed_before_the_
          [](const fs::path& at) { std::ofstream{at / "output.txt", std::ios::app} << "mine\n"; },
          ErrorCode::modified_externally, "another program appended to the file", "truncate -s "},
         {"segment removed", [](const fs::path& at) { fs::remove(at / ".anel/journal/6"); },
-         ErrorCode::modified_externally, ".anel/journal/6 was removed while the ring was running", "restore it"},
+         ErrorCode::modified_externally, ".anel/journal/6 was removed while the ring was running", "move it back"},
         {"segment shortened", [](const fs::path& at) { fs::resize_file(at / ".anel/journal/6", 8200); },
-         ErrorCode::modified_externally, ".anel/journal/6 was shortened to 8200 bytes", "restore it"},
+         ErrorCode::modified_externally, ".anel/journal/6 was shortened to 8200 bytes", "move it back"},
         {"ledger removed", [](const fs::path& at) { fs::remove(at / ".anel/ledger"); }, ErrorCode::modified_externally,
-         ".anel/ledger was removed or replaced while the ring was running", "restore it"},
+         ".anel/ledger was removed or replaced while the ring was running", "move it back"},
         {"all moved away", [](const fs::path& at) { fs::rename(at / ".anel", at / "elsewhere"); },
          ErrorCode::modified_externally, ".anel/ledger was removed or replaced while the ring was running",
-         "restore it"},
+         "move it back"},
         {"all removed", [](const fs::path& at) { fs::remove_all(at / ".anel"); }, ErrorCode::modified_externally,
-         ".anel/journal/6 was removed while the ring was running", "restore it"},
+         ".anel/journal/6 was removed while the ring was running", "move it back"},
     };
     for (const auto& deed : deeds) {
         BOOST_TEST_CONTEXT(deed.name) {

@@ -97,7 +97,7 @@ void read_segment(BytesView input) {
     auto bytes = Segment::first_pages({.ledger = ledger.value, .number = 1, .boot = {'a'}, .output = {}});
     bytes.insert(bytes.end(), input.begin(), input.end());
     data().write(".anel/journal/1", bytes);
-    auto segment = Segment::open(data().files, data().folders.journal.get(), {1}, ledger, {'b'}, Access::read);
+    auto segment = Segment::open(data().files, data().folders, {1}, ledger, {'b'}, Access::read);
     require(segment && *segment, "a segment with a right header can be opened");
     const auto slots = (*segment)->slots().value_or(0);
     ReadAhead ahead;

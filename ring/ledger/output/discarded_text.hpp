@@ -1,0 +1,32 @@
+// Keeps a copy of any text that recovery removes from the output.
+//
+// Text without a journal record is usually the remains of a round that was never acked. However, it looks the same if
+// the journal was damaged or replaced with an older copy, and then it may be the only copy of acked messages.
+//
+// Each copy is a file in `.anel.discarded`, named after its output file, its offset in that file and its checksum, such
+// as `000003-7000-1a2b3c4d.txt`. The folder is next to `.anel`, so that it survives the replacement of the ledger.
+#pragma once
+
+#include <functional>
+
+#include "ring/ledger/output/output_reader.hpp"
+
+namespace anel {
+
+inline constexpr const char* discarded_folder = ".anel.discarded";
+
+/// Durably copies a range of the output, with the permissions of output.txt. Call this before overwriting or truncating
+/// the range. Idempotent. Fails with `disk_full`, `io_failed` or `sync_failed`.
+/// @param confirm  called after the text has been read; if it fails, no copy is kept and its error is returned
+/// @return the path of the copy, or nullopt if the range is blank
+[[nodiscard]] Result<std::optional<std::filesystem::path>> save_discarded_text(
+    FileSystem& files, const Folders& folders, const OutputReader& output, const ByteRange& range,
+    const std::function<Result<void>()>& confirm = {});
+
+/// Returns the names of the copies.
+[[nodiscard]] Result<std::vector<std::string>> list_discarded_text(FileSystem& files, const Folders& folders);
+
+/// Durably deletes the copies that were taken from output file `number` and from earlier files.
+[[nodiscard]] Result<void> remove_discarded_text(FileSystem& files, const Folders& folders, std::uint64_t number);
+
+}  // namespace anel

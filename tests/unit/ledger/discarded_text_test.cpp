@@ -1,0 +1,85 @@
+// Recovery saves any text before it removes it from the output.
+#include "ring/ledger/output/discarded_text.hpp"
+
+#include <boost/test/unit_test.hpp>
+
+#include "tests/unit/ledger/world/world.hpp"
+
+using namespace anel;
+using namespace anel::test;
+
+BOOST_AUTO_TEST_SUITE(discarded_text)
+
+namespace {
+
+/// A ledger with one round, followed by text without a record.
+struct WithTornText {
+    WithTornText() {
+        auto ledger = must_open(options_for(folder));
+        must_append(*ledger, must_grant(*ledger, 0).segment, make_round(1));
+        overwrite(folder.path() / "output.txt", text_of(1).size(), torn);
+        options.warn = [this](const std::string& text) { warnings.push_back(text); };
+    }
+    [[nodiscard]] std::vector<std::string> copies() const {
+        std::vector<std::string> found;
+        std::error_code missing;
+        for (const auto& file : std::filesystem::directory_iterator{folder.path() / discarded_folder, missing})
+            found.push_back(content_of(file.path()));
+        return found;
+    }
+
+    Folder folder;
+    std::string torn = text_of(2).substr(0, 30);
+    LedgerOptions options = options_for(folder);
+    std::vector<std::string> warnings;
+};
+
+}  // namespace
+
+BOOST_FIXTURE_TEST_CASE(text_that_cannot_be_saved_stays_in_place_until_there_is_space, WithTornText) {
+    const auto ledger = must_open(options);
+    {
+        const Armed armed{"discarded.write=error:ENOSPC"};
+        BOOST_TEST((ledger->grant({1}).error().code == ErrorCode::disk_full));
+    }
+    BOOST_TEST(folder.output() == text_of(1) + torn);
+    BOOST_TEST(copies().empty());
+    static_cast<void>(must_grant(*ledger, 1));
+    BOOST_TEST(folder.output() == text_of(1) + std::string(29, ' ') + "\n");
+    BOOST_TEST(copies() == std::vector{torn});
+    BOOST_TEST(warnings.at(0).find((folder.path() / discarded_folder / "000001-").string()) != std::string::npos);
+}
+
+BOOST_FIXTURE_TEST_CASE(a_replica_saves_the_text_that_it_truncates, WithTornText) {
+    options.replica_of = must_open(options)->id();
+    static_cast<void>(must_grant(*must_open(options), 1));
+    BOOST_TEST(folder.output() == text_of(1));
+    BOOST_TEST(copies() == std::vector{torn});
+}
+
+BOOST_FIXTURE_TEST_CASE(pages_that_never_reached_the_disk_are_not_saved, WithTornText) {
+    overwrite(folder.path() / "output.txt", text_of(1).size(), std::string(torn.size(), '\0'));
+    static_cast<void>(must_grant(*must_open(options), 1));
+    BOOST_TEST(copies().empty());
+    BOOST_TEST(warnings.empty());
+}
+
+BOOST_FIXTURE_TEST_CASE(a_node_that_loses_the_race_keeps_no_copy_of_the_winners_text, WithTornText) {
+    struct Overtaken : FileSystem {
+        int make_folder(int parent, const char* name, mode_t mode) override {
+            if (std::string_view{name} == discarded_folder) overtake();
+            return FileSystem::make_folder(parent, name, mode);
+        }
+        std::function<void()> overtake;
+    } files;
+    files.overtake = [&] {
+        const auto winner = must_open(options_for(folder));
+        must_append(*winner, must_grant(*winner, 1).segment, make_round(2));
+    };
+    options.files = &files;
+    BOOST_TEST((must_open(options)->grant({1}).error().code == ErrorCode::epoch_must_end));
+    BOOST_TEST(copies() == std::vector{torn});
+    BOOST_TEST(warnings.empty());
+}
+
+BOOST_AUTO_TEST_SUITE_END()
