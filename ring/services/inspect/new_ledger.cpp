@@ -143,7 +143,7 @@ Result<std::string> replace_ledger(const LedgerView& old, const OutputReader& ou
     ANEL_TRY(copy_side_files(old, fresh, purpose, end.at.sequence));
     if (id != identity.id) {
         std::shift_right(identity.ancestors.begin(), identity.ancestors.end(), 1);
-        identity.ancestors.front() = {identity.id, end.at.sequence};
+        identity.ancestors.front() = {identity.id, {end.at.sequence.value - end.skipped_messages}};
     }
     identity.id = id;
     identity.output = output.identity();

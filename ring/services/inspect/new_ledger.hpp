@@ -20,6 +20,9 @@ struct LedgerEnd {
     IndexEntry entry;                    ///< the last round's index entry
     std::vector<TextSum> gaps;           ///< the gaps recorded in the newest checkpoint
     std::uint64_t unnumbered_bytes = 0;  ///< the size of the text kept after the last round
+    /// How many of the last sequences before `at` are only reserved for messages that the ledger has lost. Clients are
+    /// told that these are lost.
+    std::uint64_t skipped_messages = 0;
 };
 
 /// Starts a new ledger with this `id` at the end of the output, which must end with a line feed. All existing text is

@@ -9,11 +9,15 @@
 #include "ring/ledger/check_start.hpp"
 #include "ring/ledger/file_ledger.hpp"
 #include "ring/ledger/markers.hpp"
+#include "ring/ledger/output/discarded_text.hpp"
 #include "ring/os/errors.hpp"
 #include "ring/os/folder_lock.hpp"
+#include "ring/services/inspect/audit_output.hpp"
 #include "ring/services/inspect/backup_commit.hpp"
 #include "ring/services/inspect/backup_contents.hpp"
 #include "ring/services/inspect/new_ledger.hpp"
+#include "ring/services/inspect/record_repair.hpp"
+#include "ring/services/inspect/salvage.hpp"
 #include "ring/services/inspect/unpack_archives.hpp"
 #include "ring/services/reading/word_index.hpp"
 
@@ -37,7 +41,8 @@ public:
     }
 
     /// @param id  the id of the new ledger
-    Result<void> adopt(LedgerId id) {
+    /// @param salvage  what is left of a damaged ledger, or null if the journal is intact
+    Result<void> adopt(LedgerId id, const Salvage* salvage = nullptr) {
         using enum FindingKind;
         std::vector<ByteRange> in_doubt;
         for (const auto kind : {lost, changed, unchecked})
@@ -47,9 +52,10 @@ public:
         // leave a range of zeros that a later repair would accept as text.
         for (const auto& range : report_.ranges(lost)) ANEL_TRY(output_.write_filler(range.begin, range.end));
         if (report_.has(lost)) ANEL_TRY(output_.make_durable(report_.removed_bytes));
-        auto end = ANEL_TRY(write_journal());
+        auto end = ANEL_TRY(salvage != nullptr ? write_salvaged(*salvage) : write_journal());
         end.unnumbered_bytes = ANEL_TRY(end_output());
         report_.old_ledger = ANEL_TRY(replace_ledger(view_, output_, end, id));
+        audit_discarded_text(view_.files, view_.folders, report_);
         return {};
     }
 
@@ -105,12 +111,26 @@ private:
         return end;
     }
 
-    /// Ensures that output.txt ends with a complete line. If a power cut left text after the last round, that text was
-    /// never acked and is overwritten with spaces. Any other text is kept. Returns the number of bytes kept after the
-    /// last round.
+    /// Like write_journal(), for the records that have survived. Nothing proves that the text which they replace is
+    /// worthless, so it is saved first.
+    Result<LedgerEnd> write_salvaged(const Salvage& salvage) {
+        for (const auto& range : report_.ranges(FindingKind::differs))
+            ANEL_TRY(save_discarded_text(view_.files, view_.folders, output_, range));
+        for (const auto& [round, record] : salvage.journal.records) {
+            if (record.whole) ANEL_TRY(output_.write(record.whole->text, record.header.output_offset));
+        }
+        ANEL_TRY(output_.make_durable(report_.removed_bytes));
+        if (!ANEL_TRY(output_.is_stored_from(output_.newest().base))) return not_stored(output_name);
+        return salvage.end;
+    }
+
+    /// Ensures that output.txt ends with a complete line. If a power cut left text after the last round, that text is
+    /// saved and overwritten with spaces, as a node would do. Any other text is kept. Returns the number of bytes kept
+    /// after the last round.
     Result<std::uint64_t> end_output() {
         const auto size = ANEL_TRY(output_.size());
         if (report_.has(FindingKind::trailing) && !report_.is_restored()) {
+            ANEL_TRY(save_discarded_text(view_.files, view_.folders, output_, {report_.output_bytes, size}));
             ANEL_TRY(output_.write_filler(report_.output_bytes, size));
             return 0;
         }
@@ -153,7 +173,9 @@ Result<RepairReport> repair_ledger(const LedgerView& view, const RepairOptions& 
     if (!reader) ANEL_TRY(OutputWriter::create(view.files, view.folders));
     auto output = ANEL_TRY(OutputWriter::reopen(view.files, view.folders));
     ANEL_TRY(finish_rotation(view, output, options.mode));
+    auto repaired_records = ANEL_TRY(repair_records(view, output, text_from(output)));
     auto report = ANEL_TRY(find_faults(view, output, options));
+    report.repaired_records = std::move(repaired_records);
     if (!reader) report.findings.insert(report.findings.begin(), {.kind = FindingKind::output_missing});
     Repairer repairer{view, output, report};
     if (report.adopted) {
@@ -161,6 +183,20 @@ Result<RepairReport> repair_ledger(const LedgerView& view, const RepairOptions& 
     } else if (report.may_rewrite() && report.needs_rewrite()) {
         ANEL_TRY(repairer.rewrite());
     }
+    return report;
+}
+
+/// Starts a new ledger from the intact parts of a damaged one.
+Result<RepairReport> salvage_ledger(FileSystem& files, const Folders& folders, const BootId& boot, const Error& damage,
+                                    const RepairOptions& options) {
+    const auto salvage = ANEL_TRY(plan_salvage(files, folders, damage, options.progress));
+    RepairReport report{salvage.report};
+    report.adopted = true;
+    if (options.dry_run) return report;
+    const auto file = LedgerFile::in_memory(salvage.journal.identity);
+    const LedgerView view{files, folders, file, boot};
+    auto output = ANEL_TRY(OutputWriter::open_as(salvage.manifest, files, folders));
+    ANEL_TRY(Repairer{view, output, report}.adopt(descendant_of(view.id(), env().random()), &salvage));
     return report;
 }
 
@@ -209,17 +245,28 @@ Result<RepairReport> repair(const RepairOptions& options) {
                         "{}. For a standalone ring, make a copy of it with anel backup, and adopt the copy",
                         options.folder.string(), hints::start_on_backup));
     }
-    const auto file = inner ? ANEL_TRY(LedgerFile::open(files, folders, !options.dry_run)) : std::nullopt;
-    if (!file) {
-        ANEL_TRY(check_no_remains(files, folders));
-        return adopt_without_ledger(files, folders, options);
-    }
-    if (!options.dry_run) ANEL_TRY(take_folder_lock_alone(file->fd(), folders));
     const auto boot = options.boot ? *options.boot : ANEL_TRY(this_boot());
-    ANEL_TRY(check_inner_folders(folders));
-    auto report = ANEL_TRY(repair_ledger({files, folders, *file, boot}, options));
-    report.is_bound_to_log = is_bound;
-    return report;
+    auto file = inner ? LedgerFile::open(files, folders, !options.dry_run) : std::nullopt;
+    auto report = file.and_then([&](const std::optional<LedgerFile>& ledger) -> Result<RepairReport> {
+        if (!ledger) {
+            ANEL_TRY(check_no_remains(files, folders));
+            return adopt_without_ledger(files, folders, options);
+        }
+        if (!options.dry_run) ANEL_TRY(take_folder_lock_alone(ledger->fd(), folders));
+        ANEL_TRY(check_inner_folders(folders));
+        return repair_ledger({files, folders, *ledger, boot}, options);
+    });
+    if (report) {
+        report->is_bound_to_log = is_bound;
+        return report;
+    }
+    // `.anel/ledger` has the version of the whole folder. If that is ours, another file's version must be damaged.
+    const auto code = report.error().code;
+    const bool is_damage = code == ErrorCode::ledger_damaged || code == ErrorCode::modified_externally ||
+                           (code == ErrorCode::unsupported && file);
+    if (inner && is_damage && options.accept_loss && !options.keep_id)
+        return salvage_ledger(files, folders, boot, report.error(), options);
+    return tl::unexpected{with_hint_for(options.folder, report.error())};
 }
 
 }  // namespace anel

@@ -90,7 +90,9 @@ Command repair_command() {
     add_folder_argument(command, flags->folder);
     command.add("--adopt", &flags->adopt,
                 "Accept a copied folder, text without a ledger, or damage that the journal cannot repair");
-    command.add("--accept-loss", &flags->accept_loss, "Adopt a backup even if parts of it are missing or damaged")
+    command
+        .add("--accept-loss", &flags->accept_loss,
+             "Adopt even an incomplete backup or a damaged journal, and keep what is intact")
         .needs = {"--adopt"};
     command.add("--dry-run", &flags->dry_run, "Show what would be done; safe while nodes are running");
     command.add("--json", &flags->json, "Print the report as JSON");

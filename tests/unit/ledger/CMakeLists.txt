@@ -8,6 +8,7 @@ add_executable(unit_ledger
   codec_test.cpp
   crash_test.cpp
   descriptors_test.cpp
+  discarded_text_test.cpp
   disk_faults_test.cpp
   durable_file_test.cpp
   rotated_files_test.cpp
@@ -24,6 +25,7 @@ add_executable(unit_ledger
   reboot_test.cpp
   rotation_test.cpp
   rotation_names_test.cpp
+  salvage_test.cpp
   spares_test.cpp
   world/book.cpp
   world/recording_disk.cpp

@@ -470,7 +470,7 @@ BOOST_AUTO_TEST_CASE(a_repair_reports_damage_that_nothing_can_restore) {
     make_long_ledger(folder);
     {
         std::fstream file{folder.path() / ".anel/journal/4"};
-        file.seekp(8192 + 300);
+        file.seekp(8192 + 100);  // in the session changes, which the output does not have
         file.put('!');
     }
     const auto report = repair(options_of(folder, RepairMode::adopt));
