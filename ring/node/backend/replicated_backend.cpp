@@ -14,6 +14,7 @@
 #include "ring/services/replicated/log_ledger.hpp"
 #include "ring/services/replicated/own_log.hpp"
 #include "ring/services/replicated/reader_homes.hpp"
+#include "ring/services/replicated/refetch.hpp"
 #include "ring/services/replicated/shared_rotation.hpp"
 #include "ring/services/status/health_monitor.hpp"
 
@@ -105,6 +106,24 @@ public:
     std::vector<std::string> warnings() const override { return warnings_->all(); }
 
 private:
+    /// Connects to the servers only if a record is damaged.
+    Result<void> refetch_damaged(const LedgerOptions& options, LedgerId own) {
+        std::optional<Engine> engine;
+        const auto connect = [&]() -> Result<ReplicatedLog*> {
+            slow_->waits_for("the servers of ANEL_LEDGER, to replace a damaged journal record");
+            auto opened = open_engine(*parse_engine_address(settings_.ledger), std::nullopt, options.format);
+            if (!opened && opened.error().code != ErrorCode::log_missing) return forward_error(opened);
+            return opened && opened->start.id == own ? engine.emplace(std::move(*opened)).log.get() : nullptr;
+        };
+        const auto rounds = ANEL_TRY(refetch_damaged_rounds(options.folder, connect));
+        if (!rounds.empty()) {
+            log_warning("the journal was damaged at round {}, so {} fetched from the servers again; check the disk",
+                        rounds.front().value,
+                        rounds.size() == 1 ? "1 round was" : fmt::format("{} rounds were", rounds.size()));
+        }
+        return {};
+    }
+
     /// Opens the replica, connects to the servers, and catches up with the log.
     /// @return the ledger's format
     Result<OutputFormat> open_ledger(const LedgerOptions& options) {
@@ -117,7 +136,9 @@ private:
                                               .checkpoint_rounds = settings_.node.checkpoint_rounds,
                                               .sync_took = options.sync_took,
                                               .boot = {},
-                                              .files = options.files};
+                                              .files = options.files,
+                                              .warn = options.warn};
+        if (own) ANEL_TRY(refetch_damaged(options, *own));
         std::unique_ptr<LocalReplica> replica;
         if (own) replica = ANEL_TRY(LocalReplica::open(replica_options).map_error(with_hint_for_replica));
         slow_->waits_for("the servers of ANEL_LEDGER");

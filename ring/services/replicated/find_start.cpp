@@ -11,11 +11,6 @@ namespace {
 
 constexpr std::chrono::milliseconds ask_again_after{20};
 
-/// Returns the last round before an anchor. The anchor contains that round's hash.
-Round round_before(const LogEntry& anchor) {
-    return {anchor.round.value - (anchor.kind == LogEntry::Kind::part ? 1U : 0U)};
-}
-
 /// The rounds of a replica, as readers see them.
 class ReplicaRounds {
 public:

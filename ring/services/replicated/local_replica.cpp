@@ -86,6 +86,7 @@ Result<void> LocalReplica::start() {
     options.replica_of = options_.id;
     options.files = options_.files;
     options.sync_took = options_.sync_took;
+    options.warn = options_.warn;
     options.boot = options_.boot;
     const bool is_new = !id_of(options_.folder).value_or(options_.id).has_value();
     auto ledger = FileLedger::open(options);

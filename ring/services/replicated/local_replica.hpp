@@ -31,6 +31,7 @@ public:
         SyncTookCallback sync_took;
         std::optional<BootId> boot;   ///< overrides the machine's boot id in tests
         FileSystem* files = nullptr;  ///< as in LedgerOptions
+        WarningCallback warn{};
     };
     /// Returns the id of the folder's ledger, or nullopt if it has none yet.
     [[nodiscard]] static Result<std::optional<LedgerId>> id_of(const std::filesystem::path& folder);

@@ -113,13 +113,16 @@ MaybeFound LogSearch::last_anchor(ReplicatedLog::Range within, const std::functi
     return known;
 }
 
-MaybeFound LogSearch::last_part(const FoundEntry& anchor, std::uint64_t last) {
+MaybeFound LogSearch::last_part(const FoundEntry& anchor, std::uint64_t last,
+                                const std::function<Result<void>(const LogEntry&)>& each_part) {
     auto link = anchor.entry.after;
-    auto ending = ANEL_TRY(find_entry(anchor.position, last + 1, [&](const FoundEntry& found) {
+    const auto ends_round = [&](const FoundEntry& found) -> Result<bool> {
         if (!found.entry.continues(link)) return false;
         link = link_to(found.position, found.bytes);
+        if (each_part && found.entry.kind == LogEntry::Kind::part) ANEL_TRY(each_part(found.entry));
         return found.entry.kind == LogEntry::Kind::grant || found.entry.part + 1 == found.entry.parts;
-    }));
+    };
+    auto ending = ANEL_TRY(find_entry(anchor.position, last + 1, ends_round));
     if (ending && ending->entry.kind == LogEntry::Kind::grant) return std::nullopt;
     return ending;
 }

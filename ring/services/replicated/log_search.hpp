@@ -26,6 +26,11 @@ struct FoundEntry {
 };
 using MaybeFound = Result<std::optional<FoundEntry>>;
 
+/// Returns the last round before an anchor. The anchor contains that round's hash.
+[[nodiscard]] inline Round round_before(const LogEntry& anchor) {
+    return {anchor.round.value - (anchor.kind == LogEntry::Kind::part ? 1U : 0U)};
+}
+
 /// Fails with `folder_unusable` if the entry was stored even though its expected-position condition was not met. The
 /// log is then permanently unusable. On the affected server, all later rounds appear invalid although they were acked.
 /// A node that resumed from that server would reuse their sequence numbers.
@@ -49,7 +54,9 @@ public:
     [[nodiscard]] MaybeFound last_anchor(ReplicatedLog::Range within,
                                          const std::function<bool(const LogEntry&)>& is_known);
     /// Returns the last part of the round that starts at this anchor, or nullopt if it is not found by position `last`.
-    [[nodiscard]] MaybeFound last_part(const FoundEntry& anchor, std::uint64_t last);
+    /// @param each_part  called for each part of the round, in order
+    [[nodiscard]] MaybeFound last_part(const FoundEntry& anchor, std::uint64_t last,
+                                       const std::function<Result<void>(const LogEntry&)>& each_part = {});
 
 private:
     using Wanted = std::function<Result<bool>(const FoundEntry&)>;
