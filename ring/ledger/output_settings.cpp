@@ -54,12 +54,14 @@ Result<OutputSettings> read_settings(FileSystem& files, const Folders& folders) 
     const auto file = ANEL_TRY(read_header<SettingsFile>(fd.get(), 0, what));
     if (file.magic == settings_magic) ANEL_TRY(check_version(file.version, what));
     if (file.magic != settings_magic || file.crc != crc_of_header(file) || file.settings.compress > Compress::zstd) {
-        return ledger_damaged(
-            what + " is damaged",
-            fmt::format("run rm {}, which turns off retention, and then set the limits again with anel settings",
-                        what));
+        return ledger_damaged(what + " is damaged", damaged_settings_hint(folders));
     }
     return file.settings;
+}
+
+std::string damaged_settings_hint(const Folders& folders) {
+    return fmt::format("run rm {}, which turns off retention, and then set the limits again with anel settings",
+                       (folders.path / settings_path).string());
 }
 
 Result<OutputRotation> read_rotation(FileSystem& files, const Folders& folders) {

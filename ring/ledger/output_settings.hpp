@@ -37,6 +37,8 @@ struct OutputSettings {
 /// Reads the settings. If the file is missing, returns the defaults, which never delete output. Fails with
 /// `ledger_damaged`, `unsupported` or `io_failed`.
 [[nodiscard]] Result<OutputSettings> read_settings(FileSystem& files, const Folders& folders);
+/// Does not suggest a backup's copy, whose older limits could delete messages.
+[[nodiscard]] std::string damaged_settings_hint(const Folders& folders);
 
 /// Reads the rotation policy at startup. If the settings are damaged, the node runs without rotation and its retention
 /// thread logs a warning. Fails with `unsupported` or `io_failed`.

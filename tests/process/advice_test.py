@@ -388,6 +388,15 @@ class Journal(WithHistory):
                    and not (self.data / "output.000005.txt").exists(), "the file is deleted")
         self.assertEqual(list(saved.parent.iterdir()), [])
 
+    def test_the_advice_for_a_missing_ledger_does_not_open_a_ring_that_has_lost_its_keys_too(self):
+        for path in (*self.data.glob("output.0*"), self.data / ".anel/ledger"):
+            path.unlink()
+        advice = self.complaint()
+        shutil.rmtree(self.data / ".anel")
+        self.transcript = ""
+        self.assertIn("its keys and sequences cannot be kept", self.run_hint(advice, None))
+        self.assertFalse((self.data / ".anel").exists())
+
     def test_a_damaged_version_field_has_the_way_out_that_the_reference_gives(self):
         for path in (self.data / ".anel/ledger", self.segment_with(max(self.acked))):
             self.reset()

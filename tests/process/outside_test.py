@@ -172,25 +172,25 @@ class Outside(unittest.TestCase):
             verify(self, ring)
 
     def test_a_node_exits_and_says_why_when_the_newest_segment_is_removed(self):
-        for _ in self.hands_while_it_runs(newest_segment, os.remove, "was removed while the ring was running", "restore it"):
+        for _ in self.hands_while_it_runs(newest_segment, os.remove, "was removed while the ring was running", "move it back"):
             pass
 
     def test_a_node_exits_and_says_why_when_the_newest_segment_is_shortened(self):
-        for _ in self.hands_while_it_runs(newest_segment, cut(8300), "was shortened to 8300 bytes", "restore it"):
+        for _ in self.hands_while_it_runs(newest_segment, cut(8300), "was shortened to 8300 bytes", "--accept-loss"):
             pass
 
     def test_a_node_exits_and_says_why_when_the_ledger_is_removed(self):
-        for _ in self.hands_while_it_runs(".anel/ledger", os.remove, ".anel/ledger was removed", "restore it"):
+        for _ in self.hands_while_it_runs(".anel/ledger", os.remove, ".anel/ledger was removed", "move it back"):
             pass
 
     def test_the_ring_can_start_again_after_the_anel_folder_is_moved_away_and_back(self):
         for ring in self.hands_while_it_runs(".anel", lambda path: os.rename(path, path + ".old"),
-                                             "while the ring was running", "restore it"):
+                                             "while the ring was running", "move it back"):
             os.rename(path_in(ring, ".anel.old"), path_in(ring, ".anel"))
             self.goes_on(ring, 20)
 
     def test_a_node_exits_and_says_why_when_the_anel_folder_is_removed(self):
-        for _ in self.hands_while_it_runs(".anel", remove_folder, "while the ring was running", "restore it"):
+        for _ in self.hands_while_it_runs(".anel", remove_folder, "while the ring was running", "move it back"):
             pass
 
     def test_the_ring_goes_on_after_the_register_of_nodes_is_removed(self):
@@ -219,7 +219,7 @@ class Outside(unittest.TestCase):
                 if node.exit_code == 12:
                     mapped = "anel: a file in .anel was shortened, or its disk failed, while it was mapped (SIGBUS)" in line
                     self.assertTrue(mapped or "was shortened to 0 bytes" in line, line)
-                    self.assertIn("run anel verify" if mapped else "restore it", line)
+                    self.assertIn("run anel verify" if mapped else "--accept-loss", line)
                 else:  # killed, or not yet come upon it
                     self.assertIn(node.exit_code, (None, -9), line)
                     node.kill()
@@ -275,7 +275,7 @@ class Outside(unittest.TestCase):
                         break  # the ring has lost the node that missed them
                     acked += 1
             # The others may come upon a consequence.
-            told = ".anel/checkpoint was removed or replaced while the ring was running: stop all nodes and restore it"
+            told = ".anel/checkpoint was removed or replaced while the ring was running: if it was moved, move it back"
             wait_until(lambda: any(told in ring.log_tail(node.id) and node.exit_code == 12 for node in ring.nodes),
                        "a node misses them")
             self.assertIn(segment, numbers_in(ring, "journal"))
@@ -313,11 +313,11 @@ class Outside(unittest.TestCase):
             ("output.txt", cut(3), 12, "output.txt has 3 bytes", "anel repair /"),
             ("output.txt", edit_start, 12, "output.txt was changed somewhere in the", "anel repair /"),
             ("output.txt", replace, 12, "output.txt was replaced by another file", "--adopt"),
-            (".anel", shutil.rmtree, 12, "there is no ledger beside it", "was removed, restore it"),
-            (".anel/ledger", os.remove, 11, ".anel/ledger is missing", "also use a copy of that file"),
-            (".anel/journal", shutil.rmtree, 11, ".anel/journal is missing", "restore it"),
-            (newest_segment, os.remove, 11, "is missing", "restore it"),
-            (".anel/checkpoint", shutil.rmtree, 11, ".anel/checkpoint is missing", "restore it"),
+            (".anel", shutil.rmtree, 12, "there is no ledger beside it", "the new ring will have no keys"),
+            (".anel/ledger", os.remove, 11, ".anel/ledger is missing", "move it back"),
+            (".anel/journal", shutil.rmtree, 11, ".anel/journal is missing", "move it back"),
+            (newest_segment, os.remove, 11, "is missing", "move it back"),
+            (".anel/checkpoint", shutil.rmtree, 11, ".anel/checkpoint is missing", "move it back"),
             (".anel/ledger", replace, 12, ".anel was copied or restored", "--adopt"),
         ]
         with Ring(BINARIES, nodes=1, settings=SHORT_SEGMENTS) as ring:

@@ -172,11 +172,10 @@ private:
     /// Every update copies the keys and settings again. Fail if that would replace a good file in the backup with a
     /// damaged one.
     Result<void> check_side_files() {
-        const auto damaged = [&](const std::string& name) {
-            return modified_externally(
-                fmt::format("nothing was backed up, because {} is damaged",
-                            (from_.folders.path / ledger_folder / name).string()),
-                fmt::format("{} has a good copy", (backup_.folders.path / ledger_folder).string()));
+        const auto damaged = [&](const std::string& name, Hint hint) {
+            return modified_externally(fmt::format("nothing was backed up, because {} is damaged",
+                                                   (from_.folders.path / ledger_folder / name).string()),
+                                       std::move(hint));
         };
         const auto key_in = [&](const Folders& folders, const std::string& name) {
             return read_key_file(files_, folders.anel.get(), name).and_then(parse_certificate);
@@ -189,9 +188,11 @@ private:
             const auto fresh = key_in(to_, name);
             if (!old || (fresh && fresh->secret_key.empty() == old->secret_key.empty())) continue;
             const PermissionsFor reading{from_.folders.path};
-            if (ANEL_TRY(is_named(from_.folders.anel.get(), name))) return damaged(name);
+            if (ANEL_TRY(is_named(from_.folders.anel.get(), name)))
+                return damaged(name, damaged_key_hint(from_.folders, name));
         }
-        if (read_settings(files_, backup_.folders) && !read_settings(files_, to_)) return damaged("settings");
+        if (read_settings(files_, backup_.folders) && !read_settings(files_, to_))
+            return damaged("settings", damaged_settings_hint(from_.folders));
         return {};
     }
 

@@ -241,7 +241,9 @@ private:
                 fmt::format("{} cannot be restored: {}",
                             listed.is_listed() ? sequences_text(listed.first, listed.end.sequence) : "the backup",
                             error.cause),
-                fmt::format("replace the bad files in {}, and try again", options_.backup.string())};
+                options_.accept_loss || options_.as_replica
+                    ? fmt::format("replace the bad files in {}, and try again", options_.backup.string())
+                    : accept_loss_hint};
     }
 
     const RestoreOptions& options_;

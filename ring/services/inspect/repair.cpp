@@ -245,6 +245,11 @@ Result<RepairReport> repair(const RepairOptions& options) {
                         "{}. For a standalone ring, make a copy of it with anel backup, and adopt the copy",
                         options.folder.string(), hints::start_on_backup));
     }
+    if (!inner && options.accept_loss) {
+        return unusable(
+            fmt::format("{} has no .anel, so its keys and sequences cannot be kept", options.folder.string()),
+            "if .anel was moved, move it back; otherwise see \"Begin a new ledger\" in reference/restoring.md");
+    }
     const auto boot = options.boot ? *options.boot : ANEL_TRY(this_boot());
     auto file = inner ? LedgerFile::open(files, folders, !options.dry_run) : std::nullopt;
     auto report = file.and_then([&](const std::optional<LedgerFile>& ledger) -> Result<RepairReport> {

@@ -58,10 +58,9 @@ Findings check_secret_key(const std::string& data) {
     } else if (keys_are_needed(*folders).value_or(false) &&
                exists(reachable(own.parent_path() / server_public), ignored) &&
                !exists(reachable(server_secret_path(*folders)), ignored)) {
-        findings.push_back(
-            {Level::fail, "secret key", data,
-             fmt::format(".anel/{} is missing, so a node started now would reject all clients; restore it",
-                         server_secret)});
+        findings.push_back({Level::fail, "secret key", data,
+                            fmt::format(".anel/{} is missing, so a node started now would reject all clients: {}",
+                                        server_secret, damaged_key_hint(*folders, server_secret))});
     }
     return findings;
 }

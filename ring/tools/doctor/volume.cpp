@@ -97,8 +97,8 @@ Finding without_ledger(const std::string& folder, FileSystem& files, const Folde
     if (!output || !size) return {Level::fail, "ledger", folder, (output ? size.error() : output.error()).message()};
     if (*size > 0) {
         return {Level::fail, "ledger", folder,
-                fmt::format("none, but {} has {}. If .anel was removed, restore it. Otherwise, move the file away, or "
-                            "keep its text with anel repair --adopt {}",
+                fmt::format("none, but {} has {}. If .anel was moved, move it back. Otherwise, move the file away, or "
+                            "keep its text with anel repair --adopt {}; either way, the new ring will have no keys",
                             output_name, plural(*size, "byte"), folder)};
     }
     return {Level::ok, "ledger", folder, "none yet; the first node creates it"};
