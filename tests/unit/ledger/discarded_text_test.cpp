@@ -3,6 +3,7 @@
 
 #include <boost/test/unit_test.hpp>
 
+#include "ring/services/backup/backup.hpp"
 #include "tests/unit/ledger/world/world.hpp"
 
 using namespace anel;
@@ -80,6 +81,26 @@ BOOST_FIXTURE_TEST_CASE(a_node_that_loses_the_race_keeps_no_copy_of_the_winners_
     BOOST_TEST((must_open(options)->grant({1}).error().code == ErrorCode::epoch_must_end));
     BOOST_TEST(copies() == std::vector{torn});
     BOOST_TEST(warnings.empty());
+}
+
+BOOST_AUTO_TEST_CASE(a_backups_copy_of_a_segment_is_accepted_only_if_the_next_segment_proves_it_complete) {
+    const Folder folder;
+    const Folder target;
+    auto ledger = must_open(options_for(folder));
+    must_append(*ledger, must_grant(*ledger, 0).segment, make_round(1));
+    BOOST_REQUIRE(backup(folder.path(), target.path()).has_value());
+    ledger.reset();
+    const auto segment = folder.path() / ".anel/journal/1";
+    const auto original = content_of(segment);
+    const auto copy = content_of(target.path() / ".anel/journal/1");
+    overwrite(segment, 0, copy);
+    const auto refused = FileLedger::open(options_for(folder));
+    BOOST_REQUIRE(!refused);
+    BOOST_TEST((refused.error().code == ErrorCode::ledger_damaged));
+    overwrite(segment, 0, original);
+    static_cast<void>(must_grant(*must_open(options_for(folder)), 1));
+    overwrite(segment, 0, copy);
+    BOOST_TEST(must_open(options_for(folder))->read({0})->tip.round.value == 1U);
 }
 
 BOOST_AUTO_TEST_SUITE_END()
