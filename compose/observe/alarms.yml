@@ -53,6 +53,9 @@ groups:
         # On several machines, the backup of any one folder will do.
         expr: min(anel_backup_age_seconds) > 3600
         annotations: {summary: "the last successful backup is more than an hour old"}
+      - alert: AnelUploadTooOld
+        expr: min(anel_upload_age_seconds) > 3600
+        annotations: {summary: "the last successful off-site upload is more than an hour old"}
       - alert: AnelGatewayRefuses
         # Not increase(), which misses the first refusal of each sender.
         expr: anel_gateway_refused_requests_total unless anel_gateway_refused_requests_total == anel_gateway_refused_requests_total offset 10m

@@ -3,39 +3,34 @@
 #include <fcntl.h>
 #include <fmt/format.h>
 
-#include <algorithm>
-
 #include "common/lines.hpp"
 #include "ring/os/durable_file.hpp"
 
 namespace anel {
-namespace {
 
-constexpr const char* file_name = "last-backup";
-
-}  // namespace
-
-Result<void> write_last_backup(FileSystem& files, const Folders& folders, std::chrono::sys_seconds time) {
-    auto file = ANEL_TRY(NewFile::create(files, folders.anel.get(), {.kind = file_name, .what = ".anel/last-backup"}));
+Result<void> write_backup_time(FileSystem& files, const Folders& folders, const char* name,
+                               std::chrono::sys_seconds time) {
+    auto file =
+        ANEL_TRY(NewFile::create(files, folders.anel.get(), {.kind = name, .what = fmt::format(".anel/{}", name)}));
     ANEL_TRY(file.append({as_bytes(fmt::format("{}\n", time.time_since_epoch().count()))}));
-    return file.replace(file_name);
+    return file.replace(name);
 }
 
-std::optional<std::chrono::sys_seconds> read_last_backup(FileSystem& files, const Folders& folders) {
-    const auto file = open_existing(files, folders.anel.get(), file_name, O_RDONLY | O_NONBLOCK);
+std::optional<std::chrono::sys_seconds> read_backup_time(FileSystem& files, const Folders& folders, const char* name) {
+    const auto file = open_existing(files, folders.anel.get(), name, O_RDONLY | O_NONBLOCK);
     if (!file || !file->valid()) return std::nullopt;
     Bytes line(18);  // read at most 18 digits, so that the value fits in an int64
-    line.resize(read_at(file->get(), line, 0, file_name).value_or(0));
+    line.resize(read_at(file->get(), line, 0, name).value_or(0));
     auto text = as_text(line);
     const auto seconds = parse_number(take_until('\n', text));
     if (!seconds) return std::nullopt;
     return std::chrono::sys_seconds{std::chrono::seconds{*seconds}};
 }
 
-std::optional<std::chrono::seconds> age_of_last_backup(FileSystem& files, const Folders& folders,
-                                                       std::chrono::sys_seconds now) {
-    const auto time = read_last_backup(files, folders);
-    return time ? std::optional{std::max(now - *time, std::chrono::seconds{0})} : std::nullopt;
+std::optional<std::chrono::seconds> age_of_backup(FileSystem& files, const Folders& folders, const char* name,
+                                                  std::chrono::sys_seconds now) {
+    const auto time = read_backup_time(files, folders, name);
+    return time ? std::optional{std::chrono::abs(now - *time)} : std::nullopt;
 }
 
 }  // namespace anel

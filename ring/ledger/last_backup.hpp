@@ -1,5 +1,5 @@
-// `.anel/last-backup` records when the last successful `anel backup --update` of this folder started. It is used only
-// for status and metrics.
+// `.anel/last-backup` records when the last successful `anel backup --update` of this folder started. The off-site script
+// does the same in `.anel/last-upload`. Both are used only for status and metrics.
 #pragma once
 
 #include <chrono>
@@ -9,12 +9,19 @@
 
 namespace anel {
 
-[[nodiscard]] Result<void> write_last_backup(FileSystem& files, const Folders& folders, std::chrono::sys_seconds time);
+inline constexpr const char* last_backup_file = "last-backup";
+inline constexpr const char* last_upload_file = "last-upload";
+
+/// @param name  one of the two files above
+[[nodiscard]] Result<void> write_backup_time(FileSystem& files, const Folders& folders, const char* name,
+                                             std::chrono::sys_seconds time);
 
 /// Returns nullopt if the file is missing or unreadable.
-[[nodiscard]] std::optional<std::chrono::sys_seconds> read_last_backup(FileSystem& files, const Folders& folders);
-/// Returns the time since the last backup, or 0 if its timestamp is in the future.
-[[nodiscard]] std::optional<std::chrono::seconds> age_of_last_backup(FileSystem& files, const Folders& folders,
-                                                                     std::chrono::sys_seconds now);
+[[nodiscard]] std::optional<std::chrono::sys_seconds> read_backup_time(FileSystem& files, const Folders& folders,
+                                                                       const char* name);
+/// Returns how far the recorded time is from `now`. A time in the future counts too, because a clock that was once
+/// wrong must not silence the alert.
+[[nodiscard]] std::optional<std::chrono::seconds> age_of_backup(FileSystem& files, const Folders& folders,
+                                                                const char* name, std::chrono::sys_seconds now);
 
 }  // namespace anel

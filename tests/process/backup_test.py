@@ -73,6 +73,8 @@ class Update(WithRing):
         self.assertIn("is in use", self.update(code=2))
         wait_until(lambda: "last backup: 3 h ago" in self.ring.anel("status").stdout, "a failure does not count")
         self.assertGreaterEqual(self.ring.metrics()["anel_backup_age_seconds"], 3 * 3600)
+        record.write_text(f"{int(record.read_text()) + 100 * 3600}\n")
+        wait_until(lambda: self.ring.metrics()["anel_backup_age_seconds"] > 90 * 3600, "a time in the future is not fresh")
 
     def test_it_succeeds_if_its_time_cannot_be_recorded(self):
         (self.data / ".anel/last-backup").mkdir()

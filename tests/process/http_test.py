@@ -141,6 +141,7 @@ class Http(unittest.TestCase):
         documented = {name.removesuffix("_bucket") for page in PAGES
                       for name in re.findall(r"[`(](anel_(?!gateway_)[a-z_]+)", page.read_text(encoding="utf-8"))}
         documented.remove("anel_backup_age_seconds")  # it appears with the first backup; process.backup checks it
+        documented.remove("anel_upload_age_seconds")  # likewise; docs.offsite checks it
         self.assertGreater(len(documented), 20)
         self.assertLessEqual(documented, set(re.findall(r"^# TYPE (anel_\w+)", text, re.MULTILINE)))
 

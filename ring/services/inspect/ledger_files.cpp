@@ -16,15 +16,17 @@
 namespace anel {
 namespace {
 
-/// Preserves the time of the last backup, so that the stale-backup alert still fires after a restore or adoption. The
+/// Preserves the times of the last backup and upload, so that their alerts still fire after a restore or adoption. The
 /// operator needs that reminder, because the new ledger requires a new backup.
 Result<void> copy_backup_time(const LedgerView& from, const Folders& to) {
-    auto time = read_last_backup(from.files, from.folders);
+    auto time = read_backup_time(from.files, from.folders, last_backup_file);
+    const auto uploaded = read_backup_time(from.files, from.folders, last_upload_file);
     struct statx updated{};
     if (env().status(from.folders.anel.get(), verified_marker, AT_SYMLINK_NOFOLLOW, STATX_MTIME, updated) == 0)
         time = std::chrono::sys_seconds{std::chrono::seconds{updated.stx_mtime.tv_sec}};
     const PermissionsFor writing{to.path};
-    return time ? write_last_backup(from.files, to, *time) : Result<void>{};
+    if (uploaded) ANEL_TRY(write_backup_time(from.files, to, last_upload_file, *uploaded));
+    return time ? write_backup_time(from.files, to, last_backup_file, *time) : Result<void>{};
 }
 
 }  // namespace

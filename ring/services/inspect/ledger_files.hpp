@@ -4,7 +4,7 @@
 //                                     backup                   adoption       take-over by a replica
 //     manifest.*, index/, settings    copied                   copied         copied
 //     clients/, server.*, page.token  copied                   copied         copied
-//     last-backup                     copied                   copied         copied
+//     last-backup, last-upload        copied                   copied         copied
 //     keys                            copied                   -              copied
 //     readers/                        unless of a replica      copied         copied
 //     replica, newcomer, founder      -                        -              copied

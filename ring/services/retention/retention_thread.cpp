@@ -98,8 +98,9 @@ Result<void> RetentionThread::inspect(Seen& seen) {
     auto folders = ANEL_TRY(open_folder_to_read(folder_));
     seen.disk = disk_space_at(folders.data.get());
     if (!ANEL_TRY(open_inner_folders(folders))) return {};
-    seen.backup_age =
-        age_of_last_backup(files_, folders, std::chrono::floor<std::chrono::seconds>(std::chrono::system_clock::now()));
+    const auto wall_time = std::chrono::floor<std::chrono::seconds>(std::chrono::system_clock::now());
+    seen.backup_age = age_of_backup(files_, folders, last_backup_file, wall_time);
+    seen.upload_age = age_of_backup(files_, folders, last_upload_file, wall_time);
     times_ = times_of(folders);
     settings_ = {};
     settings_ = seen.settings = ANEL_TRY(read_settings(files_, folders));

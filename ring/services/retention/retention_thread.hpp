@@ -34,6 +34,7 @@ public:
         DiskSpace disk;
         std::vector<ReaderName> readers;
         std::optional<std::chrono::seconds> backup_age;  ///< the time since the last `anel backup --update`, if any
+        std::optional<std::chrono::seconds> upload_age;  ///< the same for the off-site copy
         std::string held;                   ///< describes the reader or oversized file that blocks retention, if any
         std::vector<std::string> warnings;  ///< each warning includes a suggested fix
     };

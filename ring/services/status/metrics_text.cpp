@@ -134,6 +134,11 @@ void put_folder(Families& out, const RetentionThread::Seen& seen, const NodeConf
                   "Time since the start of the last successful anel backup --update of this folder.",
                   static_cast<double>(seen.backup_age->count()));
     }
+    if (seen.upload_age) {
+        out.gauge("upload_age_seconds",
+                  "Time since the start of the last successful off-site upload, or since 1970 if all have failed.",
+                  static_cast<double>(seen.upload_age->count()));
+    }
 }
 
 void put_histograms(Families& out, const Report& report, const ProcessInfo& process) {

@@ -124,6 +124,7 @@ nlohmann::ordered_json status_object(const Report& report, const ProcessInfo& pr
         {"durable_round", node.durable.value},
         {"readers", readers_json(retention.readers, node.tip.sequence)},
         {"backup_age_seconds", retention.backup_age ? nlohmann::ordered_json(retention.backup_age->count()) : nullptr},
+        {"upload_age_seconds", retention.upload_age ? nlohmann::ordered_json(retention.upload_age->count()) : nullptr},
         {"holder", node.holder},
         {"parked", node.parked},
         {"pending_messages", node.pending_messages},

@@ -99,7 +99,8 @@ Result<void> record_backup(const std::string& folder, std::chrono::sys_seconds b
     FileSystem files;
     auto folders = ANEL_TRY(open_folder_to_read(folder));
     ANEL_TRY(open_inner_folders(folders));
-    return ANEL_TRY(has_marker(folders, Marker::backup)) ? Result<void>{} : write_last_backup(files, folders, begun);
+    return ANEL_TRY(has_marker(folders, Marker::backup)) ? Result<void>{}
+                                                         : write_backup_time(files, folders, last_backup_file, begun);
 }
 
 int run(const BackupFlags& flags) {

@@ -194,18 +194,21 @@ static std::vector<std::string> settings_lines(const std::vector<NodeAnswer>& an
     return summaries.size() == 1 ? std::vector{"output: " + *summaries.begin()} : lines;
 }
 
-/// Describes the most recent backup across all nodes. Returns an empty string if there is none.
-static std::string backup_line(const std::vector<NodeAnswer>& answers) {
+/// Describes the most recent backup or upload across all nodes. Returns an empty string if there is none.
+static std::string age_line(const std::vector<NodeAnswer>& answers, const std::string& what) {
+    constexpr std::uint64_t never_seconds = std::uint64_t{50} * 365 * 86'400;  // the recorded time is 0
+    const auto field = what + "_age_seconds";
     std::optional<std::uint64_t> newest;
     for (const auto& answer : answers) {
-        const auto age = answer.status ? parse_number(field_of(*answer.status, "backup_age_seconds")) : std::nullopt;
+        const auto age = answer.status ? parse_number(field_of(*answer.status, field.c_str())) : std::nullopt;
         if (age) newest = std::min(*age, newest.value_or(*age));
     }
     if (!newest) return {};
+    if (*newest > never_seconds) return fmt::format("last {}: never", what);
     for (const auto& [seconds, unit] : {std::pair{86'400U, "days"}, {3'600U, "h"}, {60U, "min"}}) {
-        if (*newest >= 2 * seconds) return fmt::format("last backup: {} {} ago", *newest / seconds, unit);
+        if (*newest >= 2 * seconds) return fmt::format("last {}: {} {} ago", what, *newest / seconds, unit);
     }
-    return fmt::format("last backup: {} s ago", *newest);
+    return fmt::format("last {}: {} s ago", what, *newest);
 }
 
 /// Lists the named readers once per data folder. In a multi-machine ring, each node has its own readers.
@@ -259,7 +262,9 @@ std::vector<std::string> table_of(const std::vector<NodeAnswer>& answers) {
     }
     if (const auto versions = versions_of(answers); !versions.empty()) lines.push_back("versions: " + versions);
     for (auto& line : settings_lines(answers)) lines.push_back(std::move(line));
-    if (auto line = backup_line(answers); !line.empty()) lines.push_back(std::move(line));
+    for (const auto* what : {"backup", "upload"}) {
+        if (auto line = age_line(answers, what); !line.empty()) lines.push_back(std::move(line));
+    }
     for (auto& line : reader_lines(answers)) lines.push_back(std::move(line));
     for (auto& line : warning_lines(answers)) lines.push_back(std::move(line));
     return lines;

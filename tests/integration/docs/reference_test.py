@@ -87,6 +87,8 @@ def exit_codes():
 def metrics():
     with HttpRing(BINARIES, nodes=1) as ring:
         ring.wait_healthy()
+        with open(f"{ring.data}/.anel/last-upload", "w", encoding="ascii") as file:  # as the off-site script does
+            file.write("0\n")
         ring.anel("backup", "--update", ring.data, f"{ring.folder}/backup").check_returncode()  # one is there only after that
         ring.anel("read", ring.data, "--reader", "billing").check_returncode()  # some are there only for a named reader
         text = wait_until(lambda: "anel_reader_" in (text := ring.get("/metrics")[2]) and "anel_backup_age" in text and text,

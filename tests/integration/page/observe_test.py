@@ -99,6 +99,8 @@ class Observe(unittest.TestCase):
     def setUpClass(cls):
         with PageRing(1) as ring:
             ring.wait_healthy()
+            with open(f"{ring.data}/.anel/last-upload", "w", encoding="ascii") as file:
+                file.write("0\n")
             ring.anel("backup", "--update", ring.data, f"{ring.folder}/backup")
             ring.anel("read", ring.data, "--reader", "billing")
             wait_until(lambda: ring.status(0)["readers"], "the node knows the reader")
@@ -191,6 +193,7 @@ class Observe(unittest.TestCase):
             'anel_gateway_held_seconds{instance="a"}': "0x5 0+10x60",
             'anel_sequence{instance="a"}': "0+1x400",
             'anel_backup_age_seconds{instance="a"}': "0+10x400",
+            'anel_upload_age_seconds{instance="a"}': "0+10x400",
             'anel_reader_sequence{instance="a",reader="stuck"}': "0x400",
             'anel_reader_sequence{instance="a",reader="a little late"}': "0x9 0+1x390",
         }
@@ -198,14 +201,14 @@ class Observe(unittest.TestCase):
                   "AnelCopyMissing": "130s", "AnelWarning": "130s",
                   "AnelNotDurable": "100s", "AnelDiskFull": "70s", "AnelViewsChange": "70s", "AnelRejects": "70s",
                   "AnelBackupTooOld": "62m", "AnelGatewayRefuses": "70s", "AnelGatewayHandshakesFail": "70s", "AnelGatewayHolds": "110s",
-                  "AnelReaderBehind": "62m", "AnelDiskFilling": "130s", "AnelClockWrong": "130s"}
+                  "AnelUploadTooOld": "62m", "AnelReaderBehind": "62m", "AnelDiskFilling": "130s", "AnelClockWrong": "130s"}
         named = re.findall(r"alert: (\w+)", read("compose", "observe", "alarms.yml"))
         self.assertEqual(set(named), set(sounds))
         rules = os.path.join(OBSERVE, "alarms.yml")
         for alarm, late in sounds.items():
             text = re.search(rf"alert: {alarm}\n(?: +#.*\n)?(?: +.*\n)*? +annotations: {{summary: \"(.*)\"}}",
                              read("compose", "observe", "alarms.yml")).group(1).replace("{{ $labels.instance }}", "a")
-            labels = {} if alarm in ("AnelNotDurable", "AnelBackupTooOld") else {"instance": "a"}
+            labels = {} if alarm in ("AnelNotDurable", "AnelBackupTooOld", "AnelUploadTooOld") else {"instance": "a"}
             labels |= {"job": "anel"} if alarm == "AnelNotAnswering" else {}
             labels |= {"reader": "stuck"} if alarm == "AnelReaderBehind" else {}
             sounding = [{"exp_labels": labels, "exp_annotations": {"summary": text}}]
