@@ -19,6 +19,7 @@ CLIENTS = "interop.* install.* chaos.processes process.slow_link process.names p
 ARCHIVES = "process.archives process.search process.removal"
 # The tests of `full` that a path selects. The first matching pattern counts, and a path without one selects all tests.
 AFFECTED = {
+    "ring/package/debian/*offsite*": "package.* docs.offsite",
     "ring/package/*": "package.* compose.first",
     "docs/manual/*": "install.manual package.*",
     "docs/guides/*": "docs.* kubernetes.* interop.* install.client process.gateway_killed",

@@ -15,8 +15,8 @@ endfunction()
 install_for_debian(FILES ${debian}/aneld@.service ${debian}/anel-signer.service ${debian}/anel-backup.service
                    ${debian}/anel-backup.timer ${debian}/anel-backup-verify.service ${debian}/anel-backup-verify.timer
                    ${debian}/anel-gateway.service ${debian}/anel-gateway.socket ${debian}/anel-forward@.service
-                   DESTINATION lib/systemd/system)
-install_for_debian(PROGRAMS ${debian}/check-mount DESTINATION libexec/anel)
+                   ${debian}/anel-offsite.service DESTINATION lib/systemd/system)
+install_for_debian(PROGRAMS ${debian}/check-mount ${debian}/offsite DESTINATION libexec/anel)
 install_for_debian(FILES ${debian}/aneld.env ${debian}/aneld-0.env ${debian}/aneld-1.env ${debian}/aneld-2.env
                    ${debian}/backup.env ${debian}/gateway.env DESTINATION /etc/anel)
 install_for_debian(FILES ${PROJECT_SOURCE_DIR}/compose/observe/alarms.yml ${debian}/prometheus.yml ${debian}/output.env
@@ -62,6 +62,7 @@ set(CPACK_DEBIAN_PACKAGE_PRIORITY optional)
 set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
 set(CPACK_DEBIAN_PACKAGE_DEPENDS "adduser, python3")
 set(CPACK_DEBIAN_PACKAGE_RECOMMENDS "python3-zmq, python3-msgpack")  # only the Python client needs them
+set(CPACK_DEBIAN_PACKAGE_SUGGESTS restic)
 set(CPACK_DEBIAN_PACKAGE_CONTROL_EXTRA ${debian}/conffiles ${debian}/postinst ${debian}/prerm ${debian}/postrm)
 set(CPACK_DEBIAN_PACKAGE_CONTROL_STRICT_PERMISSION ON)
 include(CPack)

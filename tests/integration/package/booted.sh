@@ -59,6 +59,12 @@ systemctl is-active anel-backup-verify.timer
 sed -i s/one/uno/ /mnt/backup/anel/output.txt
 systemctl start anel-backup-verify
 anel verify --quiet /mnt/backup/anel
+echo "an upload follows each backup, and its failure shows"
+echo RESTIC_REPOSITORY=/nowhere >/etc/anel/offsite.env
+systemctl enable anel-offsite
+systemctl start anel-backup
+eventually 'anel status | grep "^last upload: never"'
+systemctl disable anel-offsite
 systemctl disable --now anel-backup.timer
 umount /mnt/backup
 fails systemctl start anel-backup
