@@ -293,12 +293,12 @@ class Incomplete(WithRing):
         self.anel("prune", self.data, "--retention-bytes", "100K")
         self.oldest.unlink()
         for _ in range(2):
-            self.assertIn("(sequence 1) is missing", self.update(code=1))
-        self.anel("prune", self.backup, "--retention-bytes", "150K")
+            self.assertIn("(sequence 1) is missing", said := self.update(code=1))
+        self.anel(*re.search(r"with anel (prune .*)", said)[1].split())
         self.anel("verify", self.backup)
         self.update()
         self.restore()
-        self.assertEqual(self.messages(self.copy), self.WORDS[2:])
+        self.assertEqual(self.messages(self.copy), self.WORDS[1:])
 
 
 class SideFiles(WithRing):

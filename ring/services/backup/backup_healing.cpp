@@ -2,6 +2,7 @@
 #include <fcntl.h>
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <set>
 
 #include "ring/os/durable_file.hpp"
@@ -31,12 +32,15 @@ public:
             (fault.kind == FindingKind::index_lost ? bad_indexes_ : bad_text_).insert(fault.file);
         const auto oldest = ANEL_TRY(old_.output().oldest()).number;
         for (const auto& file : manifest_) {
+            const auto known = healed_.damage.size();
             const bool is_expected = contents_.is_listed() ? contents_.has_file(file.number) : file.number >= oldest;
             if (file == manifest_.back() || (is_expected && !ANEL_TRY(old_.output().is_expired(file.number))))
                 ANEL_TRY(heal(file));
+            if (healed_.damage.size() > known) healed_.last_damaged = file.number;
         }
         const auto remaining = faults.empty() ? faults : ANEL_TRY(audit_old_text());
         healed_.is_verified = remaining.empty();
+        for (const auto& fault : remaining) healed_.last_damaged = std::max(healed_.last_damaged, fault.file);
         if (!remaining.empty() && healed_.damage.empty()) healed_.damage.push_back(remaining.front().text);
         return healed_;
     }

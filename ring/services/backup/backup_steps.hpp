@@ -35,7 +35,8 @@ struct Healed {
     BackupContents::Files text;         ///< the rotated files that the backup should have
     std::vector<std::string> replaced;  ///< see BackupReport
     std::vector<std::string> damage;
-    bool is_verified = true;  ///< false if damage remains that only a full check can detect
+    std::uint64_t last_damaged = 0;  ///< the number of the newest file with damage
+    bool is_verified = true;         ///< false if damage remains that only a full check can detect
 };
 /// Repairs a backup's output and index files if they are missing or have the wrong size. A file can be repaired only if
 /// it is still intact in the source.

@@ -14,6 +14,7 @@
 #include "ring/os/privilege.hpp"
 #include "ring/os/remove_tree.hpp"
 #include "ring/services/backup/backup_steps.hpp"
+#include "ring/services/backup/restore_limit.hpp"
 #include "ring/services/inspect/backup_commit.hpp"
 #include "ring/services/inspect/ledger_files.hpp"
 
@@ -271,6 +272,7 @@ Result<BackupReport> update(FileSystem& files, const fs::path& folder, const Fol
     ANEL_TRY(commit(files, target.path, *report, healed));
     report->replaced = healed.replaced;
     report->damage = healed.damage;
+    report->last_damaged = healed.last_damaged;
     return report;
 }
 
@@ -309,6 +311,12 @@ Result<BackupReport> update_backup(const fs::path& folder, const fs::path& targe
     if (!report) return report;
     ANEL_TRY(Result<void>{settled});
     narrow_permissions(source, folders);
+    if (report->last_damaged != 0) {
+        const auto sizes = ANEL_TRY(measure_text(folders));
+        const auto rest = sizes.after(report->last_damaged);
+        const bool is_rotated = report->last_damaged < ANEL_TRY(open_to_read(files, target)).output.newest().number;
+        if (is_rotated && rest >= limit_bytes_min) report->prune_bytes = rest;
+    }
     return report;
 }
 

@@ -13,7 +13,6 @@ namespace anel {
 namespace {
 
 constexpr std::uint64_t kibibyte = 1024;
-constexpr std::uint64_t limit_bytes_min = 64 * kibibyte;  // the lowest value that --retention-bytes accepts
 
 /// Rounds up to whole blocks, as retention does.
 std::uint64_t space_of(int folder, const std::string& name) {

@@ -8,6 +8,9 @@
 
 namespace anel {
 
+/// The lowest value that --retention-bytes accepts.
+inline constexpr std::uint64_t limit_bytes_min = 64 * 1024;
+
 /// The disk space that a backup's output files take up, each with its index.
 struct TextSizes {
     std::map<std::uint64_t, std::uint64_t> rotated;  ///< by file number
