@@ -10,6 +10,7 @@ channels:
 dependencies:
   # The programs
   - gxx
+  - binutils
   - cmake >=3.25
   - make
   - ninja

@@ -93,9 +93,10 @@ tl::unexpected<Error> unusable(std::string cause, Hint hint) {
 }
 
 bool is_mount(int folder, const std::string& name) {
+    constexpr unsigned mount_root = 0x2000;  // STATX_ATTR_MOUNT_ROOT, which headers before Linux 5.8 lack
     struct statx status{};
     return ::statx(folder, name.c_str(), AT_SYMLINK_NOFOLLOW, STATX_TYPE, &status) == 0 &&
-           (status.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0;
+           (status.stx_attributes & mount_root) != 0;
 }
 
 bool is_on_share(const std::filesystem::path& path) {

@@ -69,4 +69,5 @@ target_link_libraries(senders PRIVATE anel_client)
 anel_compile(cold senders)
 
 add_library(large_pages MODULE large_pages.c)
+target_link_libraries(large_pages PRIVATE ${CMAKE_DL_LIBS})
 set_target_properties(large_pages PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})

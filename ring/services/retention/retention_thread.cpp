@@ -57,7 +57,7 @@ RetentionThread::Seen RetentionThread::seen() const {
 }
 
 void RetentionThread::run(const std::stop_token& stop) {
-    const auto self = static_cast<id_t>(::gettid());  // on Linux each thread has its own priority
+    constexpr id_t self = 0;  // the calling thread, because on Linux each thread has its own priority
     ::setpriority(PRIO_PROCESS, self, std::max(retention_niceness, ::getpriority(PRIO_PROCESS, self)));
     do {
         tend(stop);
