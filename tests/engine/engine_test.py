@@ -227,7 +227,9 @@ class EngineTest(unittest.TestCase):
             node.pause()
             subprocess.run(["cp", "-rT", snapshot, ring.data], check=True)
             node.resume()
-            self.assertEqual(node.process.wait(TIMEOUT), 12)
+            with Load(ring) as load:  # it may have been paused before it knew of the round, and then only a write shows the loss
+                load.start("writer", [0])
+                self.assertEqual(node.process.wait(TIMEOUT), 12)
             self.assertIn("was rolled back to an earlier state", ring.log_tail(0))
             node.start()
             ring.wait_healthy()

@@ -135,7 +135,7 @@ class Machines(Campaign):
     def put_back_servers(self):
         """Under running nodes. The folders have everything, so no message may be lost."""
         self.need_snapshot()
-        self.ring.may_exit(12)
+        self.ring.may_exit(12, 15)
         self.put_back([], self.servers)
         self.engine.start()
         wait_until(lambda: self.plain.ask(self.nodes) or not all(node.running for node in self.nodes),
