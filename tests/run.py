@@ -58,6 +58,7 @@ PARTS = {
     "programs": ["package", "interop", "docs", "bench", "compatibility"],
     "newest": ["install"],
     "other-debian": ["systems.other_debian"],
+    "conda": ["systems.conda"],
     "dist": ["dist"],
     "asan": ["asan:"],
     "tsan": ["tsan:"],

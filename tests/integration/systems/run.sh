@@ -3,9 +3,10 @@
 #
 #   run.sh [RELEASE...]     `./dev up` until output.txt grows, then `./dev test`; without names on 12, 13 and unstable
 #   run.sh other            on the release of 12 and 13 that this machine does not run
+#   run.sh conda            on this machine's release, with nothing but environment.yml, and never as root
 #
 # The tests run as a user who is not root, without a network, and with warnings as errors.
-# Bare roots are kept in build/systems for the next time. Exit code 77: not root.
+# Bare roots are kept in build/systems for the next time. Exit code 77: not root, or no micromamba.
 set -euo pipefail
 
 here=$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")
@@ -59,10 +60,32 @@ first_ring='
     build/release/bin/anel verify shared_data'
 as_a_user='chown -R 12345:12345 . && HOME=/nowhere exec setpriv --reuid 12345 --regid 12345 --clear-groups'
 
+# shellcheck source=/dev/null
+own=$(. /etc/os-release && echo "${VERSION_CODENAME:-}")
+
+# `./dev up` runs beside dpkg, as on an old Ubuntu, and `./dev test` without it, as on Fedora or Arch.
+with_conda() {
+    micromamba=$(command -v micromamba) || { echo "skipped: micromamba is not installed"; exit 77; }
+    prepare "$own"
+    cp "$micromamba" "$root/usr/local/bin/"
+    cp -L /etc/ssl/certs/ca-certificates.crt "$root/etc/ssl/certs/"
+    install -d -o 12345 -g 12345 "$root/home/user"
+    echo "$first_ring" >"$root/first_ring.sh"
+    # New compilers have new warnings. The headers of glibc are the oldest that an old system gets.
+    local user="$as_a_user env HOME=/home/user ANEL_WERROR=OFF CONDA_OVERRIDE_GLIBC=2.28"
+    within "$user micromamba create -qy -f environment.yml"
+    within --alone "$user micromamba run -n anel bash -eu /first_ring.sh"
+    rm "$root"/usr/bin/{dpkg,apt}*
+    within --alone "$user micromamba run -n anel ./dev test"
+    say "conda: passed"
+}
+
 [ $# -gt 0 ] || set -- bookworm trixie sid
-if [ "$1" = other ]; then
-    # shellcheck source=/dev/null
-    case "$(. /etc/os-release && echo "${VERSION_CODENAME:-}")" in bookworm) set -- trixie ;; *) set -- bookworm ;; esac
+if [ "$1" = conda ]; then
+    with_conda
+    exit
+elif [ "$1" = other ]; then
+    case "$own" in bookworm) set -- trixie ;; *) set -- bookworm ;; esac
 fi
 failed=()
 for release; do
