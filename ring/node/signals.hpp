@@ -46,8 +46,10 @@ public:
     [[nodiscard]] std::string take() {
         signalfd_siginfo info{};
         std::string name;
-        while (read(descriptor_.get(), &info, sizeof info) == sizeof info)
-            name = std::string{"SIG"} + sigabbrev_np(static_cast<int>(info.ssi_signo));
+        while (read(descriptor_.get(), &info, sizeof info) == sizeof info) {
+            if (info.ssi_signo == SIGHUP) name = "SIGHUP";
+            else name = info.ssi_signo == SIGINT ? "SIGINT" : "SIGTERM";
+        }
         return name;
     }
 
