@@ -46,7 +46,9 @@ class Body:
                     blocked = next(line for line in file if line.startswith("SigBlk:")).split()[1]
             except FileNotFoundError:
                 return True  # it has ended; check_end() says whether it may have
-            return int(blocked, 16) >> (signal.SIGTERM - 1) & 1 or not self.node.running
+            # While it starts its log thread, it blocks all signals for a moment.
+            term, alarm = (int(blocked, 16) >> (number - 1) & 1 for number in (signal.SIGTERM, signal.SIGALRM))
+            return term and not alarm or not self.node.running
         wait_until(heeds, f"node {self.node.id} takes SIGTERM")
 
     def pause(self):
