@@ -42,6 +42,6 @@ anel_test(page TIER release PACKAGES bench)
 set(bench ${python} ${CMAKE_CURRENT_SOURCE_DIR}/bench.py --quick --binaries ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
 set(programs bench_events bench_load bench_pipeline bench_ring)
 anel_test(moment TIER release NEEDS ${programs} PACKAGES bench COMMAND ${bench} --results ${CMAKE_CURRENT_BINARY_DIR}/results
-          --only pair,disk,flock-64-100,anel-unbatched,pipeline-unbatched,pipeline-latency,anel-idle,read-classic,wait-sqlite-5)
+          --only pair,disk,flock-64-100,anel-unbatched,pipeline-unbatched,pipeline-latency,anel-idle,read-classic,wait-sqlite-5,equal-5-256)
 anel_test(clients TIER release NEEDS ${programs} PACKAGES bench COMMAND ${bench} --results ${CMAKE_CURRENT_BINARY_DIR}/clients
           --long --only long-clients --clients 50)

@@ -2,7 +2,7 @@
 
 import re
 
-from tests.bench import musts, reading, rows, sending, waiting, watching
+from tests.bench import equal, musts, reading, rows, sending, waiting, watching
 
 
 def number(value):
@@ -205,6 +205,9 @@ def all_tables(results):
     """By the names that stand in the page's markers."""
     return {
         "machine": machine_table(results.all.get("machine", {}).get("about", {})),
+        "equal": markdown(("messages a second", *equal.SYSTEMS),
+                          [(one.title, *(spread(results, one.name, system) for system in equal.SYSTEMS))
+                           for one in equal.WORKLOADS]),
         "waiting": pair_table(results, waiting.PAIRS),
         "watching": pair_table(results, watching.PAIRS),
         "lone": ack_table(results, "ack of a lone message, us", LONE),

@@ -1,4 +1,5 @@
-// Redis: one stream, XADD with an id that the server gives. The server says when the command is in its synced file.
+// Redis: one stream, XADD with an id that the server gives. A batch is one entry, with a field for each message.
+// The server says when the command is in its synced file.
 #include <fmt/format.h>
 #include <unistd.h>
 
@@ -21,7 +22,7 @@ public:
           entry_{entry()} {}
 
     bool request(std::string& out) override {
-        out += producer_.empty() ? "*5\r\n" : "*8\r\n";
+        out += fmt::format("*{}\r\n", (producer_.empty() ? 3 : 6) + 2 * load_.batch);
         out += "$4\r\nXADD\r\n$3\r\nlog\r\n";
         if (!producer_.empty()) out += "$4\r\nIDMP\r\n" + producer_ + bulk(std::to_string(++sent_));
         if (load_.rate != 0) entry_ = entry();
@@ -44,7 +45,11 @@ public:
     }
 
 private:
-    [[nodiscard]] std::string entry() const { return bulk("*") + bulk("m") + bulk(load_.payload()); }
+    [[nodiscard]] std::string entry() const {
+        auto fields = bulk("*");
+        for (std::size_t message = 0; message < load_.batch; ++message) fields += bulk("m") + bulk(load_.payload());
+        return fields;
+    }
 
     const Load& load_;
     std::string producer_;

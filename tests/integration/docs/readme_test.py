@@ -69,7 +69,7 @@ class Readme(unittest.TestCase):
         self.assertIn(re.search(r'send\("(.*)"', program)[1], stored.splitlines())
 
     def test_its_results_are_those_that_were_measured(self):
-        english, portuguese = (re.findall(r"\| ([\d.,]+) (?:µs|ms)", text(name)) for name in ("README.md", "README.pt-BR.md"))
+        english, portuguese = (re.findall(r" ([\d.,]+) (?:µs|ms)", text(name)) for name in ("README.md", "README.pt-BR.md"))
         measured = re.findall(r"\| ([\d,]+) ", text("docs/internals/PERFORMANCE.md"))
         self.assertGreater(len(english), 5)
         self.assertEqual(set(english) - set(measured), set())
