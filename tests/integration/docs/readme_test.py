@@ -42,7 +42,8 @@ class Readme(unittest.TestCase):
     def test_dev_up_shows_a_growing_file_serves_the_client_and_ends_cleanly(self):
         self.assertIn(["./dev", "up"], list(commands("README.md")))
         need_default_ports()
-        folder = self.enterContext(tempfile.TemporaryDirectory())
+        folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()), "shared_data")
+        folder.mkdir()
         screen = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()), "screen")
         shown = without_numbers(block("README.md", "text"))
         # In any other build, `./dev up` would compile everything a second time.
@@ -59,6 +60,9 @@ class Readme(unittest.TestCase):
         self.assertRegex(screen.read_text(), r"rounds?,")
         self.assertEqual(re.findall(r"node \d: ([^,\n]*)", screen.read_text()), ["exit code 0"] * 5, screen.read_text())
         subprocess.run([BINARIES / "anel", "verify", folder], check=True)
+        reset = re.search(r"`build/release/bin/(anel reset.*?)`", text("README.md"))[1]
+        subprocess.run(f"{BINARIES}/{reset}", shell=True, cwd=folder.parent, check=True)
+        self.assertEqual(os.listdir(folder), [])
 
     def check_the_client(self, program, folder):
         self.assertEqual(len(program.splitlines()), 5)
