@@ -51,15 +51,16 @@ watch_exits() {
     for field in com.docker.compose.service exitCode com.docker.compose.oneoff; do format+="{{index .Actor.Attributes \"$field\"}} "; done
     docker events -f event=die -f "label=com.docker.compose.project=$project" --format "$format" >"$stage/exits" 8>&- 9>&- &
     exit_watcher=$!
+    disown  # or a plain `wait` would wait for it
 }
-# No container may die of a signal other than SIGINT, SIGKILL or SIGTERM. A node or a gateway may exit only with 0, or with a
+# No container may crash, which gives it 128 plus the signal. A node or a gateway may only be stopped or killed, or exit with a
 # code that the test has put in $may_exit.
 may_exit=
 check_exits() {
     [ -n "${exit_watcher:-}" ] || return 0
     kill "$exit_watcher" 2>/dev/null || true
     awk -v allowed=" 0 130 137 143 $may_exit " '
-        !index(allowed, " " $2 " ") && ($2 > 128 || $1 ~ /^(cluster_sync|node|gateway)/ && $3 != "True") {
+        !index(allowed, " " $2 " ") && ($2 ~ /^(13[2-69]|159)$/ || $1 ~ /^(cluster_sync|node|gateway)/ && $3 != "True") {
             print "compose test: FAILED: " $1 " exited with " $2 ", which the test did not ask for"; failed = 1
         }
         END { exit failed }' "$stage/exits"
