@@ -143,13 +143,18 @@ std::optional<FeedAnswer> read_committed(FieldReader& reader) {
 /// the client protocol, but a string in the feed protocol.
 bool is_reject_of_client_port(FieldReader reader) { return reader.text() && reader.number(); }
 
+constexpr std::string_view accepted_loss = "accepted";
+
 std::optional<FeedAnswer> read_reject(FieldReader& reader) {
     const auto code = reader.text();
     const auto text = reader.text();
     const auto resume = reader.number();
     if (!code || !text || !resume) return std::nullopt;
     // Unknown codes from a newer node are mapped to `unreadable`, and keep their original text.
-    return ReadError{read_fault_named(*code).value_or(ReadFault::unreadable), std::string{*text}, {*resume}};
+    ReadError error{read_fault_named(*code).value_or(ReadFault::unreadable), std::string{*text}, {*resume}};
+    // The field is optional, so read it from a copy. The caller skips it like any later field.
+    error.is_accepted_loss = FieldReader{reader}.text() == accepted_loss;
+    return error;
 }
 
 /// Writes the 96-bit form of msgpack's timestamp extension, which can represent any WallTime.
@@ -234,7 +239,9 @@ Bytes encode(const FeedRequest& request) {
 
 Bytes encode(const FeedAnswer& answer) {
     if (const auto* error = std::get_if<ReadError>(&answer)) {
-        return message(feed_protocol_version, "reject", name_of(error->fault), error->text, error->resume);
+        const auto code = name_of(error->fault);
+        if (!error->is_accepted_loss) return message(feed_protocol_version, "reject", code, error->text, error->resume);
+        return message(feed_protocol_version, "reject", code, error->text, error->resume, accepted_loss);
     }
     if (const auto* batch = std::get_if<ReadBatch>(&answer)) {
         const auto next = to_text(batch->next);

@@ -22,4 +22,4 @@ add_subdirectory(tools)
 
 anel_compile(hot ring_core ring_transport ring_daemon ring_reading anel_streams)
 anel_compile(cold ring_version ring_os ring_ledger ring_settings aneld anel anel_tools ring_backup
-             ring_engines ring_feed ring_http ring_inspect ring_keys ring_replicated ring_retention ring_signing ring_status)
+             ring_engines ring_feed ring_healing ring_http ring_inspect ring_keys ring_replicated ring_retention ring_signing ring_status)

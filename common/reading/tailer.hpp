@@ -42,6 +42,8 @@ public:
     /// Returns the next messages, or an empty span on timeout. They are valid until the next call. The cursor does not
     /// move on error.
     [[nodiscard]] ReadResult<std::span<const RoundText>> next(std::chrono::milliseconds wait);
+    /// Continues at this message, after next() has reported that those before it cannot be read.
+    void skip_to(Sequence resume) { cursor_ = {cursor_.ledger, {resume.value - 1}, 0}; }
     /// Returns true once all selected messages have been returned.
     [[nodiscard]] bool is_done() const { return is_started_ && last_ && cursor_.sequence >= *last_; }
 

@@ -39,5 +39,5 @@ add_executable(anel
   signing/prove.cpp signing/sign.cpp signing/verify_signed.cpp
   status/status.cpp
   up/demo.cpp up/up.cpp)
-target_link_libraries(anel PRIVATE anel_streams ring_http ring_replicated ring_retention ring_signing PkgConfig::zmq
-                                   prometheus-cpp::core)
+target_link_libraries(anel PRIVATE anel_streams ring_healing ring_http ring_replicated ring_retention ring_signing
+                                   PkgConfig::zmq prometheus-cpp::core)

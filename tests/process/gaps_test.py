@@ -55,7 +55,18 @@ class Gaps(ReadingTest):
             change(ring.file(2), b"message 9", b"message 8")
             self.must("repair", "--adopt", ring.data)
             ring.start()
-            self.assert_gap(ring, 9, 10, 14, "their loss was accepted with anel repair --adopt")
+            told = "sequences 9 to 10 cannot be read: their loss was accepted with anel repair --adopt"
+            rest = numbered(1, 8) + numbered(11, 14)
+            for options, shown in (([], rest), (["--sequence", "9.."], rest[8:]), (["--grep", "message"], rest),
+                                   (["--grep", "message", "-n", 6], rest[-6:]), (["--grep", "message 8", "-A", 3], rest[7:9])):
+                self.assert_fails(self.everywhere(ring, "--raw", *options), 1, told, shown)
+            self.assert_fails(self.everywhere(ring, "--grep", "message", "-c"), 1, told, [b"12"])
+            self.assert_reads(ring, ["--grep", "message", "-n", 4], rest[-4:])
+            for command, *options in ("watch", "--sequence", "1.."), ("read", "--cursor", ":0:"):
+                self.assert_fails(self.everywhere(ring, "--raw", *options, command=command), 1,
+                                  told + r".*use --sequence 11\.\.", rest[:8])
+            for options in ["--cursor-file", pathlib.Path(ring.folder, "cursor")], ["--reader", "careful"]:
+                self.assertEqual(run("read", ring.data, "--raw", *options)[:2], (1, lines(rest[:8])))
             self.must("verify", ring.data)
 
     def test_readers_say_that_they_leave_out_text_that_was_there_before_the_ledger(self):
@@ -262,7 +273,7 @@ class Index(ReadingTest):
         self.must("repair", "--adopt", ring.data)
         ring.start()
         self.must("verify", ring.data)
-        self.assert_fails(self.everywhere(ring, "--raw"), 1, r"sequences 1 to 6 .*adopt.*--sequence 7\.\.")
+        self.assert_fails(self.everywhere(ring, "--raw"), 1, "sequences 1 to 6 .*adopt", numbered(7, 14))
         self.assert_reads(ring, ["--sequence", "7.."], numbered(7, 14))
 
 

@@ -29,7 +29,7 @@ COMMANDS = [
     "export data out/rows --reader rows", "mirror data out/mirror",
     "sign data --signing-key signing.key --heads out/heads --until-end",
     "prove 1 data --heads out/heads --timeout 0", "verify data --heads out/heads --public-key signing.key.pub",
-    "backup data out/backup", "backup --update data out/backup",
+    "backup data out/backup", "backup --update data out/backup", "repair data --from out/backup",
     "key list data", "key new bob data --out out/bob", "key remove alice data",
     "reader list data", "reader remove old data", "settings data --retention-days 30 --yes",
     "prune data --retention-bytes 64K", "repair data", "up data --nodes 1 --clients 0 --feed-base-port 0", "aneld",
@@ -210,6 +210,18 @@ class DataFolder(AsRoot):
         self.must("repair data --adopt")
         self.assertEqual(owners(self.data), {OWNER})
         self.assertTrue(self.must("read data --raw").endswith("more\nmost\n"))
+
+    def test_files_are_healed_from_a_backup_that_only_root_can_read(self):
+        self.out.chmod(0o700)
+        self.must("backup data out/backup")
+        subprocess.run(["chmod", "-R", "go=", self.out], check=True)
+        os.truncate(self.data / "output.000001.txt.zst", 100)
+        (self.data / "output.000001.txt.zst").chmod(0o640)
+        (self.data / "output.000002.txt").unlink()
+        (self.data / ".anel/index/3").unlink()
+        self.must("repair data --from out/backup")
+        self.assertEqual((owners(self.data), owners(self.out)), ({OWNER}, {0}))
+        self.assertEqual((self.data / "output.000001.txt.zst").stat().st_mode & 0o777, 0o640)
 
     def test_the_command_of_exec_runs_with_the_rights_of_the_caller(self):
         done = subprocess.check_output([ANEL, "read", self.data, "-n", "1", "--exec", "id -u; id -G; cat /dev/stdin"], timeout=TIMEOUT)

@@ -57,15 +57,17 @@ private:
     };
 };
 
-void explain_finding(AuditFinding& finding, const OutputReader& output, const std::filesystem::path& folder) {
+void explain_finding(AuditFinding& finding, const OutputReader& output, const std::filesystem::path& folder,
+                     bool needs_source) {
     using enum FindingKind;
-    finding.hint = hints::repair(folder);
+    // With the nodes stopped, --from also does the work of a plain repair, so one command fixes everything.
+    finding.hint = (finding.kind == differs ? "stop all nodes and run " : "run ") + heal_command(folder);
+    if (!needs_source) finding.hint = hints::repair(folder);
     const auto [begin, end] = finding.bytes;
     const auto sequences = finding.first.value == 0 ? "" : sequences_text(finding.first, finding.last);
     if (finding.kind == index_differs || finding.kind == index_lost) {
         finding.text = fmt::format("{} is damaged or missing (rounds {} to {})", index_name(finding.file),
                                    finding.first_round.value, finding.last_round.value);
-        finding.hint = "restore it, or " + finding.hint;
     } else if (finding.kind == word_index) {
         finding.text = fmt::format("{} is not the word index of {}, so a search may be slow or miss messages",
                                    word_index_name(finding.file), archive_name(finding.file));
@@ -87,6 +89,10 @@ void explain_finding(AuditFinding& finding, const OutputReader& output, const st
 }
 
 }  // namespace
+
+std::string heal_command(const std::filesystem::path& folder) {
+    return fmt::format("anel repair {} --from BACKUP", folder.string());
+}
 
 Result<void> audit_manifest(const Folders& folders, const OutputReader& output, const TextEnd& from,
                             AuditReport& report) {
@@ -119,7 +125,7 @@ Result<void> audit_manifest(const Folders& folders, const OutputReader& output, 
             report.add({.kind = FindingKind::file_missing,
                         .text = (report.is_backup ? describe_rotated(manifest, *missing) : rotated_name(*missing)) +
                                 " is missing, although older and newer files exist",
-                        .hint = "restore it, or remove all older files too"});
+                        .hint = "remove all older files too, or run " + heal_command(folders.path)});
             report.removed_files = report.removed_bytes = 0;  // files in a gap are missing, not removed
         }
         // Check only for files that are too long. Short files are reported later, when their contents are checked.
@@ -130,9 +136,8 @@ Result<void> audit_manifest(const Folders& folders, const OutputReader& output, 
             const auto archive = archive_name(file.number);
             report.add({.kind = FindingKind::file_extra,
                         .text = archive + " contains more text than the ring wrote, or is damaged after its text",
-                        .hint = fmt::format(
-                            "restore an intact copy, or unpack it (zstd -dc {0} | head -c {1} > {2} && rm {0})",
-                            archive, bytes, name)});
+                        .hint = fmt::format("unpack it (zstd -dc {0} | head -c {1} > {2} && rm {0}), or run {3}",
+                                            archive, bytes, name, heal_command(folders.path))});
         } else if (*size > bytes) {
             report.add({.kind = FindingKind::file_extra,
                         .text = fmt::format("{} has {}, but the ring wrote {}", name, plural(*size, "byte"), bytes),
@@ -202,8 +207,9 @@ void audit_word_indexes(const LedgerView& view, AuditScope scope, const Progress
 
 Result<void> explain_findings(const LedgerView& view, const OutputReader& output, AuditReport& report) {
     using enum FindingKind;
+    const bool needs_source = report.has(changed, lost, unchecked, index_lost);
     for (auto& finding : report.findings) {
-        if (finding.file != 0) explain_finding(finding, output, view.folders.path);
+        if (finding.file != 0) explain_finding(finding, output, view.folders.path, needs_source);
     }
     if (!report.has(index_differs, index_lost)) return {};
     // Reopen the output, because the file that we opened as output.txt may since have been rotated and deleted along

@@ -6,6 +6,9 @@
 
 namespace anel {
 
+/// The command that heals text and index entries that are no longer in the journal. The operator fills in BACKUP.
+[[nodiscard]] std::string heal_command(const std::filesystem::path& folder);
+
 /// Checks that the output files form an unbroken sequence. The oldest may be missing. Skips files that end before
 /// `from`.
 [[nodiscard]] Result<void> audit_manifest(const Folders& folders, const OutputReader& output, const TextEnd& from,

@@ -25,6 +25,7 @@ struct RepairOptions {
     bool dry_run = false;      ///< report problems without fixing them; safe while nodes are running
     bool accept_loss = false;  ///< adopt even an incomplete backup or a damaged ledger (salvage.hpp)
     bool keep_id = false;      ///< keep the ledger id, because the folder will rejoin its replicated log
+    bool is_healed = false;    ///< `--from` has already been tried, so the report does not suggest it
     /// The format to use if the folder has text but no ledger. Defaults to `jsonl` if the text starts with a brace.
     std::optional<OutputFormat> format{};
     OutputSettings settings{};  ///< the initial settings, if the folder has no ledger

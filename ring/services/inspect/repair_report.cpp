@@ -4,6 +4,7 @@
 #include "common/reading/source.hpp"
 #include "ring/ledger/markers.hpp"
 #include "ring/os/errors.hpp"
+#include "ring/services/inspect/audit_output.hpp"
 #include "ring/services/inspect/repair.hpp"
 
 namespace anel {
@@ -54,11 +55,12 @@ std::string line_of(const AuditFinding& finding, const RepairReport& report, con
 
 std::string ending(const RepairReport& report, const RepairOptions& options) {
     if (!report.adopted && report.needs_adoption()) {
+        const auto heal = options.is_healed ? "" : fmt::format("run {}, or ", heal_command(options.folder));
         if (report.is_bound_to_log) {
             return fmt::format(
-                "CANNOT be restored here, and the folder belongs to a ring on several machines. If its node refuses "
+                "CANNOT be restored here, and the folder belongs to a ring on several machines: {}if its node refuses "
                 "it, {}",
-                hints::start_on_backup);
+                heal, hints::start_on_backup);
         }
         const std::string accept = fmt::format("anel repair --adopt {}", options.folder.string());
         if (const auto* appended = report.find(FindingKind::appended)) {
@@ -74,9 +76,8 @@ std::string ending(const RepairReport& report, const RepairOptions& options) {
                                accept);
         }
         return fmt::format(
-            "CANNOT be restored from the journal, which begins at byte {}: restore the original bytes, or accept the "
-            "file as it is: {}",
-            report.exact_from, accept);
+            "CANNOT be restored from the journal, which begins at byte {}: {}accept the file as it is: {}",
+            report.exact_from, heal, accept);
     }
     if (report.first_ledger) {
         return fmt::format("{}adopted: a new ledger with output format {} begins after that text",

@@ -283,12 +283,15 @@ ReadResult<ReadBatch> FolderReader::explain(Sequence sequence, const std::option
     const auto reaches_it = [&](const IndexEntry& one) { return one.last() >= sequence; };
     const Round round = ANEL_TRY(first_round_that(*rounds_, {1}, last_round(), reaches_it));
     if (round <= last_round() && !ANEL_TRY(rounds_->first_intact(round, round))) {
-        return refuse(ReadFault::damaged, resume,
-                      fmt::format("{} is damaged or missing; the text is in {}, and a backup has the index",
-                                  index_name(file.number), name));
+        return refuse(
+            ReadFault::damaged, resume,
+            fmt::format("{} is damaged or missing; the text is in {}{}", index_name(file.number), name, repair_hint));
     }
-    return refuse(ReadFault::removed, resume,
-                  fmt::format("their loss was accepted with anel repair --adopt; any remaining text is in {}", name));
+    auto accepted =
+        refuse(ReadFault::removed, resume,
+               fmt::format("their loss was accepted with anel repair --adopt; any remaining text is in {}", name));
+    accepted.value().is_accepted_loss = true;
+    return accepted;
 }
 
 }  // namespace anel

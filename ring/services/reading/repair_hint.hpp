@@ -6,6 +6,6 @@
 
 namespace anel {
 
-inline constexpr std::string_view repair_hint = "; anel repair restores recent text, and a backup has the rest";
+inline constexpr std::string_view repair_hint = "; anel verify shows how to repair it";
 
 }  // namespace anel

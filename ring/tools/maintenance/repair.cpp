@@ -4,6 +4,7 @@
 #include "common/plural.hpp"
 #include "ring/node/settings/settings.hpp"
 #include "ring/os/privilege.hpp"
+#include "ring/services/healing/heal.hpp"
 #include "ring/services/inspect/backup_commit.hpp"
 #include "ring/services/inspect/repair.hpp"
 #include "ring/tools/cli/commands.hpp"
@@ -19,6 +20,7 @@ constexpr int exit_cannot = 1;
 
 struct RepairFlags {
     std::string folder;
+    std::string from;
     bool adopt = false;
     bool accept_loss = false;
     bool dry_run = false;
@@ -37,6 +39,26 @@ nlohmann::json report_as_json(const RepairReport& report) {
             {"needs_adoption", report.needs_adoption()}};
 }
 
+void print_healed(const HealReport& report, const RepairFlags& flags) {
+    const auto* would = flags.dry_run ? "would be " : "";
+    for (const auto& name : report.healed) fmt::print("{}healed from {}: {}\n", would, flags.from, name);
+    for (const auto& name : report.deleted) fmt::print("{}deleted, and a node will rebuild it: {}\n", would, name);
+    for (const auto& line : report.left) fmt::print("cannot heal {}\n", line);
+}
+
+/// Checks the folder after heal(). The nodes have to be stopped only if that leaves work for a plain repair.
+Result<RepairReport> repair_rest(const RepairOptions& options) {
+    if (options.mode == RepairMode::adopt) return repair(options);
+    auto check = options;
+    check.dry_run = true;
+    auto report = repair(check);
+    return report && report->needs_rewrite() && report->may_rewrite() ? repair(options) : report;
+}
+
+int fail_repair(const Error& error) {
+    return fail("repair", error.message(), error.code == ErrorCode::folder_unusable ? exit_usage : exit_cannot);
+}
+
 int run(const RepairFlags& flags) {
     RepairOptions options;
     options.folder = flags.folder.empty() ? default_data_folder() : flags.folder;
@@ -46,6 +68,7 @@ int run(const RepairFlags& flags) {
     options.mode = flags.adopt ? RepairMode::adopt : RepairMode::rewrite;
     options.accept_loss = flags.accept_loss;
     options.dry_run = flags.dry_run;
+    options.is_healed = !flags.from.empty();
     auto environment = values_of(own_variables());
     for (const auto& setting : setting_table()) {
         if (setting.scope == Setting::Scope::node) environment.erase(setting.name);
@@ -54,7 +77,8 @@ int run(const RepairFlags& flags) {
     if (!settings) return fail("repair", settings.error());
     if (environment.contains("format")) options.format = settings->format;
     options.settings = settings->output;
-    if (FileSystem files; !flags.dry_run) {
+    FileSystem files;
+    if (!flags.dry_run) {
         // An interrupted `anel backup --update` leaves hard-linked files, which give_files_of_root() would skip, so
         // finish or roll back that update first. Errors are ignored here because repair() reports them.
         static_cast<void>(settle_restored_backup(files, options.folder));
@@ -65,21 +89,35 @@ int run(const RepairFlags& flags) {
                    options.folder.string());
     ProgressLine progress{"repair"};
     options.progress = progress.callback();
-    const auto report = repair(options);
+    const auto healed = flags.from.empty() ? HealReport{}
+                                           : heal(files, {.folder = options.folder,
+                                                          .source = flags.from,
+                                                          .dry_run = flags.dry_run,
+                                                          .creates_output = flags.adopt,
+                                                          .progress = options.progress});
     progress.clear();
-    if (!report) {
-        return fail("repair", report.error().message(),
-                    report.error().code == ErrorCode::folder_unusable ? exit_usage : exit_cannot);
-    }
+    if (!healed) return fail_repair(healed.error());
+    if (!flags.json) print_healed(*healed, flags);
+    const bool has_healed = !healed->healed.empty() || !healed->deleted.empty();
+    // The check below would only list the same damage again.
+    if (flags.dry_run && has_healed && !flags.json) return healed->left.empty() ? exit_success : exit_cannot;
+    const auto report = flags.from.empty() ? repair(options) : repair_rest(options);
+    progress.clear();
+    if (!report) return fail_repair(report.error());
+    const bool is_whole = !report->needs_adoption() && !report->needs_operator();
     if (flags.json) {
         auto json = report_as_json(*report);
         json["key_names"] = clients_in(options.folder);
+        json["healed"] = healed->healed;
+        json["not_healed"] = healed->left;
         print_json(json);
     } else {
-        for (const auto& line : describe(*report, options)) fmt::print("{}\n", line);
+        auto lines = describe(*report, options);
+        if (has_healed && is_whole && !report->adopted) lines.back() = "repaired";
+        for (const auto& line : lines) fmt::print("{}\n", line);
         if (flags.adopt && report->has(FindingKind::ledger_copied)) print_restored_keys(options.folder);
     }
-    return report->adopted || !(report->needs_adoption() || report->needs_operator()) ? exit_success : exit_cannot;
+    return report->adopted || is_whole ? exit_success : exit_cannot;
 }
 
 }  // namespace
@@ -88,6 +126,8 @@ Command repair_command() {
     auto flags = std::make_shared<RepairFlags>();
     Command command{"repair", "Repair a modified data folder, or adopt a copied one", [flags] { return run(*flags); }};
     add_folder_argument(command, flags->folder);
+    command.add("--from", &flags->from,
+                "Heal older text and indexes from this backup or replica; safe while nodes are running", "BACKUP");
     command.add("--adopt", &flags->adopt,
                 "Accept a copied folder, text without a ledger, or damage that the journal cannot repair");
     command
@@ -98,11 +138,13 @@ Command repair_command() {
     command.add("--json", &flags->json, "Print the report as JSON");
     command.footer =
         "Rewrites the parts of output.txt that differ from the journal. Stop all nodes first.\n"
+        "Older damage needs --from, which copies only what matches this ledger's checksums.\n"
         "If there is no ledger, --adopt creates one, in the format given by ANEL_FORMAT or found in the text.\n"
         "Exit codes: 0 repaired, adopted or nothing to do, 1 some damage cannot be repaired, 2 the folder has no\n"
         "ledger to repair, a node is running, or --adopt was used on a replica.\n\n"
         "Examples:\n"
         "  anel repair --dry-run shared_data\n"
+        "  anel repair shared_data --from /backups/anel\n"
         "  anel repair --adopt shared_data    # after copying the folder";
     return command;
 }

@@ -68,6 +68,7 @@ public:
 
 private:
     enum class Batches { due, all };
+    enum class Losses { reported, ignored };
 
     [[nodiscard]] bool must_stop() const { return signalled() || is_cut_ || has_lost_reader(); }
 
@@ -117,6 +118,19 @@ private:
             if (!rounds.empty() || tailer.has_caught_up()) has_warned_ = false;
             return rounds;
         });
+    }
+
+    /// Like next(), but skips an accepted loss, which would otherwise end every search for as long as its file is kept.
+    /// A reader with a cursor must see every message, so it still stops.
+    ReadResult<std::optional<std::span<const RoundText>>> next_over_losses(Tailer& tailer, Losses losses) {
+        auto rounds = next(tailer);
+        const bool has_cursor = options_.cursor_file || named_ || std::holds_alternative<Cursor>(selection_.start);
+        if (rounds || !rounds.error().is_accepted_loss || has_cursor || selection_.follow) return rounds;
+        if (rounds.error().resume <= tailer.cursor().sequence.next()) return rounds;
+        tailer.skip_to(rounds.error().resume);
+        progress_.clear();
+        if (losses == Losses::reported) exit_code_ = fail(options_.command, rounds.error().text, exit_incomplete);
+        return std::span<const RoundText>{};
     }
 
     ReadResult<void> print_position() {
@@ -242,7 +256,7 @@ private:
         Tailer tailer{source, {.start = first, .search = selection_.search, .last = last}};
         if (!ANEL_TRY(start(tailer, source, last))) return found;
         while (!tailer.is_done()) {
-            const auto rounds = ANEL_TRY(next(tailer));
+            const auto rounds = ANEL_TRY(next_over_losses(tailer, Losses::ignored));
             if (!rounds) break;
             for (const auto& round : *rounds) {
                 for (MessageParser parser{round}; const auto* message = parser.next();) {
@@ -269,7 +283,7 @@ private:
             // Once the --until time has passed, no new round can match. Allow one extra second in case the ring's clock
             // is behind ours.
             const bool is_over = selection_.search.is_late(moment_now().wall_us - WallTime{1'000'000});
-            const auto rounds = ANEL_TRY(next(tailer));
+            const auto rounds = ANEL_TRY(next_over_losses(tailer, Losses::reported));
             if (!rounds) return {};
             const auto took_all = print(writer, *rounds);
             if (is_cut_) return {};

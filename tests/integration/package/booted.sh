@@ -59,6 +59,13 @@ systemctl is-active anel-backup-verify.timer
 sed -i s/one/uno/ /mnt/backup/anel/output.txt
 systemctl start anel-backup-verify
 anel verify --quiet /mnt/backup/anel
+anel rotate
+eventually "[ -e $data/output.000001.txt.zst -a ! -e $data/output.000001.txt ]"
+truncate -s 20 $data/output.000001.txt.zst
+fails systemctl start anel-backup-verify
+eventually "journalctl -u anel-backup-verify | grep 'anel repair $data --from BACKUP'"
+anel repair $data --from /mnt/backup/anel
+systemctl start anel-backup-verify
 echo "an upload follows each backup, and its failure shows"
 echo RESTIC_REPOSITORY=/nowhere >/etc/anel/offsite.env
 systemctl enable anel-offsite

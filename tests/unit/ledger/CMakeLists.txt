@@ -33,7 +33,7 @@ add_executable(unit_ledger
   repair_test.cpp
   world/world.cpp
   lost_cache_test.cpp)
-target_link_libraries(unit_ledger PRIVATE ring_backup ring_retention ring_core fail_points simulated_disk)
+target_link_libraries(unit_ledger PRIVATE ring_backup ring_healing ring_retention ring_core fail_points simulated_disk)
 list(APPEND in_memory $<TARGET_FILE:unit_ledger>)
 set(cases --run_test=!a_crash:!after_a_power_cut:!disk_faults:!@backups:!@updates)
 anel_test(ledger SANITIZED ASAN TSAN COMMAND ${in_memory} ${cases})

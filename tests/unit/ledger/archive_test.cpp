@@ -8,6 +8,7 @@
 #include <set>
 
 #include "ring/services/backup/backup.hpp"
+#include "ring/services/healing/heal.hpp"
 #include "ring/services/inspect/audit.hpp"
 #include "ring/services/retention/compress.hpp"
 #include "ring/services/retention/prune.hpp"
@@ -248,6 +249,30 @@ BOOST_AUTO_TEST_CASE(a_file_that_retention_removes_at_any_step_does_not_come_bac
         BOOST_TEST(prune(ledger.disk, ledger.folder.path(), {.limits = {.bytes = 1}}).value().removed.size() == 1U);
     };
     at_each_step(meanwhile, [](Ledger& ledger) { BOOST_TEST(ledger.names().empty()); });
+}
+
+BOOST_AUTO_TEST_CASE(a_file_that_retention_removes_at_any_step_of_its_healing_does_not_come_back) {
+    for (const bool is_missing : {false, true}) {
+        for (int calls = 0;; ++calls) {
+            BOOST_TEST_INFO_SCOPE("missing: " << is_missing << ", frozen at call " << calls);
+            Ledger ledger{2};
+            const Folder copy;
+            BOOST_TEST(backup(ledger.folder.path(), copy.path()).value().sound());
+            ledger.compress();
+            flip(ledger.archive(2), 20);
+            if (is_missing) fs::remove(ledger.archive(2));
+            Frozen files{calls, [&] {
+                             BOOST_TEST(prune(ledger.disk, ledger.folder.path(), {.limits = {.bytes = 1}}).has_value());
+                         }};
+            BOOST_TEST(heal(files, {.folder = ledger.folder.path(), .source = copy.path()}).value().left.empty());
+            if (!files.has_frozen()) {
+                BOOST_TEST(calls > 4);
+                ledger.check_whole();
+                break;
+            }
+            BOOST_TEST(ledger.names().empty());
+        }
+    }
 }
 
 BOOST_AUTO_TEST_CASE(a_file_that_is_removed_by_hand_at_any_step_does_not_come_back_if_another_node_runs) {

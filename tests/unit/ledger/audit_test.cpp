@@ -156,7 +156,7 @@ BOOST_AUTO_TEST_CASE(each_change_in_output_older_than_the_journal_is_named_by_it
     const auto report = must_audit(folder);
     BOOST_REQUIRE(report.findings.size() == 2U);
     BOOST_TEST(report.difference.value().starts_with(
-        "sequences 1 to 2 cannot be read: output.txt was changed in its bytes 0 to 1200164: stop all nodes and"));
+        "sequences 1 to 2 cannot be read: output.txt was changed in its bytes 0 to 1200164: run anel repair /"));
     BOOST_TEST(describe(report).front().starts_with("sequence 4 cannot be read"));
 }
 

@@ -243,7 +243,7 @@ BOOST_AUTO_TEST_CASE(a_rotated_file_that_was_edited_or_is_missing_between_others
         holder.add(700'000);
     }
     holder.checkpoint();
-    const auto finds = [&](const char* what) {
+    const auto finds = [&](const std::string& what) {
         const auto report = audit(folder.path());
         BOOST_REQUIRE(report->difference.has_value());
         BOOST_TEST(report->difference->find(what) != std::string::npos, report->difference.value_or(""));
@@ -269,8 +269,9 @@ BOOST_AUTO_TEST_CASE(a_rotated_file_that_was_edited_or_is_missing_between_others
     clean_audit(folder);
     fs::rename(folder.path() / "output.000003.txt", folder.path() / "kept");
     finds(
-        "output.000003.txt is missing, although older and newer files exist: restore it, or remove all older files "
-        "too");
+        "output.000003.txt is missing, although older and newer files exist: remove all older files too, or run anel "
+        "repair " +
+        folder.path().string() + " --from BACKUP");
     fs::rename(folder.path() / "kept", folder.path() / "output.000003.txt");
     std::ofstream{folder.path() / "output.000003.txt", std::ios::app} << "more";
     finds("output.000003.txt has 700086 bytes, but the ring wrote 700082");

@@ -34,6 +34,7 @@ ARROWS = {
     RETENTION: [*RING, KEYS, READING],
     INSPECT: [*RING, KEYS, *KEY_TYPES, READING],
     "ring/services/backup": [*RING, KEYS, READING, INSPECT],
+    "ring/services/healing": [*RING, READING, INSPECT, RETENTION],
     "ring/services/signing": [*RING, READING, INSPECT],
     "ring/services/feed": [*RING, KEYS, READING, "ring/transport"],
     "ring/services/replicated": [*RING, HTTP, KEYS, READING, INSPECT, "ring/transport"],

@@ -1,0 +1,38 @@
+// `anel repair --from` replaces damaged text and index entries with those of a backup or another replica.
+//
+// The ring may be running. The source is never trusted: its text must match this ledger's checksums, and its index
+// entries must belong to this ledger's history. An adoption changes the checksums of what it accepts, so the original
+// text cannot come back.
+#pragma once
+
+#include <filesystem>
+#include <string>
+#include <vector>
+
+#include "ring/os/files.hpp"
+#include "ring/services/inspect/progress.hpp"
+
+namespace anel {
+
+struct HealOptions {
+    std::filesystem::path folder;
+    std::filesystem::path source;
+    bool dry_run = false;
+    bool creates_output = false;  ///< recreate a missing output.txt, which only an adoption can then accept
+    Progress progress = no_progress;
+};
+
+/// The names are relative to the data folder.
+struct HealReport {
+    std::vector<std::string> healed;   ///< the files that were healed (in a dry run: would be), wholly or in part
+    std::vector<std::string> deleted;  ///< damaged word indexes, which a node rebuilds
+    std::vector<std::string> left;     ///< a line for each file that is still damaged, with the reason
+};
+
+/// Heals everything up to the newest checkpoint. A missing rotated file is restored only if an older one exists, because
+/// retention and operators delete the oldest files on purpose.
+///
+/// Fails with `folder_unusable` if a folder has no ledger, the two belong to different rings, or a repair is running.
+[[nodiscard]] Result<HealReport> heal(FileSystem& files, const HealOptions& options);
+
+}  // namespace anel

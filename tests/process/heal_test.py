@@ -1,0 +1,171 @@
+"""`anel repair --from` heals old text and indexes, exactly as `anel verify` advises. unit.ledger races it with retention."""
+
+import json
+import os
+import pathlib
+import re
+import shutil
+
+from tests.support.process import main, wait_until
+from tests.support.reading import ReadingTest, change, numbered, run
+
+
+def flip(path, at=None):
+    with open(path, "r+b") as file:
+        at = path.stat().st_size // 2 if at is None else at
+        byte = os.pread(file.fileno(), 1, at)[0]
+        os.pwrite(file.fileno(), bytes([byte ^ 4]), at)
+
+
+def cut(path):
+    os.truncate(path, path.stat().st_size // 2)
+
+
+def archive(ring, number):
+    return ring.file(number).with_suffix(".txt.zst")
+
+
+class Heal(ReadingTest):
+    def backed_up(self, files, **settings):
+        ring = self.filled(files, **settings)
+        if settings.get("ANEL_COMPRESS"):
+            wait_until(lambda: not list(pathlib.Path(ring.data).glob("output.0*.txt")), "all files are compressed")
+        self.backup = pathlib.Path(ring.folder, "backup")
+        self.must("backup", ring.data, self.backup)
+        return ring
+
+    def follow_advice(self, ring):
+        code, _, said = run("verify", ring.data)
+        self.assertEqual(code, 1, said)
+        advice = re.search(r"run anel (repair \S+ --from) BACKUP$", said)
+        self.assertTrue(advice, said)
+        out = self.must(*advice[1].split(), self.backup)
+        self.assertRegex(out, rb"\Ahealed from (?s:.*)\nrepaired\n\Z")
+        self.must("verify", ring.data)
+
+    def cannot_heal(self, ring, why):
+        code, out, said = run("repair", ring.data, "--from", self.backup)
+        self.assertEqual(code, 1, said)
+        self.assertRegex(out.decode(), "cannot heal " + why)
+
+    def test_each_kind_of_old_file_is_healed_while_the_ring_runs(self):
+        for settings in {}, {"ANEL_COMPRESS": "zstd"}:
+            ring = self.backed_up(3, **settings)
+            text = archive(ring, 2) if settings else ring.file(2)
+            for paths in [text], [ring.index(2)], [text, ring.index(2)]:
+                for damage in flip, cut, os.unlink:
+                    before = [path.read_bytes() for path in paths]
+                    for path in paths:
+                        damage(path)
+                    self.follow_advice(ring)
+                    self.assertEqual([path.read_bytes() for path in paths], before, (paths, damage))
+            if settings:
+                os.truncate(text, text.stat().st_size - 1)  # only the seek table
+                self.follow_advice(ring)
+            ring.write(numbered(21, 22))
+            self.assert_reads(ring, [], numbered(1, 22))
+            self.assertEqual(list(pathlib.Path(ring.data).glob(".*.new")), [])
+
+    def test_a_source_that_is_older_and_damaged_elsewhere_is_enough(self):
+        ring = self.backed_up(1)
+        ring.write(numbered(9, 10))
+        ring.rotate()
+        ring.stop()
+        ring.start()  # the journal now has a closed segment
+        change(self.backup / "output.000001.txt", b"message 1", b"massage")
+        change(ring.file(1), b"message 5", b"massage")
+        change(ring.file(2), b"message 7", b"massage")  # the backup has it in output.txt
+        flip(ring.index(2), 70)  # the backup has it in the journal
+        self.follow_advice(ring)
+        self.assert_reads(ring, [], numbered(1, 10))
+
+    def test_a_file_stays_as_it_is_if_the_source_lacks_a_round_and_the_others_are_healed(self):
+        ring = self.backed_up(2)
+        for path in ring.file(1), self.backup / "output.000001.txt":
+            change(path, b"message 3", b"massage")
+        change(ring.file(2), b"message 7", b"massage")
+        before = ring.file(1).read_bytes(), ring.file(2).read_bytes()
+        code, out, _ = run("repair", ring.data, "--from", self.backup, "--dry-run")
+        self.assertEqual((code, ring.file(2).read_bytes()), (1, before[1]))
+        self.assertIn(b"would be healed", out)
+        self.cannot_heal(ring, "output.000001.txt: .*backup has no intact copy of sequences 3 to 4")
+        self.assertEqual(ring.file(1).read_bytes(), before[0])
+        self.assert_reads(ring, ["--sequence", "5.."], numbered(5, 14))
+
+    def test_output_txt_is_healed_from_the_source_and_then_from_the_journal(self):
+        ring = self.filled(1)
+        output = pathlib.Path(ring.data, "output.txt")
+        ring.stop()
+        os.replace(shutil.copy(output, ring.folder), output)
+        self.must("repair", "--adopt", ring.data)  # the journal no longer has sequences 7 and 8
+        self.backup = pathlib.Path(ring.folder, "backup")
+        self.must("backup", ring.data, self.backup)
+        ring.start()
+        ring.write(numbered(9, 10))
+        change(output, b"message 7", b"massage")
+        self.follow_advice(ring)
+        ring.stop()
+        os.truncate(output, 10)
+        self.follow_advice(ring)
+        output.unlink()
+        report = json.loads(self.must("repair", ring.data, "--from", self.backup, "--adopt", "--json"))
+        self.assertEqual((report["healed"], report["not_healed"]), (["output.txt"], []))
+        ring.start()
+        self.assert_reads(ring, [], numbered(1, 10))
+
+    def test_what_was_deleted_on_purpose_does_not_come_back(self):
+        ring = self.backed_up(10)
+        self.must("prune", ring.data, "--retention-bytes", "64KiB")
+        oldest = min(pathlib.Path(ring.data).glob("output.0*.txt"))
+        self.assertNotEqual(oldest, ring.file(1))
+        oldest.unlink()
+        names = sorted(pathlib.Path(ring.data).glob("output*")), sorted(ring.index(1).parent.iterdir())
+        self.assertEqual(self.must("repair", ring.data, "--from", self.backup), b"nothing to do\n")
+        self.assertEqual((sorted(pathlib.Path(ring.data).glob("output*")), sorted(ring.index(1).parent.iterdir())), names)
+
+    def test_what_an_adoption_has_blanked_does_not_come_back_even_if_the_index_is_lost(self):
+        ring = self.backed_up(2)
+        ring.stop()
+        change(ring.file(1), b"message 3", b"XXXXXXXXX")
+        self.must("repair", "--adopt", ring.data)
+        self.assertEqual(self.must("repair", ring.data, "--from", self.backup), b"nothing to do\n")
+        change(ring.file(1), b"message 1", b"massage")
+        self.follow_advice(ring)
+        ring.index(1).unlink()
+        self.cannot_heal(ring, ".anel/index/1: .* has no entry for round")
+        self.assertNotIn(b"message 3", ring.file(1).read_bytes())
+        self.assert_reads(ring, ["--sequence", "5.."], numbered(5, 14))
+
+    def test_the_index_of_a_history_that_was_rolled_back_is_not_used(self):
+        ring = self.filled(1)
+        ring.stop()
+        data, kept, self.backup = (pathlib.Path(ring.folder, name) for name in (ring.data, "kept", "backup"))
+        snapshot = {path.relative_to(data): path.read_bytes() for path in data.rglob("*") if path.is_file()}
+        shutil.copytree(data, kept, copy_function=os.link)
+
+        def write_and_stop(message):
+            ring.start()
+            ring.write([message])
+            ring.rotate()
+            ring.stop()
+        write_and_stop(b"another 9")
+        self.must("backup", data, self.backup)
+        # The files keep their inodes, as in the rollback of a disk.
+        shutil.rmtree(data)
+        kept.rename(data)
+        for name, content in snapshot.items():
+            (data / name).write_bytes(content)
+        write_and_stop(b"message 9")
+        ring.index(2).unlink()
+        self.cannot_heal(ring, ".anel/index/2")
+        self.assertIn(b"message 9", ring.file(2).read_bytes())
+        self.assert_reads(ring, ["--sequence", "1..8"], numbered(1, 8))
+
+    def test_a_source_that_is_no_ledger_or_another_ring_is_refused(self):
+        ring, other = self.filled(0), self.filled(0)
+        self.assert_fails(run("repair", ring.data, "--from", other.data), 2, "belongs to another ring")
+        self.assert_fails(run("repair", ring.data, "--from", ring.folder), 2, "--from: there is no ledger")
+
+
+if __name__ == "__main__":
+    main()
