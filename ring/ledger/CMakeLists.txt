@@ -23,6 +23,7 @@ add_library(ring_ledger STATIC
   checkpoint_thread.cpp
   file_ledger.cpp
   last_backup.cpp
+  last_block.cpp
   markers.cpp
   newest_segment.cpp
   grant.cpp

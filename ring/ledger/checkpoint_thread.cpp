@@ -3,6 +3,8 @@
 #include <algorithm>
 
 #include "ring/ledger/journal/spares.hpp"
+#include "ring/ledger/last_block.hpp"
+#include "ring/ledger/output/unreadable.hpp"
 #include "ring/os/crc32c.hpp"
 #include "ring/os/errors.hpp"
 
@@ -159,15 +161,21 @@ Result<void> CheckpointThread::finish(const Walk& walk, const std::optional<Chec
     if (view_.file.named_segment() < mark.segment) {
         ANEL_TRY(fsync_folder(view_.files, view_.folders.journal.get(), ".anel/journal"));
     }
+    ANEL_TRY(LastBlock(view_.files, view_.folders, output_, mark).save());
     ANEL_TRY(write_checkpoint(view_.files, view_.folders, view_.id(), {.mark = mark, .snapshot = std::move(snapshot)}));
 
     ANEL_TRY(check_folder());
     ANEL_TRY(trim_below(view_.files, view_.folders, mark));
+    // Another node may have been first to write a checkpoint for this round, and with another end.
+    const auto newest = ANEL_TRY(view_.newest_mark());
+    ANEL_TRY(LastBlock(view_.files, view_.folders, output_, newest).trim_older());
     return trim_waiting_outputs(view_.files, view_.folders, walk.segment->header().output);
 }
 
 Result<bool> CheckpointThread::is_stored(const Walk& walk) {
-    const ReadAt read = [this](std::span<std::byte> into, std::uint64_t at) { return output_.read_stored(into, at); };
+    const ReadAt read = [this](std::span<std::byte> into, std::uint64_t at) {
+        return if_unreadable(output_.read_stored(into, at), std::size_t{0});
+    };
     ahead_.forget();
     for (const auto& sum : walk.text) {
         if (!ANEL_TRY(output_.is_suspect(sum.bytes.begin))) continue;
@@ -179,13 +187,14 @@ Result<bool> CheckpointThread::is_stored(const Walk& walk) {
 
 Result<void> CheckpointThread::store_text(const Walk& walk, const std::optional<CheckpointMark>& previous) {
     const std::uint64_t from = previous ? previous->output_end : 0;
-    if (ANEL_TRY(is_stored(walk))) return output_.make_durable(from);
-    ANEL_TRY(output_.drop_cache_from(from));
+    LastBlock block{view_.files, view_.folders, output_, previous};
+    if (ANEL_TRY(is_stored(walk)) && ANEL_TRY(block.is_stored())) return output_.make_durable(from);
+    ANEL_TRY(block.drop_output_cache());
     // Rewrite the text up to the last durable round, because the dropped pages may also have held rounds after this
     // checkpoint.
     const Round durable{walk.segment->base_round().value + walk.segment->durable()};
     ANEL_TRY(walk_to(std::max(walk.position.round, durable), previous));
-    const bool is_repaired = ANEL_TRY(is_stored(walk));
+    const bool is_repaired = ANEL_TRY(is_stored(walk)) && ANEL_TRY(block.is_stored());
     ANEL_TRY(output_.make_durable(from));
     return is_repaired ? Result<void>{} : not_stored(output_name);
 }
@@ -226,6 +235,8 @@ Result<void> CheckpointThread::check_tail(const Walk& walk, const std::optional<
 }
 
 Result<CheckpointThread::Walk> CheckpointThread::begin_walk(const std::optional<CheckpointMark>& previous) {
+    // Do this before the walk rewrites the text after the checkpoint, whose loss tells a failed write from an edit.
+    ANEL_TRY(LastBlock(view_.files, view_.folders, output_, previous).restore_if_lost(view_.file.identity().format));
     Walk walk{.journal = {view_, previous ? previous->segment : SegmentNumber{1}}};
     walk.segment = ANEL_TRY(walk.journal.next());
     const std::uint64_t base = walk.segment->base_round().value;

@@ -4,6 +4,7 @@
 #include "common/plural.hpp"
 #include "ring/ledger/check_start.hpp"
 #include "ring/ledger/file_ledger.hpp"
+#include "ring/ledger/last_block.hpp"
 #include "ring/ledger/markers.hpp"
 #include "ring/os/errors.hpp"
 #include "ring/os/folder_errors.hpp"
@@ -42,6 +43,19 @@ Result<LedgerFile> open_or_make_ledger(FileSystem& files, Folders& folders, cons
     }
     if (!file) return modified_externally(".anel/ledger was removed while it was being opened");
     return std::move(*file);
+}
+
+/// Like check_start(), but first restores the block that a failed write may have destroyed.
+Result<void> restore_and_check(FileSystem& files, const Folders& folders, const LedgerFile& file,
+                               std::optional<CheckpointMark> mark, OutputWriter& output) {
+    ANEL_TRY(check_files(folders, file, output));
+    LastBlock block{files, folders, output, mark};
+    // Do not check the tail twice. Another node that is recovering may drop its page in between.
+    if (ANEL_TRY(block.restore_if_lost(file.identity().format))) mark->tail_hash = 0;
+    ANEL_TRY(check_start(folders, file, mark, output));
+    // An adoption or an earlier release has left no copy. A node must also be able to start on a full disk.
+    const auto saved = block.save();
+    return !saved && saved.error().code == ErrorCode::disk_full ? Result<void>{} : saved;
 }
 
 /// Adds an explanation to the error if the disk is full or access to the folder was denied.
@@ -95,7 +109,7 @@ Result<std::unique_ptr<FileLedger>> FileLedger::open(const LedgerOptions& option
     const auto mark = ANEL_TRY(newest_mark(files, folders, file.identity().id).map_error(explained));
     auto output = ANEL_TRY(OutputWriter::open(files, folders).map_error(explained));
     if (!output) return output_is_missing(folders);
-    ANEL_TRY(check_start(folders, file, mark, *output));
+    ANEL_TRY(restore_and_check(files, folders, file, mark, *output));
     const auto boot = options.boot ? *options.boot : ANEL_TRY(this_boot());
     const auto rotation = options.replica_of ? OutputRotation{} : ANEL_TRY(read_rotation(files, folders));
     std::unique_ptr<FileLedger> ledger{

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "ring/ledger/last_block.hpp"
+#include "ring/ledger/output/unreadable.hpp"
 #include "ring/os/errors.hpp"
 
 namespace anel {
@@ -40,7 +42,9 @@ Result<bool> OutputRecovery::has_all_text(Segment& newest) {
     // Skip the last round, because the token holder may not have written its text yet. That round is always checked
     // when a new epoch starts.
     const Round end{newest.base_round().value + std::max<std::uint64_t>(ANEL_TRY(newest.count_records()), 1) - 1};
-    const ReadAt read = [this](std::span<std::byte> into, std::uint64_t at) { return output_.read(into, at); };
+    const ReadAt read = [this](std::span<std::byte> into, std::uint64_t at) {
+        return if_unreadable(output_.read(into, at), std::size_t{0});
+    };
     ReadAhead ahead;
     bool has_all = true;
     const auto compare = [&](std::string_view text, std::uint64_t offset) -> Result<void> {
@@ -50,7 +54,8 @@ Result<bool> OutputRecovery::has_all_text(Segment& newest) {
     };
     auto compared = for_each_text(newest.number(), end, compare);
     if (!compared && compared.error().code != ErrorCode::epoch_must_end) return forward_error(compared);
-    return compared && has_all && output_.is_stored_from(ANEL_TRY(checkpointed_bytes())).value_or(false);
+    const LastBlock block{view_.files, view_.folders, output_, ANEL_TRY(view_.newest_mark())};
+    return compared && has_all && output_.is_stored_from(block.begin()).value_or(false);
 }
 
 Result<std::uint64_t> OutputRecovery::checkpointed_bytes() const {
@@ -60,8 +65,9 @@ Result<std::uint64_t> OutputRecovery::checkpointed_bytes() const {
 
 Result<void> OutputRecovery::rewrite_output(SegmentNumber last, Round end) {
     // Pages that failed to reach the disk must be dropped from the cache, or rewriting them has no effect.
-    const auto from = ANEL_TRY(checkpointed_bytes());
-    if (!ANEL_TRY(output_.is_stored_from(from))) ANEL_TRY(output_.drop_cache_from(from));
+    LastBlock block{view_.files, view_.folders, output_, ANEL_TRY(view_.newest_mark())};
+    ANEL_TRY(block.restore_if_lost(view_.file.identity().format));
+    if (!ANEL_TRY(output_.is_stored_from(block.begin()))) ANEL_TRY(block.drop_output_cache());
     return for_each_text(last, end, [this](std::string_view text, std::uint64_t offset) {
         return output_.write_if_missing(text, offset);
     });

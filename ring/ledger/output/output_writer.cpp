@@ -7,6 +7,7 @@
 #include <cerrno>
 
 #include "common/plural.hpp"
+#include "ring/ledger/output/unreadable.hpp"
 #include "ring/os/errors.hpp"
 #include "ring/os/fail_points.hpp"
 
@@ -77,7 +78,7 @@ Result<void> OutputWriter::write(std::string_view text, std::uint64_t offset) {
 
 Result<void> OutputWriter::write_if_missing(std::string_view text, std::uint64_t offset) {
     Bytes there(text.size());
-    auto got = ANEL_TRY(read(there, offset));
+    auto got = ANEL_TRY(if_unreadable(read(there, offset), std::size_t{0}));
     return got == there.size() && as_text(there) == text ? Result<void>{} : write(text, offset);
 }
 
@@ -186,8 +187,11 @@ Result<bool> OutputWriter::is_stored_from(std::uint64_t offset) const {
         const auto bytes = std::min(part_bytes, std::min(end, end_of(one.number)) - offset);
         if (const auto* file = ANEL_TRY(plain_file_at(offset))) {
             cached.resize(bytes);
-            cached.resize(ANEL_TRY(read_at(file->fd.get(), cached, offset - one.base, output_name)));
-            if (!ANEL_TRY(is_stored(file->fd.get(), cached, offset - one.base, output_name))) return false;
+            const auto compare = [&](std::size_t got) {
+                return is_stored(file->fd.get(), BytesView{cached}.first(got), offset - one.base, output_name);
+            };
+            const auto is_same = read_at(file->fd.get(), cached, offset - one.base, output_name).and_then(compare);
+            if (!ANEL_TRY(if_unreadable(is_same, false))) return false;
         }
         offset += bytes;
     }

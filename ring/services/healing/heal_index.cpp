@@ -59,8 +59,7 @@ Result<void> IndexHealer::read_journal() {
 
 Result<Round> IndexHealer::find_common_round() {
     // A running ring may trim the journal meanwhile. The index then has those rounds.
-    if (auto read = read_journal(); !read && read.error().code != ErrorCode::try_again)
-        return forward_error(read);
+    if (auto read = read_journal(); !read && read.error().code != ErrorCode::try_again) return forward_error(read);
     const auto& view = healing_.view;
     auto& source = healing_.source;
     // A ledger that was adopted from ours has emptied the entries of whatever it lacked.

@@ -8,6 +8,7 @@
 #include "ring/core/sessions.hpp"
 #include "ring/ledger/check_start.hpp"
 #include "ring/ledger/file_ledger.hpp"
+#include "ring/ledger/last_block.hpp"
 #include "ring/ledger/markers.hpp"
 #include "ring/ledger/output/discarded_text.hpp"
 #include "ring/os/errors.hpp"
@@ -77,8 +78,9 @@ private:
         const auto put = [this](std::string_view text, std::uint64_t offset) {
             return report_.adopted ? output_.write(text, offset) : output_.write_if_missing(text, offset);
         };
-        const auto synced = untrimmed.mark.value_or(CheckpointMark{}).output_end;
-        if (!ANEL_TRY(output_.is_stored_from(synced))) ANEL_TRY(output_.drop_cache_from(synced));
+        LastBlock block{view_.files, view_.folders, output_, untrimmed.mark};
+        const auto synced = block.begin();
+        if (!ANEL_TRY(output_.is_stored_from(synced))) ANEL_TRY(block.drop_output_cache());
         LedgerEnd end;
         end.segment = untrimmed.newest;
         end.gaps = untrimmed.mark.value_or(CheckpointMark{}).gaps;
@@ -173,6 +175,8 @@ Result<RepairReport> repair_ledger(const LedgerView& view, const RepairOptions& 
     if (!reader) ANEL_TRY(OutputWriter::create(view.files, view.folders));
     auto output = ANEL_TRY(OutputWriter::reopen(view.files, view.folders));
     ANEL_TRY(finish_rotation(view, output, options.mode));
+    LastBlock block{view.files, view.folders, output, ANEL_TRY(view.newest_mark())};
+    ANEL_TRY(block.restore_if_lost(view.file.identity().format));
     auto repaired_records = ANEL_TRY(repair_records(view, output, text_from(output)));
     auto report = ANEL_TRY(find_faults(view, output, options));
     report.repaired_records = std::move(repaired_records);

@@ -6,6 +6,7 @@
 
 #include "ring/services/backup/backup.hpp"
 #include "ring/services/inspect/audit.hpp"
+#include "ring/services/inspect/repair.hpp"
 #include "tests/unit/ledger/world/messages.hpp"
 #include "tests/unit/ledger/world/world.hpp"
 
@@ -41,6 +42,21 @@ struct ThreeRounds {
     const std::filesystem::path output = folder.path() / "output.txt";
     const std::string text = text_of(1) + text_of(2) + text_of(3);
     std::unique_ptr<FileLedger> holder = must_open(options_for(folder));
+};
+
+/// The journal no longer has rounds 1 to 3, whose text shares a block with round 4.
+struct SharedBlock : ThreeRounds {
+    SharedBlock() {
+        must_checkpoint(*holder, 3);
+        BOOST_REQUIRE(!std::filesystem::exists(segment));
+        must_append(*holder, second, make_round(4));
+        must_sync(*holder, second, 4);
+    }
+    /// As f2fs does if it cannot write the block.
+    void lose_block(char with) const { overwrite(output, 0, std::string(all.size(), with)); }
+
+    const SegmentNumber second = must_grant(*holder, 1).segment;
+    const std::string all = text + text_of(4);
 };
 
 }  // namespace
@@ -128,6 +144,54 @@ BOOST_FIXTURE_TEST_CASE(a_node_vouches_for_no_round_that_a_grant_has_left_out, T
     BOOST_TEST(holder->segment_state({2}).has_value());  // it learns of the new segment
     BOOST_TEST(!holder->make_durable({1}, {4}));
     BOOST_TEST(holder->segment_state({1})->durable.value == 3U);
+}
+
+BOOST_DATA_TEST_CASE_F(SharedBlock, a_node_starts_although_the_block_of_the_checkpoint_is_lost,
+                       boost::unit_test::data::make({0, 63}), stale_byte) {
+    holder.reset();
+    lose_block(static_cast<char>(stale_byte));
+    continue_with(5);
+    BOOST_TEST(folder.output() == all + text_of(5, "new"));
+}
+
+BOOST_FIXTURE_TEST_CASE(a_start_copies_the_block_if_an_earlier_release_has_not, SharedBlock) {
+    holder.reset();
+    std::filesystem::remove_all(folder.path() / ".anel/tail");
+    static_cast<void>(must_open(options_for(folder)));
+    lose_block('?');
+    continue_with(5);
+}
+
+BOOST_FIXTURE_TEST_CASE(a_repair_restores_a_lost_block_too, SharedBlock) {
+    holder.reset();
+    lose_block('?');
+    BOOST_TEST(!repair({.folder = folder.path(), .files = nullptr, .boot = {}}).value().needs_adoption());
+    BOOST_TEST(folder.output() == all);
+}
+
+BOOST_FIXTURE_TEST_CASE(neither_an_edit_is_undone_nor_a_damaged_copy_used, SharedBlock) {
+    holder.reset();
+    const auto is_refused = [&] {
+        const auto before = folder.output();
+        const auto node = FileLedger::open(options_for(folder));
+        return !node && node.error().code == ErrorCode::modified_externally && folder.output() == before;
+    };
+    overwrite(output, 5, "!");
+    BOOST_TEST(is_refused());
+    overwrite(folder.path() / ".anel/tail" / std::to_string(text.size()), 5, "!");
+    lose_block('\0');
+    BOOST_TEST(is_refused());
+}
+
+BOOST_FIXTURE_TEST_CASE(the_checkpoint_after_a_rotation_restores_the_block_before_it_deletes_the_copy, SharedBlock) {
+    const auto third = holder->rotate(second, {4}, 1).value();
+    must_append(*holder, third, make_round(5));
+    must_sync(*holder, third, 5);
+    const auto rotated = folder.path() / rotated_name(1);
+    overwrite(rotated, 0, std::string(all.size(), '\0'));
+    must_checkpoint(*holder, 5);
+    BOOST_TEST(content_of(rotated).starts_with(text));
+    BOOST_TEST(!std::filesystem::exists(folder.path() / ".anel/tail" / std::to_string(text.size())));
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -132,9 +132,11 @@ BOOST_AUTO_TEST_CASE(a_checkpoint_is_durable_before_what_it_replaces_goes) {
     auto other = must_open(with(folder, files));
     static_cast<void>(files.take());
     must_checkpoint(*other, 3);
-    const Calls expected{"sync journal/2",  "write output.txt",    "write output.txt",  "sync output.txt",
-                         "sync index/1",    "sync hidden",         "link checkpoint/3", "unlink hidden",
-                         "sync checkpoint", "unlink checkpoint/1", "link spare/1",      "unlink journal/1"};
+    const Calls expected{"sync journal/2",  "write output.txt", "write output.txt",
+                         "sync output.txt", "sync index/1",     "sync hidden",
+                         "sync tail",       "sync hidden",      "link checkpoint/3",
+                         "unlink hidden",   "sync checkpoint",  "unlink checkpoint/1",
+                         "link spare/1",    "unlink journal/1", "unlink tail/" + std::to_string(text_of(1).size())};
     BOOST_TEST(files.take() == expected, boost::test_tools::per_element());
 }
 
@@ -153,7 +155,7 @@ BOOST_AUTO_TEST_CASE(a_checkpoint_syncs_a_folder_only_for_a_name_that_may_not_be
         });
         return calls;
     };
-    BOOST_TEST(folders_synced_for(1) == (Calls{"sync .anel", "sync index"}));
+    BOOST_TEST(folders_synced_for(1) == (Calls{"sync .anel", "sync index", "sync .anel"}));  // for tail/
     BOOST_TEST(folders_synced_for(2) == Calls{});
     std::filesystem::remove(folder.path() / ".anel/index/1");
     BOOST_TEST(folders_synced_for(3) == (Calls{"sync .anel", "sync index"}));

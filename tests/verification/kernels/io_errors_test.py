@@ -20,9 +20,9 @@ class Rows:
         folder = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
         with open(folder / "disk", "wb") as disk:
             disk.truncate(2**30)
-        programs = [f"{BINARIES}/anel", f"{BINARIES}/aneld", *map(shutil.which, ("dmsetup", "mkfs.ext4"))]
+        programs = [f"{BINARIES}/anel", f"{BINARIES}/aneld", *map(shutil.which, ("dmsetup", "mkfs.ext4", "mkfs.f2fs"))]
         cls.guest = cls.enterClassContext(Guest(folder, cls.RELEASE, programs, "driver=file,filename=disk,cache.no-flush=on",
-                                                modules=["dm_thin_pool"]))
+                                                modules=["dm_thin_pool", "f2fs"]))
 
     def check(self, story):
         code, lines = self.guest.run(f"TIMEOUT={TIMEOUT}\n{(HERE / 'io_errors.sh').read_text()}\n{story}")
@@ -33,6 +33,12 @@ class Rows:
 
     def test_failed_text_whose_journal_is_then_trimmed(self):
         self.check("node_fails 512KiB")
+
+    def test_a_block_that_f2fs_has_lost_and_that_is_still_cached(self):
+        self.check("block_fails_on_f2fs true")
+
+    def test_a_block_that_f2fs_has_lost_and_that_has_left_the_cache(self):
+        self.check("block_fails_on_f2fs remount f2fs")
 
     def test_a_failed_update_of_a_backup(self):
         self.check("backup_fails")

@@ -1,0 +1,53 @@
+// Protects the block of the output in which a checkpoint ends.
+//
+// New text is appended to that block, so the kernel writes it again after the journal has been trimmed. If that write
+// fails on f2fs, which writes out of place, the block's older bytes are lost too. `.anel/tail/<offset>` therefore has a
+// copy of them. For example, a checkpoint ends at byte 10,000, and `.anel/tail/10000` has bytes 8,192 to 10,000.
+//
+// A copy is used only if it matches the checkpoint's tail hash, so a missing, stale or damaged one does no harm.
+#pragma once
+
+#include "ring/ledger/journal/checkpoint_file.hpp"
+#include "ring/ledger/output/output_writer.hpp"
+
+namespace anel {
+
+class LastBlock {
+public:
+    /// Without a checkpoint, the block is empty.
+    LastBlock(FileSystem& files, const Folders& folders, OutputWriter& output,
+              const std::optional<CheckpointMark>& mark);
+
+    /// Returns the output offset at which the block begins.
+    [[nodiscard]] std::uint64_t begin() const { return begin_; }
+    /// Makes a durable copy of the block, unless there is one or the output no longer has it. May fail with `disk_full`.
+    [[nodiscard]] Result<void> save();
+    /// Deletes the copies that belong to earlier checkpoints.
+    [[nodiscard]] Result<void> trim_older();
+    /// Rewrites the block from its copy if a failed write has destroyed it, but leaves an edit for the caller to report.
+    /// Returns true if the output now matches the checkpoint's tail hash.
+    [[nodiscard]] Result<bool> restore_if_lost(OutputFormat format);
+    /// Whether the disk has the same bytes as the page cache.
+    [[nodiscard]] Result<bool> is_stored() const;
+    /// Drops the output's cached pages (see drop_cache()) without losing the block. The caller must then rewrite the
+    /// text after the checkpoint.
+    [[nodiscard]] Result<void> drop_output_cache();
+
+private:
+    /// Returns the bytes that the output has in this range, or none if they cannot be read.
+    [[nodiscard]] Result<Bytes> read(std::uint64_t begin, std::uint64_t end) const;
+    /// Whether the checkpoint's tail hash confirms these bytes.
+    [[nodiscard]] Result<bool> is_intact(BytesView block) const;
+    /// Returns the saved copy, if it is intact.
+    [[nodiscard]] Result<std::optional<Bytes>> load() const;
+
+    FileSystem& files_;
+    const Folders& folders_;
+    OutputWriter& output_;
+    std::uint64_t hashed_from_ = 0;  ///< where the tail hash begins
+    std::uint64_t begin_ = 0;
+    std::uint64_t end_ = 0;
+    std::uint64_t hash_ = 0;
+};
+
+}  // namespace anel
