@@ -33,6 +33,13 @@ Result<void> check_output(const Folders& folders, const LedgerIdentity& identity
     return {};
 }
 
+/// An adoption blanks the text that the journal no longer has, so a backup must supply that text first.
+Hint adopt_other_output(const Folders& folders) {
+    auto hint = hints::adopt(folders.path, "if the original was moved, move it back; otherwise ");
+    hint.text += " --from BACKUP (leave out --from if you have no backup)";
+    return hint;
+}
+
 }  // namespace
 
 const FileIdentity& output_of(const LedgerIdentity& identity, const OutputFile& file) {
@@ -57,7 +64,7 @@ Result<void> check_files(const Folders& folders, const LedgerFile& file, const O
     if (!same_file(output.identity(), output_of(file.identity(), output.newest()))) {
         if (rotated) return manifest_is_cut(folders.path);
         return modified_externally(fmt::format("{}/output.txt was replaced by another file", where),
-                                   hint_for(folders, hints::adopt(folders.path, "restore the original file, or ")));
+                                   hint_for(folders, adopt_other_output(folders)));
     }
     return {};
 }
@@ -134,7 +141,7 @@ Result<void> check_is_no_replica(const Folders& folders) {
 }
 
 tl::unexpected<Error> output_is_missing(const Folders& folders) {
-    auto hint = hints::adopt(folders.path, "restore it, or ");
+    auto hint = adopt_other_output(folders);
     hint.text +=
         fmt::format("; to start over, delete the hidden .anel folder too: anel reset {}", folders.path.string());
     return modified_externally(

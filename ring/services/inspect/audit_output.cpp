@@ -125,7 +125,7 @@ Result<void> audit_manifest(const Folders& folders, const OutputReader& output, 
             report.add({.kind = FindingKind::file_missing,
                         .text = (report.is_backup ? describe_rotated(manifest, *missing) : rotated_name(*missing)) +
                                 " is missing, although older and newer files exist",
-                        .hint = "remove all older files too, or run " + heal_command(folders.path)});
+                        .hint = "run " + heal_command(folders.path)});
             report.removed_files = report.removed_bytes = 0;  // files in a gap are missing, not removed
         }
         // Check only for files that are too long. Short files are reported later, when their contents are checked.

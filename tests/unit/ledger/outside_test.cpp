@@ -141,7 +141,7 @@ BOOST_AUTO_TEST_CASE(outside_changes_while_the_ring_runs_are_noticed_before_the_
         {"segment removed", [](const fs::path& at) { fs::remove(at / ".anel/journal/6"); },
          ErrorCode::modified_externally, ".anel/journal/6 was removed while the ring was running", "move it back"},
         {"segment shortened", [](const fs::path& at) { fs::resize_file(at / ".anel/journal/6", 8200); },
-         ErrorCode::modified_externally, ".anel/journal/6 was shortened to 8200 bytes", "move it back"},
+         ErrorCode::modified_externally, ".anel/journal/6 was shortened to 8200 bytes", "--accept-loss /"},
         {"ledger removed", [](const fs::path& at) { fs::remove(at / ".anel/ledger"); }, ErrorCode::modified_externally,
          ".anel/ledger was removed or replaced while the ring was running", "move it back"},
         {"all moved away", [](const fs::path& at) { fs::rename(at / ".anel", at / "elsewhere"); },

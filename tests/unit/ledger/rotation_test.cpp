@@ -268,10 +268,8 @@ BOOST_AUTO_TEST_CASE(a_rotated_file_that_was_edited_or_is_missing_between_others
     fs::rename(folder.path() / "kept", folder.path() / "output.000002.txt");
     clean_audit(folder);
     fs::rename(folder.path() / "output.000003.txt", folder.path() / "kept");
-    finds(
-        "output.000003.txt is missing, although older and newer files exist: remove all older files too, or run anel "
-        "repair " +
-        folder.path().string() + " --from BACKUP");
+    finds("output.000003.txt is missing, although older and newer files exist: run anel repair " +
+          folder.path().string() + " --from BACKUP");
     fs::rename(folder.path() / "kept", folder.path() / "output.000003.txt");
     std::ofstream{folder.path() / "output.000003.txt", std::ios::app} << "more";
     finds("output.000003.txt has 700086 bytes, but the ring wrote 700082");
