@@ -98,12 +98,12 @@ Result<void> leave_out_keys_and_settings(FileSystem& files, const BackupContents
     for (const auto* name : {server_secret, server_public}) {
         if (!contents.side_files.contains(name)) names.erase(name);
     }
-    if (names.contains(server_secret)) names.insert(server_public);  // a node derives it from the secret key
     for (const auto& name : names) {
         if (name.starts_with(readers_prefix)) continue;
         if (files.unlink(anel, name.c_str()) != 0 && errno != ENOENT) return io_failure("remove .anel/" + name, errno);
     }
-    if (names.contains(server_secret)) {
+    // Either half of the ring's key pair keeps the ring closed. If the secret half is missing, nodes ask for a copy.
+    if (names.contains(server_secret) && !ANEL_TRY(is_named(anel, server_public))) {
         const auto fresh = ANEL_TRY(new_key_pair());
         ANEL_TRY(write_key_file(files, anel, server_secret, text_of(Certificate{fresh.public_key, fresh.secret, {}})));
     }

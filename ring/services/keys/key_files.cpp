@@ -154,7 +154,7 @@ Result<Folders> open_key_folders(const std::filesystem::path& data) {
 std::string damaged_key_hint(const Folders& folders, const std::string& name) {
     const auto path = folders.path / ledger_folder / name;
     if (name == server_secret)
-        return fmt::format("run cp -p BACKUP/.anel/{} {}, where BACKUP is any backup of this ring", name,
+        return fmt::format("run cp -p BACKUP/.anel/{} {}, where BACKUP is the newest backup that has it", name,
                            path.string());
     if (!name.starts_with(clients_folder)) return fmt::format("run rm {}, and restart the nodes", path.string());
     return fmt::format("correct the file, or run rm {} && anel key new {} {}, and give the client its new key",

@@ -48,7 +48,7 @@ inline constexpr const char* nobody_has_a_key =
 /// Returns the sorted names of a folder's `.key` files, without the extension.
 [[nodiscard]] Result<std::vector<std::string>> key_names_in(int parent, const char* path, const std::string& what);
 
-/// Returns the hint for a damaged key file. A backup is suggested only for the ring's own key, which never changes. A
+/// Returns the hint for a damaged key file. A backup is suggested only for the ring's own key, which admits nobody. A
 /// backup's copy of a client's key may have been revoked, or may grant rights that were taken away.
 /// @param name  the path relative to `.anel`
 [[nodiscard]] std::string damaged_key_hint(const Folders& folders, const std::string& name);
