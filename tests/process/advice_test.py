@@ -23,20 +23,21 @@ from tests.support.zmtp import speaks_curve
 DAMAGED = """output.txt output.*.txt output.*.txt.zst .anel/ledger .anel/settings .anel/journal/* .anel/spare/*
     .anel/checkpoint/* .anel/index/* .anel/words2/* .anel/manifest.* .anel/readers/* .anel/lock .anel/nodes/*
     .anel/server.key_secret .anel/server.key .anel/status.key .anel/page.token .anel/clients/* .anel/backup
-    .anel/last-backup .anel/verified .anel.discarded/*""".split()
+    .anel/last-backup .anel/verified .anel/tail/* .anel.discarded/*""".split()
 # So must every file in the reference, unless it is listed here.
 NOT_DAMAGED = {
     "exists only while a command runs, or after one was interrupted":
         ".output.<number>.<random> .<kind>.<random>.new .anel/first-backup .anel.update .anel.replaced .output.update "
         ".anel.new .unfinished",
-    "is never read, or only by a reader that checks it": ".keep .anel.old-1 .anel-mirror .anel/bids/<node> "
-                                                           ".anel/tail/<offset>",
+    "is never read, or only by a reader that checks it": ".keep .anel.old-1 .anel-mirror .anel/bids/<node>",
+    "is written only by the off-site script, and holds no messages": ".anel/last-upload .offsite",
     "can only let retention delete a file that is due": ".anel/may-remove",
     "belongs to a ring on several machines": ".anel/replica .anel/new-rotation .anel/founder .anel/newcomer .anel/moved "
                                              ".anel/keys .anel/key_changes/<time>.key",
 }
 VERSION_FIELDS = {".anel/ledger": 4104, ".anel/journal/*": 4104, ".anel/checkpoint/*": 8, ".anel/settings": 8}
 RECORD_HEADER_BYTES, INDEX_ENTRY_BYTES = 96, 56
+NEWEST_FILE = 5  # the number of output.txt
 
 
 def files_in(folder):
@@ -119,9 +120,12 @@ class WithHistory(unittest.TestCase):
         self.node.stop()
         with open(self.data / "output.txt", "ab") as output:
             output.write(b'{"sequence":' if self.FORMAT == "jsonl" else b"Container 0")
-        self.node.start()
-        self.ring.wait_healthy()
+        self.restart()
         self.fill_file(4, compressed=False)
+        self.restart(ANEL_SEGMENT_BYTES="65536")
+        self.send(size=12_000)
+        wait_until(lambda: list(self.data.glob(".anel/tail/[0-9]*")), "a checkpoint ends within output.txt")
+        self.restart()
         self.send()
         self.send()
         self.must("backup", "--update", "--verify", self.data, "backup")
@@ -130,6 +134,13 @@ class WithHistory(unittest.TestCase):
         self.must("read", self.data, "--reader", "billing", "--count", 2)
         self.send()
         self.send()
+
+    def restart(self, **settings):
+        self.node.stop()
+        usual, self.node.environment = self.node.environment, self.node.environment | settings
+        self.node.start()
+        self.node.environment = usual
+        self.ring.wait_healthy()
 
     def anel(self, *words, **options):
         return self.ring.anel(*words, cwd=self.top, **options)
@@ -182,16 +193,16 @@ class WithHistory(unittest.TestCase):
     def log(self):
         return pathlib.Path(self.node.log).read_text(errors="replace")
 
-    def run_hint(self, text, backup):
-        """Runs the first command in a message. @return its output if it failed"""
-        found = re.search(r"\b(?:anel (?:repair|reader)|rm|cp|truncate) [^,;\n]*/data\b[^,;()\n]*", text)
+    def run_hint(self, text, backup, which=0):
+        """Runs one of the commands in a message. @return its output if it failed"""
+        found = re.findall(r"\b(?:anel (?:repair|reader)|rm|cp|truncate) [^,;\n]*/data\b[^,;()\n]*", text)
         self.assertTrue(found, f"no command in: {text}")
         if "stop all nodes" in text:
             self.node.stop()
-        done = subprocess.run(found[0].replace("BACKUP", str(backup)), shell=True, cwd=tempfile.mkdtemp(dir=self.top),
+        done = subprocess.run(found[which].replace("BACKUP", str(backup)), shell=True, cwd=tempfile.mkdtemp(dir=self.top),
                               env=os.environ | {"PATH": f"{BINARIES}:{os.environ['PATH']}"}, stdout=subprocess.PIPE,
                               stderr=subprocess.STDOUT, text=True, errors="replace", timeout=TIMEOUT, check=False)
-        self.transcript += f"{text}\n$ {found[0]}\n{done.stdout}"
+        self.transcript += f"{text}\n$ {found[which]}\n{done.stdout}"
         return done.stdout if done.returncode != 0 else None
 
     def follow_advice(self, backup):
@@ -200,7 +211,9 @@ class WithHistory(unittest.TestCase):
             if not (text := self.complaint()):
                 return
             if failure := self.run_hint(text, backup):
-                self.assertIsNone(self.run_hint("stop all nodes; " + failure.splitlines()[-1], backup), self.transcript)
+                if "is missing, although older and newer files exist" in failure:
+                    return  # this backup lacks the file too; the gap stays open, in case another one has it
+                self.assertIsNone(self.run_hint("stop all nodes; " + failure, backup, which=-1), self.transcript)
         self.fail(f"the advice does not lead anywhere:\n{self.transcript}")
 
     # --- what must hold afterwards ------------------------------------------------------------------
@@ -250,9 +263,9 @@ def unvouched_by(name, files, after):
         return messages_in_changed_records(before, after)
     if re.fullmatch(r"\.anel/index/\d+", name):
         return messages_in_index(before, lambda entry, *_: differs(entry, INDEX_ENTRY_BYTES))
-    if rotated := re.fullmatch(r"output\.0*(\d+)\.txt(\.zst)?", name):
-        index = files[f".anel/index/{rotated[1]}"]
-        return messages_in_index(index, lambda _, text, length: rotated[2] or differs(text, length))
+    if output := re.fullmatch(r"output(?:\.0*(\d+))?\.txt(\.zst)?", name):
+        index = files[f".anel/index/{output[1] or NEWEST_FILE}"]
+        return messages_in_index(index, lambda _, text, length: output[2] or differs(text, length))
     return set()
 
 
@@ -384,7 +397,7 @@ class Journal(WithHistory):
         self.assertIn(str(saved.parent), self.must("verify", self.data))
         self.must("reader", "remove", "billing", self.data)
         self.send(size=100_000)
-        self.fill_file(5, compressed=False)
+        self.fill_file(NEWEST_FILE, compressed=False)
         wait_until(lambda: self.anel("prune", self.data, "--retention-bytes", "64KiB").returncode == 0
                    and not (self.data / "output.000005.txt").exists(), "the file is deleted")
         self.assertEqual(list(saved.parent.iterdir()), [])
