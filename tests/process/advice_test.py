@@ -411,6 +411,23 @@ class Journal(WithHistory):
         self.assertIn("its keys and sequences cannot be kept", self.run_hint(advice, None))
         self.assertFalse((self.data / ".anel").exists())
 
+    def test_a_resuming_sender_whose_session_is_lost_doubles_nothing_and_is_told_how_to_go_on(self):
+        source = self.top / "lines"
+        send = ("send", "--key", self.ring.key("alice"), "--id", "alice", "--resume", "--file", source, "--state", "state",
+                "--timeout", TIMEOUT)
+        self.restart()
+        source.write_text("one\ntwo\n")
+        self.must(*send)
+        self.node.stop()
+        next((self.data / ".anel/checkpoint").iterdir()).unlink()
+        self.follow_advice(self.top / "backup")
+        self.assertIn("sessions are lost", self.transcript)
+        source.write_text("one\ntwo\nthree\n")
+        self.assertIn("--restart-at acked", self.anel(*send).stderr)
+        self.must(*send, "--restart-at", "acked")
+        self.must(*send)
+        self.assertEqual(list(self.served().values()), [*self.acked.values(), "one", "two", "three"])
+
     def test_a_damaged_version_field_has_the_way_out_that_the_reference_gives(self):
         for path in (self.data / ".anel/ledger", self.segment_with(max(self.acked))):
             self.reset()
