@@ -93,8 +93,10 @@ private:
             if (newest->number() == untrimmed_.lowest) ANEL_TRY(begin_with(*newest));
             ANEL_TRY(check_segment(*newest, segments.at_newest(), sessions));
         }
-        if (newest != nullptr && !report_.has(FindingKind::ledger_copied))
-            ANEL_TRY(check_not_from_backup(view_.folders, *newest));
+        // A copy on another file system can happen to get the original's inode, so do not rely on that alone.
+        const bool is_copy =
+            report_.has(FindingKind::ledger_copied) || report_.is_backup || scope_ == AuditScope::all_of_any_copy;
+        if (newest != nullptr && !is_copy) ANEL_TRY(check_not_from_backup(view_.folders, *newest));
         report_.last_round = at_.round;
         report_.last_sequence = at_.sequence;
         report_.output_bytes = at_.output_end;
