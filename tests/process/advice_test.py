@@ -218,8 +218,14 @@ class WithHistory(unittest.TestCase):
 
     # --- what must hold afterwards ------------------------------------------------------------------
     def served(self):
-        rows = map(json.loads, self.anel("read", self.data, "--json").stdout.splitlines())
-        return {row["sequence"]: row["message"] for row in rows}
+        """A read stops at a missing file, because that file can still be put back, and says how to go on."""
+        served, start = {}, []
+        while True:
+            done = self.anel("read", self.data, "--json", *start)
+            served |= {row["sequence"]: row["message"] for row in map(json.loads, done.stdout.splitlines())}
+            if not (hint := re.search(r"not there.*(--sequence) (\d+\.\.)", done.stderr)):
+                return served
+            start = hint.groups()
 
     def all_text(self):
         """The text of the output and of all copies that were put aside, but not of the journal."""

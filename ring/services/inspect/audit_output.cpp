@@ -71,7 +71,8 @@ void explain_finding(AuditFinding& finding, const OutputReader& output, const st
     } else if (finding.kind == word_index) {
         finding.text = fmt::format("{} is not the word index of {}, so a search may be slow or miss messages",
                                    word_index_name(finding.file), archive_name(finding.file));
-        finding.hint = "delete it, and a node will rebuild it";
+        finding.hint =
+            fmt::format("run rm -f {}, and a node will rebuild it", (folder / word_index_name(finding.file)).string());
     } else if (finding.kind == differs) {
         finding.text = sequences.empty()
                            ? fmt::format("byte {} of the output should be blank", begin)
