@@ -9,7 +9,8 @@ from dataclasses import dataclass
 ROOT = pathlib.Path(__file__).resolve().parents[1]
 ROTATION = 16  # one in this many of the unaffected tests runs anyway
 NOT_ROTATED = ("tsan:", "compose.first")  # each needs a build of its own, which costs more than a whole turn
-WIDE_FILES = 200  # with more changed files, those builds and lint together would exceed the time limit of CI
+WIDE_FILES = 200  # with more changed files, the tests below and lint together could exceed the time limit of CI
+NOT_IF_WIDE = (*NOT_ROTATED, "asan:")
 ALWAYS = "compatibility.releases layout.arrows layout.changes layout.style layout.lint"
 HOSTILE = "asan:process.*"
 STORAGE = ("unit.ledger.* asan:unit.ledger* asan:unit.replicated simulation.* kernels.* process.disk process.full_disk "
@@ -115,8 +116,10 @@ def select(tests, root=ROOT):
         return set(tests), "cannot tell what changed (ANEL_BASE, upstream branch, .ci/last-green), so nothing is left out"
     needed = affected(tests, change.paths)
     if is_wide := len(change.paths) > WIDE_FILES:
-        needed = {test for test in needed if not test.startswith(NOT_ROTATED)}
-    advice = f"; too wide for CI, so also run ./dev test full {' '.join(NOT_ROTATED)}" * is_wide
+        needed = {test for test in needed if not test.startswith(NOT_IF_WIDE)}
+    advice = f"; too wide for CI, so also run ./dev test full {' '.join(NOT_IF_WIDE)}" * is_wide
     extra = rotating_share(tests, git("rev-parse", "HEAD", root=root)) - needed
+    if is_wide:
+        extra = {test for test in extra if not test.startswith(NOT_IF_WIDE)}
     return needed | extra, (f"files changed since {change.base[:8]}: {len(change.paths)}; slow tests affected: {len(needed)}, "
                             f"added by rotation: {len(extra)}, left out: {len(tests) - len(needed | extra)}{advice}")

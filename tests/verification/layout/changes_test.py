@@ -67,7 +67,7 @@ class Finding(unittest.TestCase):
         self.assertEqual(changes.select(tests, self.root)[0], tests)
         (self.root / "one more").touch()
         selected, why = changes.select(tests, self.root)
-        self.assertEqual(selected, set(TESTS))
+        self.assertEqual(selected, {test for test in TESTS if not test.startswith("asan:")})
         self.assertIn("also run ./dev test full tsan:", why)
 
     def test_a_given_base_has_priority(self):
