@@ -4,9 +4,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <deque>
 
-#include "common/random_number.hpp"
 #include "common/try.hpp"
 #include "ring/services/replicated/nats/nats.hpp"
 #include "ring/services/replicated/nats/nats_login.hpp"
@@ -21,67 +19,9 @@ constexpr std::chrono::milliseconds usual_login_timeout{1000};
 constexpr std::chrono::milliseconds try_again_after{200};
 /// Retry slowly, because the server logs every rejection.
 constexpr std::chrono::milliseconds after_a_refusal{1000};
-
-NatsMessage message_of(const NatsOutgoing& outgoing) {
-    natsMsg* made = nullptr;
-    natsMsg_Create(&made, outgoing.subject.c_str(), outgoing.reply_to.empty() ? nullptr : outgoing.reply_to.c_str(),
-                   outgoing.text.data(), static_cast<int>(outgoing.text.size()));
-    NatsMessage message{made};
-    for (const auto& [name, value] : outgoing.headers) {
-        // Without its headers, an append would be unconditional.
-        if (natsMsgHeader_Set(made, name, value.c_str()) != NATS_OK) return nullptr;
-    }
-    return message;
-}
+constexpr std::chrono::seconds ping_interval{1};
 
 }  // namespace
-
-class NatsSocket {
-public:
-    NatsSocket(NatsHandle handle, std::string server) : handle_{std::move(handle)}, server_{std::move(server)} {}
-    ~NatsSocket() { natsConnection_Close(get()); }
-
-    [[nodiscard]] natsConnection* get() const { return handle_.get(); }
-    [[nodiscard]] const std::string& server() const { return server_; }
-    [[nodiscard]] natsStatus publish(const NatsOutgoing& outgoing) const {
-        return natsConnection_PublishMsg(get(), message_of(outgoing).get());
-    }
-    [[nodiscard]] bool fell_silent() const {
-        const char* last_error = nullptr;
-        return natsConnection_GetLastError(get(), &last_error) == NATS_STALE_CONNECTION;
-    }
-    /// Returns the server's last rejection on this connection, or an empty string.
-    [[nodiscard]] std::string refusal() const {
-        const char* last_error = nullptr;
-        const auto status = natsConnection_GetLastError(get(), &last_error);
-        if (status == NATS_ERR) return fmt::format("{} says \"{}\"", without_login(server_), last_error);
-        if (status != NATS_NOT_PERMITTED) return {};
-        // Mask the random inbox name, so that the warning's text is stable.
-        std::string said = last_error;
-        if (const auto inbox = said.find("_INBOX."); inbox != said.npos) said.replace(inbox, said.npos, "_INBOX.>\"");
-        return fmt::format("{} reports: {}; reference/machines.md lists the permissions that a node needs",
-                           without_login(server_), said);
-    }
-    /// Unsubscribes, but delays freeing the subscription because the library's reader thread may be about to use it.
-    void retire(NatsSubscription subscription) {
-        constexpr std::size_t retired_max = 64;
-        for (natsMsg* unread = nullptr; natsSubscription_NextMsg(&unread, subscription.get(), 0) == NATS_OK;) {
-            natsMsg_Destroy(unread);
-        }
-        natsSubscription_Unsubscribe(subscription.get());
-        const std::lock_guard lock{mutex_};
-        retired_.push_back(std::move(subscription));
-        if (retired_.size() > retired_max) retired_.pop_front();
-    }
-
-private:
-    NatsHandle handle_;
-    std::string server_;
-    std::mutex mutex_;  ///< guards retired_
-    std::deque<NatsSubscription> retired_;
-};
-
-std::string new_inbox() { return fmt::format("_INBOX.{:016x}{:016x}", random_number(), random_number()); }
 
 // --- reconnecting --------------------------------------------------------------------------------
 
@@ -96,7 +36,7 @@ NatsConnection::NatsConnection(EngineAddress address, std::shared_ptr<Warnings> 
 void NatsConnection::keep_open(const std::stop_token& stop) {
     for (Socket last; !stop.stop_requested();) {
         const auto opened = open(last && last->fell_silent() ? last->server() : "", stop);
-        if (opened) payload_bytes_max_ = static_cast<std::size_t>(natsConnection_GetMaxPayload((*opened)->get()));
+        if (opened) payload_bytes_max_ = (*opened)->payload_bytes_max();
         std::unique_lock lock{mutex_};
         socket_ = opened.value_or(nullptr);
         failed_ = opened ? std::nullopt : std::optional{opened.error()};
@@ -105,7 +45,7 @@ void NatsConnection::keep_open(const std::stop_token& stop) {
         if (!opened) changed_.wait_for(lock, stop, options_ ? try_again_after : after_a_refusal, [] { return false; });
         lock.unlock();
         if (stop.stop_requested()) return;
-        if (last) natsConnection_Close(last->get());  // wakes all threads that wait on it
+        if (last) last->close();
         if (opened) last = *opened;
         if (opened) watch(last, stop);
     }
@@ -154,7 +94,7 @@ Result<NatsHandle> NatsConnection::try_server(const std::string& server) {
         login_timeout_.answered(Clock::now() - began);
         request_timeout_.answered(Clock::now() - began);
         // If the login was much faster than the timeout, reconnect with a shorter timeout. The timeout also sets the
-        // connection's ping interval, so a long one would delay detection of the next outage.
+        // connection's write deadline, so a long one would delay detection of the next outage.
         if (timeout <= 2 * login_timeout_.get()) return handle;
     }
 }
@@ -163,6 +103,8 @@ std::chrono::milliseconds NatsConnection::extra_time() const { return request_ti
 
 void NatsConnection::watch(const Socket& current, const std::stop_token& stop) {
     while (!stop.stop_requested()) {
+        const auto next_ping = Clock::now() + ping_interval;
+        current->ping(login_timeout_.get());
         // A server never reinstates a rejected subscription, so we must reconnect.
         if (const auto refusal = current->refusal(); !refusal.empty()) {
             warnings_->report({ErrorCode::bad_configuration, refusal});
@@ -170,11 +112,11 @@ void NatsConnection::watch(const Socket& current, const std::stop_token& stop) {
             changed_.wait_for(lock, stop, after_a_refusal, [] { return false; });
             return;
         }
-        if (natsConnection_IsClosed(current->get())) return;
+        if (current->is_closed()) return;
         // An account may have a lower limit, which the server reports after login.
-        payload_bytes_max_ = static_cast<std::size_t>(natsConnection_GetMaxPayload(current->get()));
+        payload_bytes_max_ = current->payload_bytes_max();
         std::unique_lock lock{mutex_};
-        changed_.wait_for(lock, stop, try_again_after, [this] { return !socket_; });
+        changed_.wait_until(lock, stop, next_ping, [this] { return !socket_; });
     }
 }
 
@@ -192,34 +134,36 @@ NatsConnection::Socket NatsConnection::socket(std::chrono::milliseconds timeout)
     return socket_;
 }
 
-bool NatsConnection::worked(natsStatus status, const Socket& used) {
-    if (status == NATS_CONNECTION_CLOSED) {
-        const std::lock_guard lock{mutex_};
-        if (socket_ == used) socket_.reset();
-        changed_.notify_all();
-    }
-    return status == NATS_OK;
+void NatsConnection::check(const Socket& used) {
+    if (!used->is_closed()) return;
+    const std::lock_guard lock{mutex_};
+    if (socket_ == used) socket_.reset();
+    changed_.notify_all();
 }
 
 // --- requests ------------------------------------------------------------------------------------
 
 bool NatsConnection::publish(const NatsOutgoing& message) {
     const auto used = socket();
-    return used && worked(used->publish(message), used);
+    return used && used->publish(message);
+}
+
+std::shared_ptr<NatsQueue> NatsConnection::begin_request(NatsOutgoing message) {
+    if (const auto used = socket()) return used->request(std::move(message));
+    auto closed = std::make_shared<NatsQueue>();
+    closed->push(nullptr);
+    return closed;
 }
 
 std::optional<JetStreamAnswer> NatsConnection::request(const NatsOutgoing& message, std::chrono::milliseconds timeout) {
-    const auto used = socket();
-    if (!used) return std::nullopt;
-    natsMsg* came = nullptr;
     const auto began = Clock::now();
-    const auto status =
-        natsConnection_RequestMsg(&came, used->get(), message_of(message).get(), (timeout + extra_time()).count());
-    if (status == NATS_OK) request_timeout_.answered(Clock::now() - began);
-    else request_timeout_.unanswered(Clock::now() - began);
-    if (!worked(status, used)) return std::nullopt;
-    auto answer = parse_answer(text_of(NatsMessage{came}.get()));
-    report_refusal(answer);
+    auto answer = begin_request(message)->pop_answer(began + timeout + extra_time());
+    if (answer) {
+        request_timeout_.answered(Clock::now() - began);
+        report_refusal(*answer);
+    } else {
+        request_timeout_.unanswered(Clock::now() - began);
+    }
     return answer;
 }
 
@@ -237,13 +181,9 @@ Result<void> NatsConnection::try_subjects(const std::vector<std::string>& to_pub
     const auto lost = [] { return failure(ErrorCode::unreachable, "the server has stopped responding"); };
     const auto used = socket();
     if (!used) return lost();
-    for (const auto& subject : to_publish) worked(used->publish({.subject = subject, .text = "{}"}), used);
-    for (const auto& subject : to_subscribe) {
-        natsSubscription* made = nullptr;
-        if (natsConnection_SubscribeSync(&made, used->get(), subject.c_str()) != NATS_OK) return lost();
-        used->retire(NatsSubscription{made});
-    }
-    const bool answered = worked(natsConnection_FlushTimeout(used->get(), 2 * login_timeout_.get().count()), used);
+    for (const auto& subject : to_publish) used->publish({.subject = subject, .text = "{}"});
+    for (const auto& subject : to_subscribe) used->unsubscribe(used->subscribe(subject, [](NatsMessage) {}));
+    const bool answered = used->ping(2 * login_timeout_.get());
     if (const auto refusal = used->refusal(); !refusal.empty()) return failure(ErrorCode::unreachable, refusal);
     if (!answered) return lost();
     return {};
@@ -259,35 +199,40 @@ NatsSubscriber::NatsSubscriber(NatsConnection& connection, std::string subject)
 NatsSubscriber::~NatsSubscriber() { unsubscribe(); }
 
 void NatsSubscriber::unsubscribe() {
-    if (subscription_) socket_->retire(std::move(subscription_));
+    if (subscription_) socket_->unsubscribe(std::move(subscription_));
     socket_.reset();
 }
 
 bool NatsSubscriber::subscribe(std::chrono::milliseconds timeout) {
-    constexpr int unread_bytes_max = 256 * 1024 * 1024;
     const auto present = connection_.socket(timeout);
     if (present == socket_) return present != nullptr;
     unsubscribe();
-    natsSubscription* made = nullptr;
-    if (!present ||
-        !connection_.worked(natsConnection_SubscribeSync(&made, present->get(), subject_.c_str()), present)) {
-        return false;
-    }
-    socket_ = present;
-    subscription_.reset(made);
-    natsSubscription_SetPendingLimits(made, -1, unread_bytes_max);
-    return true;
+    if (!present) return false;
+    queue_ = std::make_shared<NatsQueue>();
+    subscription_ = present->subscribe(subject_, std::bind_front(&NatsQueue::push, queue_));
+    if (subscription_) socket_ = present;
+    else connection_.check(present);
+    return socket_ != nullptr;
 }
 
 NatsMessage NatsSubscriber::next(std::chrono::milliseconds timeout) {
-    natsMsg* came = nullptr;
     if (!subscribe(timeout)) return nullptr;
-    connection_.worked(natsSubscription_NextMsg(&came, subscription_.get(), timeout.count()), socket_);
-    return NatsMessage{came};
+    auto message = queue_->pop(Clock::now() + timeout);
+    if (!message) connection_.check(socket_);
+    return message;
 }
 
-bool NatsSubscriber::publish(const NatsOutgoing& message) {
-    return subscribe({}) && connection_.worked(socket_->publish(message), socket_);
+bool NatsSubscriber::publish(const NatsOutgoing& message) { return subscribe({}) && socket_->publish(message); }
+
+bool NatsSubscriber::flush() {
+    if (!subscription_ || !connection_.try_subjects({}, {})) return false;
+    // Some messages may still be on their way from the library's reader thread to our queue.
+    int pending = 0;
+    std::int64_t delivered = 0;
+    const auto status =
+        natsSubscription_GetStats(subscription_.get(), &pending, nullptr, nullptr, nullptr, &delivered, nullptr);
+    if (status == NATS_OK) queue_->wait_for_total(delivered + pending);
+    return status == NATS_OK;
 }
 
 }  // namespace anel

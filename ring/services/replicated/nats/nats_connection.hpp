@@ -19,22 +19,10 @@
 #include "common/result.hpp"
 #include "ring/services/replicated/engine_address.hpp"
 #include "ring/services/replicated/growing_timeout.hpp"
-#include "ring/services/replicated/nats/nats_handles.hpp"
-#include "ring/services/replicated/nats/nats_text.hpp"
+#include "ring/services/replicated/nats/nats_socket.hpp"
 #include "ring/services/replicated/warnings.hpp"
 
 namespace anel {
-
-/// A message to be sent.
-struct NatsOutgoing {
-    std::string subject;
-    std::string_view text{};
-    std::string reply_to{};
-    std::vector<std::pair<const char*, std::string>> headers{};
-};
-
-/// One libnats connection and its subscriptions.
-class NatsSocket;
 
 /// Thread-safe. While disconnected, calls fail immediately and nothing is queued.
 class NatsConnection {
@@ -56,6 +44,8 @@ public:
     /// @return nullopt if there was no response, in which case the outcome is unknown
     [[nodiscard]] std::optional<JetStreamAnswer> request(const NatsOutgoing& message,
                                                          std::chrono::milliseconds timeout = usual_timeout);
+    /// Sends a request without waiting, and returns the queue that receives its response.
+    [[nodiscard]] std::shared_ptr<NatsQueue> begin_request(NatsOutgoing message);
     /// Like request(), for the JetStream API.
     /// @param what  for example "STREAM.INFO.ANEL_orders"
     [[nodiscard]] std::optional<JetStreamAnswer> ask(const std::string& what,
@@ -73,7 +63,7 @@ public:
     /// The time added to each timeout because the servers have been slow to respond.
     [[nodiscard]] std::chrono::milliseconds extra_time() const;
     [[nodiscard]] Warnings& warnings() const { return *warnings_; }
-    /// Raises a warning if the response is a rejection. Use this for responses received by a NatsSubscriber.
+    /// Raises a warning if the response is a rejection. request() does this itself.
     void report_refusal(const JetStreamAnswer& answer) const;
 
 private:
@@ -81,8 +71,8 @@ private:
     using Socket = std::shared_ptr<NatsSocket>;
     /// Returns the current socket, or null if there is no connection within `timeout`.
     [[nodiscard]] Socket socket(std::chrono::milliseconds timeout = {});
-    /// Checks the status of a libnats call, and returns whether it succeeded.
-    bool worked(natsStatus status, const Socket& used);
+    /// Starts reconnecting if this socket has closed. Call this after a failure.
+    void check(const Socket& used);
     void keep_open(const std::stop_token& stop);
     /// Tries to connect to each server once.
     /// @param silent  a server that has stopped responding, which is tried last
@@ -119,6 +109,8 @@ public:
     [[nodiscard]] NatsMessage next(std::chrono::milliseconds timeout);
     /// Like NatsConnection::publish(), but subscribes first so that the response is received.
     bool publish(const NatsOutgoing& message);
+    /// Makes a round trip to the server. On success, next() returns all earlier messages without waiting.
+    [[nodiscard]] bool flush();
     [[nodiscard]] const std::string& subject() const { return subject_; }
 
 private:
@@ -130,9 +122,7 @@ private:
     std::string subject_;
     NatsConnection::Socket socket_;
     NatsSubscription subscription_;
+    std::shared_ptr<NatsQueue> queue_;
 };
-
-/// Returns a unique reply subject.
-[[nodiscard]] std::string new_inbox();
 
 }  // namespace anel

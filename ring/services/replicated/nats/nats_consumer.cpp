@@ -43,8 +43,7 @@ bool NatsConsumer::discard_buffered() {
     const auto is_near = [this, wanted = next_] {
         return delivered_ < wanted + single_reads_max && wanted < delivered_ + single_reads_max;
     };
-    // Make a round trip to the server, to ensure that all earlier messages have arrived.
-    if (!consumer_ || !is_near() || !connection_.try_subjects({}, {})) return false;
+    if (!consumer_ || !is_near() || !consumer_->flush()) return false;
     while (is_near() && opening_ == connection_.openings()) {
         auto message = consumer_->next({});
         if (!message) return true;

@@ -1,13 +1,10 @@
 #include "ring/services/replicated/nats/nats_log.hpp"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 
 namespace anel {
 namespace {
 
-using namespace std::chrono_literals;
 using Clock = std::chrono::steady_clock;
 
 /// After this timeout, the outcome of an append is unknown. A leader election takes longer than this.
@@ -23,8 +20,6 @@ NatsLog::NatsLog(std::unique_ptr<NatsConnection> connection, std::string name, s
     : connection_{std::move(connection)},
       name_{std::move(name)},
       subject_{std::move(subject)},
-      inbox_{new_inbox()},
-      answers_{*connection_, inbox_ + ".*"},
       consumer_{*connection_, name_},
       append_timeout_{usual_append_timeout} {}
 
@@ -32,40 +27,25 @@ std::size_t NatsLog::entry_bytes_max() const {
     return std::max(connection_->payload_bytes_max(), header_bytes_max) - header_bytes_max;
 }
 
-NatsLog::ReplyTo NatsLog::send(const Blob& entry, std::optional<std::uint64_t> position) {
-    NatsOutgoing message{
-        subject_, entry.text(), fmt::format("{}.{}", inbox_, ++calls_), {{"Nats-Expected-Stream", name_}}};
+std::shared_ptr<NatsQueue> NatsLog::send(const Blob& entry, std::optional<std::uint64_t> position) {
+    NatsOutgoing message{.subject = subject_, .text = entry.text(), .headers = {{"Nats-Expected-Stream", name_}}};
     if (position) message.headers.emplace_back(expected_header, std::to_string(*position));
-    if (!answers_.publish(message)) return std::nullopt;
-    return std::move(message.reply_to);
+    return connection_->begin_request(std::move(message));
 }
 
-std::optional<std::uint64_t> NatsLog::wait_for_ack(const ReplyTo& reply_to) {
-    if (!reply_to) return std::nullopt;
+std::optional<std::uint64_t> NatsLog::wait_for_ack(NatsQueue& response) {
     const auto began = Clock::now();
-    for (const auto until = began + std::max(append_timeout_.get(), usual_append_timeout + connection_->extra_time());
-         ;) {
-        const auto left = std::chrono::ceil<std::chrono::milliseconds>(until - Clock::now());
-        const auto came = left > 0ms ? answers_.next(left) : nullptr;
-        if (!came) {
-            append_timeout_.unanswered(Clock::now() - began);
-            return std::nullopt;
-        }
-        const auto answer = parse_answer(text_of(came.get()));
-        connection_->report_refusal(answer);
-        const std::string_view subject = natsMsg_GetSubject(came.get());
-        if (subject == *reply_to) {
-            const auto position = position_of(answer);
-            // Measure only successful appends. Rejections involve no sync, so they would skew the timeout.
-            if (position) append_timeout_.answered(Clock::now() - began);
-            return position;
-        }
-        // This response is for a different append. If a later append was rejected before our ack arrived, record that
-        // so we do not wait for it again. Ignore responses to appends that we have given up on.
-        for (auto& later : begun_) {
-            if (later.reply_to == subject) later.reply_to.reset();
-        }
+    const auto answer =
+        response.pop_answer(began + std::max(append_timeout_.get(), usual_append_timeout + connection_->extra_time()));
+    if (!answer) {
+        append_timeout_.unanswered(Clock::now() - began);
+        return std::nullopt;
     }
+    connection_->report_refusal(*answer);
+    const auto position = position_of(*answer);
+    // Measure only successful appends. Rejections involve no sync, so they would skew the timeout.
+    if (position) append_timeout_.answered(Clock::now() - began);
+    return position;
 }
 
 void NatsLog::begin_append(const Blob& entry, std::uint64_t position) {
@@ -74,12 +54,12 @@ void NatsLog::begin_append(const Blob& entry, std::uint64_t position) {
 
 std::size_t NatsLog::finish_appends() {
     std::size_t there = 0;
-    while (there < begun_.size() && wait_for_ack(begun_[there].reply_to) == begun_[there].position) ++there;
+    while (there < begun_.size() && wait_for_ack(*begun_[there].response) == begun_[there].position) ++there;
     begun_.clear();
     return there;
 }
 
-std::optional<std::uint64_t> NatsLog::append(const Blob& entry) { return wait_for_ack(send(entry, std::nullopt)); }
+std::optional<std::uint64_t> NatsLog::append(const Blob& entry) { return wait_for_ack(*send(entry, std::nullopt)); }
 
 std::optional<ReplicatedLog::Range> NatsLog::range() {
     const auto answer = connection_->ask("STREAM.INFO." + name_);

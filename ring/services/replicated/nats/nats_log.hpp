@@ -29,23 +29,18 @@ public:
     }
 
 private:
-    /// The reply subject of an append, or nullopt if no reply is expected any more.
-    using ReplyTo = std::optional<std::string>;
     struct Begun {
-        ReplyTo reply_to;
+        std::shared_ptr<NatsQueue> response;
         std::uint64_t position = 0;  ///< the entry's expected position
     };
     /// Sends an entry to append right after `position`, or unconditionally if `position` is nullopt.
-    [[nodiscard]] ReplyTo send(const Blob& entry, std::optional<std::uint64_t> position);
+    [[nodiscard]] std::shared_ptr<NatsQueue> send(const Blob& entry, std::optional<std::uint64_t> position);
     /// @return the position of the entry, if it is acked
-    [[nodiscard]] std::optional<std::uint64_t> wait_for_ack(const ReplyTo& reply_to);
+    [[nodiscard]] std::optional<std::uint64_t> wait_for_ack(NatsQueue& response);
 
     std::unique_ptr<NatsConnection> connection_;
     std::string name_;
     std::string subject_;
-    std::string inbox_;  ///< the prefix of the reply subjects for appends
-    NatsSubscriber answers_;
-    std::uint64_t calls_ = 0;
     std::vector<Begun> begun_;
     NatsConsumer consumer_;
     GrowingTimeout append_timeout_;

@@ -101,6 +101,7 @@ Result<NatsOptions> nats_options_for(const EngineAddress& address) {
     natsOptions_SetName(made, "anel");
     natsOptions_SetAllowReconnect(made, false);
     natsOptions_SetSendAsap(made, true);
+    natsOptions_SetPingInterval(made, 0);  // NatsConnection sends the pings
     // libnats ignores the URL scheme, so enable TLS explicitly. Otherwise, it is used only if the server requires it.
     if (address.scheme == "tls" || !address.ca.empty() || !address.cert.empty()) {
         ANEL_TRY(check_loaded(natsOptions_SetSecure(made, true)));
@@ -116,9 +117,6 @@ Result<NatsOptions> nats_options_for(const EngineAddress& address) {
 
 Result<NatsHandle> log_in(natsOptions* options, const std::string& server, std::chrono::milliseconds timeout) {
     natsOptions_SetTimeout(options, timeout.count());
-    // Disconnect from a frozen or partitioned server after two timeouts, even if a write is blocked.
-    natsOptions_SetPingInterval(options, timeout.count());
-    natsOptions_SetMaxPingsOut(options, 1);
     natsOptions_SetWriteDeadline(options, 2 * timeout.count());
     natsConnection* made = nullptr;
     const auto deadline = std::chrono::steady_clock::now() + timeout * 9 / 10;

@@ -16,7 +16,7 @@ namespace anel {
 /// Makes one connection attempt. Returns null if the server does not respond. Fails with `unreachable` if the server
 /// rejects this node or its certificate is invalid.
 /// @param server  one of EngineAddress::servers
-/// @param timeout  the login timeout. The connection is later closed if the server is silent for twice this long
+/// @param timeout  the login timeout. The connection is later closed if a write blocks for twice this long
 [[nodiscard]] Result<NatsHandle> log_in(natsOptions* options, const std::string& server,
                                         std::chrono::milliseconds timeout);
 
