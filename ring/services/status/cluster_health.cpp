@@ -16,9 +16,7 @@ constexpr unsigned polls_to_blame_links = 3 * ClusterHealth::polls_before_warnin
 }  // namespace
 
 void ClusterHealth::saw(const std::optional<LogReplicas>& copies) {
-    // A partitioned leader keeps responding for a few seconds, so check that it still has a majority.
-    const auto heard = copies ? 1 + std::ranges::count(copies->replicas, false, &LogReplicas::Replica::is_away) : 0;
-    if (!copies || std::cmp_less_equal(2 * heard, copies->wanted)) {
+    if (!copies || !copies->has_quorum()) {
         failed_polls_ = std::min(failed_polls_ + 1, polls_before_warning);
         return;
     }

@@ -6,7 +6,7 @@ find_library(NATS_LIBRARY nats)
 if(NATS_INCLUDE_DIR AND NATS_LIBRARY)
   target_sources(ring_engines PRIVATE nats_check.cpp nats_connection.cpp nats_doctor.cpp nats_engine.cpp nats_consumer.cpp
                                       nats_log.cpp nats_login.cpp nats_pages.cpp nats_register.cpp nats_watch.cpp)
-  target_sources(ring_engines PRIVATE nats_socket.cpp nats_value.cpp)
+  target_sources(ring_engines PRIVATE nats_probe.cpp nats_socket.cpp nats_value.cpp)
   target_include_directories(ring_engines SYSTEM PRIVATE ${NATS_INCLUDE_DIR})
   target_link_libraries(ring_engines PRIVATE ${NATS_LIBRARY} OpenSSL::SSL ring_http ring_transport Boost::headers Threads::Threads)
 else()

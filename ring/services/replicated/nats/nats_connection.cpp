@@ -8,6 +8,7 @@
 #include "common/try.hpp"
 #include "ring/services/replicated/nats/nats.hpp"
 #include "ring/services/replicated/nats/nats_login.hpp"
+#include "ring/services/replicated/nats/nats_probe.hpp"
 
 namespace anel {
 namespace {
@@ -20,6 +21,8 @@ constexpr std::chrono::milliseconds try_again_after{200};
 /// Retry slowly, because the server logs every rejection.
 constexpr std::chrono::milliseconds after_a_refusal{1000};
 constexpr std::chrono::seconds ping_interval{1};
+/// The number of consecutive failed probes after which we look for a better server.
+constexpr int failed_probes_max = 2;
 
 }  // namespace
 
@@ -34,8 +37,9 @@ NatsConnection::NatsConnection(EngineAddress address, std::shared_ptr<Warnings> 
       thread_{[this](const std::stop_token& stop) { keep_open(stop); }} {}
 
 void NatsConnection::keep_open(const std::stop_token& stop) {
-    for (Socket last; !stop.stop_requested();) {
-        const auto opened = open(last && last->fell_silent() ? last->server() : "", stop);
+    for (Socket last, better; !stop.stop_requested();) {
+        const auto opened =
+            better ? Result<Socket>{better} : open(last && last->fell_silent() ? last->server() : "", stop);
         if (opened) payload_bytes_max_ = (*opened)->payload_bytes_max();
         std::unique_lock lock{mutex_};
         socket_ = opened.value_or(nullptr);
@@ -47,7 +51,7 @@ void NatsConnection::keep_open(const std::stop_token& stop) {
         if (stop.stop_requested()) return;
         if (last) last->close();
         if (opened) last = *opened;
-        if (opened) watch(last, stop);
+        better = opened ? watch(*last, stop) : nullptr;
     }
 }
 
@@ -101,23 +105,49 @@ Result<NatsHandle> NatsConnection::try_server(const std::string& server) {
 
 std::chrono::milliseconds NatsConnection::extra_time() const { return request_timeout_.get() - usual_timeout; }
 
-void NatsConnection::watch(const Socket& current, const std::stop_token& stop) {
-    while (!stop.stop_requested()) {
+NatsConnection::Socket NatsConnection::watch(NatsSocket& current, const std::stop_token& stop) {
+    for (int failed_probes = 0; !stop.stop_requested();) {
         const auto next_ping = Clock::now() + ping_interval;
-        current->ping(login_timeout_.get());
+        current.ping(login_timeout_.get());
         // A server never reinstates a rejected subscription, so we must reconnect.
-        if (const auto refusal = current->refusal(); !refusal.empty()) {
+        if (const auto refusal = current.refusal(); !refusal.empty()) {
             warnings_->report({ErrorCode::bad_configuration, refusal});
             std::unique_lock lock{mutex_};
             changed_.wait_for(lock, stop, after_a_refusal, [] { return false; });
-            return;
+            break;
         }
-        if (current->is_closed()) return;
+        if (current.is_closed()) break;
         // An account may have a lower limit, which the server reports after login.
-        payload_bytes_max_ = current->payload_bytes_max();
+        payload_bytes_max_ = current.payload_bytes_max();
+        const auto reach = NatsProbe{current, address_}.result(Clock::now() + ping_interval);
+        failed_probes = reach.log && reach.keys ? 0 : std::min(failed_probes + 1, failed_probes_max);
+        if (auto better = failed_probes == failed_probes_max ? try_alternative(current) : nullptr) return better;
         std::unique_lock lock{mutex_};
         changed_.wait_until(lock, stop, next_ping, [this] { return !socket_; });
     }
+    return nullptr;
+}
+
+NatsConnection::Socket NatsConnection::try_alternative(NatsSocket& current) {
+    auto others = address_.servers;
+    std::erase(others, current.server());
+    if (others.empty()) return nullptr;
+    const auto& server = others[alternatives_tried_++ % others.size()];
+    const auto began = Clock::now();
+    auto handle = log_in(options_.get(), server, login_timeout_.get()).value_or(nullptr);
+    if (!handle) return nullptr;
+    auto other = std::make_shared<NatsSocket>(std::move(handle), server);
+    const auto timeout = usual_timeout + std::chrono::ceil<std::chrono::milliseconds>(Clock::now() - began);
+    // Compare twice, because an election may end between the two requests of one comparison.
+    for (int comparisons = 0; comparisons < 2; ++comparisons) {
+        if (!reaches_more(*other, current, address_, timeout)) return nullptr;
+    }
+    if (!current.ping(login_timeout_.get())) return other;  // the server has failed altogether
+    warnings_->report({ErrorCode::unreachable,
+                       fmt::format("the server {} cannot reach the stream's leader, so this node has switched to {}",
+                                   without_login(current.server()), without_login(server)),
+                       "check the network between the servers"});
+    return other;
 }
 
 Result<void> NatsConnection::wait_until_tried() {

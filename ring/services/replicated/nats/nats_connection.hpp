@@ -2,6 +2,9 @@
 //
 // The reconnect logic in libnats is disabled, because it gives up permanently and silently after two rejected logins.
 // Instead, a thread in this class opens a new libnats connection each time.
+//
+// That thread also moves the connection if its server is cut off from the ledger's leaders. It moves only to a server
+// that has just proven that it reaches them, so it stays put during an election, and while the servers are slow.
 #pragma once
 
 #include <atomic>
@@ -80,13 +83,17 @@ private:
     /// Calls log_in() with an adaptive timeout.
     [[nodiscard]] Result<NatsHandle> try_server(const std::string& server);
     /// Returns when this socket has to be replaced.
-    void watch(const Socket& current, const std::stop_token& stop);
+    /// @return a socket to a better server, or null if the caller has to open one
+    [[nodiscard]] Socket watch(NatsSocket& current, const std::stop_token& stop);
+    /// Returns a socket to the next server in turn if that server is better than the current one, and otherwise null.
+    [[nodiscard]] Socket try_alternative(NatsSocket& current);
 
     const EngineAddress address_;
     const std::shared_ptr<Warnings> warnings_;
     GrowingTimeout login_timeout_;
     GrowingTimeout request_timeout_;
-    NatsOptions options_;  ///< used only by the thread
+    NatsOptions options_;                 ///< used only by the thread
+    std::size_t alternatives_tried_ = 0;  ///< used only by the thread
     std::atomic<std::size_t> payload_bytes_max_ = 0;
     std::atomic<std::uint64_t> openings_ = 0;
     std::mutex mutex_;  ///< guards the next three members

@@ -19,7 +19,9 @@ std::optional<LogReplicas> log_replicas_of(const nlohmann::json& info) try {
                        .replicas = {}};
     if (copies.wanted == 1) return copies;
     const auto& cluster = info.at("cluster");
-    if (cluster.value("leader", "").empty()) return std::nullopt;
+    copies.leader = cluster.value("leader", "");
+    copies.leader_since = cluster.value("leader_since", "");
+    if (copies.leader.empty()) return std::nullopt;
     for (const auto& one : cluster.value("replicas", nlohmann::json::array())) {
         // `active` is 0 for a replica that this leader has never heard from.
         const std::chrono::nanoseconds silent{one.value("active", std::int64_t{0})};

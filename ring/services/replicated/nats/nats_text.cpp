@@ -116,7 +116,7 @@ bool JetStreamAnswer::is_refusal() const {
     constexpr std::array<std::uint64_t, 8> ordinary{
         10008,           // the cluster has no leader
         10009,           // this server is not the leader
-        10037,           // no such entry
+        no_such_entry,   // handled by the caller
         10058,           // another node has created the stream
         no_such_stream,  // handled by the caller
         10071,           // wrong last sequence

@@ -37,6 +37,7 @@ struct Announcement {
 
 /// JetStream's response to an append or an API request.
 struct JetStreamAnswer {
+    static constexpr std::uint64_t no_such_entry = 10037;
     static constexpr std::uint64_t no_such_stream = 10059;
     nlohmann::json body;
     std::uint64_t error_code = 0;  ///< the JetStream error code

@@ -15,7 +15,6 @@ constexpr std::size_t value_stream_bytes = 4 * value_bytes_max;
 constexpr std::chrono::seconds value_timeout{1};
 constexpr std::chrono::seconds value_write_timeout{5};  ///< a write waits for two syncs on the servers
 // JetStream error codes.
-constexpr std::uint64_t no_value_yet = 10037;
 constexpr std::uint64_t value_has_moved = 10071;
 constexpr std::uint64_t value_is_moving = 10164;
 
@@ -48,7 +47,7 @@ Result<SharedValue::Seen> NatsValue::read() {
         answer = connection_->ask("STREAM.CREATE." + stream_, config, value_timeout);
         if (answer && answer->error.empty()) answer = get();
     }
-    if (answer && answer->error_code == no_value_yet) return Seen{};
+    if (answer && answer->error_code == JetStreamAnswer::no_such_entry) return Seen{};
     const auto entry = answer ? entry_of(*answer) : std::nullopt;
     if (!entry) return failed(answer);
     return Seen{entry->position, std::string{entry->bytes.text()}};
