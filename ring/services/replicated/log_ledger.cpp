@@ -19,12 +19,9 @@ constexpr std::chrono::milliseconds poll_interval{200};  ///< how often to check
 /// The initial backoff for an unanswered append. It grows up to `again_at_most`.
 constexpr std::chrono::milliseconds again_after{20};
 constexpr std::chrono::milliseconds again_at_most{250};
-/// After this many failures, append a barrier to find the end of the log. A truncated log would reject the retries
-/// forever.
-constexpr unsigned tries_before_barrier = 20;
 
 constexpr std::chrono::milliseconds barriers_apart{10};
-/// A barrier can be lost if the log is truncated, so append another after this long without progress.
+/// A barrier can be lost if the log is truncated, so check the log's end after this long without progress.
 constexpr std::chrono::seconds barrier_timeout{1};
 /// How long to wait for the delivery of an entry that another node has already seen.
 constexpr std::chrono::seconds delivery_timeout{2};
@@ -262,7 +259,7 @@ void LogLedger::read_on(Lock& lock, std::uint64_t before, unsigned& failed_attem
         return;
     }
     sure_at_.reset();
-    if (++failed_attempts % tries_before_barrier == 0) append_barrier(lock);
+    ++failed_attempts;
 }
 
 std::optional<std::uint64_t> LogLedger::append_barrier(Lock& lock) {
@@ -366,7 +363,11 @@ Result<void> LogLedger::catch_up(Lock& lock) {
 bool LogLedger::read_up_to(Lock& lock, std::uint64_t end) {
     while (position_ < end && check()) {
         const auto before = position_;
-        if (!moved_.wait_for(lock, barrier_timeout, [&] { return position_ > before || !check(); })) return false;
+        if (moved_.wait_for(lock, barrier_timeout, [&] { return position_ > before || !check(); })) continue;
+        lock.unlock();
+        const auto range = log_->range();
+        lock.lock();
+        if (range && range->last < end) return false;
     }
     return true;
 }

@@ -90,7 +90,7 @@ private:
     /// of the log.
     [[nodiscard]] Result<void> await_entry(Lock& lock, const std::function<bool()>& has_come);
     [[nodiscard]] Result<History> history_after(Round applied);
-    /// Waits until this position has been read or the ledger fails. Returns false if entries stop arriving.
+    /// Waits until this position has been read or the ledger fails. Returns false if the log no longer has it.
     [[nodiscard]] bool read_up_to(Lock& lock, std::uint64_t end);
     /// Returns the replica's error if it has failed, or `cancelled` after stop().
     [[nodiscard]] Result<void> check() const;

@@ -50,6 +50,7 @@ public:
     ///     remaining appends is unknown, and they may still be stored later.
     [[nodiscard]] virtual std::size_t finish_appends() = 0;
     /// Appends the entry unconditionally. Returns its position, or nullopt if the outcome is unknown.
+    /// Each such entry makes the holder's pending append fail, so this waits for slow servers instead of inviting a retry.
     [[nodiscard]] virtual std::optional<std::uint64_t> append(const Blob& entry) = 0;
 
     /// Returns the range of stored entries. More may have been appended since.

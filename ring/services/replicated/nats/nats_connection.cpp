@@ -106,6 +106,7 @@ Result<NatsHandle> NatsConnection::try_server(const std::string& server) {
 std::chrono::milliseconds NatsConnection::extra_time() const { return request_timeout_.get() - usual_timeout; }
 
 NatsConnection::Socket NatsConnection::watch(NatsSocket& current, const std::stop_token& stop) {
+    std::optional<std::string> leader;
     for (int failed_probes = 0; !stop.stop_requested();) {
         const auto next_ping = Clock::now() + ping_interval;
         current.ping(login_timeout_.get());
@@ -120,6 +121,7 @@ NatsConnection::Socket NatsConnection::watch(NatsSocket& current, const std::sto
         // An account may have a lower limit, which the server reports after login.
         payload_bytes_max_ = current.payload_bytes_max();
         const auto reach = NatsProbe{current, address_}.result(Clock::now() + ping_interval);
+        if (reach.leader && std::exchange(leader, reach.leader).value_or(*reach.leader) != leader) ++leader_changes_;
         failed_probes = reach.log && reach.keys ? 0 : std::min(failed_probes + 1, failed_probes_max);
         if (auto better = failed_probes == failed_probes_max ? try_alternative(current) : nullptr) return better;
         std::unique_lock lock{mutex_};

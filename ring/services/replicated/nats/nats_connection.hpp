@@ -63,6 +63,8 @@ public:
     [[nodiscard]] std::size_t payload_bytes_max() const { return payload_bytes_max_; }
     /// The number of connections opened so far. If it changes, messages may have been missed.
     [[nodiscard]] std::uint64_t openings() const { return openings_; }
+    /// Increases within a few seconds after the log loses or changes its leader. Pending appends may then be lost.
+    [[nodiscard]] std::uint64_t leader_changes() const { return leader_changes_; }
     /// The time added to each timeout because the servers have been slow to respond.
     [[nodiscard]] std::chrono::milliseconds extra_time() const;
     [[nodiscard]] Warnings& warnings() const { return *warnings_; }
@@ -96,6 +98,7 @@ private:
     std::size_t alternatives_tried_ = 0;  ///< used only by the thread
     std::atomic<std::size_t> payload_bytes_max_ = 0;
     std::atomic<std::uint64_t> openings_ = 0;
+    std::atomic<std::uint64_t> leader_changes_ = 0;
     std::mutex mutex_;  ///< guards the next three members
     std::condition_variable_any changed_;
     Socket socket_;

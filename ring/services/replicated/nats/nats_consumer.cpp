@@ -12,6 +12,7 @@ namespace {
 constexpr std::chrono::milliseconds heartbeat_every{400};
 constexpr auto consumer_silent_max = 3 * heartbeat_every;
 constexpr std::chrono::seconds renew_after{4};
+constexpr int renew_doublings_max = 3;
 constexpr std::uint64_t single_reads_max = 8;
 /// While no entries arrive, ask the leader this often whether we are missing any. Heartbeats do not prove that we are
 /// up to date, because a consumer on a lagging server sends them too.
@@ -88,7 +89,10 @@ std::optional<ReplicatedLog::Entry> NatsConsumer::next(std::chrono::milliseconds
         if (!message) break;
         if (auto entry = take(std::move(message))) return entry;
     }
-    if (is_silent_for(renew_after)) renew();
+    if (is_silent_for(renew_after * (1 << silent_renewals_))) {
+        silent_renewals_ = std::min(silent_renewals_ + 1, renew_doublings_max);
+        renew();
+    }
     if (reads_itself) {
         auto entry = log.read(next_);
         if (entry) ++next_;
@@ -110,6 +114,7 @@ std::optional<ReplicatedLog::Entry> NatsConsumer::take(NatsMessage message) {
     }
     if (delivery || delivered_ >= there_) {
         works_ = true;
+        silent_renewals_ = 0;
         heard_ = Clock::now();
     }
     if (!delivery) {

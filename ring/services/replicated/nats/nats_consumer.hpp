@@ -45,6 +45,7 @@ private:
     bool works_ = false;                      ///< whether the consumer is responsive and keeping up with the stream
     Clock::time_point heard_;                 ///< when the consumer was last active, or was requested
     Clock::time_point compared_;              ///< when we last received an entry or checked for the end of the stream
+    int silent_renewals_ = 0;  ///< consecutive consumers that never became active; each doubles the next timeout
     std::uint64_t next_ = 1;
     std::uint64_t there_ = 0;  ///< the stream has undelivered entries up to this position
 };

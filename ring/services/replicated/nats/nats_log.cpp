@@ -9,6 +9,8 @@ using Clock = std::chrono::steady_clock;
 
 /// After this timeout, the outcome of an append is unknown. A leader election takes longer than this.
 constexpr std::chrono::milliseconds usual_append_timeout{1000};
+/// The minimum timeout for an unconditional append while the leader stays the same.
+constexpr std::chrono::seconds unconditional_timeout{10};
 /// Reads get a longer timeout, because an entry can be as large as a megabyte.
 constexpr std::chrono::milliseconds read_timeout{5000};
 /// An upper bound on the size of an append's headers.
@@ -33,8 +35,7 @@ std::shared_ptr<NatsQueue> NatsLog::send(const Blob& entry, std::optional<std::u
     return connection_->begin_request(std::move(message));
 }
 
-std::optional<std::uint64_t> NatsLog::wait_for_ack(NatsQueue& response) {
-    const auto began = Clock::now();
+std::optional<std::uint64_t> NatsLog::wait_for_ack(NatsQueue& response, NatsQueue::Time began) {
     const auto answer =
         response.pop_answer(began + std::max(append_timeout_.get(), usual_append_timeout + connection_->extra_time()));
     if (!answer) {
@@ -54,12 +55,24 @@ void NatsLog::begin_append(const Blob& entry, std::uint64_t position) {
 
 std::size_t NatsLog::finish_appends() {
     std::size_t there = 0;
-    while (there < begun_.size() && wait_for_ack(*begun_[there].response) == begun_[there].position) ++there;
+    while (there < begun_.size() && wait_for_ack(*begun_[there].response, Clock::now()) == begun_[there].position)
+        ++there;
     begun_.clear();
     return there;
 }
 
-std::optional<std::uint64_t> NatsLog::append(const Blob& entry) { return wait_for_ack(*send(entry, std::nullopt)); }
+/// The servers reject the retry of a conditional append at no cost, but they store every retry of this one. We
+/// therefore give up early only if the entry was probably lost, together with the connection or the leader.
+std::optional<std::uint64_t> NatsLog::append(const Blob& entry) {
+    const auto began = Clock::now();
+    const auto deadline = began + unconditional_timeout + 2 * append_timeout_.get();
+    const auto leader_changes = connection_->leader_changes();
+    const auto response = send(entry, std::nullopt);
+    while (Clock::now() < deadline && connection_->leader_changes() == leader_changes) {
+        if (response->wait(Clock::now() + std::chrono::milliseconds{100})) break;
+    }
+    return wait_for_ack(*response, began);
+}
 
 std::optional<ReplicatedLog::Range> NatsLog::range() {
     const auto answer = connection_->ask("STREAM.INFO." + name_);

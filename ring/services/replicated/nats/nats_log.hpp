@@ -36,7 +36,7 @@ private:
     /// Sends an entry to append right after `position`, or unconditionally if `position` is nullopt.
     [[nodiscard]] std::shared_ptr<NatsQueue> send(const Blob& entry, std::optional<std::uint64_t> position);
     /// @return the position of the entry, if it is acked
-    [[nodiscard]] std::optional<std::uint64_t> wait_for_ack(NatsQueue& response);
+    [[nodiscard]] std::optional<std::uint64_t> wait_for_ack(NatsQueue& response, NatsQueue::Time began);
 
     std::unique_ptr<NatsConnection> connection_;
     std::string name_;

@@ -50,10 +50,15 @@ void NatsQueue::push(NatsMessage message) {
     changed_.notify_all();
 }
 
-NatsMessage NatsQueue::pop(Time until) {
+bool NatsQueue::wait(Time until) {
     std::unique_lock lock{mutex_};
-    if (!changed_.wait_until(lock, until, [this] { return is_closed_ || !messages_.empty(); }) || is_closed_)
-        return nullptr;
+    return changed_.wait_until(lock, until, [this] { return is_closed_ || !messages_.empty(); });
+}
+
+NatsMessage NatsQueue::pop(Time until) {
+    if (!wait(until)) return nullptr;
+    const std::lock_guard lock{mutex_};
+    if (is_closed_ || messages_.empty()) return nullptr;
     auto message = std::move(messages_.front());
     messages_.pop_front();
     bytes_ -= text_of(message.get()).size();

@@ -36,6 +36,8 @@ public:
 
     /// Drops the message if 256 MiB are unread. A null message closes the queue.
     void push(NatsMessage message);
+    /// Waits until pop() would not block. Returns false on timeout.
+    [[nodiscard]] bool wait(Time until);
     /// Returns null on timeout, if the queue is closed, or if a request had no responders.
     [[nodiscard]] NatsMessage pop(Time until);
     /// Like pop(), for a response from JetStream.
