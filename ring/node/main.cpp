@@ -218,7 +218,7 @@ private:
                 .known_durable = known_durable_,
                 .why_stale = [this]() -> std::string_view {
                     if (is_paused_) return "its disk is full";
-                    return health_.now().reaches_quorum() ? "" : "it cannot reach a majority of the servers";
+                    return health_.now().reaches_quorum() ? "" : "it finds no working leader among the servers";
                 },
                 .found_damage = [this](Sequence first) { retention_->check_again(first); },
                 .admit_reader = [this](const CommitCursor& request) { return backend_->admit_reader(request); }};

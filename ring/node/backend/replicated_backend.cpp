@@ -34,7 +34,8 @@ Result<OutputRotation> rotation_of_ring(SharedValue& value, const Folders& folde
 
 class ReplicatedThreads final : public Backend::Threads {
 public:
-    ReplicatedThreads(const MonitorParts& parts, AskReplicas ask_replicas) : monitor_{parts, std::move(ask_replicas)} {}
+    ReplicatedThreads(const MonitorParts& parts, AskReplicas ask_replicas, AskServers ask_servers)
+        : monitor_{parts, std::move(ask_replicas), std::move(ask_servers)} {}
 
 private:
     HealthMonitor monitor_;
@@ -72,7 +73,7 @@ public:
     std::unique_ptr<Threads> start_threads(const MonitorParts& monitor) override {
         exit_on_signal_.reset();
         slow_.reset();
-        return std::make_unique<ReplicatedThreads>(monitor, ask_replicas_);
+        return std::make_unique<ReplicatedThreads>(monitor, ask_replicas_, ask_servers_);
     }
 
     Ledger& ledger() override { return *ledger_; }
@@ -155,6 +156,7 @@ private:
         warnings_ = engine.warnings;
         watch_ = engine.watch;
         ask_replicas_ = engine.ask_replicas;
+        ask_servers_ = engine.ask_servers;
         keys_ = std::move(engine.keys);
         readers_ = std::move(engine.readers);
         return engine.format;
@@ -171,6 +173,7 @@ private:
     std::shared_ptr<Warnings> warnings_;
     std::shared_ptr<void> watch_;  ///< keeps the warnings about the servers up to date
     AskReplicas ask_replicas_;
+    AskServers ask_servers_;
     std::unique_ptr<SharedValue> keys_;
     std::unique_ptr<KeySync> key_sync_;
     std::unique_ptr<SharedValue> readers_;

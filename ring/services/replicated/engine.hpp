@@ -38,6 +38,7 @@ struct Engine {
     std::shared_ptr<Warnings> warnings;
     std::shared_ptr<void> watch;  ///< polls the servers for warnings until it is destroyed
     AskReplicas ask_replicas;
+    AskServers ask_servers;
 };
 
 /// Whether an engine supports the address's scheme.

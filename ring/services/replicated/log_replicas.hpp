@@ -2,6 +2,8 @@
 // missing one.
 #pragma once
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -30,6 +32,24 @@ struct LogReplicas {
         return 2 * (1 + static_cast<std::size_t>(std::ranges::count(replicas, false, &Replica::is_away))) > wanted;
     }
 };
+
+/// What a server in ANEL_LEDGER says when it is asked directly.
+struct ServerHealth {
+    std::string address;
+    bool answers = false;  ///< on its monitoring port or its client port
+    std::string name{};    ///< empty if its monitoring pages cannot be read
+    std::string error{};   ///< from its `/healthz` page
+
+    /// Quotes `error`, and says what to do.
+    [[nodiscard]] std::string warning() const {
+        return fmt::format(
+            "the server {} is running, but its /healthz reports \"{}\". If its log shows a disk error, free some space "
+            "or fix the disk, and restart that server",
+            name, error);
+    }
+};
+/// Takes a few seconds if a server is silent. Call from one thread at a time.
+using AskServers = std::function<std::vector<ServerHealth>()>;
 
 /// Waits up to one second. Returns nullopt on timeout or if the log has no leader. Call from one thread at a time.
 using AskReplicas = std::function<std::optional<LogReplicas>()>;

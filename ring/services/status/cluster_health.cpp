@@ -1,6 +1,7 @@
 #include "ring/services/status/cluster_health.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <utility>
@@ -16,8 +17,11 @@ constexpr unsigned polls_to_blame_links = 3 * ClusterHealth::polls_before_warnin
 }  // namespace
 
 void ClusterHealth::saw(const std::optional<LogReplicas>& copies) {
+    if (!suspects_servers()) servers_.clear();
+    const bool has_grown = copies && std::exchange(last_position_, copies->last) < copies->last;
     if (!copies || !copies->has_quorum()) {
-        failed_polls_ = std::min(failed_polls_ + 1, polls_before_warning);
+        // A leader hears from no replica during a slow sync, but the log cannot grow without a majority.
+        failed_polls_ = has_grown ? 0 : std::min(failed_polls_ + 1, polls_before_warning);
         return;
     }
     failed_polls_ = 0;
@@ -63,26 +67,60 @@ std::set<NodeId> ClusterHealth::unreached() const {
 }
 
 std::vector<std::string> ClusterHealth::warnings() const {
-    if (!reaches_quorum()) {
-        return {
-            "this machine cannot reach a majority of the servers (ANEL_LEDGER): start any that are down, and check the "
-            "network"};
+    auto lines = server_errors();
+    if (reaches_quorum()) {
+        add_copy_warnings(lines);
+        add_node_warnings(lines);
+    } else {
+        lines.push_back(quorum_warning());
     }
-    std::vector<std::string> lines;
-    add_copy_warnings(lines);
-    add_node_warnings(lines);
     return lines;
+}
+
+std::vector<std::string> ClusterHealth::server_errors() const {
+    std::vector<std::string> lines;
+    for (const auto& server : servers_) {
+        if (!server.error.empty() && (!reaches_quorum() || is_out_of_sync({.server = server.name})))
+            lines.push_back(server.warning());
+    }
+    return lines;
+}
+
+std::vector<std::string> ClusterHealth::silent_servers() const {
+    std::vector<std::string> addresses;
+    for (const auto& server : servers_) {
+        if (!server.answers) addresses.push_back(server.address);
+    }
+    return addresses;
+}
+
+std::string ClusterHealth::quorum_warning() const {
+    const auto silent = silent_servers();
+    const auto leader = last_.leader.empty() ? "" : fmt::format(" (the last one was {})", last_.leader);
+    return fmt::format("this node finds no working leader among the servers of ANEL_LEDGER{}{}", leader,
+                       silent.empty()
+                           ? ": if this outlasts an election, check the servers' disks and the network between them"
+                           : fmt::format(", and cannot reach {}: start any server that is down, and check the network",
+                                         fmt::join(silent, ", ")));
+}
+
+std::string_view ClusterHealth::state_of(const LogReplicas::Replica& replica) const {
+    if (!replica.is_away) return "behind: wait for it to catch up, and check its disk if it does not";
+    // A silent server cannot tell us its name, so check that there is one for each replica that is unaccounted for.
+    const auto is_missing = [&](const LogReplicas::Replica& one) {
+        return one.is_away && std::ranges::count(servers_, one.server, &ServerHealth::name) == 0;
+    };
+    if (is_missing(replica) && std::ssize(silent_servers()) >= std::ranges::count_if(last_.replicas, is_missing))
+        return "unreachable: start it, or check its network";
+    return "not replicating: check its log, its disk and its connections to the other servers";
 }
 
 void ClusterHealth::add_copy_warnings(std::vector<std::string>& lines) const {
     const auto count = fmt::format("only {} of {} replicas of the log are up to date, so do not stop another server",
                                    copies(), copies_wanted());
     for (const auto& replica : last_.replicas) {
-        if (!is_out_of_sync(replica)) continue;
-        lines.push_back(fmt::format(
-            "{}. The server {} is {}. If its disk was full, free some space and restart that server", count,
-            replica.server,
-            replica.is_away ? "unreachable: start it, or check its network" : "behind: wait for it to catch up"));
+        if (is_out_of_sync(replica))
+            lines.push_back(fmt::format("{}. The server {} is {}", count, replica.server, state_of(replica)));
     }
     if (last_.replicas.size() + 1 < last_.wanted) {
         lines.push_back(count + ". A server was removed from the cluster: add one that has free space for the log");

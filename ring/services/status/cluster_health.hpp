@@ -28,12 +28,17 @@ public:
         bool reaches_us = true;  ///< false if it reports that it cannot reach this node
     };
     void saw(const std::optional<LogReplicas>& copies);
+    /// Whether the last poll found a problem that the servers themselves might explain.
+    [[nodiscard]] bool suspects_servers() const { return failed_polls_ > 0 || !polls_behind_.empty(); }
+    void saw(const std::vector<ServerHealth>& servers) { servers_ = servers; }
     /// @param own_address  this node's advertised address
     /// @param lacks_ring  whether this node is rejecting clients because it is not in a ring
     void saw(const std::map<NodeId, NodeOutsideView>& outsiders, const std::string& own_address, bool lacks_ring);
 
     /// Each warning describes a problem and suggests a fix.
     [[nodiscard]] std::vector<std::string> warnings() const;
+    /// Returns only the warnings that quote a server.
+    [[nodiscard]] std::vector<std::string> server_errors() const;
     /// If this returns false, other machines may be writing rounds that this machine cannot see.
     [[nodiscard]] bool reaches_quorum() const { return failed_polls_ < polls_before_warning; }
     /// Returns the number of log replicas that are known to be up to date.
@@ -44,11 +49,16 @@ public:
 
 private:
     [[nodiscard]] bool is_out_of_sync(const LogReplicas::Replica& replica) const;
+    [[nodiscard]] std::vector<std::string> silent_servers() const;
+    [[nodiscard]] std::string quorum_warning() const;
+    [[nodiscard]] std::string_view state_of(const LogReplicas::Replica& replica) const;
     void add_copy_warnings(std::vector<std::string>& lines) const;
     void add_node_warnings(std::vector<std::string>& lines) const;
 
     LogReplicas last_;  ///< the latest status from a leader that could reach a majority of the servers
     unsigned failed_polls_ = 0;
+    std::uint64_t last_position_ = 0;    ///< the end of the log according to any leader
+    std::vector<ServerHealth> servers_;  ///< empty until the servers have been asked about the current problem
     /// The number of consecutive polls in which each server was lagging or unreachable.
     std::map<std::string, unsigned> polls_behind_;
     std::map<NodeId, NodeOutsideView> outsiders_;

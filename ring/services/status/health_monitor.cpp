@@ -26,9 +26,10 @@ bool names_unreached(const std::string& metrics, NodeId self) {
 
 }  // namespace
 
-HealthMonitor::HealthMonitor(MonitorParts parts, AskReplicas ask_replicas)
+HealthMonitor::HealthMonitor(MonitorParts parts, AskReplicas ask_replicas, AskServers ask_servers)
     : parts_{std::move(parts)},
       ask_replicas_{std::move(ask_replicas)},
+      ask_servers_{std::move(ask_servers)},
       thread_{[this](const std::stop_token& stop) { run(stop); }} {}
 
 void HealthMonitor::run(const std::stop_token& stop) {
@@ -39,6 +40,7 @@ void HealthMonitor::run(const std::stop_token& stop) {
         const auto next_poll = std::chrono::steady_clock::now() + poll_period;
         const auto before = health_.warnings();
         health_.saw(ask_replicas_());
+        ask_servers();
         if (const auto report = ask_loop(stop)) ask_outsiders(*report);
         parts_.shown.set(health_);
         const auto warnings = health_.warnings();
@@ -58,6 +60,14 @@ std::optional<Report> HealthMonitor::ask_loop(const std::stop_token& stop) const
         if (report.wait_for(stop_noticed_within) == std::future_status::ready) return report.get();
     }
     return std::nullopt;
+}
+
+void HealthMonitor::ask_servers() {
+    if (servers_.valid()) {
+        if (servers_.wait_for(std::chrono::seconds{0}) == std::future_status::timeout) return;
+        health_.saw(servers_.get());
+    }
+    if (health_.suspects_servers()) servers_ = std::async(ask_servers_);
 }
 
 void HealthMonitor::ask_outsiders(const Report& report) {

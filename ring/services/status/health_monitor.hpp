@@ -3,6 +3,7 @@
 #pragma once
 
 #include <condition_variable>
+#include <future>
 #include <mutex>
 #include <optional>
 #include <stop_token>
@@ -26,15 +27,19 @@ struct MonitorParts {
 
 class HealthMonitor {
 public:
-    HealthMonitor(MonitorParts parts, AskReplicas ask_replicas);
+    HealthMonitor(MonitorParts parts, AskReplicas ask_replicas, AskServers ask_servers);
 
 private:
     void run(const std::stop_token& stop);
     [[nodiscard]] std::optional<Report> ask_loop(const std::stop_token& stop) const;
+    /// Asks in the background while there is a problem, so that a silent server does not delay the other polls.
+    void ask_servers();
     void ask_outsiders(const Report& report);
 
     MonitorParts parts_;
     AskReplicas ask_replicas_;
+    AskServers ask_servers_;
+    std::future<std::vector<ServerHealth>> servers_;
     ClusterHealth health_;
     std::jthread thread_;  ///< declared last, because it uses the other members
 };

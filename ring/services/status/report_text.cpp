@@ -58,7 +58,7 @@ std::optional<std::string_view> refuses_because(Readiness readiness) {
         case Readiness::no_ring: return "it cannot reach the ring";
         case Readiness::no_space: return "the data folder has no free space; see the node's log for details";
         case Readiness::no_sync: return "syncs are not completing; check the disk";
-        case Readiness::no_ledger: return "the servers that store the ledger are not responding";
+        case Readiness::no_ledger: return "the replicated ledger is not accepting writes";
         case Readiness::no_keys: return "no client can be served; see the node's log for details";
         case Readiness::leaving: return "it is shutting down";
     }
@@ -73,10 +73,9 @@ std::string_view state_of(const NodeStatus& status) {
 std::vector<std::string> warnings_of(const Report& report, const ProcessInfo& process) {
     auto lines = process.warnings();
     const auto health = process.health.now();
-    // If the servers are unreachable, prefer the NATS client's warnings, which are more specific.
-    if (health.reaches_quorum() || lines.empty()) {
-        for (auto& line : health.warnings()) lines.push_back(std::move(line));
-    }
+    // Without a leader, the NATS client's warnings are more specific than our own conclusions.
+    for (auto& line : health.reaches_quorum() || lines.empty() ? health.warnings() : health.server_errors())
+        lines.push_back(std::move(line));
     const auto retention = process.retention.seen();
     lines.insert(lines.end(), retention.warnings.begin(), retention.warnings.end());
     // If the disk is full, warn about any reader that prevents old files from being deleted. Do so even if no retention

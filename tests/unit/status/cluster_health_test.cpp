@@ -31,7 +31,7 @@ BOOST_AUTO_TEST_CASE(a_copy_is_missing_only_if_that_lasts) {
         health.saw(with_second({"b", true, 0}));
     BOOST_TEST(health.warnings().empty());
     health.saw(with_second({"b", true, 0}));
-    BOOST_TEST(says(health, "The server b is unreachable"));
+    BOOST_TEST(says(health, "The server b is not replicating"));
     BOOST_TEST(health.copies() == 2U);
     health.saw(with_second({"b", false, 0}));
     BOOST_TEST(health.warnings().empty());
@@ -60,7 +60,34 @@ BOOST_AUTO_TEST_CASE(a_leader_that_hears_no_follower_is_no_better_than_no_answer
         BOOST_TEST(health.reaches_quorum());
         see_often(health, answer);
         BOOST_TEST(!health.reaches_quorum());
-        BOOST_TEST(says(health, "cannot reach a majority"));
+        BOOST_TEST(says(health, "no working leader"));
+    }
+}
+
+BOOST_AUTO_TEST_CASE(a_server_is_unreachable_only_if_it_does_not_answer) {
+    using Servers = std::vector<ServerHealth>;
+    ClusterHealth health;
+    see_often(health, with_second({"b", true, 0}));
+    health.saw(Servers{{"a:4222", true, "a"}, {"b:4222", false}});
+    BOOST_TEST(says(health, "The server b is unreachable"));
+    for (const auto& servers :
+         {Servers{{"a:4222", true}, {"b:4222", true}}, Servers{{"a:4222", false}, {"b:4222", true, "b"}}}) {
+        health.saw(servers);
+        BOOST_TEST(says(health, "The server b is not replicating"));
+    }
+    health.saw(Servers{{"b:4222", true, "b", "write error"}});
+    BOOST_TEST(
+        health.warnings().front().starts_with("the server b is running, but its /healthz reports \"write error\""));
+    see_often(health, with_second({"b", false, 0}));
+    see_often(health, with_second({"b", true, 0}));
+    BOOST_TEST(says(health, "The server b is not replicating"));  // the old error is forgotten
+}
+
+BOOST_AUTO_TEST_CASE(a_log_that_grows_has_a_majority_however_slow_its_replicas_are) {
+    ClusterHealth health;
+    for (std::uint64_t poll = 0; poll < 12; ++poll) {
+        health.saw(LogReplicas{.wanted = 3, .last = poll / 2, .replicas = {{"a", true, 0}, {"b", true, 0}}});
+        BOOST_TEST(health.reaches_quorum());
     }
 }
 

@@ -5,11 +5,13 @@
 
 #include <algorithm>
 #include <cstdio>
+#include <future>
 #include <map>
 #include <set>
 
 #include "common/try.hpp"
 #include "ring/services/replicated/nats/nats.hpp"
+#include "ring/services/replicated/nats/nats_login.hpp"
 #include "ring/transport/address.hpp"
 
 namespace anel {
@@ -119,6 +121,22 @@ ServersVerdict judge_servers(NatsPages& pages, const EngineAddress& address, con
         verdict.unknown += fmt::format(": enable monitoring on the client port plus 4000 (http: 8222), {}", unless);
     }
     return verdict;
+}
+
+std::vector<ServerHealth> ask_for_health(NatsPages& pages, const EngineAddress& address) {
+    const auto ask = [&](const std::string& server) {
+        auto health = pages.health_of(endpoint_of(server).value_or(Endpoint{}));
+        if (health.answers) return health;
+        const auto handle = nats_options_for(address).and_then(
+            [&](const NatsOptions& options) { return log_in(options.get(), server, std::chrono::seconds{2}); });
+        health.answers = !handle || *handle;  // a rejection is an answer too
+        return health;
+    };
+    std::vector<std::future<ServerHealth>> asked;
+    for (const auto& server : address.servers) asked.push_back(std::async(ask, server));
+    std::vector<ServerHealth> answers;
+    for (auto& one : asked) answers.push_back(one.get());
+    return answers;
 }
 
 std::optional<Error> judge_stream(const EngineAddress& address, const StreamFacts& stream) {

@@ -27,6 +27,9 @@ struct ServersVerdict {
 [[nodiscard]] ServersVerdict judge_servers(NatsPages& pages, const EngineAddress& address,
                                            const std::optional<StreamFacts>& stream);
 
+/// Asks all listed servers in parallel. If a monitoring page is unavailable, tries to log in instead.
+[[nodiscard]] std::vector<ServerHealth> ask_for_health(NatsPages& pages, const EngineAddress& address);
+
 /// Returns a warning if the stream's settings can discard rounds that a node still needs. This does not prevent
 /// startup.
 [[nodiscard]] std::optional<Error> judge_stream(const EngineAddress& address, const StreamFacts& stream);

@@ -27,13 +27,19 @@ Result<std::vector<std::string>> refused_logins(const EngineAddress& address) {
     return lines;
 }
 
-/// Waits long enough for a leader election.
-Result<std::optional<StreamFacts>> wait_for_stream(NatsConnection& connection, const EngineAddress& address) {
-    for (const auto until = std::chrono::steady_clock::now() + std::chrono::seconds{10};;) {
-        auto stream = ask_for_stream(connection, address);
-        if (stream || std::chrono::steady_clock::now() > until) return stream;
+/// Waits long enough for a leader election. An error quotes the servers that know a cause.
+Result<std::optional<StreamFacts>> wait_for_stream(NatsConnection& connection, NatsPages& pages,
+                                                   const EngineAddress& address) {
+    const auto until = std::chrono::steady_clock::now() + std::chrono::seconds{10};
+    auto stream = ask_for_stream(connection, address);
+    for (; !stream && std::chrono::steady_clock::now() < until; stream = ask_for_stream(connection, address)) {
         std::this_thread::sleep_for(std::chrono::milliseconds{200});
     }
+    if (stream) return stream;
+    for (const auto& server : ask_for_health(pages, address)) {
+        if (!server.error.empty()) stream.error().cause += "; " + server.warning();
+    }
+    return stream;
 }
 
 /// Tests write access without changing the log, by appending with an expected position that cannot match. The servers
@@ -65,8 +71,8 @@ Result<ServersFound> check_nats_servers(const EngineAddress& address) {
     NatsConnection connection{address, std::make_shared<Warnings>(), doctor_timeout};
     ANEL_TRY(check_connection(connection, address));
     auto warnings = ANEL_TRY(refused_logins(address));
-    const auto stream = ANEL_TRY(wait_for_stream(connection, address));
     NatsPages pages{address.ca, connection};
+    const auto stream = ANEL_TRY(wait_for_stream(connection, pages, address));
     const auto verdict = judge_servers(pages, address, stream);
     if (!address.unchecked && verdict.unsafe) return wrong_ledger(verdict.unsafe->cause, verdict.unsafe->hint);
     if (!address.unchecked && verdict.none_says) return failure(ErrorCode::unreachable, verdict.unknown);

@@ -16,7 +16,7 @@ namespace anel {
 class NatsConnection;
 
 /// Assumes that the monitoring port is the client port plus 4000, as with the defaults 4222 and 8222. TLS is optional.
-/// Not thread-safe.
+/// Thread-safe.
 class NatsPages {
 public:
     /// @param ca  an optional CA file to trust in addition to the system's CAs
@@ -26,9 +26,13 @@ public:
     /// Queries all servers in parallel, which takes at most a few seconds. Returns one result per server.
     /// @param servers  their client addresses
     [[nodiscard]] std::vector<Result<ServerFacts>> ask(const std::vector<Endpoint>& servers);
+    /// Reads `/healthz`, and the name from `/varz`.
+    [[nodiscard]] ServerHealth health_of(const Endpoint& server);
 
 private:
     [[nodiscard]] Result<ServerFacts> facts_of(const Endpoint& server);
+    [[nodiscard]] Result<HttpResponse> fetch(const Endpoint& at, const char* path);
+    /// Returns the page's body if its status is 200.
     [[nodiscard]] Result<std::string> get(const Endpoint& at, const char* path);
 
     HttpClient http_;

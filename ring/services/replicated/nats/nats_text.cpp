@@ -209,6 +209,10 @@ std::optional<Delivery> parse_delivery(std::string_view reply_to) {
     return Delivery{*position, *number};
 }
 
+std::string field_of_page(std::string_view page, const char* name) {
+    return text_in(nlohmann::json::parse(page, nullptr, false), name);
+}
+
 bool has_jetstream(std::string_view jsz) {
     return !text_in(member(nlohmann::json::parse(jsz, nullptr, false), "config"), "store_dir").empty();
 }

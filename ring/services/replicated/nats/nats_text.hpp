@@ -104,6 +104,8 @@ struct ServerFacts {
     std::uint64_t free_bytes = 0;      ///< storage that no stream has reserved
     std::vector<std::string> cluster;  ///< the client addresses (host:port) of the cluster's servers
 };
+/// Returns a top-level string of a monitoring page, or an empty string if the page lacks it.
+[[nodiscard]] std::string field_of_page(std::string_view page, const char* name);
 /// Whether `/jsz` contains the JetStream settings. They are missing while the server is starting.
 [[nodiscard]] bool has_jetstream(std::string_view jsz);
 /// Returns nullopt if the pages are incomplete or are not from a NATS server. We need `/jsz` because `/varz`
