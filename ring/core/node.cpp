@@ -13,8 +13,8 @@ constexpr auto leaving_text = "this node is leaving the ring; try another one";
 constexpr auto no_ring_text = "this node cannot reach the ring now; try another one";
 constexpr auto no_space_text = "no space is left for the ledger, so no ring can form";
 constexpr auto ledger_away_text =
-    "the servers that store the ledger are not responding, possibly during a leader election; try another node, or try "
-    "again in a few seconds";
+    "the replicated ledger is not accepting writes, possibly during a leader election; try another node, or try again "
+    "in a few seconds";
 
 }  // namespace
 
@@ -56,6 +56,7 @@ public:
         }
         work_waits_ = false;
         context_.ledger_wait.answered(input, context_.now.steady);
+        if (is_ledger_answer(input)) away_since_.reset();
         if (clients_.refusing_with() == RejectCode::ledger_away && !ledger_is_away()) clients_.accept_all();
         std::visit([&](const auto& kind) { handle(kind); }, input);
         // With a remote ledger, decided rounds are already durable, so there is no need to wait for a DurableNotice.
@@ -93,6 +94,7 @@ public:
         const bool may_refuse = !leave_until_ && clients_.refusing_with() != RejectCode::ledger_away;
         if (may_refuse) sooner(soonest, context_.ledger_is_away_at());
         if (reported_away_until_ > context_.now.steady) sooner(soonest, reported_away_until_);
+        if (ledger_is_lost_at() > context_.now.steady) sooner(soonest, ledger_is_lost_at());
         if (work_waits_) sooner(soonest, context_.now.steady);
         return soonest;
     }
@@ -141,8 +143,11 @@ private:
         if (leave_until_) return Readiness::leaving;
         if (operational() ? context_.check_free_space_at.has_value() : membership_.disk_full())
             return Readiness::no_space;
-        if (clients_.refusing_with() == RejectCode::ledger_away) return Readiness::no_ledger;
-        if (!operational() || clients_.refusing()) return Readiness::no_ring;
+        if (clients_.refusing_with() == RejectCode::ledger_away) {
+            const bool may_be_slow = has_joined_ && ledger_is_lost_at() > context_.now.steady;
+            return may_be_slow ? Readiness::slow_ledger : Readiness::no_ledger;
+        }
+        if (!has_joined_ || clients_.refusing()) return Readiness::no_ring;
         return clients_.without_sync() || context_.ledger_hangs() ? Readiness::no_sync : Readiness::ready;
     }
 
@@ -300,6 +305,7 @@ private:
         if (round <= context_.durable) return;
         context_.durable = round;
         reported_away_until_ = {};
+        away_since_.reset();
         clients_.durable_raised();
     }
 
@@ -355,10 +361,19 @@ private:
         return context_.ledger_is_away() || context_.now.steady < reported_away_until_;
     }
 
+    /// Returns when the remote ledger stops counting as merely slow, if clients are being told to wait for it.
+    [[nodiscard]] std::optional<Instant> ledger_is_lost_at() const {
+        if (clients_.refusing_with() != RejectCode::ledger_away) return std::nullopt;
+        return away_since_.value_or(context_.now.steady) +
+               context_.ledger_wait.scaled(context_.config.timing.ledger_timeout);
+    }
+
     void serve_or_refuse() {
         if (leave_until_) return;
         const bool was_outside =
             std::exchange(is_outside_, !operational() && context_.now.steady >= membership_.no_ring_at());
+        has_joined_ = operational() || (has_joined_ && !is_outside_);
+        if (ledger_is_away() && !away_since_) away_since_ = context_.now.steady;
         if (!is_outside_ && !ledger_is_away()) return clients_.accept_all();
         const auto code = ledger_is_away()          ? RejectCode::ledger_away
                           : membership_.disk_full() ? RejectCode::disk_full
@@ -396,6 +411,9 @@ private:
     std::optional<ReadSegmentState> poll_;  ///< the pending request for the journal segment's state
     /// When another node reports that the remote ledger is unreachable, we treat it as unreachable until this time.
     Instant reported_away_until_;
+    std::optional<Instant> away_since_;  ///< when we first reported `ledger_away` since the ledger last made progress
+    /// We are in a ring, or in a view change that has not timed out. On a slow disk, that can take many seconds.
+    bool has_joined_ = false;
     bool is_outside_ = false;  ///< we timed out waiting for a ring, and have rejected all queued requests
     std::optional<Instant> leave_until_;
     std::optional<Instant> due_;  ///< what next_wakeup() returned after the last step

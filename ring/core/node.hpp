@@ -24,14 +24,18 @@ enum class Phase {
 
 /// Whether a node is accepting messages, and if not, why.
 enum class Readiness {
-    ready,      ///< accepting messages
-    no_ring,    ///< not a member of a working ring
-    no_space,   ///< the disk is full
-    no_sync,    ///< clients are waiting for a sync that is not completing
-    no_ledger,  ///< the servers that store the replicated ledger are not responding
-    no_keys,    ///< the client port is closed or there are no usable keys; only set by the daemon
-    leaving,    ///< shutting down
+    ready,        ///< accepting messages
+    slow_ledger,  ///< clients are told to wait for the replicated ledger, which may be only slow; still counts as ready
+    no_ring,      ///< has not joined a ring yet, or has given up waiting for a view change
+    no_space,     ///< the disk is full
+    no_sync,      ///< clients are waiting for a sync that is not completing
+    no_ledger,    ///< the replicated ledger has made no progress for `ledger_timeout`
+    no_keys,      ///< the client port is closed or there are no usable keys; only set by the daemon
+    leaving,      ///< shutting down
 };
+[[nodiscard]] constexpr bool is_ready(Readiness readiness) {
+    return readiness == Readiness::ready || readiness == Readiness::slow_ledger;
+}
 
 /// A snapshot of a node's state, for status reports, metrics and logs.
 struct NodeStatus {

@@ -225,8 +225,8 @@ bool Daemon::answer_question(const ClientArrived& arrived) {
 
 Report Daemon::report() const {
     auto node = parts_.node.status();
-    if (node.readiness == Readiness::ready && !serves_keys_) node.readiness = Readiness::no_keys;
-    if (node.readiness == Readiness::ready && parts_.transport.has_stale_keys()) node.readiness = Readiness::no_ledger;
+    if (is_ready(node.readiness) && !serves_keys_) node.readiness = Readiness::no_keys;
+    if (is_ready(node.readiness) && parts_.transport.has_stale_keys()) node.readiness = Readiness::no_ledger;
     auto warnings = mismatches_;
     if (pause_) {
         node.leaving = false;

@@ -281,8 +281,9 @@ void Observer::after(const NodeStatus& status, Moment now) {
     }
     if (status.phase != phase_) log_debug("{}", name_of(status.phase));
     const bool without_ring = status.refuses_all && !status.leaving;
-    if (without_ring && !without_ring_ && status.readiness == Readiness::no_ledger) {
-        log_warning("the servers that store the ledger (ANEL_LEDGER) are not responding, so clients are told to wait");
+    const bool awaits_ledger = status.readiness == Readiness::slow_ledger || status.readiness == Readiness::no_ledger;
+    if (without_ring && !without_ring_ && awaits_ledger) {
+        log_warning("the replicated ledger is slow or unavailable, so clients are told to wait");
     } else if (without_ring && !without_ring_) {
         log_warning("this node is in no ring, so clients are told to try another node; anel doctor shows why");
     }

@@ -6,7 +6,6 @@ import json
 import os
 import re
 import socket
-import threading
 import time
 import unittest
 
@@ -44,31 +43,15 @@ class Http(unittest.TestCase):
     def test_a_node_without_a_ring_lives_and_is_not_ready(self):
         with PageRing(3) as ring:
             ring.wait_healthy()
-            # The node is a ring of its own soon after the others have died, so somebody has to poll all the time.
-            seen = set()
-            ended = threading.Event()
-
-            def look():
-                while not ended.is_set():
-                    seen.add((ring.get("/readyz")[0], ring.get("/healthz")[0]))
-
-            def was_seen_without_a_ring():
-                for node in ring.nodes[1:]:
-                    node.kill()
-                ring.wait_healthy([0])
-                for node in ring.nodes[1:]:
-                    node.start()
-                ring.wait_healthy()
-                return (503, 200) in seen
-
-            watching = threading.Thread(target=look)
-            watching.start()
-            try:
-                wait_until(was_seen_without_a_ring, "without a ring it is not ready")
-            finally:
-                ended.set()
-                watching.join()
-            self.assertEqual({alive for _, alive in seen}, {200})
+            for node in ring.nodes[1:]:
+                node.pause()
+            ring.nodes[0].kill()
+            ring.nodes[0].environment["ANEL_TOKEN_TIMEOUT_MS"] = "60000"  # it waits twice as long for the others
+            ring.nodes[0].start()
+            self.assertNotEqual(ring.status(0)["state"], "operational")
+            self.assertEqual((ring.get("/readyz")[0], ring.get("/healthz")[0]), (503, 200))
+            for node in ring.nodes:
+                node.kill()
 
     def test_only_this_machine_sees_the_page_unless_told_otherwise(self):
         # 127.0.0.2 is another address of this machine: who listens everywhere answers there, too.

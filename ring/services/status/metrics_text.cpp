@@ -89,7 +89,7 @@ void put_state(Families& out, const Report& report, const ProcessInfo& process) 
               static_cast<double>(moment_now().wall_us) * seconds_per_us);
     out.labelled("state", "The state of this node, as a label; the value is always 1.", "state", state_of(node));
     out.gauge("taking_pushes", "1 while this node accepts messages from clients.",
-              std::uint64_t{node.readiness == Readiness::ready});
+              std::uint64_t{is_ready(node.readiness)});
     out.gauge("epoch", "The current epoch.", node.view ? node.view->epoch.value : node.tip.epoch.value);
     out.gauge("members", "Number of nodes currently in the ring.", node.view ? node.view->members.size() : 0);
     out.gauge("nodes_expected", "Expected number of nodes, or 0 if not set.", process.settings.nodes_expected);

@@ -54,7 +54,8 @@ void add_machines(nlohmann::ordered_json& json, const ClusterHealth& health) {
 
 std::optional<std::string_view> refuses_because(Readiness readiness) {
     switch (readiness) {
-        case Readiness::ready: return std::nullopt;
+        case Readiness::ready:
+        case Readiness::slow_ledger: return std::nullopt;
         case Readiness::no_ring: return "it cannot reach the ring";
         case Readiness::no_space: return "the data folder has no free space; see the node's log for details";
         case Readiness::no_sync: return "syncs are not completing; check the disk";

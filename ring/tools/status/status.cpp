@@ -211,7 +211,8 @@ std::string warnings_of(const std::vector<NodeAnswer>& answers, const std::strin
 bool all_serve(const StatusOptions& options, const std::vector<NodeAnswer>& answers) {
     const bool is_whole_ring = options.nodes.empty() && !is_in_nodes_container();
     const auto serves = [&](const NodeAnswer& one) {
-        return is_serving(one) && !(is_whole_ring && misses_nodes(*one.status));
+        if (is_whole_ring) return is_serving(one) && !misses_nodes(*one.status);
+        return one.status && field_of(*one.status, "taking_pushes") == "yes";  // also during a view change
     };
     return two_rings_of(answers).empty() && std::ranges::all_of(answers, serves);
 }

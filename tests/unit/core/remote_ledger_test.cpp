@@ -168,12 +168,25 @@ BOOST_FIXTURE_TEST_CASE(a_round_that_was_not_decided_vouches_for_nothing_and_a_p
     BOOST_TEST(only<Welcome>().client_id == "tea");
 }
 
+BOOST_FIXTURE_TEST_CASE(nodes_stay_ready_on_a_slow_ledger_but_not_on_one_that_hangs, RemoteRing) {
+    ring.ledger_delay = std::chrono::seconds{4};
+    for (int tenths = 0; tenths < 300; ++tenths) {
+        if (tenths % 100 == 0) push_at(static_cast<std::uint64_t>(tenths / 100));
+        ring.run(std::chrono::milliseconds{100});
+        for (std::uint64_t id = 0; id < 3; ++id) BOOST_REQUIRE(is_ready(ring.status(id).readiness));
+    }
+    ring.ledger_delay = std::chrono::hours{1};
+    push_at(0);
+    ring.run(std::chrono::seconds{30});
+    for (std::uint64_t id = 0; id < 3; ++id) BOOST_TEST(!is_ready(ring.status(id).readiness));
+}
+
 BOOST_FIXTURE_TEST_CASE(a_member_that_waits_for_the_holder_tells_its_clients_too, RemoteRing) {
     const auto epoch = ring.status(0).view->epoch;
     ring.ledger_delay = std::chrono::seconds{5};
     for (std::uint64_t id = 0; id < 3; ++id) push_at(id);
     ring.run(std::chrono::seconds{2});
-    for (std::uint64_t id = 0; id < 3; ++id) BOOST_TEST((ring.status(id).readiness == Readiness::no_ledger));
+    for (std::uint64_t id = 0; id < 3; ++id) BOOST_TEST((ring.status(id).readiness == Readiness::slow_ledger));
     ring.ledger_delay = {};
     ring.run(std::chrono::seconds{5});
     for (std::uint64_t id = 0; id < 3; ++id) {
