@@ -18,6 +18,9 @@ groups:
         expr: anel_warnings > 0
         for: 1m
         annotations: {summary: "{{ $labels.instance }} has a warning, which anel status shows"}
+      - alert: AnelAcksSlow
+        expr: anel_slow_acks == 1
+        annotations: {summary: "acks at {{ $labels.instance }} are slow, and anel status shows why"}
       - alert: AnelNotAnswering
         expr: up{job=~"anel|anel-gateway"} == 0
         for: 1m

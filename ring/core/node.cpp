@@ -117,6 +117,12 @@ public:
                 .clients = clients_.known()};
     }
 
+    [[nodiscard]] NodeWaits waits() const {
+        return {.durable = context_.durable,
+                .for_ledger = context_.ledger_wait.is_waiting() || written_ > context_.durable,
+                .has_clients = !clients_.idle()};
+    }
+
     [[nodiscard]] std::optional<Round> durable_round() const {
         return operational() ? std::optional{context_.durable} : std::nullopt;
     }
@@ -262,6 +268,7 @@ private:
     }
     void handle(const RoundWritten& written) {
         token_handler_.round_written(written.hash);
+        written_ = context_.tip.round;
         work_waits_ = clients_.has_work();
     }
     void handle(const RoundRefused& refused) { token_handler_.round_refused(refused.why); }
@@ -318,6 +325,7 @@ private:
             if (result.round <= context_.tip.round) continue;
             clients_.apply_round(result);
         }
+        written_ = {};
         context_.has_many_segments = history.has_many_segments;
         context_.tip.segment = history.tip.segment;
         context_.tip.epoch = std::max(context_.tip.epoch, history.tip.epoch);
@@ -415,6 +423,7 @@ private:
     /// We are in a ring, or in a view change that has not timed out. On a slow disk, that can take many seconds.
     bool has_joined_ = false;
     bool is_outside_ = false;  ///< we timed out waiting for a ring, and have rejected all queued requests
+    Round written_;            ///< the last round that this node wrote in this epoch
     std::optional<Instant> leave_until_;
     std::optional<Instant> due_;  ///< what next_wakeup() returned after the last step
 };
@@ -429,6 +438,7 @@ Actions Node::step(const Input& input, Moment now) { return body_->step(input, n
 std::optional<Instant> Node::next_wakeup() const { return body_->next_wakeup(); }
 void Node::set_rotation(const OutputRotation& rotation) { body_->set_rotation(rotation); }
 NodeStatus Node::status() const { return body_->status(); }
+NodeWaits Node::waits() const { return body_->waits(); }
 std::optional<Round> Node::durable_round() const { return body_->durable_round(); }
 std::optional<TokenSeen> Node::held_token() const { return body_->held_token(); }
 std::optional<NodeId> Node::holder_hint() const { return body_->holder_hint(); }

@@ -55,6 +55,13 @@ struct NodeStatus {
     std::size_t clients = 0;
 };
 
+/// What a node is waiting for.
+struct NodeWaits {
+    Round durable;
+    bool for_ledger = false;   ///< a ledger call is in progress, or a round that this node wrote is not durable yet
+    bool has_clients = false;  ///< some requests have not been answered
+};
+
 class Node {
 public:
     /// @param loaded  the ledger's history, which must be read before the node looks for a ring
@@ -74,6 +81,7 @@ public:
 
     /// Copies the view, so avoid calling this for every message.
     [[nodiscard]] NodeStatus status() const;
+    [[nodiscard]] NodeWaits waits() const;
     /// Returns the last durable round, or nullopt if this node is not operational.
     [[nodiscard]] std::optional<Round> durable_round() const;
     /// Returns a summary of the token if this node is holding it.

@@ -79,6 +79,8 @@ void Daemon::run_cycle() {
         sync(false);     // syncs any new rounds that were committed during take_answers()
     }
     publish_durable_round();
+    parts_.progress.update(steady_now());
+    if (check_progress_at_ <= steady_now()) check_progress();
     observer_.saw(parts_.transport.counters(), steady_now());
     if (ready_.refusals) {
         for (const auto& line : parts_.transport.refusals().take_lines()) log_warning("{}", line);
@@ -102,6 +104,11 @@ void Daemon::check_folder() {
     if (const auto same = parts_.backend.check_path(); !same) return end(same.error());
     parts_.node.set_rotation(parts_.backend.reload_rotation());
     ask_ledger(RefreshLedger{});
+}
+
+void Daemon::check_progress() {
+    check_progress_at_ = steady_now() + std::chrono::seconds{1};
+    if (!pause_) parts_.progress.poll();
 }
 
 void Daemon::reload_keys() {
@@ -232,6 +239,8 @@ Report Daemon::report() const {
         node.leaving = false;
         node.readiness = Readiness::no_space;
         warnings.push_back(pause_->why);
+    } else {
+        std::ranges::copy(parts_.progress.warnings(), std::back_inserter(warnings));
     }
     if (!keys_error_.empty()) warnings.push_back("clients cannot be served here: " + keys_error_);
     return {std::move(node),
@@ -245,7 +254,8 @@ Report Daemon::report() const {
             nodes_.known(),
             parts_.transport.keys_needed(),
             parts_.transport.is_open(),
-            std::move(warnings)};
+            std::move(warnings),
+            !pause_ && parts_.progress.are_acks_slow()};
 }
 
 void Daemon::step(Input input) {
@@ -261,6 +271,7 @@ void Daemon::step(Input input) {
         observer_.saw(next, now);
         const bool may_change_view = observer_.may_change_view(next);
         auto actions = parts_.node.step(next, now);
+        parts_.progress.update(now.steady);
         for (auto& action : actions) {
             observer_.saw(action, now);
             std::visit([this](auto& one) { perform(one); }, action);

@@ -17,6 +17,7 @@
 #include "ring/node/cursor_checks.hpp"
 #include "ring/node/ledger_queue.hpp"
 #include "ring/node/observer.hpp"
+#include "ring/node/progress_watch.hpp"
 #include "ring/node/report.hpp"
 #include "ring/node/signals.hpp"
 #include "ring/node/space_check.hpp"
@@ -35,6 +36,7 @@ public:
         Backend& backend;
         LedgerQueue& ledger;
         CursorChecks& cursor_checks;
+        ProgressWatch& progress;
         Transport& transport;
         std::function<void(const ClientKeys&)> set_feed_keys;
         std::atomic<Round>& known_durable;  ///< see publish_durable_round()
@@ -73,6 +75,8 @@ private:
     /// Stops the node if its folder was moved, since readers of the old path would not see the messages that it acks.
     /// Also reloads the rotation policy.
     void check_folder();
+    /// Runs once a second.
+    void check_progress();
     /// Passes the ledger's results, such as BecameDurable, to the core.
     void take_answers();
     void take_clients();
@@ -139,6 +143,7 @@ private:
     bool was_open_ = false;                ///< Transport::is_open() at the last key reload
     std::vector<std::string> mismatches_;  ///< a warning for each live node with a different protocol
     Instant check_folder_at_{};
+    Instant check_progress_at_{};
     std::vector<Connection> status_asked_;
     std::set<Connection> listeners_;  ///< clients that subscribe to the list of live nodes
     std::size_t listeners_max_ = 1024;

@@ -236,10 +236,14 @@ private:
         const auto set_feed_keys = [this](const ClientKeys& keys) {
             if (feed_) feed_->clients_are(keys);
         };
+        std::function<std::string()> slow_servers;
+        if (remote_ledger() != nullptr) slow_servers = [this] { return health_.now().slow_leader_text(); };
+        ProgressWatch progress{node, settings_.node, slow_servers};
         Daemon daemon{{.node = node,
                        .backend = *backend_,
                        .ledger = *ledger_queue_,
                        .cursor_checks = cursor_checks,
+                       .progress = progress,
                        .transport = *transport_,
                        .set_feed_keys = set_feed_keys,
                        .known_durable = known_durable_,

@@ -27,6 +27,7 @@ struct Report {
     bool keys_needed = false;             ///< clients without a key are refused
     bool open = false;                    ///< see Transport::is_open()
     std::vector<std::string> warnings{};  ///< the main loop's warnings, each with a hint
+    bool slow_acks = false;
 };
 /// A request for a report from another thread.
 using ReportRequest = std::promise<Report>;

@@ -24,6 +24,7 @@ struct LogReplicas {
     std::size_t wanted = 0;  ///< the configured number of replicas, including the leader
     std::uint64_t last = 0;  ///< the position of the last entry
     std::vector<Replica> replicas;
+    std::string stream{};
     std::string leader{};  ///< the server's name; empty on a standalone server
     std::string leader_since{};
 

@@ -86,6 +86,16 @@ std::vector<std::string> ClusterHealth::server_errors() const {
     return lines;
 }
 
+std::string ClusterHealth::slow_leader_text() const {
+    if (last_.leader.empty()) return "the NATS server is slow to store rounds. Check its disk and the network";
+    if (!reaches_quorum())
+        return fmt::format("the NATS servers are slow or unavailable. Their last leader was {}", last_.leader);
+    return fmt::format(
+        "the NATS leader, {}, is slow to store rounds. Check the servers' disks and the network. If only the leader is "
+        "slow, run nats stream cluster step-down {}",
+        last_.leader, last_.stream);
+}
+
 std::vector<std::string> ClusterHealth::silent_servers() const {
     std::vector<std::string> addresses;
     for (const auto& server : servers_) {

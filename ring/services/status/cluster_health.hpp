@@ -39,6 +39,8 @@ public:
     [[nodiscard]] std::vector<std::string> warnings() const;
     /// Returns only the warnings that quote a server.
     [[nodiscard]] std::vector<std::string> server_errors() const;
+    /// Names the leader as the cause of slow appends, and suggests a fix.
+    [[nodiscard]] std::string slow_leader_text() const;
     /// If this returns false, other machines may be writing rounds that this machine cannot see.
     [[nodiscard]] bool reaches_quorum() const { return failed_polls_ < polls_before_warning; }
     /// Returns the number of log replicas that are known to be up to date.

@@ -112,6 +112,8 @@ void put_warnings(Families& out, const Report& report, const ProcessInfo& proces
     const auto health = process.health.now();
     out.gauge("warnings", "Number of active warnings; run anel status to list them.",
               warnings_of(report, process).size());
+    out.gauge("slow_acks", "1 if acks at this node have been taking over 0.5 s for about half a minute.",
+              std::uint64_t{report.slow_acks});
     out.gauge("log_copies", "Number of up-to-date replicas of the NATS stream, or 0 if unknown.", health.copies());
     out.gauge("log_copies_wanted", "Configured number of replicas of the NATS stream, or 0 without NATS.",
               health.copies_wanted());

@@ -16,7 +16,8 @@ constexpr std::chrono::nanoseconds replica_silent_max = std::chrono::millisecond
 std::optional<LogReplicas> log_replicas_of(const nlohmann::json& info) try {
     LogReplicas copies{.wanted = info.at("config").at("num_replicas").get<std::size_t>(),
                        .last = info.at("state").at("last_seq").get<std::uint64_t>(),
-                       .replicas = {}};
+                       .replicas = {},
+                       .stream = info.at("config").value("name", "")};
     if (copies.wanted == 1) return copies;
     const auto& cluster = info.at("cluster");
     copies.leader = cluster.value("leader", "");

@@ -1,0 +1,37 @@
+// Warns when a node works, but too slowly. The warnings never affect its readiness.
+#pragma once
+
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "ring/core/node.hpp"
+#include "ring/node/slow_acks.hpp"
+
+namespace anel {
+
+class ProgressWatch {
+public:
+    /// @param slow_servers  explains why appends are slow; empty unless the ledger is replicated
+    ProgressWatch(const Node& node, const NodeConfig& config, std::function<std::string()> slow_servers)
+        : node_{node}, self_{config.self}, acks_{config.linger}, slow_servers_{std::move(slow_servers)} {}
+
+    /// Call this after each step of the node, and in each cycle of the main loop.
+    void update(Instant now);
+    /// Refreshes the warnings, and logs the changes. Call this once a second.
+    void poll();
+
+    [[nodiscard]] const std::vector<std::string>& warnings() const { return warnings_; }
+    [[nodiscard]] bool are_acks_slow() const { return acks_.cause().has_value(); }
+
+private:
+    [[nodiscard]] std::string explain(SlowAcks::Cause cause) const;
+
+    const Node& node_;
+    NodeId self_;
+    SlowAcks acks_;
+    std::function<std::string()> slow_servers_;
+    std::vector<std::string> warnings_;
+};
+
+}  // namespace anel

@@ -1,0 +1,74 @@
+// When slow acks become a warning, which cause it names, and when it ends.
+#include "ring/node/slow_acks.hpp"
+
+#include <boost/test/unit_test.hpp>
+
+using namespace anel;
+using namespace std::chrono_literals;
+
+BOOST_AUTO_TEST_SUITE(slow_acks)
+
+namespace {
+
+using Cause = SlowAcks::Cause;
+
+struct Timeline {
+    SlowAcks acks{0s};
+    Instant now{1h};
+    Round durable;
+
+    void wait(std::optional<Cause> cause, Duration time, Duration step = 50ms) {
+        acks.update(cause, durable, now);
+        for (const auto until = now + time; now < until;) acks.update(cause, durable, now += step);
+    }
+    void ack(int count, Cause cause, Duration latency, Duration pause = 0s) {
+        for (; count > 0; --count) {
+            wait(cause, latency);
+            durable = durable.next();
+            wait(std::nullopt, pause);
+        }
+    }
+};
+
+}  // namespace
+
+BOOST_FIXTURE_TEST_CASE(the_warning_begins_within_half_a_minute_and_ends_when_acks_are_quick, Timeline) {
+    ack(20, Cause::storage, 1s);
+    BOOST_TEST(!acks.cause());
+    ack(8, Cause::ring, 1s);
+    BOOST_TEST((acks.cause() == Cause::storage));
+    ack(1, Cause::storage, 50ms, 5s);
+    BOOST_TEST(!acks.cause());
+}
+
+BOOST_FIXTURE_TEST_CASE(an_ack_that_never_comes_is_slow, Timeline) {
+    wait(Cause::ring, 28s);
+    BOOST_TEST((acks.cause() == Cause::ring));
+}
+
+BOOST_FIXTURE_TEST_CASE(sparse_traffic_is_enough_and_the_warning_ends_without_any, Timeline) {
+    ack(3, Cause::storage, 1s, 15s);
+    BOOST_TEST((acks.cause() == Cause::storage));
+    wait(std::nullopt, 30s);
+    BOOST_TEST(!acks.cause());
+}
+
+BOOST_FIXTURE_TEST_CASE(occasional_stalls_and_the_linger_are_not_slow, Timeline) {
+    for (int stall = 0; stall < 10; ++stall) {
+        ack(100, Cause::storage, 50ms);
+        ack(1, Cause::storage, 7s);
+        BOOST_TEST(!acks.cause());
+    }
+    acks = SlowAcks{1s};
+    ack(60, Cause::ring, 1200ms);
+    BOOST_TEST(!acks.cause());
+}
+
+BOOST_FIXTURE_TEST_CASE(a_throttled_process_is_named_but_a_single_freeze_is_not, Timeline) {
+    wait(Cause::ring, 1min, 1min);
+    BOOST_TEST(!acks.cause());
+    wait(Cause::ring, 28s, 700ms);
+    BOOST_TEST((acks.cause() == Cause::process));
+}
+
+BOOST_AUTO_TEST_SUITE_END()
