@@ -13,6 +13,7 @@
 #include "common/reading/source.hpp"
 #include "ring/core/node_register.hpp"
 #include "ring/ledger/file_ledger.hpp"
+#include "ring/node/report.hpp"
 #include "ring/node/signals.hpp"
 #include "ring/node/space_check.hpp"
 #include "ring/transport/client_keys.hpp"
@@ -69,6 +70,8 @@ public:
     /// Returns a SpaceCheck, which decides when a node that left the ring because of a full disk can rejoin. Returns
     /// nullopt if all nodes share one disk, because they then stay in the ring while they wait for space.
     [[nodiscard]] virtual std::optional<SpaceCheck> space_check() const { return std::nullopt; }
+    /// Returns nullopt unless the data folder is a replica. Thread-safe, and never waits for the disk.
+    [[nodiscard]] virtual std::optional<ReplicaProgress> replica_progress() const { return std::nullopt; }
     /// Returns the warnings for the status report. Thread-safe.
     [[nodiscard]] virtual std::vector<std::string> warnings() const { return {}; }
 };

@@ -108,7 +108,7 @@ void Daemon::check_folder() {
 
 void Daemon::check_progress() {
     check_progress_at_ = steady_now() + std::chrono::seconds{1};
-    if (!pause_) parts_.progress.poll();
+    if (!pause_) parts_.progress.poll(parts_.backend.replica_progress());
 }
 
 void Daemon::reload_keys() {
@@ -255,7 +255,8 @@ Report Daemon::report() const {
             parts_.transport.keys_needed(),
             parts_.transport.is_open(),
             std::move(warnings),
-            !pause_ && parts_.progress.are_acks_slow()};
+            !pause_ && parts_.progress.are_acks_slow(),
+            parts_.backend.replica_progress()};
 }
 
 void Daemon::step(Input input) {

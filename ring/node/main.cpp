@@ -201,6 +201,14 @@ private:
     /// Returns null unless the data folder is a replica of a remote ledger.
     LedgerQueue* remote_ledger() { return settings_.node.remote_ledger ? &*ledger_queue_ : nullptr; }
 
+    /// A replica's node hears of a round from the log or from the token, whichever is first.
+    Round known_round() const {
+        const auto replica = backend_->replica_progress();
+        if (!replica) return {};
+        const Round durable = known_durable_;
+        return durable == unknown_round ? replica->received : std::max(durable, replica->received);
+    }
+
     FeedOptions feed_options() {
         CursorsAhead::AskLog ask_log;
         if (auto* ledger = remote_ledger())
@@ -216,6 +224,7 @@ private:
                 .metrics = feed_metrics_,
                 .guard = transport_->guard(),
                 .known_durable = known_durable_,
+                .known_round = [this] { return known_round(); },
                 .why_stale = [this]() -> std::string_view {
                     if (is_paused_) return "its disk is full";
                     return health_.now().reaches_quorum() ? "" : "it finds no working leader among the servers";

@@ -17,8 +17,9 @@ void ProgressWatch::update(Instant now) {
     acks_.update(waiting, waits.durable, now);
 }
 
-void ProgressWatch::poll() {
+void ProgressWatch::poll(const std::optional<ReplicaProgress>& replica) {
     const auto before = std::exchange(warnings_, {});
+    if (replica) check_lag(*replica);
     if (const auto cause = acks_.cause()) {
         warnings_.push_back(
             fmt::format("acks have been taking over {} ms, because {}", SlowAcks::slow_from.count(), explain(*cause)));
@@ -29,10 +30,25 @@ void ProgressWatch::poll() {
     if (warnings_.empty() && !before.empty()) log_info("all warnings about slowness have cleared");
 }
 
+void ProgressWatch::check_lag(const ReplicaProgress& replica) {
+    constexpr std::size_t lag_seconds_max = 8;
+    known_rounds_.push_back(std::max(replica.received, node_.waits().durable));
+    if (known_rounds_.size() <= lag_seconds_max) return;
+    const Round due = known_rounds_.front();
+    known_rounds_.pop_front();
+    const Round received_earlier = std::exchange(received_, replica.received);
+    disk_lags_ = replica.stored < std::min(due, received_earlier);
+    if (replica.stored >= due) return;
+    warnings_.push_back(fmt::format("the folder of node {} is more than {} s behind the ring, because {}", self_.value,
+                                    lag_seconds_max,
+                                    disk_lags_ ? "its disk is slow or hung. Check that disk"
+                                               : "rounds are arriving late from the servers. Check its network"));
+}
+
 std::string ProgressWatch::explain(SlowAcks::Cause cause) const {
     switch (cause) {
         case SlowAcks::Cause::storage:
-            if (slow_servers_) return slow_servers_();
+            if (slow_servers_ && !disk_lags_) return slow_servers_();
             return fmt::format("node {} is slow to write and sync. Check its disk and its I/O limits", self_.value);
         case SlowAcks::Cause::process:
             return fmt::format("node {} keeps being paused. Check its CPU limit, its memory and its disk", self_.value);

@@ -1,11 +1,13 @@
 // Warns when a node works, but too slowly. The warnings never affect its readiness.
 #pragma once
 
+#include <deque>
 #include <functional>
 #include <string>
 #include <vector>
 
 #include "ring/core/node.hpp"
+#include "ring/node/report.hpp"
 #include "ring/node/slow_acks.hpp"
 
 namespace anel {
@@ -19,18 +21,22 @@ public:
     /// Call this after each step of the node, and in each cycle of the main loop.
     void update(Instant now);
     /// Refreshes the warnings, and logs the changes. Call this once a second.
-    void poll();
+    void poll(const std::optional<ReplicaProgress>& replica);
 
     [[nodiscard]] const std::vector<std::string>& warnings() const { return warnings_; }
     [[nodiscard]] bool are_acks_slow() const { return acks_.cause().has_value(); }
 
 private:
+    void check_lag(const ReplicaProgress& replica);
     [[nodiscard]] std::string explain(SlowAcks::Cause cause) const;
 
     const Node& node_;
     NodeId self_;
     SlowAcks acks_;
     std::function<std::string()> slow_servers_;
+    std::deque<Round> known_rounds_;  ///< the end of the log at each recent poll, oldest first
+    Round received_;                  ///< as of the last poll
+    bool disk_lags_ = false;
     std::vector<std::string> warnings_;
 };
 

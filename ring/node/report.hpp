@@ -13,6 +13,12 @@
 
 namespace anel {
 
+/// How far a replica has followed the replicated log.
+struct ReplicaProgress {
+    Round received;  ///< the last round that has arrived from the servers
+    Round stored;    ///< the last round that is durable in the folder
+};
+
 /// A consistent snapshot of a running node's state.
 struct Report {
     NodeStatus node;
@@ -28,6 +34,7 @@ struct Report {
     bool open = false;                    ///< see Transport::is_open()
     std::vector<std::string> warnings{};  ///< the main loop's warnings, each with a hint
     bool slow_acks = false;
+    std::optional<ReplicaProgress> replica{};
 };
 /// A request for a report from another thread.
 using ReportRequest = std::promise<Report>;

@@ -104,6 +104,9 @@ public:
     }
 
     std::optional<SpaceCheck> space_check() const override { return SpaceCheck{settings_}; }
+    std::optional<ReplicaProgress> replica_progress() const override {
+        return ReplicaProgress{ledger_->received(), replica_->stored()};
+    }
     std::vector<std::string> warnings() const override { return warnings_->all(); }
 
 private:
@@ -167,7 +170,7 @@ private:
     OutputRotation rotation_{};
     std::optional<ExitOnSignal> exit_on_signal_;  ///< active until the main loop starts
     std::optional<SlowStart> slow_;               ///< active until the main loop starts
-    std::unique_ptr<Ledger> ledger_;
+    std::unique_ptr<LogLedger> ledger_;
     LocalReplica* replica_ = nullptr;  ///< owned by the ledger
     std::unique_ptr<NodeRegister> nodes_;
     std::shared_ptr<Warnings> warnings_;

@@ -141,8 +141,8 @@ private:
                 continue;
             }
             const auto reader = client != nullptr ? Sender::with_key(client->name) : Sender::at(address);
-            if (auto refused =
-                    readers_.add_request(request->connection, reader, request->frame.bytes(), options_.now())) {
+            if (auto refused = readers_.add_request(request->connection, reader, request->frame.bytes(), options_.now(),
+                                                    options_.known_round())) {
                 refuse({*refused});
             }
         }
@@ -150,10 +150,13 @@ private:
 
     void refresh() {
         watch_.rearm();
-        if (const auto refreshed = reader_.refresh(); !refreshed) {
+        // Do not wait for the replica's next sync if a reader needs rounds that it may already have written.
+        const Sequence needed{readers_.is_folder_behind(options_.now()) ? UINT64_MAX : 0};
+        if (const auto refreshed = reader_.refresh(needed); !refreshed) {
             refresh_at_ = options_.now() + refresh_again_after;
             return refuse(readers_.refuse_all(refreshed.error()));
         }
+        readers_.folder_ends_with(reader_.last_round());
         options_.metrics.round = reader_.last_round().value;
         if (reader_.end() != end_) refresh_at_ = options_.now() + RoundWatch::refreshes_apart;
         end_ = reader_.end();
@@ -171,12 +174,14 @@ private:
 
     /// Fails if this node may be stale, because an empty response would wrongly tell the reader that there are no more
     /// messages.
-    ReadResult<void> check_end_is_known() const {
-        const auto why_stale = options_.why_stale();
+    ReadResult<void> check_end_is_known(const WaitingReaders::Waiting& reader) const {
+        auto why_stale = options_.why_stale();
+        if (why_stale.empty() && readers_.is_folder_behind(reader, options_.now()))
+            why_stale = "its folder is behind the ring";
         if (why_stale.empty()) return {};
         return read_failure(ReadFault::unreachable,
                             fmt::format("this node cannot determine whether there are more messages, because {}: read "
-                                        "from another node, or from its folder",
+                                        "from another node",
                                         why_stale));
     }
 
@@ -213,19 +218,19 @@ private:
         committing_.reset();
     }
 
-    ReadResult<Bytes> answer_to(const FeedRequest& request, const Sender& sender) {
-        ANEL_TRY(check_access(sender));
-        if (const auto* search = std::get_if<Search>(&request)) {
-            ANEL_TRY(check_end_is_known());
+    ReadResult<Bytes> answer_to(const WaitingReaders::Waiting& reader) {
+        ANEL_TRY(check_access(reader.sender));
+        if (const auto* search = std::get_if<Search>(&reader.request)) {
+            ANEL_TRY(check_end_is_known(reader));
             const auto bounds = ANEL_TRY(reader_.find(*search));
             return encode(FeedAnswer{bounds});
         }
-        const auto& [cursor, bytes, asks_files, asks_rows] = std::get<FeedRead>(request);
+        const auto& [cursor, bytes, asks_files, asks_rows] = std::get<FeedRead>(reader.request);
         auto batch = ANEL_TRY(reader_.read(cursor, bytes));
         if (cursor.sequence > batch.end && ahead_.is_lost(cursor, reader_.last_round(), options_.now())) {
             return tl::unexpected{ends_before(cursor, batch.end)};
         }
-        if (batch.rounds.empty()) ANEL_TRY(check_end_is_known());
+        if (batch.rounds.empty()) ANEL_TRY(check_end_is_known(reader));
         shorten(batch, bytes);
         if (!asks_files) batch.begins_file.reset();
         if (!batch.rounds.empty()) ++options_.metrics.answers;
@@ -235,7 +240,7 @@ private:
     }
 
     std::size_t serve(const WaitingReaders::Waiting& reader) {
-        auto answer = answer_to(reader.request, reader.sender);
+        auto answer = answer_to(reader);
         if (answer) return send(reader.from, std::move(*answer), reader.sender);
         const auto* read = std::get_if<FeedRead>(&reader.request);
         if (read != nullptr && answer.error().fault == ReadFault::damaged)

@@ -36,6 +36,8 @@ struct FeedOptions {
     Guard& guard;                    ///< must outlive the feed
     /// See FolderReader's constructor. Must outlive the feed.
     const std::atomic<Round>& known_durable;
+    /// Returns the last round that a replica must have to be current, or 0. Called on the feed's thread.
+    std::function<Round()> known_round = [] { return Round{}; };
     /// Returns why the folder may be out of date, or an empty string if it is current. Called on the feed's thread.
     std::function<std::string_view()> why_stale;
     /// Reports that this message could not be served because the folder is damaged. Called on the feed's thread.

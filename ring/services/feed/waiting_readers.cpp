@@ -8,13 +8,13 @@
 namespace anel {
 
 std::optional<Refusal> WaitingReaders::add_request(const Connection& from, const Sender& sender, BytesView frame,
-                                                   Instant now) {
+                                                   Instant now, Round known) {
     auto request = decode_feed_request(frame);
     if (!request) return Refusal{from, {ReadFault::malformed, request.error().message()}};
     if (auto* read = std::get_if<FeedRead>(&*request))
         read->bytes = std::min(read->bytes, limits::feed_answer_bytes_max);
     std::erase_if(waiting_, [&](const Waiting& one) { return one.from == from; });
-    waiting_.push_back({from, sender, *request, now + feed_heartbeat});
+    waiting_.push_back({from, sender, *request, now + feed_heartbeat, known});
     if (waiting_.size() <= readers_max_) return std::nullopt;
     std::map<Sender, std::size_t> counts;
     std::size_t most = 0;
@@ -29,6 +29,15 @@ std::optional<Refusal> WaitingReaders::add_request(const Connection& from, const
     return refusal;
 }
 
+bool WaitingReaders::is_folder_behind(const Waiting& reader, Instant now) const {
+    if (reader.known <= folder_round_ || reader.is_commit()) return false;
+    return std::holds_alternative<Search>(reader.request) || now >= reader.until;
+}
+
+bool WaitingReaders::is_folder_behind(Instant now) const {
+    return std::ranges::any_of(waiting_, [&](const Waiting& one) { return is_folder_behind(one, now); });
+}
+
 std::vector<Refusal> WaitingReaders::serve_due(Sequence end, std::uint64_t capacity, BytesOf in_flight, Instant now,
                                                const Serve& serve) {
     std::vector<Refusal> refused;
@@ -37,7 +46,7 @@ std::vector<Refusal> WaitingReaders::serve_due(Sequence end, std::uint64_t capac
         auto* read = std::get_if<FeedRead>(&one.request);
         const bool wants_text = read != nullptr && read->bytes > 0;
         const bool has_news = wants_text && read->cursor.sequence < end;
-        if (one.is_commit()) {
+        if (one.is_commit() || (now < one.until && is_folder_behind(one, now))) {
             waiting_.push_back(std::move(one));
         } else if (!wants_text || (has_news && read->bytes + in_flight[one.sender] <= capacity)) {
             const std::uint64_t sent = serve(one);

@@ -33,6 +33,7 @@ public:
         Sender sender;
         FeedRequest request;
         Instant until;
+        Round known{};  ///< the last round that the node had heard of when the request arrived
 
         [[nodiscard]] bool is_commit() const { return std::holds_alternative<CommitCursor>(request); }
     };
@@ -43,9 +44,16 @@ public:
     explicit WaitingReaders(std::size_t readers_max = limits::feed_readers_max) : readers_max_{readers_max} {}
 
     /// Queues a reader's request.
+    /// @param known  see Waiting. A search waits until the folder has this round, or until its deadline.
     /// @return the refusal to send, if this reader was rejected or another reader was evicted to make room
     [[nodiscard]] std::optional<Refusal> add_request(const Connection& from, const Sender& sender, BytesView frame,
-                                                     Instant now);
+                                                     Instant now, Round known = {});
+
+    void folder_ends_with(Round last) { folder_round_ = last; }
+    /// Whether this reader is due to be told where the log ends, but the folder lacks rounds from before its request.
+    [[nodiscard]] bool is_folder_behind(const Waiting& reader, Instant now) const;
+    /// The same for any waiting reader.
+    [[nodiscard]] bool is_folder_behind(Instant now) const;
 
     /// Serves the requests that are due, in order of arrival, and removes them. Commits stay in the queue.
     /// @param end  the sequence number of the last durable message
@@ -68,6 +76,7 @@ public:
 
 private:
     std::size_t readers_max_;
+    Round folder_round_;
     bool lacks_capacity_ = false;
     std::deque<Waiting> waiting_;  ///< in order of arrival, which is also the order of `until`
 };

@@ -87,6 +87,7 @@ Result<void> LocalReplica::start() {
     options.files = options_.files;
     options.sync_took = options_.sync_took;
     options.warn = options_.warn;
+    options.durable = [this](const Result<Round>& durable) { stored_ = std::max(stored(), durable.value_or(Round{})); };
     options.boot = options_.boot;
     const bool is_new = !id_of(options_.folder).value_or(options_.id).has_value();
     auto ledger = FileLedger::open(options);
@@ -112,6 +113,7 @@ Result<void> LocalReplica::start() {
         segment_ = ANEL_TRY(ledger_->grant(history.tip.epoch)).segment;
     }
     end_ = ANEL_TRY(ledger_->end());
+    stored_ = round();
     // Reread the history if the grant changed the last round. The disk may have lost a record since the first read.
     if (history.tip.round != round()) history = ANEL_TRY(ledger_->read(Round{}));
     if (history.snapshot) sessions_.reset(*history.snapshot);

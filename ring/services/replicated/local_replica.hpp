@@ -5,6 +5,7 @@
 // are fetched from the log again and written at the same offsets.
 #pragma once
 
+#include <atomic>
 #include <memory>
 
 #include "ring/core/checkpoint_backlog.hpp"
@@ -66,6 +67,8 @@ public:
     [[nodiscard]] bool has_free_space(std::size_t bytes) { return ledger_->has_free_space(bytes); }
     [[nodiscard]] const FileLedger::End& end() const { return end_; }
     [[nodiscard]] Round round() const { return end_.position.round; }
+    /// The last round that has been synced to this folder. Thread-safe.
+    [[nodiscard]] Round stored() const { return stored_; }
 
 private:
     explicit LocalReplica(Options options) : options_{std::move(options)} {}
@@ -76,6 +79,7 @@ private:
 
     Options options_;
     std::optional<RegisterFiles> lock_;  ///< keeps other nodes from writing to this folder
+    std::atomic<Round> stored_;
     std::unique_ptr<FileLedger> ledger_;
     SessionTable sessions_;  ///< the sessions as of the last round, used for checkpoints
     SegmentNumber segment_;

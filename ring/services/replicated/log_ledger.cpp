@@ -177,6 +177,7 @@ Result<void> LogLedger::take_part(const LogEntry& part) {
     next_part_ = part.part + 1;
     if (next_part_ < part.parts) return {};
     next_part_ = 0;
+    received_ = next;
     if (own_) replica_.add(*std::exchange(own_, std::nullopt));
     else replica_.add(ANEL_TRY(decode_round(pieces_, replica_.end(), part.begins_file)));
     return {};

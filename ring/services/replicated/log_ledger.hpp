@@ -9,6 +9,7 @@
 // and node 1 would read the grant and leave its epoch.
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <memory>
 #include <mutex>
@@ -54,6 +55,8 @@ public:
     [[nodiscard]] bool has_free_space(std::size_t bytes) override;
     [[nodiscard]] Result<SegmentState> segment_state(SegmentNumber segment) override;
     [[nodiscard]] Result<SegmentState> last_known_state(SegmentNumber segment) override;
+    /// The last round that was read from the log since this ledger was opened. Never blocks.
+    [[nodiscard]] Round received() const { return received_; }
 
 private:
     using Lock = std::unique_lock<Mutex>;
@@ -125,6 +128,7 @@ private:
     std::uint64_t writer_ = 0;    ///< the random number that identifies the writer of the last grant
     Bytes pieces_;                ///< the parts received so far of an incomplete round
     std::uint32_t next_part_ = 0;
+    std::atomic<Round> received_;
     std::uint64_t committed_hash_ = 0;  ///< used only by the thread that calls commit()
     WallTime own_us_ = 0;               ///< the timestamp of the last round that this node committed
     std::optional<LoggedRound> own_;    ///< the round being appended, kept to avoid decoding it again

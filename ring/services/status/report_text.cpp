@@ -162,6 +162,7 @@ nlohmann::ordered_json status_object(const Report& report, const ProcessInfo& pr
                                   {"version", at.version},
                                   {"protocols", at.protocols}});
     }
+    if (report.replica) json["folder_round"] = report.replica->stored.value;
     if (config.remote_ledger) add_machines(json, process.health.now());
     return json;
 }

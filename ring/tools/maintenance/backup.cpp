@@ -54,7 +54,7 @@ std::string why_not_current(const std::string& folder) {
         const auto& own =
             *std::next(ring.answers.begin(), std::distance(ring.living.begin(), ring.living.find(*ring.own)));
         needed = needed.value_or(round_of(std::ranges::max(ring.answers, {}, round_of)));
-        if (is_serving(own) && round_of(own) >= *needed) return {};
+        if (is_serving(own) && own.status->value("folder_round", round_of(own)) >= *needed) return {};
     }
     return needed ? "its node is not up to date with the ring" : "its node does not answer";
 }

@@ -23,10 +23,11 @@ struct World {
     WaitingReaders readers{3};
     Instant now{1h};
     WaitingReaders::BytesOf in_flight;
+    Round known;
 
     /// Readers whose names begin with the same letter are one sender.
     std::string ask(const std::string& who, const FeedRequest& request) {
-        const auto refusal = readers.add_request({who, {}}, Sender::at(who.substr(0, 1)), encode(request), now);
+        const auto refusal = readers.add_request({who, {}}, Sender::at(who.substr(0, 1)), encode(request), now, known);
         return refusal ? told(*refusal) : "";
     }
     std::string ask(const std::string& who, std::uint64_t after, std::uint64_t bytes) {
@@ -159,6 +160,20 @@ BOOST_FIXTURE_TEST_CASE(commits_wait_without_a_deadline_and_only_repeats_by_one_
     BOOST_TEST((readers.next_wakeup() == now + feed_heartbeat));
     for (const auto* expected : {"b ", "b2 "}) BOOST_TEST(taken() == expected);
     BOOST_TEST(!readers.oldest_commit());
+}
+
+BOOST_FIXTURE_TEST_CASE(a_search_waits_for_the_rounds_that_were_known_when_it_arrived, World) {
+    known = {7};
+    BOOST_TEST(ask("a", Search{}) == "");
+    known = {8};
+    BOOST_TEST(ask("b", Search{}) == "");
+    readers.folder_ends_with({6});
+    BOOST_TEST(due(0) == "");
+    readers.folder_ends_with({7});
+    BOOST_TEST(due(0) == "a:0 ");
+    now += feed_heartbeat;
+    BOOST_TEST(readers.is_folder_behind(now));
+    BOOST_TEST(due(0) == "b:0 ");
 }
 
 BOOST_AUTO_TEST_SUITE_END()
