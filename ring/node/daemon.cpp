@@ -45,7 +45,6 @@ void Daemon::run_cycle() {
     auto until = std::min(parts_.node.next_wakeup().value_or(check_folder_at_), check_folder_at_);
     until = std::min<Instant>(until, steady_now() + Observer::stall / 2);
     if (reload_keys_at_) until = std::min(until, *reload_keys_at_);
-    if (pause_) until = std::min(until, pause_->poll_at);
     parts_.transport.wait(until - steady_now(), {{parts_.signals.descriptor(), &ready_.signals},
                                                  {parts_.answers.descriptor(), &ready_.answers},
                                                  {parts_.cursor_checks.verdicts().descriptor(), &ready_.cursor_checks},
@@ -60,7 +59,6 @@ void Daemon::run_cycle() {
     if (ready_.keys || (reload_keys_at_ && *reload_keys_at_ <= steady_now())) reload_keys();
     if (const auto signal = ready_.signals ? parts_.signals.take() : ""; !signal.empty()) stop_asked(signal);
     if (ready_.answers) take_answers();
-    if (pause_) check_free_space();
     if (exit_) return;
     if (ready_.nodes && nodes_.take_changes()) step(register_and_read());
     arrived_.clear();
@@ -108,7 +106,19 @@ void Daemon::check_folder() {
 
 void Daemon::check_progress() {
     check_progress_at_ = steady_now() + std::chrono::seconds{1};
-    if (!pause_) parts_.progress.poll(parts_.backend.replica_progress());
+    const bool is_hung = parts_.disk != nullptr && parts_.disk->poll_is_hung();
+    if (exit_) return;
+    if (pause_) {
+        if (is_hung || (pause_->is_full && !space_check_->has_space())) return;
+        log_info("{}", pause_->is_full ? "there is free space again" : "the disk is responding again");
+        exit_ = ExitStatus{exit_code_restart, {}};
+    } else if (is_hung && !is_stopping_) {
+        pause({.why = fmt::format("paused, because the disk of node {} has hung: check that disk, and this node will "
+                                  "catch up automatically once it responds",
+                                  self_.value)});
+    } else {
+        parts_.progress.poll(parts_.backend.replica_progress());
+    }
 }
 
 void Daemon::reload_keys() {
@@ -237,7 +247,7 @@ Report Daemon::report() const {
     auto warnings = mismatches_;
     if (pause_) {
         node.leaving = false;
-        node.readiness = Readiness::no_space;
+        node.readiness = pause_->is_full ? Readiness::no_space : Readiness::no_sync;
         warnings.push_back(pause_->why);
     } else {
         std::ranges::copy(parts_.progress.warnings(), std::back_inserter(warnings));
@@ -284,7 +294,8 @@ void Daemon::step(Input input) {
 
 void Daemon::end(const Error& error) {
     if (exit_ || pause_) return;
-    if (error.code == ErrorCode::disk_full && space_check_ && !is_stopping_) return pause(error);
+    if (error.code == ErrorCode::disk_full && space_check_ && !is_stopping_)
+        return pause({.is_full = true, .why = space_check_->warning(error)});
     exit_ = exit_status_of(error);
     if (error.code == ErrorCode::id_taken && parts_.may_change_id && !is_stopping_) {
         log_warning("another node has the same id, so this node is choosing a new one");
@@ -298,30 +309,24 @@ void Daemon::stop_asked(const std::string& signal) {
     else if (!std::exchange(is_stopping_, true)) step(LeaveAsked{});
 }
 
-void Daemon::pause(const Error& cause) {
-    pause_ = Pause{space_check_->warning(cause), steady_now() + SpaceCheck::poll_interval};
+void Daemon::pause(Pause reason) {
+    pause_ = std::move(reason);
+    check_progress_at_ = steady_now() + SpaceCheck::poll_interval;
     log_error("{}", pause_->why);
-    parts_.on_pause();
+    parts_.on_pause(pause_->is_full ? "its disk is full" : "its disk has hung");
     // Leave without finishing the accepted messages, because the ledger cannot be written.
     step(LeaveForced{});
 }
 
-void Daemon::check_free_space() {
-    if (exit_ || steady_now() < pause_->poll_at) return;
-    pause_->poll_at = steady_now() + SpaceCheck::poll_interval;
-    if (!space_check_->has_space()) return;
-    log_info("there is free space again");
-    exit_ = ExitStatus{exit_code_restart, {}};
-}
-
 void Daemon::refuse_while_paused(const ClientArrived& arrived) {
-    const auto text = with_slow_reader("the disk of this machine is full; try another node");
+    const auto code = pause_->is_full ? RejectCode::disk_full : RejectCode::no_ring;
+    const auto text = pause_->is_full ? with_slow_reader("the disk of this machine is full; try another node")
+                                      : "the disk of this machine has hung; try another node";
     const auto refuse = [&](std::string_view client_id, ClientSequence first) {
-        parts_.transport.perform(
-            ReplyClient{arrived.connection, Reject{std::string{client_id}, first, RejectCode::disk_full, text}});
+        parts_.transport.perform(ReplyClient{arrived.connection, Reject{std::string{client_id}, first, code, text}});
     };
     if (is_plain_text(arrived.frame.bytes())) {
-        parts_.transport.perform(ReplyClient{arrived.connection, TextError{RejectCode::disk_full, text}});
+        parts_.transport.perform(ReplyClient{arrived.connection, TextError{code, text}});
     } else if (const auto request = decode_request(arrived.frame.bytes(), limits_)) {
         std::visit(Overloaded{[&](const PushRequest& push) { refuse(push.client_id, push.first); },
                               [&](const HelloRequest& hello) { refuse(hello.client_id, {}); },

@@ -15,6 +15,7 @@
 #include "ring/core/token/spilled_bids.hpp"
 #include "ring/node/backend.hpp"
 #include "ring/node/cursor_checks.hpp"
+#include "ring/node/disk_watch.hpp"
 #include "ring/node/ledger_queue.hpp"
 #include "ring/node/observer.hpp"
 #include "ring/node/progress_watch.hpp"
@@ -37,6 +38,7 @@ public:
         LedgerQueue& ledger;
         CursorChecks& cursor_checks;
         ProgressWatch& progress;
+        DiskWatch* disk;  ///< null if all nodes share one disk
         Transport& transport;
         std::function<void(const ClientKeys&)> set_feed_keys;
         std::atomic<Round>& known_durable;  ///< see publish_durable_round()
@@ -44,9 +46,9 @@ public:
         Signals& signals;
         Mailbox<Result<Input>>& answers;  ///< asynchronous ledger results, such as BecameDurable
         Mailbox<ReportRequest>& report_requests;
-        bool may_change_id;  ///< true if the node's id was chosen automatically
-        std::function<void()> on_pause;
-        std::function<std::string()> space_held;  ///< returns why old files cannot be deleted, or an empty string
+        bool may_change_id;                             ///< true if the node's id was chosen automatically
+        std::function<void(const char* why)> on_pause;  ///< receives a string literal
+        std::function<std::string()> space_held;        ///< returns why old files cannot be deleted, or an empty string
     };
     /// The functions that convert a report to text.
     struct Texts {
@@ -75,7 +77,7 @@ private:
     /// Stops the node if its folder was moved, since readers of the old path would not see the messages that it acks.
     /// Also reloads the rotation policy.
     void check_folder();
-    /// Runs once a second.
+    /// Runs once a second. Refreshes the warnings, and begins or ends a pause.
     void check_progress();
     /// Passes the ledger's results, such as BecameDurable, to the core.
     void take_answers();
@@ -123,10 +125,13 @@ private:
     void ask_ledger(LedgerAction action);
     void end(const Error& error);
     void stop_asked(const std::string& signal);
-    /// Leaves the ring until disk space is available again. The ports stay open to report the reason to clients,
-    /// readers and operators.
-    void pause(const Error& cause);
-    void check_free_space();
+    struct Pause {
+        bool is_full = false;  ///< otherwise the disk is hung
+        std::string why;
+    };
+    /// Leaves the ring until the disk works again. The ports stay open to report the reason to clients, readers and
+    /// operators.
+    void pause(Pause reason);
     void refuse_while_paused(const ClientArrived& arrived);
 
     Parts parts_;
@@ -154,10 +159,6 @@ private:
     std::optional<MakeDurable> unsynced_;
     std::optional<ExitStatus> exit_;
     bool is_stopping_ = false;
-    struct Pause {
-        std::string why;
-        Instant poll_at;
-    };
     std::optional<Pause> pause_;
 };
 

@@ -145,7 +145,8 @@ Result<OwnAddress> find_own_address(const Settings& settings, Signals& signals) 
 /// Owns a node's components until it exits or restarts. They stop in reverse declaration order.
 class RunningNode {
 public:
-    explicit RunningNode(Settings settings) : settings_{std::move(settings)}, backend_{make_backend(settings_)} {}
+    RunningNode(Settings settings, DiskWatch* disk)
+        : settings_{std::move(settings)}, disk_{disk}, backend_{make_backend(settings_)} {}
 
     /// Starts and runs the node. Normal startup also recovers from a crash or power loss (docs/internals/RECOVERY.md).
     /// @return an error if the node could not start
@@ -204,7 +205,7 @@ private:
     /// A replica's node hears of a round from the log or from the token, whichever is first.
     Round known_round() const {
         const auto replica = backend_->replica_progress();
-        if (!replica) return {};
+        if (!replica || why_paused_ != nullptr) return {};
         const Round durable = known_durable_;
         return durable == unknown_round ? replica->received : std::max(durable, replica->received);
     }
@@ -226,7 +227,7 @@ private:
                 .known_durable = known_durable_,
                 .known_round = [this] { return known_round(); },
                 .why_stale = [this]() -> std::string_view {
-                    if (is_paused_) return "its disk is full";
+                    if (const char* why = why_paused_) return why;
                     return health_.now().reaches_quorum() ? "" : "it finds no working leader among the servers";
                 },
                 .found_damage = [this](Sequence first) { retention_->check_again(first); },
@@ -253,6 +254,7 @@ private:
                        .ledger = *ledger_queue_,
                        .cursor_checks = cursor_checks,
                        .progress = progress,
+                       .disk = disk_,
                        .transport = *transport_,
                        .set_feed_keys = set_feed_keys,
                        .known_durable = known_durable_,
@@ -261,7 +263,7 @@ private:
                        .answers = answers_,
                        .report_requests = report_requests_,
                        .may_change_id = !settings_.id,
-                       .on_pause = [this] { is_paused_ = true; },
+                       .on_pause = [this](const char* why) { why_paused_ = why; },
                        .space_held = [this] { return retention_->seen().held; }},
                       self,
                       settings_.node.client_limits,
@@ -269,7 +271,7 @@ private:
                        .metrics = [this](const Report& report) { return metrics_json(report, *process_); }}};
         notify_ready();
         auto status = daemon.run();
-        if (status.exit_code != 0 || is_paused_) return status;
+        if (status.exit_code != 0 || why_paused_ != nullptr) return status;
         const auto finished = backend_->ledger().finish(node.status().tip.round);
         if (!finished) return exit_status_of(finished.error());
         log_info("left the ring");
@@ -277,6 +279,7 @@ private:
     }
 
     Settings settings_;
+    DiskWatch* disk_;
     Signals signals_;  ///< must be constructed before any thread starts
     SharedHistogram sync_us_;
     Mailbox<Result<Input>> answers_;
@@ -285,7 +288,7 @@ private:
     std::string power_cut_risk_;
     FeedMetrics feed_metrics_;
     SharedHealth health_;
-    std::atomic<bool> is_paused_ = false;
+    std::atomic<const char*> why_paused_ = nullptr;
     std::atomic<Round> known_durable_ = unknown_round;
     std::optional<RetentionThread> retention_;
     std::optional<ProcessInfo> process_;
@@ -317,11 +320,12 @@ void wait_for_space(const Settings& settings, const SpaceCheck& space_check) {
 ExitStatus run_with_restarts(const Settings& settings) {
     keep_freed_memory();
     const auto space_check = make_backend(settings)->space_check();
+    const auto disk = settings.node.remote_ledger ? std::make_unique<DiskWatch>() : nullptr;
     while (true) {
         start_log(settings.log_level);
         name_in_log(settings.id);
         for (const auto& line : unknown_variables(own_variables())) log_warning("{}", line);
-        const auto ran = RunningNode{settings}.run();
+        const auto ran = RunningNode{settings, disk.get()}.run();
         if (ran && ran->exit_code == exit_code_restart) continue;
         if (ran) return *ran;
         const auto code = ran.error().code;

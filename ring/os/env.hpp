@@ -55,7 +55,7 @@ struct FileCall {
     std::span<std::byte> into{};             ///< used by `read_from_disk`
 };
 
-/// The production implementation. Only the simulator overrides it.
+/// The production implementation. The simulator overrides it, and DiskWatch observes its calls.
 class Env {
 public:
     using Time = std::chrono::steady_clock::time_point;

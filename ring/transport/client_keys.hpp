@@ -42,7 +42,7 @@ struct ClientKeys {
 /// Returns a rejection if the key does not permit this request.
 [[nodiscard]] std::optional<ClientReply> refusal_of_name(const KnownClient& client, BytesView request);
 
-inline constexpr const char* keys_are_stale = "this node cannot fetch the current client keys from the servers";
+inline constexpr const char* keys_are_stale = "this node cannot fetch or store the current client keys";
 /// Returns the rejection to send while the keys are stale. Status requests are still allowed.
 [[nodiscard]] std::optional<ClientReply> refusal_while_stale(BytesView request);
 

@@ -67,7 +67,7 @@ std::optional<std::string_view> refuses_because(Readiness readiness) {
 }
 
 std::string_view state_of(const NodeStatus& status) {
-    if (status.phase == Phase::stopped && status.readiness == Readiness::no_space) return "paused";
+    if (status.phase == Phase::stopped && !status.leaving) return "paused";
     return status.leaving ? "leaving" : name_of(status.phase);
 }
 

@@ -1,0 +1,48 @@
+// Which file operations count as a hung disk, and which as a slow one.
+#include "ring/node/disk_watch.hpp"
+
+#include <boost/test/unit_test.hpp>
+
+using namespace anel;
+
+BOOST_AUTO_TEST_SUITE(disk_watch)
+
+namespace {
+
+struct WatchedDisk {
+    DiskWatch watch;
+
+    /// Runs an operation for this many polls, and returns whether the disk counted as hung at its end.
+    bool hangs(FileCall::Kind kind, int polls, const std::function<void()>& meanwhile = [] {}) {
+        return file_call({.kind = kind}, [&] {
+            bool is_hung = false;
+            for (; polls > 0; --polls, meanwhile()) is_hung = watch.poll_is_hung();
+            return is_hung;
+        });
+    }
+};
+
+}  // namespace
+
+BOOST_FIXTURE_TEST_CASE(any_operation_on_the_disk_can_hang_until_it_completes, WatchedDisk) {
+    BOOST_TEST(!hangs(FileCall::lock, 100));
+    for (const auto kind : {FileCall::write, FileCall::read, FileCall::exchange, FileCall::sync}) {
+        BOOST_TEST(hangs(kind, 16));
+        BOOST_TEST(!watch.poll_is_hung());
+    }
+}
+
+BOOST_FIXTURE_TEST_CASE(a_slow_disk_gets_more_time_until_it_is_quick_again, WatchedDisk) {
+    for (const int polls : {14, 40, 0, 100}) BOOST_TEST(!hangs(FileCall::sync, polls));
+    for (int count = 0; count < 8; ++count) hangs(FileCall::sync, 0);
+    BOOST_TEST(hangs(FileCall::sync, 16));
+}
+
+/// A frozen file system blocks writes, but completes syncs.
+BOOST_FIXTURE_TEST_CASE(other_syncs_excuse_a_long_sync_but_not_a_blocked_write, WatchedDisk) {
+    const auto quick_sync = [&] { hangs(FileCall::sync, 0); };
+    BOOST_TEST(hangs(FileCall::write, 16, quick_sync));
+    BOOST_TEST(!hangs(FileCall::sync, 100, quick_sync));
+}
+
+BOOST_AUTO_TEST_SUITE_END()
