@@ -15,6 +15,7 @@
 #include "ring/services/reading/folder_reader.hpp"
 #include "ring/tools/cli/commands.hpp"
 #include "ring/tools/cli/print_json.hpp"
+#include "ring/tools/maintenance/servers_copy.hpp"
 
 namespace anel::command {
 namespace {
@@ -105,6 +106,12 @@ std::uint64_t oldest_age_days(const std::string& folder, const PruneReport& repo
     return static_cast<std::uint64_t>(age_s) / seconds_of_day;
 }
 
+bool is_live_replica(const std::string& folder) {
+    FileSystem files;
+    const auto ledger = open_to_read(files, folder);
+    return ledger && is_bound_to_log(ledger->folders).value_or(false);
+}
+
 int run_prune(const PruneFlags& flags) {
     const auto limits = retention_limits_of(flags);
     if (!limits) return fail("prune", limits.error());
@@ -129,6 +136,7 @@ int run_prune(const PruneFlags& flags) {
     } else {
         fmt::print("{} bytes {} retained\n", report->retained_bytes, flags.dry_run ? "would be" : "are");
     }
+    if (is_live_replica(flags.folder)) fmt::print(flags.json ? stderr : stdout, "{}\n", servers_keep_a_copy);
     if (obstacle.empty() && limits->days != 0 && age > 2 * limits->days) {
         fmt::print(stderr,
                    "anel prune: the oldest remaining message is {} days old, not {}. Only whole files are removed, and "

@@ -14,6 +14,7 @@
 #include "ring/services/status/settings_json.hpp"
 #include "ring/tools/cli/commands.hpp"
 #include "ring/tools/cli/print_json.hpp"
+#include "ring/tools/maintenance/servers_copy.hpp"
 
 namespace anel::command {
 namespace {
@@ -119,6 +120,8 @@ int run(const SettingsFlags& flags) {
     } else {
         print_change(*change);
     }
+    if (change->is_replica && (change->after.retention.any() || change->due.any()))
+        fmt::print(flags.json ? stderr : stdout, "{}\n", servers_keep_a_copy);
     if (change->needs_yes.empty()) return exit_success;
     return fail("settings", "nothing was changed, because " + change->needs_yes, exit_incomplete);
 }
