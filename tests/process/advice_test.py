@@ -218,7 +218,7 @@ class WithHistory(unittest.TestCase):
 
     # --- what must hold afterwards ------------------------------------------------------------------
     def served(self):
-        """A read stops at a missing file, because that file can still be put back, and says how to go on."""
+        """A read goes on after an accepted loss. At any other gap, it stops and says how to go on."""
         served, start = {}, []
         while True:
             done = self.anel("read", self.data, "--json", *start)

@@ -141,6 +141,16 @@ class Gaps(ReadingTest):
         self.must("export", ring.data, ring.rows)
         self.assertEqual(list(map(payload_of, exported(ring.rows))), numbered(1, 18))
 
+    def test_a_search_goes_on_after_a_file_whose_loss_a_restore_has_accepted(self):
+        ring = self.filled(3)
+        backup, restored = (os.path.join(ring.folder, name) for name in ("backup", "restored"))
+        self.must("backup", ring.data, backup)
+        os.unlink(os.path.join(backup, ring.file(2).name))
+        run("restore", backup, restored, "--accept-loss")
+        self.assert_fails(run("read", restored, "--raw"), 1, "sequences 7 to 12", numbered(1, 6) + numbered(13, 20))
+        self.assert_fails(run("read", restored, "-c"), 1, "sequences 7 to 12", [b"14"])
+        self.assert_fails(run("read", restored, "--raw", "--cursor", ":0:"), 1, "sequences 7 to 12", numbered(1, 6))
+
 
 class Histories(ReadingTest):
     def cursor_of(self, ring):

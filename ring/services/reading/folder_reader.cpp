@@ -265,10 +265,14 @@ ReadResult<ReadBatch> FolderReader::explain(Sequence sequence, const std::option
         while (ANEL_TRY(output.is_removed(*retained))) retained = &manifest().after(retained->number);
         const auto others = retained->number > file.number + 1 ? " to " + rotated_name(retained->number - 1) : "";
         const bool has_index = ANEL_TRY(is_named(rounds_->ledger().folders.data.get(), index_name(file.number)));
-        return refuse(ReadFault::removed, retained->base_sequence.next(),
-                      fmt::format("{}{} {} not there; {}", name, others, others.empty() ? "is" : "are",
-                                  has_index ? "restore the missing files to read these messages"
-                                            : "messages deleted by retention can be read from a backup"));
+        auto gap = refuse(ReadFault::removed, retained->base_sequence.next(),
+                          fmt::format("{}{} {} not there; {}", name, others, others.empty() ? "is" : "are",
+                                      has_index ? "restore the missing files to read these messages"
+                                                : "messages deleted by retention can be read from a backup"));
+        // An adoption keeps a gap between two files open, so that the missing files can still be put back.
+        gap.value().is_accepted_loss = retained->base_sequence <= identity().ancestors.front().left &&
+                                       ANEL_TRY(output.oldest()).number < file.number;
+        return gap;
     }
     if (const auto size = output.size_of(file); !size && file.number < output.newest().number) {
         return refuse(ReadFault::damaged, manifest().after(file.number).base_sequence.next(), size.error().message());
