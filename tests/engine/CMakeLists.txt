@@ -13,7 +13,11 @@ anel_test(cursors TIER full)
 anel_test(power TIER full PACKAGES filesystems iproute2)
 anel_test(machines TIER full NEEDS engine_wires PACKAGES iproute2)
 anel_test(night TIER full PACKAGES filesystems iproute2)
-anel_test(campaign TIER release NEEDS engine_wires PACKAGES filesystems iproute2
+foreach(name Routes Clock FailedServers SlowServers OwnDisk)
+  anel_test(gray.${name} TIER full TIMED NEEDS engine_wires slow_syncs stepped_clock PACKAGES gray
+            COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/gray_test.py -v ${name})
+endforeach()
+anel_test(campaign TIER release NEEDS engine_wires stepped_clock PACKAGES gray
           COMMAND env ANEL_TURNS=100 ${python} ${CMAKE_CURRENT_SOURCE_DIR}/campaign_test.py -v)
 anel_test(distance TIER release PACKAGES iproute2)
 anel_test(upgrade TIER release)
@@ -22,6 +26,9 @@ anel_test(operator TIER release)
 # Not a test: speed.py measures the engine with it.
 add_executable(engine_append EXCLUDE_FROM_ALL append.cpp)
 target_link_libraries(engine_append PRIVATE ring_replicated fmt::fmt)
+
+add_library(stepped_clock MODULE EXCLUDE_FROM_ALL stepped_clock.c)
+set_target_properties(stepped_clock PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${CMAKE_RUNTIME_OUTPUT_DIRECTORY} PREFIX "" UNITY_BUILD OFF)
 
 # The network between the machines of machines.py.
 add_executable(engine_wires EXCLUDE_FROM_ALL wires.cpp)

@@ -1,32 +1,51 @@
 """Whole machines lose their network or their power, their disks hang, their nodes and servers are killed and frozen.
+Servers are cut off from their peers, disks turn slow or fail, and the clock steps back.
 ANEL_TURNS: how many faults (8), ANEL_SEED. Only root can make the machines (machines.py)."""
 
-import itertools
+import contextlib
 import unittest
 from functools import partial
 
 from tests.engine.disks import DiskRing, skip_without_disks
+from tests.engine.gray_faults import SteppedClock, altered_syncs, cut_routes, slow_syncs
 from tests.engine.judge import fail_at_random
 from tests.engine.machines import BINARIES, MACHINES, MachineRing, enter_machines
 from tests.support.process import main
-
-# Longer than a ring waits for a node. No acks are demanded meanwhile: a server whose disk hangs may stay the leader of the
-# log for more than 90 s (seen with nats-server 2.15.1).
-HANG_SECONDS = 12
 
 
 class WholeMachines(DiskRing, MachineRing):
     """Each has a network and a disk of its own."""
 
 
+@contextlib.contextmanager
+def start_on_slow_servers(ring, machine):
+    ring.nodes[machine].kill()
+    with slow_syncs(ring.engine.servers, 1):
+        ring.nodes[machine].start()
+        yield
+
+
+@contextlib.contextmanager
+def full_servers(ring, _):
+    with altered_syncs(ring.engine.servers, "error=ENOSPC"):
+        yield
+    ring.engine.stop()
+    ring.engine.start()
+
+
 class Campaign(unittest.TestCase):
     def test_no_message_is_lost_when_machines_links_and_disks_fail_at_random(self):
-        with WholeMachines(BINARIES, ping_ms=0.2) as ring:
+        ring = WholeMachines(BINARIES, ping_ms=0.2)
+        ring.add_feeds()
+        clock = SteppedClock(ring)
+        with ring:
             cut_off = [(partial(ring.cut, one), partial(ring.mend, one)) for one in range(MACHINES)]
             power_cuts = [(partial(ring.cut_power, [one]), lambda: None) for one in range(MACHINES)]
-            disks = itertools.cycle(ring.disks)
-            hang = (lambda: next(disks).hang(HANG_SECONDS), lambda: None)
-            fail_at_random(self, ring, [*cut_off, *power_cuts, hang])
+            lasting = [lambda machine: ring.disks[machine].frozen(),
+                       lambda machine: slow_syncs([ring.nodes[machine]], 3),
+                       lambda _: slow_syncs([ring.engine.wait_leader("ANEL_orders")], 1),
+                       *(partial(fault, ring) for fault in (cut_routes, start_on_slow_servers, full_servers))]
+            fail_at_random(self, ring, [*cut_off, *power_cuts, (clock.step_back_an_hour, lambda: None)], lasting)
 
 
 if __name__ == "__main__":

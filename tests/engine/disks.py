@@ -5,12 +5,12 @@ By the boot id of its machine a node sees that there was a cut, so each machine 
 that.
 """
 
+import contextlib
 import fcntl
 import os
 import struct
 import subprocess
 import tempfile
-import time
 import uuid
 
 from tests.engine.engine import EngineRing
@@ -47,11 +47,12 @@ class Disk:
             os.makedirs(place, exist_ok=True)
             subprocess.run(["mount", "--bind", own, place], check=True)
 
-    def hang(self, seconds):
+    @contextlib.contextmanager
+    def frozen(self):
         """Each write waits meanwhile, and a process that waits cannot even be killed."""
         subprocess.run(["fsfreeze", "--freeze", self.root], check=True)
         try:
-            time.sleep(seconds)
+            yield
         finally:
             subprocess.run(["fsfreeze", "--unfreeze", self.root], check=True)
 

@@ -9,7 +9,7 @@ import urllib.request
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 
-from tests.support.harness import skip_file
+from tests.support.harness import TIMEOUT, skip_file
 from tests.support.ports import free_ports
 from tests.support.ring import IMPATIENT, Node, Ring, output_bytes, wait_until
 
@@ -125,6 +125,21 @@ class Engine:
         """The server that leads this stream."""
         return wait_until(lambda: self._leader(stream), "a server leads the stream")
 
+    def make_leader(self, server, stream):
+        request = json.dumps({"placement": {"preferred": f"s{server.id}"}}).encode()
+
+        def leads():
+            if self.wait_leader(stream) is server:
+                return True
+            self.request(f"$JS.API.STREAM.LEADER.STEPDOWN.{stream}", request)
+            return False
+        wait_until(leads, f"server {server.id} leads {stream}", step=0.5)
+
+    def connections(self, server):
+        """The ids of the client connections that are in use at this server. A node's probe has only one subscription."""
+        with urllib.request.urlopen(f"http://{self.hosts[server.id]}:8222/connz", timeout=TIMEOUT) as answer:
+            return {one["cid"] for one in json.load(answer)["connections"] if one["subscriptions"] > 1}
+
     def _leader(self, stream):
         for server in self.servers:
             name = self.replica(server, stream).get("cluster", {}).get("leader")
@@ -146,10 +161,12 @@ class EngineRing(Ring):
     """`data` is the folder of node 0; see data_of()."""
 
     DEFAULTS = IMPATIENT
+    lists_own_server_first = True  # otherwise all nodes have the same list, as on Kubernetes
 
     def __init__(self, binaries, nodes=3, settings=None):
         super().__init__(binaries, nodes, settings=settings)
         self.engine = None
+        self.feeds = []
         os.rmdir(self.data)
         for node in self.nodes:
             os.makedirs(self.data_of(node.id))
@@ -159,6 +176,13 @@ class EngineRing(Ring):
     def data_of(self, node):
         return os.path.join(self.folder, f"data_{node}")
 
+    def add_feeds(self):
+        """Call this before the start. @return the address of each node's feed"""
+        for node, port, address in zip(self.nodes, free_ports(len(self.nodes)), self.addresses().split(",")):
+            node.environment["ANEL_FEED_PORT"] = str(port)
+            self.feeds.append(f"{address.partition(':')[0]}:{port}")
+        return self.feeds
+
     def make_engine(self):
         return Engine(self.folder)
 
@@ -166,7 +190,7 @@ class EngineRing(Ring):
         self.engine = self.make_engine()
         self.engine.start()
         for node in self.nodes:
-            node.environment["ANEL_LEDGER"] = self.engine.address_at(node.id) + "/orders"
+            node.environment["ANEL_LEDGER"] = self.engine.address_at(node.id if self.lists_own_server_first else 0) + "/orders"
         super().start()
 
     def __exit__(self, *error):
@@ -186,7 +210,4 @@ class EngineRing(Ring):
 def ring_with_feeds(binaries, settings=None):
     """@return an EngineRing, which is not started yet, and the address of each node's feed"""
     ring = EngineRing(binaries, settings=settings or {})
-    ports = free_ports(len(ring.nodes))
-    for node, port in zip(ring.nodes, ports):
-        node.environment["ANEL_FEED_PORT"] = str(port)
-    return ring, [f"127.0.0.1:{port}" for port in ports]
+    return ring, ring.add_feeds()

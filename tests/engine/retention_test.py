@@ -3,6 +3,7 @@
 import os
 import pathlib
 import shutil
+import subprocess
 
 from tests.engine.engine import ring_with_feeds
 from tests.support.library_readers import READERS
@@ -73,6 +74,43 @@ class Retention(ReadingTest):
             for name in names(0):
                 self.must("watch", feeds[0], "--reader", name, "--cursor", f":{sent - 1}:", "--count", 1)
             wait_pruned(0)
+
+    def test_a_deleted_message_stays_off_a_new_machine_and_a_migration_removes_the_servers_copy(self):
+        """The steps of guides/SCALE.md and of reference/machines.md, "The servers' copy"."""
+        ring, feeds = ring_with_feeds(BINARIES, {"ANEL_OUTPUT_BYTES": "16KiB", "ANEL_OUTPUT_SECONDS_MIN": "0"})
+        folders = [ring.data_of(node.id) for node in ring.nodes]
+        notice = rb"NATS servers keep .* anel migrate"
+
+        def has_secret(pattern):
+            return subprocess.run(["grep", "-rqs", "top-secret", *pathlib.Path(ring.folder).glob(pattern)], check=False).returncode == 0
+        with ring:
+            ring.wait_healthy()
+            for folder in folders:
+                self.assertRegex(self.must("settings", folder, "--retention-bytes", "100KiB", "--yes"), notice)
+            for text in ["top-secret", *8 * ["x" * 30_000]]:
+                self.must("send", "--nodes", ring.addresses(), text)
+            wait_until(lambda: not has_secret("data_0/output*"), "retention deletes the message")
+            self.assertRegex(run("prune", folders[0])[1], notice)
+
+            ring.nodes[2].kill()
+            shutil.rmtree(folders[2])
+            self.assertEqual(run("backup", folders[0], folders[2])[0], 0)
+            ring.nodes[2].start()
+            ring.wait_healthy()
+            self.assertIn(b"retention 100KiB", self.must("settings", folders[2]))
+            self.assertNotIn(b"top-secret", wait_until(lambda: run("read", feeds[2])[1], "the new feed answers"))
+
+            self.assertTrue(has_secret("server_?"))
+            ring.stop()
+            self.must("migrate", folders[0], *(f"{folder}.new" for folder in folders))
+            for node, folder in zip(ring.nodes, folders):
+                node.environment.update(ANEL_DATA=f"{folder}.new", ANEL_LEDGER=node.environment["ANEL_LEDGER"] + "2")
+                node.start()
+            ring.wait_healthy()
+            ring.engine.remove_stream("ANEL_orders")
+            wait_until(lambda: not has_secret("server_?"), "the servers delete their files")
+            self.assertFalse(has_secret("data_?.new"))
+            self.assertEqual(self.must("send", "--nodes", ring.addresses(), "--sequences", "next"), b"10\n")
 
     def test_a_named_reader_continues_at_its_own_node_or_is_refused(self):
         ring, feeds = ring_with_feeds(BINARIES, {})

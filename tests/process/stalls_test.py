@@ -9,8 +9,10 @@ import time
 import unittest
 
 from tests.support.gateway import Gateway
+from tests.support.load import Load
 from tests.support.process import BINARIES, IMPATIENT, TIMEOUT, Dealer, Ring, is_stopped, main, open_bytes, push_text, wait_until
 from tests.support.reading import KnownRing, ReadingTest, run
+from tests.support.ring import HttpRing
 from tests.support.slow_disk import FOREVER, SlowDisk
 from tests.support.watched import Watched
 
@@ -35,6 +37,25 @@ class SlowSyncs(unittest.TestCase):
             disk.syncs_take(0)
             ring.wait_healthy([0, 1])
             self.assertRegex(log_of(ring.nodes[0]), r"slow storage: a sync took \d+\.\d s")
+
+    def test_slow_acks_are_a_warning_that_names_the_node_and_fails_no_probe(self):
+        ring = HttpRing(BINARIES, nodes=3)
+        disk = SlowDisk(*ring.nodes)
+        disk.syncs_take(0.002)
+
+        def is_named():
+            status = ring.anel("status", "--healthy", "--timeout", TIMEOUT)
+            self.assertEqual(status.returncode, 0, status.stdout)
+            return re.search(r"(?s)acks have been taking over 500 ms, because node (\d) is slow to write.*degraded", status.stdout)
+        with ring, Load(ring) as load:
+            ring.wait_healthy()
+            load.start("client", [0], pause=0.05)
+            load.wait_acks(30)
+            disk.syncs_take(1)
+            node = int(wait_until(is_named, "the status names a node", step=0.5)[1])
+            self.assertEqual(ring.metrics(node)["anel_slow_acks"], 1)
+            disk.syncs_take(0)
+            wait_until(lambda: ring.anel("status").returncode == 0, "the warning ends", step=0.5)
 
     def test_a_node_answers_while_it_rotates_the_output(self):
         ring = Ring(BINARIES, nodes=1)

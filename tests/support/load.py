@@ -24,7 +24,7 @@ class Pusher(threading.Thread):
 
     NEXT_NODE_AFTER = 0.4  # s without an answer; twice as long after each silence, or a slow ring could never serve it
 
-    def __init__(self, ring, client_id, nodes, batch=3, filler=0, may_push=None, limit=math.inf):
+    def __init__(self, ring, client_id, nodes, batch=3, filler=0, may_push=None, limit=math.inf, pause=0):
         super().__init__(name=client_id, daemon=True)
         self.ring = ring
         self.client_id = client_id
@@ -33,6 +33,7 @@ class Pusher(threading.Thread):
         self.batch = batch
         self.may_push = may_push
         self.limit = limit
+        self.pause = pause  # s before each new batch
         self.filler = b" " + b"x" * filler if filler else b""
         self.waits = self.NEXT_NODE_AFTER
         self.sent = 0
@@ -92,6 +93,7 @@ class Pusher(threading.Thread):
                         continue
                     if self.may_push:
                         wait_until(self.may_push, self.may_push.__name__, step=0.002)
+                    time.sleep(self.pause)
                     self.sent += self.batch
                 first = self.acked + 1
                 node.push(first, [[0, self.payload(number)] for number in range(first, self.sent + 1)])

@@ -2,6 +2,7 @@
 set(chaos ${python} ${CMAKE_CURRENT_SOURCE_DIR}/chaos.py)
 anel_test(judge)
 anel_test(history)
+anel_test(status_judge)
 anel_test(operator TIER full)
 anel_test(processes TIER full COMMAND ${chaos} --seconds 20 --seed 1 --operator 0)
 anel_test(partition TIER full TIMED PACKAGES iproute2)

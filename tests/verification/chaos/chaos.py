@@ -15,6 +15,7 @@ import sys
 import time
 
 from tests.support.process import BINARIES, IMPATIENT, TIMEOUT, Ring, TimedOut, output_bytes, wait_until
+from tests.support.status_judge import StatusJudge
 from tests.verification.chaos.clients import AckTimes, TextClient, WireClient
 from tests.verification.chaos.containers import ContainerRing
 from tests.verification.chaos.faults import Faults
@@ -69,7 +70,9 @@ class Chaos:
                 client.start()
             self.begun = time.monotonic()
             self.wait_acks()
-            self.disturb()
+            with StatusJudge(self.ring, lambda: sum(client.acked for client in self.clients)) as status:
+                self.disturb(status)
+                status.wait_healthy()
             self.finish()
         finally:
             for client in self.clients:
@@ -79,7 +82,7 @@ class Chaos:
                     client.join(30)
         return self.judge()
 
-    def disturb(self):
+    def disturb(self, status):
         limit = 20 * self.seconds + 120  # on a busy machine; else it is over in time
         for episode in Plan(self.seed, self.kinds).episodes():
             elapsed = time.monotonic() - self.begun
@@ -87,7 +90,8 @@ class Chaos:
                 return
             if elapsed > limit:
                 raise TimedOut(f"after {limit} s: {'; '.join(self.lacks())}")
-            self.faults.perform(episode)
+            with status.fault():
+                self.faults.perform(episode)
             time.sleep(episode.calm)
             self.look()
             if episode.settle:
