@@ -5,6 +5,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <array>
 #include <cerrno>
 #include <csignal>
 #include <exception>
@@ -17,8 +18,11 @@
 namespace anel::bench {
 namespace {
 
-[[noreturn]] void be_process(std::size_t number, Shared* all, const std::function<void(std::size_t, Shared*)>& work) {
+[[noreturn]] void be_process(std::size_t number, Shared* all, std::array<int, 2> gate,
+                             const std::function<void(std::size_t, Shared*)>& work) {
     ::prctl(PR_SET_PDEATHSIG, SIGKILL);
+    ::close(gate[1]);
+    if (char none = 0; ::read(gate[0], &none, 1) != 0) ::_exit(1);
     int code = 0;
     try {
         work(number, all);
@@ -54,11 +58,15 @@ std::uint64_t run_processes(std::size_t processes, const std::function<void(std:
     auto* all = static_cast<Shared*>(memory);
     std::vector<pid_t> children;
     for (std::size_t number = 0; number < processes; ++number) new (&all[number]) Shared{};
+    // The children wait until this pipe closes. Otherwise the first ones would take the CPU from the loop that forks.
+    std::array<int, 2> gate{};
+    if (::pipe(gate.data()) != 0) throw std::runtime_error{"cannot create a pipe"};
     for (std::size_t number = 0; number < processes; ++number) {
         const auto pid = ::fork();
-        if (pid == 0) be_process(number, all, work);
+        if (pid == 0) be_process(number, all, gate, work);
         if (pid > 0) children.push_back(pid);
     }
+    for (const int end : gate) ::close(end);
     const bool all_began = children.size() == processes;
     if (!end_well(std::move(children), all_began)) throw std::runtime_error{"a process failed"};
     std::uint64_t sum = 0;
