@@ -6,9 +6,14 @@ endif()
 # The bench beside other systems: load generators that speak the peers' own protocols, and the plain pipeline.
 add_executable(bench_load EXCLUDE_FROM_ALL load/main.cpp load/meter.cpp load/conversation.cpp load/redis.cpp load/nats.cpp
                load/etcd.cpp load/anel.cpp load/library.cpp load/processes.cpp load/files.cpp load/pair.cpp
-               load/delays.cpp load/gateway.cpp load/floor.cpp)
+               load/delays.cpp load/gateway.cpp load/floor.cpp load/hiredis.cpp)
 target_link_libraries(bench_load PRIVATE anel_client anel_common PkgConfig::zmq fmt::fmt CLI11::CLI11
                                          nlohmann_json::nlohmann_json Threads::Threads)
+find_library(HIREDIS_LIBRARY hiredis)
+if(HIREDIS_LIBRARY)
+  target_link_libraries(bench_load PRIVATE ${HIREDIS_LIBRARY})
+  target_compile_definitions(bench_load PRIVATE ANEL_HAS_HIREDIS)
+endif()
 
 add_executable(bench_pipeline EXCLUDE_FROM_ALL pipeline/main.cpp pipeline/server.cpp pipeline/log.cpp)
 target_link_libraries(bench_pipeline PRIVATE anel_flags ring_core ring_inspect PkgConfig::zmq CLI11::CLI11)

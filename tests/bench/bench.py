@@ -12,16 +12,16 @@ import os
 import sys
 import time
 
-from tests.bench import (archives, backups, equal, events, gateway, longrun, machine, measure, page, pictures, reading,
-                         retention, rows, sending, signing, steady, tables, waiting, watching)
+from tests.bench import (archives, backups, callers, equal, events, gateway, longrun, machine, measure, page, pictures,
+                         reading, retention, rows, sending, signing, steady, tables, waiting, watching)
 from tests.bench.common import TimedOut
 from tests.bench.results import Results
 from tests.bench.servers import NotHere
 
 ROOT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..")
 # (runs, seconds) by group.
-FULL = {"anel": (3, 10), "lone": (9, 3), "pair": (9, 1), "peer": (3, 3), "sweep": (3, 3)}
-QUICK = {"anel": (1, 1), "lone": (1, 1), "pair": (1, 0.5), "peer": (1, 0.5), "sweep": (1, 0.5)}
+FULL = {"anel": (3, 10), "lone": (9, 3), "pair": (9, 1), "peer": (3, 3), "sweep": (3, 3), "callers": (3, 1)}
+QUICK = {"anel": (1, 1), "lone": (1, 1), "pair": (1, 0.5), "peer": (1, 0.5), "sweep": (1, 0.5), "callers": (1, 0.5)}
 
 
 class Bench:
@@ -101,7 +101,7 @@ def all_rows(options, bench):
     return [*waiting.rows(), *watching.rows(), *earlier, *rows.anel_rows(), *rows.peer_rows(), *rows.sweep_rows(options.quick),
             *reading.rows(gigabytes), *sending.rows(gigabytes), *retention.rows(), *archives.rows(gigabytes),
             *backups.rows(2 * gigabytes), *signing.rows(options.quick), *events.rows(options.quick), *gateway.rows(),
-            *steady.rows(), *equal.rows()]
+            *steady.rows(), *equal.rows(), *callers.rows(options.quick)]
 
 
 def chosen(options, bench):
@@ -136,7 +136,7 @@ def main():
         print(f"{len(picked)} rows in {(time.monotonic() - begun) / 60:.1f} minutes")
     made = tables.all_tables(bench.results)
     for name in ("equal", "waiting", "watching", "lone", "musts", "peers", "reading", "sending", "retention", "backups", "events",
-                 "gateway", "steady", "long" if options.long else "latency"):
+                 "gateway", "steady", "callers", "long" if options.long else "latency"):
         print(f"\n{made[name]}")
     if options.before:
         print(f"\n{tables.before_table(bench.results)}")

@@ -112,6 +112,20 @@ def steady_musts(results):
         ("5 clients at 20 messages a second each: CPU time", 3, "steady-5", "cpu"))]
 
 
+def callers_musts(results):
+    def target(what, limit, aim, unit, name, key, **options):
+        return figure(results, f"{what} (aim: {aim})", limit, unit, f"callers-{name}", key, **options)
+    return [*(target(f"a round, 50 {what} on one client", 42, 49, "messages", f"round-{name}", "messages_per_round")
+              for name, what in (("cpp", "C++ threads"), ("python", "Python threads"), ("asyncio", "asyncio tasks"))),
+            target("8 threads on one C++ client", 0.7, 1, "times hiredis", "threads-8", "ratio"),
+            target("50 threads on one C++ client", 1.15, 2, "times hiredis", "threads-50", "ratio"),
+            target("16 threads, syncs of 2 ms", 1.15, 1.6, "times hiredis", "threads-16-slow", "ratio"),
+            target("500 waiting processes", 0.55, 0.8, "times the floor", "processes-500", "ratio"),
+            target("1,000 waiting processes", 0.45, 0.8, "times the floor", "processes-1000", "ratio"),
+            target("500 clients on a third of a core, last ack", 30, 10, "s", "overload", "all_acked_ms",
+                   at_least=False, scale=0.001)]
+
+
 def gateway_musts(results):
     return [figure(results, "one event a request, against 50 threads that share one `Client`", 0.7, "times", "gateway", "events_ratio"),
             figure(results, "1,000 lines a request, against `anel send -`", 0.5, "times", "gateway", "bodies_ratio"),

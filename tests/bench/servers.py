@@ -85,6 +85,10 @@ class Servers:
 class Redis(Servers):
     """One server that syncs its file before it answers."""
 
+    def __init__(self, place, unpacked, environment=None):
+        super().__init__(place, unpacked)
+        self.environment = os.environ | (environment or {})
+
     @staticmethod
     def program(unpacked):
         """A recent one if `./dev bench` could get it, or else Debian's."""
@@ -104,7 +108,7 @@ class Redis(Servers):
         self.ports = free_ports(1)
         self.launch(["redis-server", "--port", str(self.ports[0]), "--bind", "127.0.0.1", "--dir", self.folder,
                      "--appendonly", "yes", "--appendfsync", "always", "--save", "",
-                     "--auto-aof-rewrite-percentage", "0"], executable=self.program(self.unpacked))
+                     "--auto-aof-rewrite-percentage", "0"], executable=self.program(self.unpacked), env=self.environment)
         self.wait_serving(self.answers, "redis")
 
     def answers(self):

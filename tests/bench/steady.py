@@ -17,13 +17,20 @@ WARM_UP = 2  # s
 
 
 @contextlib.contextmanager
-def ring_of_three(place):
-    """Yields the kind of client, the ports, and the pids of the servers."""
-    with place.folder() as folder, Ring(place.binaries, nodes=3, folder=folder) as ring:
+def three_nodes(place, settings=None):
+    """A healthy ring, whose output is verified at the end."""
+    with place.folder() as folder, Ring(place.binaries, nodes=3, folder=folder, settings=settings) as ring:
         ring.wait_healthy()
-        yield "library", ports_of(ring), [node.pid for node in ring.nodes]
+        yield ring
         ring.stop()
         measure.verify(place, ring, 600)
+
+
+@contextlib.contextmanager
+def ring_of_three(place):
+    """Yields the kind of client, the ports, and the pids of the servers."""
+    with three_nodes(place) as ring:
+        yield "library", ports_of(ring), [node.pid for node in ring.nodes]
 
 
 @contextlib.contextmanager

@@ -43,8 +43,8 @@ class Pair:
                 runs.append({**run, "ratio": run["ours"] / max(run["theirs"], 1)})
         return runs
 
-    def row(self):
-        return Row(self.name, "pair", f"{self.load}, beside {self.peer}", self.runs)
+    def row(self, group="pair"):
+        return Row(self.name, group, f"{self.load}, beside {self.peer}", self.runs)
 
     def taken(self, figures):
         for key in self.figure:

@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <stdexcept>
 #include <thread>
 #include <zmq.hpp>
@@ -23,21 +24,45 @@ void ask(zmq::socket_t& socket, const Bytes& request) {
     if (!reply || !*reply || !std::holds_alternative<Answer>(**reply)) throw std::runtime_error{"another answer came"};
 }
 
+client::Options options_of_process(const Load& load, std::size_t number) {
+    client::Options options;
+    for (std::size_t node = 0; node < load.ports.size(); ++node) options.nodes.push_back(load.address(node));
+    options.first_node = (load.first + number) % load.ports.size();
+    options.client_id = fmt::format("library-{}", ::getpid());
+    return options;
+}
+
 }  // namespace
 
 void run_library(const Load& load) {
     run_clients(load, [&](std::size_t number, Meter& meter) {
-        client::Options options;
-        for (std::size_t node = 0; node < load.ports.size(); ++node) options.nodes.push_back(load.address(node));
-        options.first_node = (load.first + number) % load.ports.size();
-        options.client_id = fmt::format("library-{}", ::getpid());
-        client::Client sender{std::move(options)};
+        client::Client sender{options_of_process(load, number)};
         send_one_by_one(load, number, meter, [&](const std::string& payload) {
             if (std::holds_alternative<client::Durable>(sender.send(payload, 1, std::chrono::minutes{1}))) return;
             throw std::runtime_error{"a message did not become durable: " +
                                      to_text(sender.last_error().value_or(anel::client::ClientError{}))};
         });
     });
+}
+
+void run_first_acks(const Load& load) {
+    using std::chrono::milliseconds;
+    const auto begun = Clock::now();
+    const auto timeout = std::chrono::ceil<milliseconds>(std::chrono::duration<double>{load.seconds});
+    const auto sum_ms = run_processes(load.clients, [&](std::size_t number, Shared* all) {
+        client::Client sender{options_of_process(load, number)};
+        const bool is_acked = std::holds_alternative<client::Durable>(sender.send(load.payload(), 1, timeout));
+        const auto took = is_acked ? std::chrono::ceil<milliseconds>(Clock::now() - begun) : timeout;
+        all[number].count = static_cast<std::uint64_t>(took.count());
+        // Stay connected until all are done, because a client that exits would relieve the ring.
+        for (std::size_t other = 0; other < load.clients; ++other) {
+            while (all[other].count == 0) std::this_thread::sleep_for(std::chrono::seconds{2});
+            all[number].count = std::max(all[number].count.load(), all[other].count.load());
+        }
+        ::_exit(0);  // The destructor could wait for the overloaded ring.
+    });
+    // Every process has counted the time of the slowest one.
+    fmt::print("{{\"all_acked_ms\": {}}}\n", sum_ms / load.clients);
 }
 
 void run_threads(const Load& load) {
@@ -48,12 +73,7 @@ void run_threads(const Load& load) {
         if (!std::holds_alternative<client::Durable>(shared.send(payload, std::chrono::minutes{1})))
             throw std::runtime_error{"a message did not become durable"};
     };
-    Meter meter{load};
-    std::vector<std::jthread> threads;
-    for (std::size_t number = 0; number < load.clients; ++number)
-        threads.emplace_back([&, number] { send_one_by_one(load, number, meter, send); });
-    threads.clear();
-    meter.report();
+    run_client_threads(load, [&](std::size_t number, Meter& meter) { send_one_by_one(load, number, meter, send); });
 }
 
 void run_dealer(const Load& load) {

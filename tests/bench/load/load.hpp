@@ -71,10 +71,13 @@ private:
 void report_count(std::uint64_t messages, double seconds);
 
 void run_redis(const Load& load);
+void run_hiredis(const Load& load);
 void run_nats(const Load& load);
 void run_etcd(const Load& load);
 void run_anel(const Load& load);
 void run_library(const Load& load);
+/// Each client sends one message. Reports the time until the last ack, or at least `seconds` if one never comes.
+void run_first_acks(const Load& load);
 /// The clients are threads that share one client of the library.
 void run_threads(const Load& load);
 void run_gateway(const Load& load);

@@ -8,6 +8,7 @@
 int main(int argc, char** argv) {
     using namespace anel::bench;
     const std::map<std::string, void (*)(const Load&)> kinds{{"redis", run_redis},
+                                                             {"hiredis", run_hiredis},
                                                              {"nats", run_nats},
                                                              {"etcd", run_etcd},
                                                              {"flock", run_flock},
@@ -15,6 +16,7 @@ int main(int argc, char** argv) {
                                                              {"disk", run_disk},
                                                              {"anel", run_anel},
                                                              {"library", run_library},
+                                                             {"first-acks", run_first_acks},
                                                              {"dealer", run_dealer},
                                                              {"redis-reader", run_redis_reader},
                                                              {"delays", run_delays},

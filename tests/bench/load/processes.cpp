@@ -12,6 +12,7 @@
 #include <iostream>
 #include <new>
 #include <stdexcept>
+#include <thread>
 #include <utility>
 #include <vector>
 
@@ -97,6 +98,15 @@ void run_clients(const Load& load, const std::function<void(std::size_t, Meter&)
         all[number].count = meter.messages();
     });
     report_count(count, load.seconds);
+}
+
+void run_client_threads(const Load& load, const std::function<void(std::size_t number, Meter& meter)>& work) {
+    Meter meter{load};
+    std::vector<std::jthread> threads;
+    for (std::size_t number = 0; number < load.clients; ++number)
+        threads.emplace_back([&, number] { work(number, meter); });
+    threads.clear();
+    meter.report();
 }
 
 }  // namespace anel::bench

@@ -26,4 +26,7 @@ void send_one_by_one(const Load& load, std::size_t number, Meter& meter,
 /// Runs each client as a process, and reports. Latencies are reported only if there is one client.
 void run_clients(const Load& load, const std::function<void(std::size_t number, Meter& meter)>& work);
 
+/// Runs each client as a thread, and reports.
+void run_client_threads(const Load& load, const std::function<void(std::size_t number, Meter& meter)>& work);
+
 }  // namespace anel::bench
