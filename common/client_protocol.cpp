@@ -103,9 +103,10 @@ private:
         const auto session_epoch = fields > 3 ? reader_.number() : std::uint64_t{0};
         if (!session_epoch) return reader_.wrong("the session epoch", "a whole number, 0 or more");
         const auto cursor = fields >= hello_cursor_field ? ANEL_TRY(read_cursor()) : Cursor{};
-        if (fields == hello_fields_max) ANEL_TRY(pass_over_options());
+        HelloRequest hello{std::string{client_id_}, instance_, ClientSequence{*sent}, Round{*session_epoch}, cursor};
+        if (fields == hello_fields_max) ANEL_TRY(read_options(hello));
         else if (!reader_.done()) return trailing();
-        return HelloRequest{std::string{client_id_}, instance_, ClientSequence{*sent}, Round{*session_epoch}, cursor};
+        return hello;
     }
 
     Result<Cursor> read_cursor() {
@@ -116,13 +117,18 @@ private:
         return bad("the cursor must be a string ledger:sequence:hash, or an empty one");
     }
 
-    /// Validates and skips the options. This release does not define any.
-    Result<void> pass_over_options() const {
-        const auto options = reader_.rest();
-        if (options.size() <= hello_options_bytes_max && MsgpackReader{options}.map() && are_whole_values(options, 1))
-            return {};
-        return bad(
-            fmt::format("the options must be a map of at most {} bytes, and end the request", hello_options_bytes_max));
+    /// Ignores unknown options and values, which a newer client may send.
+    Result<void> read_options(HelloRequest& hello) const {
+        MsgpackReader options{reader_.rest()};
+        if (options.rest().size() > hello_options_bytes_max || !are_whole_values(options.rest(), 1) || !options.map()) {
+            return bad(fmt::format("the options must be a map of at most {} bytes, and end the request",
+                                   hello_options_bytes_max));
+        }
+        for (auto rest = options.rest(); !rest.empty(); rest = skip_values(rest, 2).value_or(BytesView{})) {
+            if (MsgpackReader option{rest}; option.text() == "ephemeral")
+                hello.ephemeral = option.unsigned_integer() == 1U;
+        }
+        return {};
     }
 
     Result<ClientRequest> read_bye(std::uint32_t fields) {
@@ -318,7 +324,11 @@ std::optional<HelloRequest> decode_hello_with_cursor(BytesView frame) {
 }
 
 Bytes encode(const HelloRequest& request) {
-    const auto& [client_id, instance, sent, session_epoch, cursor] = request;
+    const auto& [client_id, instance, sent, session_epoch, cursor, ephemeral] = request;
+    if (ephemeral) {
+        return message(protocol, "hello", client_id, instance, sent, session_epoch,
+                       cursor.ledger != LedgerId{} ? to_text(cursor) : "", NamedNumbers{{"ephemeral", 1}});
+    }
     if (cursor.ledger != LedgerId{})
         return message(protocol, "hello", client_id, instance, sent, session_epoch, to_text(cursor));
     return session_epoch.value != 0 ? message(protocol, "hello", client_id, instance, sent, session_epoch)

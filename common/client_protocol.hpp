@@ -29,7 +29,8 @@ struct HelloRequest {
     ClientSequence sent;  ///< the highest client sequence that this instance ever pushed, or 0
     /// The session to resume, copied from the node's Welcome reply. The value 0 matches any session.
     Round session_epoch{};
-    Cursor cursor{};  ///< the position after the client's last acked message; omitted if its ledger id is 0
+    Cursor cursor{};         ///< the position after the client's last acked message; omitted if its ledger id is 0
+    bool ephemeral = false;  ///< no later process will resume the session, so a full table may evict it early
     friend bool operator==(const HelloRequest&, const HelloRequest&) = default;
 };
 

@@ -98,7 +98,9 @@ struct NodeConfig {
     std::size_t pending_bytes = 64 * 1024 * 1024;
     std::size_t clients = 65'536;    ///< maximum number of clients that this node tracks
     std::size_t sessions = 100'000;  ///< maximum number of sessions; when full, the longest-idle session is retired
-    /// The minimum time that a session must be idle before it can be retired.
+    /// An ephemeral session that was used this recently is busy: its client may still have to resend messages.
+    std::int64_t session_busy_us = 2'000'000;
+    /// The minimum time that any other session must be idle before it can be retired.
     std::int64_t session_idle_us = std::int64_t{24} * 3600 * 1'000'000;
     std::uint64_t segment_bytes = 64 * 1024 * 1024;     ///< the size at which the journal starts a new segment
     std::uint64_t checkpoint_bytes = 32 * 1024 * 1024;  ///< journal bytes between checkpoints

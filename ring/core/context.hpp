@@ -28,6 +28,10 @@ struct Context {
     Tip tip{};        ///< the last round that this node has applied
     Round durable{};  ///< this node knows that every round up to here is durable
 
+    /// When the current view began, and the time of the last round before it.
+    Instant view_began_at{};
+    WallTime before_view_us = 0;
+
     /// Called when a bid could not be read from its shared file. For a while, all bids are sent with the token instead.
     void bid_was_lost() { spill_bids_after = now.steady + config.timing.bids_travel; }
     Instant spill_bids_after{};

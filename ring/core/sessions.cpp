@@ -6,7 +6,7 @@ namespace anel {
 
 const SessionEntry* SessionTable::find(std::string_view client_id) const {
     const auto found = by_id_.find(client_id);
-    return found == by_id_.end() ? nullptr : &found->second->second;
+    return found == by_id_.end() ? nullptr : &found->second.entry->second;
 }
 
 std::size_t SessionTable::size_of(std::string_view family) const {
@@ -20,12 +20,13 @@ void SessionTable::change(const SessionChange& change) {
     if (found == by_id_.end()) {
         if (!change.session) return;
         entries_.emplace_back(change.client_id, *change.session);
-        by_id_.emplace(entries_.back().first, std::prev(entries_.end()));
+        track_if_ephemeral(by_id_[entries_.back().first] = {std::prev(entries_.end())});
         if (change.client_id.starts_with(anonymous_prefix)) anonymous_.insert(change.client_id);
         if (!family.empty()) ++families_[std::string{family}];
         return;
     }
-    const auto entry = found->second;
+    const auto entry = found->second.entry;
+    if (entry->second.is_ephemeral()) ephemeral_.erase(found->second.ephemeral);
     if (!change.session || change.session->session_epoch != entry->second.session_epoch) end(*entry, change.session);
     if (!change.session) {
         anonymous_.erase(change.client_id);
@@ -38,6 +39,12 @@ void SessionTable::change(const SessionChange& change) {
     }
     entry->second = *change.session;
     entries_.splice(entries_.end(), entries_, entry);
+    track_if_ephemeral(found->second);
+}
+
+void SessionTable::track_if_ephemeral(Position& position) {
+    if (position.entry->second.is_ephemeral())
+        position.ephemeral = ephemeral_.insert(ephemeral_.end(), &*position.entry);
 }
 
 /// @param heir  the session that replaces this one, or nullopt if it was retired or its client sent `bye`
@@ -57,6 +64,7 @@ void SessionTable::reset(const Snapshot& snapshot) {
     anonymous_.clear();
     families_.clear();
     by_id_.clear();
+    ephemeral_.clear();
     entries_.clear();
     for (const auto& [client_id, session] : snapshot.sessions) change({client_id, session, {}});
 }

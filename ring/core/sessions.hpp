@@ -41,6 +41,8 @@ public:
     [[nodiscard]] std::size_t size_of(std::string_view family) const;
     /// Returns all sessions, least recently used first.
     [[nodiscard]] const std::list<Entry>& by_idleness() const { return entries_; }
+    /// Returns the ephemeral sessions, least recently used first.
+    [[nodiscard]] const std::list<const Entry*>& ephemeral() const { return ephemeral_; }
     /// Returns the client ids of the sessions that nodes use for plain text messages (own_client.hpp).
     [[nodiscard]] const std::set<std::string>& anonymous() const { return anonymous_; }
 
@@ -52,13 +54,20 @@ public:
     void forget_ended() { ended_.clear(); }
 
 private:
+    struct Position {
+        std::list<Entry>::iterator entry;
+        std::list<const Entry*>::iterator ephemeral{};  ///< only valid if the session is ephemeral
+    };
+
+    void track_if_ephemeral(Position& position);
     void end(Entry entry, const std::optional<SessionEntry>& heir);
 
     std::list<Entry> entries_;
+    std::list<const Entry*> ephemeral_;
     std::set<std::string> anonymous_;
     std::map<std::string, std::size_t, std::less<>> families_;
     std::vector<Entry> ended_;
-    std::unordered_map<std::string_view, std::list<Entry>::iterator> by_id_;  ///< keys point into entries_
+    std::unordered_map<std::string_view, Position> by_id_;  ///< keys point into entries_
 };
 
 }  // namespace anel

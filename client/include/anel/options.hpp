@@ -55,6 +55,9 @@ struct Options {
     /// After a few messages, the client normally reconnects to the token holder for better performance, even if that
     /// node is not listed in `nodes`. Set this to stay with the current node for as long as it is available.
     bool stay = false;
+    /// Declares that no later process will resume this session, so that a ring whose session table is full may evict it
+    /// as soon as it is idle. The client then opens a new session. Implied by a generated id, and ignored by a Producer.
+    bool ephemeral = false;
 };
 
 /// Parses a comma-separated list of "host:port" or "[v6]:port" addresses, each with an optional "tcp://" prefix. A port

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from enum import Enum
+from math import inf
 from typing import Any, NamedTuple, Union
 
 from . import wire
@@ -82,6 +83,7 @@ class Terms(NamedTuple):
     packed_bytes_max: int
     node: Address
     redirect: HolderRedirect  # the caller also borrows this object
+    until: float = inf  # the monotonic time at which these terms expire
 
 
 class Returned(NamedTuple):

@@ -49,7 +49,7 @@ class Loan:
 
     def send(self, sent: Sent) -> bool:
         """Sends from the calling thread. Returns True if the message was accepted; its queue then gets the outcome."""
-        if len(sent[0]) > self._terms.packed_bytes_max:
+        if len(sent[0]) > self._terms.packed_bytes_max or monotonic() >= self._terms.until:
             return False
         caller = threading.get_ident()
         try:

@@ -10,6 +10,7 @@ import secrets
 import sys
 import threading
 from contextlib import suppress
+from dataclasses import replace
 from math import inf
 from time import monotonic
 from typing import Any, Iterable, Literal, Mapping, get_args
@@ -180,7 +181,7 @@ class Handler(logging.Handler):
         nodes, key = nodes_and_key(nodes, key)
         self._nodes = [str(node) for node in parse_nodes(nodes)]
         self._key = None if key is None else read_key(key)  # read it now: workers may run as another user
-        self._options = options if isinstance(options, Options) else Options(**options)
+        self._options = replace(options if isinstance(options, Options) else Options(**options), ephemeral=True)
         self._wait, self._when_away, self._timeout = wait, when_away, timeout
         self._forwarder: _Forwarder | None = None
         super().__init__(level)

@@ -64,6 +64,7 @@ class Options:
     window_bytes: int = Limits().window_bytes
     answer_timeout: float = 2.0
     stay: bool = False  # if true, never redirect to the token holder
+    ephemeral: bool = False  # no later process will resume the session; implied by a generated client id
 
     def __post_init__(self) -> None:
         for field in fields(self):
@@ -72,9 +73,9 @@ class Options:
             if field.name == "answer_timeout":
                 if not value > 0:
                     raise ValueError(f"answer_timeout is {value} s; it must be above 0")
-            elif field.name == "stay":
+            elif isinstance(field.default, bool):
                 if not isinstance(value, bool):
-                    raise ValueError(f"stay is {value!r}; it must be True or False")
+                    raise ValueError(f"{field.name} is {value!r}; it must be True or False")
             elif not isinstance(value, int) or value < least:
                 raise ValueError(f"{field.name} is {value!r}; it must be an integer of {least} or more")
         if self.batch_messages > BATCH_MESSAGES_MAX:

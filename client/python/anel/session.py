@@ -74,7 +74,8 @@ class Session(SessionLink):
         if self._redirect.target is not None:
             return None
         packed_bytes_max = min(self._message_bytes + wire.MESSAGE_OVERHEAD, self._batch_bytes - wire.PUSH_OVERHEAD)
-        return Terms(self.client_id, self.instance, self.backlog.acked, packed_bytes_max, self.node, self._redirect)
+        return Terms(self.client_id, self.instance, self.backlog.acked, packed_bytes_max, self.node, self._redirect,
+                     self._confirmed_until())
 
     def step(self, event: Event, now: float, link: int = 0) -> list[Action]:
         """Handles one event, and returns the actions to perform in order. `link` is the event's source, if any."""
@@ -141,6 +142,7 @@ class Session(SessionLink):
             return
         match reply:
             case wire.Ack():
+                self._confirmed_at = now
                 self._on_ack(reply, now)
             case wire.Welcome():
                 if self.state is State.GREETING:
@@ -158,6 +160,7 @@ class Session(SessionLink):
 
     def _on_welcome(self, welcome: wire.Welcome, now: float) -> None:
         self._redirect.arrived()
+        self._confirmed_at = now
         self._dialer.close_others()
         self._set_limits(welcome.limits)
         backlog = self.backlog

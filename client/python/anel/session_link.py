@@ -6,6 +6,7 @@ This module performs no I/O. See session.py for the handling of replies.
 from __future__ import annotations
 
 from contextlib import suppress
+from math import inf
 from typing import Callable, Sequence
 
 from . import wire
@@ -19,6 +20,9 @@ from .outcome import Closed, Error, Refused, Unknown
 from .redirect import HolderRedirect
 
 SECONDS_PER_KIB_MAX = 1 / 16  # probe timeouts allow for networks as slow as 16 KiB/s
+# After this many idle seconds, an ephemeral client checks that its session still exists before it sends a message. If
+# it found out afterwards, it might not be able to tell whether the message was written.
+CONFIRM_AFTER = 60.0
 
 
 class SessionLink:
@@ -36,6 +40,8 @@ class SessionLink:
         self.client_id = client_id
         self.instance = claim.instance if claim else new_instance()
         self._claim = claim
+        self._is_ephemeral = options.ephemeral and not claim
+        self._confirmed_at = 0.0  # when the last welcome or ack arrived
         self._was_welcomed = False  # only tracked if there is a claim
         self._new_instance = new_instance
         self.options = options
@@ -247,9 +253,11 @@ class SessionLink:
         self._hellos_in_row += 1
         self._expect_answer(now)
         self._expect_progress(now)
-        known = self._history.known
-        hello = wire.hello(self.client_id, self.instance, self.backlog.sent, self._session_epoch_to_name(), known)
-        self._send(hello)
+        self._send(wire.hello(self.client_id, self.instance, self.backlog.sent, self._session_epoch_to_name(),
+                              self._history.known, self._is_ephemeral))
+
+    def _confirmed_until(self) -> float:
+        return self._confirmed_at + CONFIRM_AFTER if self._is_ephemeral else inf
 
     def _session_epoch_to_name(self) -> int:
         """After a push, hellos must request the same session, because a different one could not detect duplicates."""
@@ -282,6 +290,9 @@ class SessionLink:
     def _send_pending(self, now: float) -> None:
         backlog = self.backlog
         if self.state is not State.PUSHING or self._redirect_to_holder(now):
+            return
+        if backlog.messages and not backlog.numbered and now >= self._confirmed_until():
+            self._greet(now)
             return
         # Resending is not progress, so the progress timeout restarts here only if no message was sent before.
         if backlog.numbered == 0:

@@ -8,6 +8,7 @@ import secrets
 import warnings
 import weakref
 from collections import deque
+from dataclasses import replace
 from time import monotonic, time_ns
 from typing import Any, Iterable, Union
 
@@ -78,6 +79,7 @@ class Shell:
         self._key = key if key is None or isinstance(key, Key) else read_key(key)
         if client_id is None:
             client_id = f"python-{secrets.token_hex(8)}" if self._key is None else self._key.fresh_client_id()
+            options = replace(options, ephemeral=True)
         check_client_id(client_id)
         self._session = Session(client_id, new_instance, named, options, claim)
         self._fresh: Fresh = deque()

@@ -108,10 +108,13 @@ class Unreadable(ValueError):
 
 
 def hello(
-    client_id: str, instance: int, sent: int, session_epoch: int = 0, cursor: ClientCursor = ClientCursor()
+    client_id: str, instance: int, sent: int, session_epoch: int = 0, cursor: ClientCursor = ClientCursor(),
+    ephemeral: bool = False,
 ) -> bytes:
     """Encodes a hello. `session_epoch` is the session to resume, or 0 if the client has not pushed anything."""
-    more = [session_epoch, str(cursor)] if cursor.ledger else [session_epoch] if session_epoch else []
+    more = [session_epoch, str(cursor) if cursor.ledger else "", {"ephemeral": 1} if ephemeral else {}]
+    while more and not more[-1]:
+        more.pop()
     return _pack([VERSION, "hello", client_id, instance, sent, *more])
 
 

@@ -45,6 +45,7 @@ Session::Session(Options options, std::function<Instance()> fresh_instance, cons
     node_limits_.message_bytes = options_.message_bytes;  // assumed until a welcome reports the node's limit
     if (!claim) return;
     claim_ = claim->purpose;
+    options_.ephemeral = false;
     cursor_ = claim->cursor;
     ledger_ = cursor_.ledger;
     former_ledgers_ = claim->former_ledgers;

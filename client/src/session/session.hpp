@@ -200,6 +200,7 @@ private:
     std::optional<Claim::Purpose> claim_;
     bool was_welcomed_ = false;
     limits::ClientLimits node_limits_;
+    Instant confirmed_at_{};  ///< when the last welcome or ack arrived
     Instant pause_until_{};
     Instant progress_deadline_{};
     std::optional<ClientError> last_error_;

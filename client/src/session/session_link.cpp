@@ -12,6 +12,10 @@ namespace {
 /// Probe timeouts allow for networks as slow as 16 KiB/s.
 constexpr std::chrono::microseconds time_per_kib_max{62'500};
 
+/// After this much idle time, an ephemeral client checks that its session still exists before it sends a message. If it
+/// found out afterwards, it might not be able to tell whether the message was written.
+constexpr std::chrono::minutes confirm_after{1};
+
 /// Returns an error message if the batch exceeds the node's limits.
 ///
 /// We cannot leave this check to the node, because it disconnects clients that send oversized frames. Also, each
@@ -218,7 +222,8 @@ void Session::greet(Instant now, Actions& actions) {
     ++hellos_in_row_;
     expect_answer(now);
     expect_progress(now);
-    const HelloRequest hello{options_.client_id, instance_, sent_, session_epoch_to_name(), cursor_};
+    const HelloRequest hello{options_.client_id,      instance_, sent_,
+                             session_epoch_to_name(), cursor_,   options_.ephemeral};
     actions.emplace_back(SendFrame{link(), Blob::of(encode(hello))});
 }
 
@@ -235,6 +240,8 @@ void Session::send_next(Actions& actions) {
 
 void Session::send_pending(Instant now, Actions& actions) {
     if (state_ != LinkState::pushing || redirect_to_holder(now, actions)) return;
+    if (options_.ephemeral && unsettled_messages_ > 0 && !has_numbered() && now >= confirmed_at_ + confirm_after)
+        return greet(now, actions);
     // Restart the progress timeout only if all sent messages have been acked, because resending does not count as
     // progress.
     if (!has_numbered()) expect_progress(now);

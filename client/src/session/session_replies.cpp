@@ -123,6 +123,7 @@ void Session::forget_suspected_loss() {
 void Session::on_reply(const Welcome& welcome, Instant now, Actions& actions) {
     if (state_ != LinkState::greeting) return;
     redirect_.arrived();
+    confirmed_at_ = now;
     dialer_.close_others(actions);
     node_limits_ = welcome.limits;
     // We must not resend messages in a different session, because the ring could not detect duplicates there. A node
@@ -186,6 +187,7 @@ void Session::on_reply(const Welcome& welcome, Instant now, Actions& actions) {
 void Session::on_reply(const Ack& ack, Instant now, Actions& actions) {
     if (ack.last > assigned_ || ack.last <= acked_) return;
     settle_acked(ack, actions);
+    confirmed_at_ = now;
     last_error_.reset();
     dialer_.reset_backoff();
     hellos_in_row_ = 0;

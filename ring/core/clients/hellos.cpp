@@ -46,6 +46,7 @@ void Hellos::arrived(const ClientArrived& arrived, const HelloRequest& hello,
     client->connection = connection;
     known_.set_sender(*client, arrived.sender);
     client->sent = hello.sent;
+    client->ephemeral = hello.ephemeral;
     client->dropping = false;
     client->has_moved = false;
     // Check the ledger again even for a repeated hello, because the client may have written through another node.
@@ -155,7 +156,7 @@ void Hellos::propose_hello(NodeClient& client) {
                 session ? session->session_epoch : Round{},
                 {},
                 {},
-                Blob::of(encode(HelloRequest{client.client_id, client.instance, {}}))});
+                Blob::of(encode(HelloRequest{client.client_id, client.instance, {}, {}, {}, client.ephemeral}))});
 }
 
 /// Rejects a hello that can neither resume a session nor create one.

@@ -42,6 +42,7 @@ struct NodeClient {
     Round session_epoch;                ///< identifies the session in which batches are accepted
     std::optional<SessionEntry> ended;  ///< the final state of that session, once it has ended
     ClientSequence accepted;            ///< the last client sequence that was queued or written
+    bool ephemeral = false;             ///< as declared in the hello
     bool dropping = false;              ///< set after a rejection, to drop batches until the expected one arrives
     bool bye_waits = false;             ///< its bye is in the queue or in a bid
     bool has_moved = false;             ///< the client has written through another node since its last request here

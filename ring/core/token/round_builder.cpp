@@ -36,6 +36,7 @@ struct ClientShare {
     std::vector<Batch> batches;
     std::vector<Item> items;
     std::optional<Instance> hello;
+    bool hello_is_ephemeral = false;
     std::optional<Instance> bye;
     SequenceRuns written;
 };
@@ -105,7 +106,9 @@ private:
                     // Otherwise, a stale hello from a paused node could steal the session from a newer instance.
                     const bool judged_by_this =
                         entry.session_epoch == (share.session ? share.session->session_epoch : Round{});
-                    if (!share.hello && hello.sent.value == 0 && judged_by_this) share.hello = hello.instance;
+                    if (share.hello || hello.sent.value != 0 || !judged_by_this) return;
+                    share.hello = hello.instance;
+                    share.hello_is_ephemeral = hello.ephemeral;
                 },
                 [&](const ByeRequest& bye) {
                     auto& share = share_of(bye.client_id);
@@ -232,13 +235,13 @@ private:
                 change.session->last = share.items.back().sequence;
                 change.session->sequence = Sequence{change.runs.back().end().value - 1};
             }
-            bool changed = !share.items.empty();
-            if (share.hello && greet(share, change)) changed = true;
+            const bool begins = share.hello && greet(share, change);
             const bool ends = share.bye && change.session && change.session->instance == *share.bye;
-            if (!changed && !ends) continue;
+            if (share.items.empty() && !begins && !ends) continue;
             if (change.session) {
                 change.session->round = record_.round;
-                change.session->wall_us = record_.wall_us;
+                change.session->set_used(record_.wall_us,
+                                         begins ? share.hello_is_ephemeral : change.session->is_ephemeral());
             }
             // If a client writes messages and ends its session in the same round, record two separate changes. The
             // first records its last message, so that the client can be acked, and the second ends the session.
@@ -265,7 +268,7 @@ private:
         if (!may_add_session(sessions_after_, of_family, limit)) {
             // Each family (client ids with the same prefix) has a quota. If evicting other families' sessions would not
             // bring this family under its quota, evict a session from this family instead.
-            if (!retire_idlest(may_add_session(of_family, of_family, limit) ? "" : family)) return false;
+            if (!make_room(may_add_session(of_family, of_family, limit) ? "" : family)) return false;
         }
         ++sessions_after_;
         if (!family.empty()) ++size_of(family);
@@ -278,25 +281,57 @@ private:
     [[nodiscard]] WallTime last_use(std::list<SessionTable::Entry>::const_iterator session) const {
         const auto end = context_.sessions.by_idleness().end();
         const auto known = std::find_if(
-            session, end, [this](const SessionTable::Entry& one) { return one.second.wall_us <= record_.wall_us; });
-        return known == end ? record_.wall_us : known->second.wall_us;
+            session, end, [this](const SessionTable::Entry& one) { return one.second.used_us() <= record_.wall_us; });
+        return known == end ? record_.wall_us : known->second.used_us();
     }
 
-    /// Evicts the least recently used session to free a slot. Clients with a request in this round are skipped.
+    /// Evicts one session, preferably an ephemeral one. Returns false if none qualifies.
     /// @param family  if not empty, only sessions in this family are considered
+    bool make_room(const std::string& family) {
+        if (retire_idlest_ephemeral(family)) return true;
+        // If a burst of ephemeral sessions has filled the table, some will be idle in a moment.
+        const bool is_burst = 2 * context_.sessions.ephemeral().size() >= context_.config.sessions;
+        return !is_burst && retire_idlest(family);
+    }
+
+    bool retire_idlest_ephemeral(const std::string& family) {
+        const auto& sessions = context_.sessions.ephemeral();
+        auto& idle = idle_ephemeral_.try_emplace(family, sessions.begin()).first->second;
+        for (; idle != sessions.end() && !is_busy((*idle)->second); ++idle) {
+            if (retire((*idle)->first, family)) return true;
+        }
+        return false;
+    }
+
+    /// A session that was busy when the ring failed stays busy until its client has had time to reconnect, however
+    /// long the outage was.
+    [[nodiscard]] bool is_busy(const SessionEntry& session) const {
+        const auto margin = context_.config.session_busy_us;
+        const auto was_used_at = [&](WallTime time) {
+            return time - margin < session.used_us() && session.used_us() <= time;
+        };
+        const bool are_reconnecting =
+            context_.now.steady < context_.view_began_at + std::chrono::microseconds{3 * margin};
+        return was_used_at(record_.wall_us) || (are_reconnecting && was_used_at(context_.before_view_us));
+    }
+
     bool retire_idlest(const std::string& family) {
         const auto& sessions = context_.sessions.by_idleness();
         for (auto& idle = idle_.try_emplace(family, sessions.begin()).first->second; idle != sessions.end(); ++idle) {
-            const auto& client_id = idle->first;
             if (record_.wall_us - last_use(idle) < context_.config.session_idle_us) return false;
-            if (!client_id.starts_with(family) || shares_.contains(client_id) || !retired_.insert(client_id).second)
-                continue;
-            record_.changes.push_back({client_id, std::nullopt, {}});
-            --sessions_after_;
-            if (const std::string its{family_of(client_id)}; !its.empty()) --size_of(its);
-            return true;
+            if (!idle->second.is_ephemeral() && retire(idle->first, family)) return true;
         }
         return false;
+    }
+
+    /// Ends a session and returns true, unless it is in another family or its client has a request in this round.
+    bool retire(const std::string& client_id, const std::string& family) {
+        if (!client_id.starts_with(family) || shares_.contains(client_id) || !retired_.insert(client_id).second)
+            return false;
+        record_.changes.push_back({client_id, std::nullopt, {}});
+        --sessions_after_;
+        if (const std::string its{family_of(client_id)}; !its.empty()) --size_of(its);
+        return true;
     }
 
     /// Returns the number of sessions in a family, including this round's changes so far.
@@ -328,8 +363,9 @@ private:
     std::size_t sessions_after_ = 0;
     std::map<std::string, std::size_t> families_;  ///< see size_of()
     std::set<std::string_view> retired_;
-    /// The position at which retire_idlest() resumes its search, for each family.
+    /// The positions at which the searches for an idle session resume, for each family.
     std::map<std::string, std::list<SessionTable::Entry>::const_iterator> idle_;
+    std::map<std::string, std::list<const SessionTable::Entry*>::const_iterator> idle_ephemeral_;
 };
 
 }  // namespace

@@ -31,6 +31,8 @@ void TokenHandler::begin(const View& view, std::optional<LinkId> outbound) {
     segment_ = view.segment;
     segment_bytes_ = 0;
     last_hop_ = Hop{};
+    context_.view_began_at = context_.now.steady;
+    context_.before_view_us = context_.tip.wall_us;
     wait_.begin();
     hint_.begin(view.coordinator);
 }

@@ -241,7 +241,7 @@ const std::vector<Setting>& setting_table() {
               "memory limit, which also limits the number of clients; the default is capped by the container's or "
               "service's limit"),
         number({"sessions", "ANEL_SESSIONS"}, {1, 10'000'000}, at(node, &NodeConfig::sessions),
-               "maximum number of sessions; when it is reached, the least recently used session expires"),
+               "maximum number of sessions; when it is reached, idle sessions expire, ephemeral ones first"),
         bytes({"segment_bytes", "ANEL_SEGMENT_BYTES"}, {64 * kib, 16 * gib}, at(node, &NodeConfig::segment_bytes),
               "size of a journal segment"),
         stored(one_of<OutputFormat>({"format", "ANEL_FORMAT"},

@@ -88,6 +88,7 @@ Result<GatewayOptions> gateway_options(const GatewayArguments& given) {
                            .body_bytes = body_bytes};
     options.client.nodes = ANEL_TRY(nodes_of(given.nodes));
     options.client.client_id = ANEL_TRY(client_id_prefix(given.key_file));
+    options.client.ephemeral = true;
     if (!given.key_file.empty()) options.client.key_file = given.key_file;
     if (!given.tokens.empty())
         options.tokens = ANEL_TRY(Tokens::load(given.tokens, Outbox::name_bytes_max(options.client.client_id)));

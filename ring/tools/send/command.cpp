@@ -73,6 +73,7 @@ Result<client::Options> client_options(const SendOptions& options) {
     wanted.first_node = options.first_node;
     wanted.message_bytes = SIZE_MAX;  // only the ring's limit applies
     wanted.stay = options.stay;
+    wanted.ephemeral = true;  // ignored by the Producer behind --resume and --follow
     if (!options.key_file.empty()) wanted.key_file = options.key_file;
     wanted.when_full = client::WhenFull::refuse;
     return wanted;

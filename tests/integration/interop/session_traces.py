@@ -22,15 +22,15 @@ def shown(payload):
     return f"{payload[:1].decode()}*{len(payload)}" if len(payload) > 9 else payload.decode()
 
 
-def after(cursor="0:0:"):
-    ledger, sequence, digest = cursor.split(":")
+def after(cursor=""):
+    ledger, sequence, digest = (cursor or "0:0:").split(":")
     return "" if sequence == "0" else f" after={int(ledger, 16)}:{sequence}:{int(digest or '0', 16)}"
 
 
 class Player(World):
-    def __init__(self, nodes=3, claim=None, batch=4, window=64, message_bytes=2**20, stay=0):
+    def __init__(self, nodes=3, claim=None, batch=4, window=64, message_bytes=2**20, stay=0, ephemeral=0):
         super().__init__(int(nodes), CLAIMS[claim], batch_messages=int(batch), window_messages=int(window),
-                         message_bytes=int(message_bytes), stay=bool(stay))
+                         message_bytes=int(message_bytes), stay=bool(stay), ephemeral=bool(ephemeral))
         self.ring = {"ledger": 5, "session_epoch": 3, "living": ""}
         self.acked, self.log = 0, []
         self.tick()
@@ -133,7 +133,8 @@ class Player(World):
         assert request[1:3] in ([], ["tea", self.session.instance])
         match request:
             case "hello", _, instance, sent, *more:
-                self.log.append(f"hello {instance} sent={sent} session_epoch={more[0] if more else 0}{after(*more[1:])}")
+                self.log.append(f"hello {instance} sent={sent} session_epoch={more[0] if more else 0}{after(*more[1:2])}")
+                self.log[-1] += " ephemeral" * (more[2:] == [{"ephemeral": 1}])
             case "push", _, _, first, messages:
                 self.log.append(" ".join([f"push {first}", *(shown(payload) for _, payload in messages)]))
             case "nodes", *_:

@@ -149,7 +149,8 @@ void Client::hello() {
         return fmt::format("client {} -> node {} hello sent={} session_epoch={}", id_, node_.value, sent_.value,
                            session_epoch_to_name().value);
     });
-    const auto frame = Blob::of(encode(HelloRequest{id_, instance_, sent_, session_epoch_to_name()}));
+    const auto frame = Blob::of(
+        encode(HelloRequest{id_, instance_, sent_, session_epoch_to_name(), {}, Judge::is_ephemeral(instance_)}));
     mail_.send(*line_, frame);
     // The same was said to a node that is frozen, and given up there.
     if (world_.fault(world_.plan.hello_sleeps)) mail_.sleep({world_.random.below(world_.plan.nodes)}, frame);

@@ -181,6 +181,7 @@ void retain_days(Plan& plan, Random& random) {
 void retire_soon(Plan& plan, Random& random) {
     plan.config.sessions = random.between(1, 4);
     plan.config.session_idle_us = static_cast<std::int64_t>(random.between(1'000, 300'000));
+    plan.config.session_busy_us = plan.config.session_idle_us / 4;
     plan.wall_jump = 0;
     plan.wall_jump_mean = Duration{0};
 }
@@ -293,7 +294,7 @@ Plan plan_of_months() {
     plan.config.segment_bytes = 20'000;
     plan.config.checkpoint_rounds = 200;
     plan.config.sessions = 20;
-    plan.config.session_idle_us = 10'000;
+    plan.config.session_idle_us = plan.config.session_busy_us = 10'000;
     plan.config.clients = 50;
     return plan;
 }

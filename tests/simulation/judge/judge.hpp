@@ -37,6 +37,8 @@ public:
     void text_acked(const std::string& payload, Sequence sequence);
     /// The sender of this plain text was told that it is not written, and never will be.
     void text_refused(const std::string& payload, RejectCode code);
+    /// Returns true if a simulated client with this instance declares its session ephemeral.
+    [[nodiscard]] static bool is_ephemeral(Instance instance) { return instance.value % 2 == 0; }
     /// The client says that its session may end.
     void said_bye(const std::string& client_id, Instance instance) { leaving_.insert({client_id, instance}); }
     void byed(const std::string& client_id, Instance instance) const;

@@ -143,9 +143,11 @@ void Judge::check_end_of_session(const DecidedRound& round, const std::string& c
     world_.strike(Fault::session_retired);
     std::size_t with_new = sessions_.size();
     for (const auto& change : round.record.changes) with_new += change.session && !sessions_.contains(change.client_id);
-    if (with_new > config.sessions && round.record.wall_us - session.wall_us >= config.session_idle_us) return;
+    const auto idle_us = round.record.wall_us - session.used_us();
+    const auto allowed_us = is_ephemeral(session.instance) ? config.session_busy_us : config.session_idle_us;
+    if (with_new > config.sessions && idle_us >= allowed_us) return;
     throw Violation{fmt::format("S3: round {} ends the session of {}, one of {}, idle for {} us",
-                                round.record.round.value, client_id, with_new, round.record.wall_us - session.wall_us)};
+                                round.record.round.value, client_id, with_new, idle_us)};
 }
 
 /// Each message of the round is in one run, of the client that pushed it.

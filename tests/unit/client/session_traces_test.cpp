@@ -66,6 +66,7 @@ private:
         head.set("window", options.window_messages);
         head.set("message_bytes", options.message_bytes);
         head.set("stay", options.stay);
+        head.set("ephemeral", options.ephemeral);
         return options;
     }
     static std::optional<Claim> claim_of(const Step& head) {
@@ -191,6 +192,7 @@ private:
         if (const auto* hello = std::get_if<HelloRequest>(&request)) {
             log_.push_back(fmt::format("hello {} sent={} session_epoch={}{}", hello->instance.value, hello->sent.value,
                                        hello->session_epoch.value, shown(hello->cursor)));
+            if (hello->ephemeral) log_.back() += " ephemeral";
         }
         if (const auto* batch = std::get_if<PushRequest>(&request)) {
             log_.push_back(fmt::format("push {}", batch->first.value));

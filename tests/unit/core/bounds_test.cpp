@@ -31,7 +31,72 @@ struct Crowd : Desk {
     void let_idle() { tick(std::chrono::seconds{2}); }
 };
 
+Blob ephemeral_hello(const std::string& id) { return Blob::of(encode(HelloRequest{id, {7}, {}, {}, {}, true})); }
+
+/// A full table: a resumable session that could be evicted by now, and two ephemeral ones that were just used.
+struct EphemeralCrowd : Desk {
+    EphemeralCrowd() : Desk{crowded()} {
+        greet("follower", "follower", 7);
+        tick(std::chrono::hours{1});
+        BOOST_REQUIRE(admits("a") && admits("b"));
+    }
+    bool admits(const std::string& id) {
+        arrive(id, ephemeral_hello(id));
+        run();
+        return said_of<Welcome>().size() == 1;
+    }
+};
+
 }  // namespace
+
+BOOST_FIXTURE_TEST_CASE(the_idlest_ephemeral_session_is_evicted_unless_it_is_busy, EphemeralCrowd) {
+    BOOST_TEST(!admits("c"));
+    arrive("a", push("a", 7, 1, {"x"}));
+    run();
+    tick(std::chrono::seconds{2});
+    BOOST_TEST(admits("c"));
+    BOOST_TEST((session_epoch("a") != 0U && session_epoch("b") == 0U));
+    BOOST_TEST(admits("d"));
+    BOOST_TEST((session_epoch("follower") != 0U && session_epoch("a") == 0U));
+}
+
+BOOST_FIXTURE_TEST_CASE(an_outage_does_not_make_a_busy_session_idle, EphemeralCrowd) {
+    tick(std::chrono::hours{48});
+    context.view_began_at = context.now.steady;
+    context.before_view_us = context.tip.wall_us;
+    tick(std::chrono::seconds{5});
+    BOOST_TEST(!admits("c"));
+    tick(std::chrono::seconds{1});
+    BOOST_TEST(admits("c"));
+}
+
+BOOST_FIXTURE_TEST_CASE(the_instance_that_takes_a_session_over_decides_whether_it_is_ephemeral, EphemeralCrowd) {
+    greet("a", "a", 8);
+    BOOST_TEST(!context.sessions.find("a")->is_ephemeral());
+    BOOST_TEST(context.sessions.ephemeral().size() == 1U);
+}
+
+// The runs take three and a half days, and none of them says bye.
+BOOST_AUTO_TEST_CASE(a_million_short_runs_are_all_served_beside_a_quiet_follower) {
+    Desk desk{one_of_three()};
+    desk.greet("follower", "follower", 7);
+    for (int run = 0; run < 1'000'000;) {
+        std::vector<std::pair<std::uint64_t, Blob>> hellos, pushes;
+        for (const int end = run + 1000; run < end; ++run) {
+            const auto id = std::to_string(run);
+            hellos.push_back({0, ephemeral_hello(id)});
+            pushes.push_back({desk.context.tip.round.value + 1, push(id, 7, 1, {"x"})});
+        }
+        desk.decide({bid_of(1, hellos)});
+        desk.decide({bid_of(1, pushes)});
+        desk.output.clear();
+        desk.tick(std::chrono::minutes{5});
+    }
+    BOOST_TEST(desk.context.sessions.size() == 100'000U);
+    desk.arrive("follower", push("follower", 7, 1, {"still here"}));
+    desk.run();
+    BOOST_TEST(desk.only<Ack>().sequence.value == 1'000'001U);
+}
 
 BOOST_FIXTURE_TEST_CASE(a_client_whose_session_retired_is_told_so_and_none_of_its_messages_is_taken, Crowd) {
     let_idle();
