@@ -21,6 +21,9 @@ groups:
       - alert: AnelAcksSlow
         expr: anel_slow_acks == 1
         annotations: {summary: "acks at {{ $labels.instance }} are slow, and anel status shows why"}
+      - alert: AnelSessionsFilling
+        expr: anel_sessions_resumable >= 0.8 * anel_sessions_limit
+        annotations: {summary: "the session table of {{ $labels.instance }} is filling up, and new clients may be refused"}
       - alert: AnelNotAnswering
         expr: up{job=~"anel|anel-gateway"} == 0
         for: 1m

@@ -114,7 +114,8 @@ public:
                 .pending_messages = clients_.pending_messages(),
                 .pending_bytes = clients_.pending_bytes(),
                 .sessions = context_.sessions.size(),
-                .clients = clients_.known()};
+                .clients = clients_.known(),
+                .resumable_sessions = context_.sessions.size() - context_.sessions.ephemeral().size()};
     }
 
     [[nodiscard]] NodeWaits waits() const {

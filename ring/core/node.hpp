@@ -53,6 +53,7 @@ struct NodeStatus {
     std::size_t pending_bytes = 0;
     std::size_t sessions = 0;
     std::size_t clients = 0;
+    std::size_t resumable_sessions = 0;  ///< those that are not ephemeral
 };
 
 /// What a node is waiting for.

@@ -24,10 +24,16 @@ void ProgressWatch::poll(const std::optional<ReplicaProgress>& replica) {
         warnings_.push_back(
             fmt::format("acks have been taking over {} ms, because {}", SlowAcks::slow_from.count(), explain(*cause)));
     }
+    if (5 * node_.status().resumable_sessions >= 4 * sessions_max_) {
+        warnings_.push_back(fmt::format(
+            "resumable sessions take up 80% or more of the limit of {}, so new clients may soon be refused. Raise "
+            "ANEL_SESSIONS on all nodes, and have short-lived clients end their sessions or declare them ephemeral",
+            sessions_max_));
+    }
     for (const auto& line : warnings_) {
         if (std::ranges::count(before, line) == 0) log_warning("{}", line);
     }
-    if (warnings_.empty() && !before.empty()) log_info("all warnings about slowness have cleared");
+    if (warnings_.empty() && !before.empty()) log_info("all warnings about slowness and sessions have cleared");
 }
 
 void ProgressWatch::check_lag(const ReplicaProgress& replica) {

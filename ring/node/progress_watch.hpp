@@ -1,4 +1,4 @@
-// Warns when a node works, but too slowly. The warnings never affect its readiness.
+// Warns when a node works, but too slowly or close to its session limit. The warnings never affect its readiness.
 #pragma once
 
 #include <deque>
@@ -16,7 +16,11 @@ class ProgressWatch {
 public:
     /// @param slow_servers  explains why appends are slow; empty unless the ledger is replicated
     ProgressWatch(const Node& node, const NodeConfig& config, std::function<std::string()> slow_servers)
-        : node_{node}, self_{config.self}, acks_{config.linger}, slow_servers_{std::move(slow_servers)} {}
+        : node_{node},
+          self_{config.self},
+          sessions_max_{config.sessions},
+          acks_{config.linger},
+          slow_servers_{std::move(slow_servers)} {}
 
     /// Call this after each step of the node, and in each cycle of the main loop.
     void update(Instant now);
@@ -32,6 +36,7 @@ private:
 
     const Node& node_;
     NodeId self_;
+    std::size_t sessions_max_;
     SlowAcks acks_;
     std::function<std::string()> slow_servers_;
     std::deque<Round> known_rounds_;  ///< the end of the log at each recent poll, oldest first

@@ -180,6 +180,8 @@ class Observe(unittest.TestCase):
             'anel_log_copies_wanted{instance="a"}': "3x66",
             'anel_warnings{instance="a"}': "0x5 1x60",
             'anel_slow_acks{instance="a"}': "0x5 1x60",
+            'anel_sessions_resumable{instance="a"}': "79x5 80x60",
+            'anel_sessions_limit{instance="a"}': "100x66",
             'up{job="anel",instance="a"}': "1x5 0x60",
             'anel_round{instance="a"}': "1+1x66",
             'anel_durable_round{instance="a"}': "1+1x5 6x60",
@@ -199,7 +201,7 @@ class Observe(unittest.TestCase):
             'anel_reader_sequence{instance="a",reader="a little late"}': "0x9 0+1x390",
         }
         sounds = {"AnelRefusesClients": "80s", "AnelNodeGone": "130s", "AnelNotAnswering": "130s",
-                  "AnelCopyMissing": "130s", "AnelWarning": "130s", "AnelAcksSlow": "70s",
+                  "AnelCopyMissing": "130s", "AnelWarning": "130s", "AnelAcksSlow": "70s", "AnelSessionsFilling": "70s",
                   "AnelNotDurable": "100s", "AnelDiskFull": "70s", "AnelViewsChange": "70s", "AnelRejects": "70s",
                   "AnelBackupTooOld": "62m", "AnelGatewayRefuses": "70s", "AnelGatewayHandshakesFail": "70s", "AnelGatewayHolds": "110s",
                   "AnelUploadTooOld": "62m", "AnelReaderBehind": "62m", "AnelDiskFilling": "130s", "AnelClockWrong": "130s"}
