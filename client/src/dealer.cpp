@@ -9,9 +9,9 @@
 #include <atomic>
 #include <cerrno>
 #include <cstring>
+#include <utility>
 
 #include "client/src/clock.hpp"
-#include "client/src/greeting.hpp"
 
 namespace anel::client {
 namespace {
@@ -52,6 +52,7 @@ void Dealer::close() {
     monitor_.close();
     socket_.close();
     connection_.reset();
+    probe_.reset();
 }
 
 std::optional<Dealer::Event> Dealer::next_event() {
@@ -68,13 +69,23 @@ std::optional<Dealer::Event> Dealer::next_event() {
             connection_ = connection_.value_or(value);
             continue;
         }
-        if (event == ZMQ_EVENT_HANDSHAKE_SUCCEEDED) return Connected{};
+        if (event == ZMQ_EVENT_HANDSHAKE_SUCCEEDED) {
+            probe_.reset();
+            return Connected{};
+        }
         if (connection_) connection_ = -1;
-        auto gone = why_gone(event, value);
-        opened_at_ = now();  // libzmq reconnects automatically
-        return gone;
+        const auto took = now() - opened_at_;
+        opened_at_ += took;  // libzmq reconnects automatically
+        if (probe_) continue;
+        const bool node_ended_it =
+            event == ZMQ_EVENT_HANDSHAKE_FAILED_NO_DETAIL && (value == EPIPE || value == ECONNRESET);
+        if (!node_ended_it) return why_gone(event, value);
+        // Allow for a slow link by scaling the timeout with the duration of the failed handshake.
+        probe_.emplace(endpoint_, now() + std::min(greeting_timeout_min + 2 * took, greeting_timeout_max));
     }
-    return std::nullopt;
+    if (!probe_ || !probe_->poll(now())) return std::nullopt;
+    const bool differs = std::exchange(probe_, std::nullopt)->uses_curve() == !key_;
+    return differs ? mismatch() : why_gone(ZMQ_EVENT_HANDSHAKE_FAILED_NO_DETAIL, 0);
 }
 
 Instant Dealer::deadline(Instant asked_at, Duration timeout) const {
@@ -91,19 +102,17 @@ Dealer::Gone Dealer::why_gone(int event, int value) const {
     if (event == ZMQ_EVENT_CLOSED || event == ZMQ_EVENT_CONNECT_RETRIED) return {"the connection was refused"};
     if (event == ZMQ_EVENT_HANDSHAKE_FAILED_AUTH) return {"this key is not authorized", Gone::handshake};
     const bool no_detail = event == ZMQ_EVENT_HANDSHAKE_FAILED_NO_DETAIL;
-    const bool node_ended_it = no_detail && (value == EPIPE || value == ECONNRESET);
-    const bool mismatch = !no_detail && value == ZMQ_PROTOCOL_ERROR_ZMTP_MECHANISM_MISMATCH;
-    // Allow for a slow link by scaling the timeout with the duration of the failed handshake.
-    const auto timeout = std::min(greeting_timeout_min + 2 * (now() - opened_at_), greeting_timeout_max);
-    if (mismatch || (node_ended_it && greets_with_curve(endpoint_, timeout) == !key_)) {
-        return {key_ ? "this ring has no keys: connect without one"
-                     : "this ring needs a key: pass the file from anel key new (--key, ANEL_KEY)",
-                Gone::wrong_way};
-    }
+    if (!no_detail && value == ZMQ_PROTOCOL_ERROR_ZMTP_MECHANISM_MISMATCH) return mismatch();
     if (no_detail && key_)
         return {"the node ended the handshake: it has too many connections, or the key is for another ring",
                 Gone::handshake};
     return {"the handshake failed: the node has too many connections, or this is not its client port", Gone::handshake};
+}
+
+Dealer::Gone Dealer::mismatch() const {
+    return {key_ ? "this ring has no keys: connect without one"
+                 : "this ring needs a key: pass the file from anel key new (--key, ANEL_KEY)",
+            Gone::wrong_way};
 }
 
 }  // namespace anel::client

@@ -8,6 +8,7 @@
 #include <variant>
 #include <zmq.hpp>
 
+#include "client/src/greeting.hpp"
 #include "client/src/key.hpp"
 #include "common/instant.hpp"
 
@@ -33,6 +34,9 @@ public:
     [[nodiscard]] zmq::socket_t& socket() { return socket_; }
     /// Returns the monitor socket, which becomes readable when a connection event occurs.
     [[nodiscard]] zmq::socket_t& monitor() { return monitor_; }
+    /// While a failed handshake is being diagnosed, returns a descriptor to watch along with the monitor. Otherwise,
+    /// returns -1.
+    [[nodiscard]] int diagnosis() const { return probe_ ? probe_->descriptor() : -1; }
 
     struct Connected {};
     /// The connection was lost or could not be established.
@@ -45,7 +49,7 @@ public:
         } kind = connection;
     };
     using Event = std::variant<Connected, Gone>;
-    /// Returns the next connection event, if one is waiting.
+    /// Returns the next connection event, if one is waiting. Never blocks.
     [[nodiscard]] std::optional<Event> next_event();
 
     /// Returns the deadline for a request. Every byte received restarts the timeout, up to a total of 20 times
@@ -54,6 +58,7 @@ public:
 
 private:
     [[nodiscard]] Gone why_gone(int event, int value) const;
+    [[nodiscard]] Gone mismatch() const;
 
     zmq::context_t& context_;
     std::optional<Key> key_;
@@ -62,6 +67,7 @@ private:
     /// The descriptor of the first TCP connection, which libzmq owns. It is unset before connecting, and -1 after
     /// disconnecting.
     std::optional<int> connection_;
+    std::optional<GreetingProbe> probe_;
     zmq::socket_t socket_;
     zmq::socket_t monitor_;
 };

@@ -1,19 +1,15 @@
 #include "client/src/greeting.hpp"
 
 #include <netdb.h>
-#include <poll.h>
 #include <sys/socket.h>
 
-#include <array>
-#include <chrono>
+#include <cerrno>
 #include <string_view>
-
-#include "common/descriptor.hpp"
 
 namespace anel::client {
 namespace {
 
-/// The ZMTP signature and major version. The peer responds with its complete greeting.
+/// The ZMTP signature and major version. The peer sends its signature unasked, and the rest in response.
 constexpr std::string_view greeting_head{"\xff\0\0\0\0\0\0\0\x01\x7f\x03", 11};
 constexpr std::size_t mechanism_at = 12;
 
@@ -35,24 +31,22 @@ Descriptor begin_to_connect(const std::string& endpoint) {
 
 }  // namespace
 
-std::optional<bool> greets_with_curve(const std::string& endpoint, Duration timeout) {
-    const auto socket = begin_to_connect(endpoint);
-    const auto until = std::chrono::steady_clock::now() + timeout;
-    const auto wait_for = [&](short event) {
-        const auto left = std::chrono::ceil<std::chrono::milliseconds>(until - std::chrono::steady_clock::now());
-        pollfd waited{socket.get(), event, 0};
-        return socket.valid() && left.count() > 0 && ::poll(&waited, 1, static_cast<int>(left.count())) == 1;
-    };
-    if (!wait_for(POLLOUT) || ::send(socket.get(), greeting_head.data(), greeting_head.size(), MSG_NOSIGNAL) < 0)
-        return std::nullopt;
-    std::array<char, 64> greeting{};
-    for (std::size_t size = 0; size < greeting.size();) {
-        const auto more = wait_for(POLLIN) ? ::recv(socket.get(), &greeting[size], greeting.size() - size, 0) : 0;
-        if (more <= 0) return std::nullopt;
-        size += static_cast<std::size_t>(more);
+GreetingProbe::GreetingProbe(const std::string& endpoint, Instant deadline)
+    : socket_{begin_to_connect(endpoint)}, deadline_{deadline} {}
+
+bool GreetingProbe::poll(Instant now) {
+    while (received_ < greeting_.size()) {
+        const auto more = ::recv(socket_.get(), &greeting_[received_], greeting_.size() - received_, 0);
+        if (more <= 0) return more == 0 || errno != EAGAIN || now >= deadline_;
+        if (received_ == 0) (void)::send(socket_.get(), greeting_head.data(), greeting_head.size(), MSG_NOSIGNAL);
+        received_ += static_cast<std::size_t>(more);
     }
-    if (greeting.front() != greeting_head.front()) return std::nullopt;
-    return std::string_view{&greeting[mechanism_at], 5} == "CURVE";
+    return true;
+}
+
+std::optional<bool> GreetingProbe::uses_curve() const {
+    if (received_ < greeting_.size() || greeting_.front() != greeting_head.front()) return std::nullopt;
+    return std::string_view{&greeting_[mechanism_at], 5} == "CURVE";
 }
 
 }  // namespace anel::client

@@ -5,16 +5,33 @@
 // ours.
 #pragma once
 
+#include <array>
 #include <optional>
 #include <string>
 
+#include "common/descriptor.hpp"
 #include "common/instant.hpp"
 
 namespace anel::client {
 
-/// Opens a new connection and reads the ZeroMQ greeting (RFC 23). This takes two round trips.
-/// @param endpoint  an address from tcp_address()
-/// @return whether the port uses CURVE, or nullopt if no valid greeting was received
-[[nodiscard]] std::optional<bool> greets_with_curve(const std::string& endpoint, Duration timeout);
+/// Reads the ZeroMQ greeting (RFC 23) on a new connection, without ever blocking.
+class GreetingProbe {
+public:
+    /// @param endpoint  an address from tcp_address()
+    GreetingProbe(const std::string& endpoint, Instant deadline);
+
+    /// Becomes readable when poll() can make progress.
+    [[nodiscard]] int descriptor() const { return socket_.get(); }
+    /// Returns true once the probe has finished, failed or passed its deadline.
+    [[nodiscard]] bool poll(Instant now);
+    /// Returns whether the port uses CURVE, or nullopt if no valid greeting was received.
+    [[nodiscard]] std::optional<bool> uses_curve() const;
+
+private:
+    Descriptor socket_;
+    Instant deadline_;
+    std::array<char, 64> greeting_{};
+    std::size_t received_ = 0;
+};
 
 }  // namespace anel::client

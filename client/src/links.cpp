@@ -79,6 +79,9 @@ std::optional<Links::Arrival> Links::next() {
         }
         if (auto event = dealer.is_open() ? next_event_of(dealer) : connect(link))
             return Arrival{number, std::move(*event)};
+        // Adding the descriptor again is harmless, and closing it removes it.
+        epoll_event edge{.events = EPOLLIN | EPOLLET, .data = {}};
+        if (dealer.diagnosis() >= 0) (void)::epoll_ctl(epoll_.get(), EPOLL_CTL_ADD, dealer.diagnosis(), &edge);
     }
     return std::nullopt;
 }

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import errno
 import struct
-from socket import create_connection
 from time import monotonic
 from typing import Any, Callable, Iterator, Mapping, Union
 
@@ -13,6 +12,7 @@ from zmq.backend import zmq_poll
 
 from . import wire
 from .events import CloseLink, Connected, Disconnected, LookedUp, LookingUp, OpenLink, Send
+from .greeting import GreetingProbe
 from .key import Key
 from .options import Address
 from .resolver import Resolver
@@ -30,7 +30,6 @@ GONE = (
 _READABLE = int(zmq.POLLIN)
 _EVENT_HEAD = struct.Struct("=Hi")
 _MECHANISM_MISMATCH = 0x11000002  # ZMQ_PROTOCOL_ERROR_ZMTP_MECHANISM_MISMATCH in zmq.h
-_GREETING_HEAD = bytes.fromhex("ff00000000000000017f03")  # signature and major version
 _GREETING_TIMEOUT_MIN, _GREETING_TIMEOUT_MAX = 0.3, 10.0  # seconds
 
 
@@ -44,10 +43,15 @@ class Link:
         self._socket: zmq.Socket[Any] | None = None
         self._monitor: zmq.Socket[Any] | None = None
         self._opened_at = 0.0
+        self._probe: GreetingProbe | None = None  # set once the node has ended the handshake
 
     @property
     def is_open(self) -> bool:
         return self._socket is not None
+
+    @property
+    def is_diagnosing(self) -> bool:
+        return self._probe is not None
 
     def open(self, context: zmq.Context[Any], endpoint: str, options: Mapping[int, int]) -> None:
         """Starts connecting. Raises zmq.ZMQError if the endpoint is unusable."""
@@ -63,6 +67,9 @@ class Link:
     def close(self) -> None:
         socket, self._socket = self._socket, None
         monitor, self._monitor = self._monitor, None
+        probe, self._probe = self._probe, None
+        if probe is not None:
+            probe.socket.close()
         if socket is not None:
             if monitor is not None:
                 socket.disable_monitor()
@@ -73,7 +80,9 @@ class Link:
         return [one for one in (self._socket, self._monitor) if one is not None]
 
     def descriptors(self) -> list[int]:
-        """The socket's descriptor and then its monitor's; empty while the link is closed."""
+        """The descriptors to wait on, beginning with the socket's; empty while the link is closed."""
+        if self._probe is not None:
+            return [self._probe.socket.fileno()]
         return [int(one.getsockopt(zmq.FD)) for one in self._sockets()]
 
     def send(self, frame: bytes) -> None:
@@ -96,19 +105,37 @@ class Link:
 
     def next_arrival(self) -> Arrival | None:
         """Frames come before events, because an ack may have arrived just before the connection dropped."""
+        if self._probe is not None:
+            return self._diagnosis(self._probe)
         if (frame := self.next_frame(0)) is not None or self._monitor is None:
             return frame
         try:
             event = self._monitor.recv_multipart(zmq.NOBLOCK)
         except zmq.Again:
             return None
-        is_up = _EVENT_HEAD.unpack(event[0])[0] == zmq.EVENT_HANDSHAKE_SUCCEEDED
-        return Connected() if is_up else _why_gone(event, self._key, self._opened_at)
+        number, value = _EVENT_HEAD.unpack(event[0])
+        if number == zmq.EVENT_HANDSHAKE_SUCCEEDED:
+            return Connected()
+        if number != zmq.EVENT_HANDSHAKE_FAILED_NO_DETAIL or value not in (errno.EPIPE, errno.ECONNRESET):
+            return _why_gone(number, value, self._key)
+        timeout = _GREETING_TIMEOUT_MIN + 2 * (monotonic() - self._opened_at)  # the link may be slow
+        try:
+            self._probe = GreetingProbe(event[1].decode(), min(timeout, _GREETING_TIMEOUT_MAX))
+        except OSError:
+            return _why_gone(number, value, self._key)
+        return self._diagnosis(self._probe)
+
+    def _diagnosis(self, probe: GreetingProbe) -> Disconnected | None:
+        if not probe.poll():
+            return None
+        if probe.uses_curve == (self._key is None):
+            return _why_gone(zmq.EVENT_HANDSHAKE_FAILED_PROTOCOL, _MECHANISM_MISMATCH, self._key)
+        return _why_gone(zmq.EVENT_HANDSHAKE_FAILED_NO_DETAIL, 0, self._key)
 
     def is_ready(self) -> bool:
         if not self.is_open:
             return not self.is_looking_up
-        return any(int(one.getsockopt(zmq.EVENTS)) & zmq.POLLIN for one in self._sockets())
+        return self._probe is None and any(int(one.getsockopt(zmq.EVENTS)) & zmq.POLLIN for one in self._sockets())
 
 
 class Links(dict[int, Link]):
@@ -167,9 +194,8 @@ def decoded(frame: bytes) -> wire.Reply | Disconnected:
         return Disconnected(str(error))
 
 
-def _why_gone(event: list[bytes], key: Key | None, opened_at: float) -> Disconnected:
+def _why_gone(number: int, value: int, key: Key | None) -> Disconnected:
     """Translates a socket monitor event into the reason for a disconnect."""
-    number, value = _EVENT_HEAD.unpack(event[0])
     if number == zmq.EVENT_DISCONNECTED:
         return Disconnected("the connection dropped")
     if number in (zmq.EVENT_CLOSED, zmq.EVENT_CONNECT_RETRIED):
@@ -177,36 +203,10 @@ def _why_gone(event: list[bytes], key: Key | None, opened_at: float) -> Disconne
     if number == zmq.EVENT_HANDSHAKE_FAILED_AUTH:
         return Disconnected("this key is not authorized")
     no_detail = number == zmq.EVENT_HANDSHAKE_FAILED_NO_DETAIL
-    node_ended_it = no_detail and value in (errno.EPIPE, errno.ECONNRESET)
-    mismatch = not no_detail and value == _MECHANISM_MISMATCH
-    timeout = min(_GREETING_TIMEOUT_MIN + 2 * (monotonic() - opened_at), _GREETING_TIMEOUT_MAX)  # the link may be slow
-    if mismatch or (node_ended_it and _greets_with_curve(event[1].decode(), timeout) == (key is None)):
+    if not no_detail and value == _MECHANISM_MISMATCH:
         if key is None:
             return Disconnected("this ring needs a key: pass the file from anel key new, as key=...", True)
         return Disconnected("this ring has no keys: connect without one", True)
     if no_detail and key is not None:
         return Disconnected("the node ended the handshake: it has too many connections, or the key is for another ring")
     return Disconnected("the handshake failed: the node has too many connections, or this is not its client port")
-
-
-def _greets_with_curve(endpoint: str, timeout: float) -> bool | None:
-    """Reads the ZeroMQ greeting (RFC 23) on a new connection. Returns whether it offers CURVE, or None on failure.
-
-    libzmq does not report a node's security mechanism. Whichever side first sees a mismatch closes the connection. That
-    is usually the node, before it has sent its own mechanism. However, the node does send its mechanism if the peer
-    waits for it.
-    """
-    host, _, port = endpoint.removeprefix("tcp://").rpartition(":")
-    until = monotonic() + timeout
-    greeting = b""
-    try:
-        with create_connection((host.strip("[]"), int(port)), timeout) as node:
-            node.sendall(_GREETING_HEAD)
-            while len(greeting) < 64:
-                node.settimeout(max(0.0, until - monotonic()))
-                if not (more := node.recv(64)):
-                    return None
-                greeting += more
-    except OSError:
-        return None
-    return greeting[12:17] == b"CURVE" if greeting[0] == _GREETING_HEAD[0] else None

@@ -184,6 +184,8 @@ class Shell:
                     self._watch_only(self._links.descriptors())
                 self._step(decoded(arrival) if isinstance(arrival, bytes) else arrival, link)
             self._step(Tick())
+            if any(link.is_diagnosing for link in self._links.values()):
+                self._watch_only(self._links.descriptors())
             self._outage.update("" if self._ended else self._session.error_text, self._warn_of_outage)
         except BaseException as error:
             self._step(Abandon("closed", f"internal error in the client: {error!r}"))  # unblock all callers
