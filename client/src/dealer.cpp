@@ -67,7 +67,7 @@ std::optional<Dealer::Event> Dealer::next_event() {
         std::memcpy(&value, head.data<char>() + sizeof event, sizeof value);
         if (event == ZMQ_EVENT_CONNECTED) {
             connection_ = connection_.value_or(value);
-            continue;
+            return Accepted{};
         }
         if (event == ZMQ_EVENT_HANDSHAKE_SUCCEEDED) {
             probe_.reset();

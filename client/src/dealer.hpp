@@ -38,7 +38,8 @@ public:
     /// returns -1.
     [[nodiscard]] int diagnosis() const { return probe_ ? probe_->descriptor() : -1; }
 
-    struct Connected {};
+    struct Accepted {};   ///< the TCP connection is established
+    struct Connected {};  ///< the handshake is complete
     /// The connection was lost or could not be established.
     struct Gone {
         std::string why;
@@ -48,7 +49,7 @@ public:
             wrong_way,   ///< the handshake failed because only one side uses keys
         } kind = connection;
     };
-    using Event = std::variant<Connected, Gone>;
+    using Event = std::variant<Accepted, Connected, Gone>;
     /// Returns the next connection event, if one is waiting. Never blocks.
     [[nodiscard]] std::optional<Event> next_event();
 

@@ -1,15 +1,8 @@
-// A MessageSource that reads from the nodes' feeds (docs/PROTOCOL.md, part 3). It uses one node at a time, and fails
-// over on errors. While a node is unresponsive, it tries other connections in parallel (session/dialer.hpp).
+// A MessageSource that reads from the nodes' feeds (docs/PROTOCOL.md, part 3). It runs an Asker on real sockets.
 #pragma once
 
-#include <map>
-#include <set>
-
 #include "client/src/links.hpp"
-#include "client/src/session/adaptive_timeout.hpp"
-#include "client/src/session/dialer.hpp"
-#include "common/feed_protocol.hpp"
-#include "common/instant.hpp"
+#include "client/src/session/asker.hpp"
 
 namespace anel::client {
 
@@ -33,41 +26,23 @@ public:
                                                                            std::chrono::milliseconds wait) override;
 
 private:
-    FeedSource(std::vector<std::string> feeds, std::optional<Key> key);
+    FeedSource(std::vector<std::string> feeds, std::optional<Key> key, std::size_t links_max);
 
     /// Tries each node in turn until one responds successfully.
     [[nodiscard]] ReadResult<std::optional<FeedAnswer>> ask(const FeedRequest& request, std::chrono::milliseconds wait);
     /// Handles a frame or a connection event. Returns a value only for a successful response to the current request.
     [[nodiscard]] std::optional<FeedAnswer> take(Links::Arrival arrival);
-    [[nodiscard]] ReadResult<FeedAnswer> decode(const FeedRequest& request) const;
-    /// Sends the request unless it is already in flight, and handles timeouts. Returns the time of the next tick.
-    [[nodiscard]] Instant tick(const FeedRequest& request);
-    void send(LinkNumber link, const FeedRequest& request);
-    void record_failure(LinkNumber link, const ReadError& error);
-    [[nodiscard]] ReadError end_lap();
-    void leave(LinkNumber link);
-    void disconnect();
-    void perform_actions();
+    /// Performs the asker's actions, and returns its error once every feed has failed.
+    [[nodiscard]] ReadResult<void> perform_actions();
 
-    std::vector<std::string> feeds_;
     std::optional<Key> key_;
     std::unique_ptr<FeedSource> committer_;   ///< created by the first call to commit_cursor()
     std::optional<CommitCursor> committing_;  ///< the outstanding commit
     Instant commit_deadline_{};
     zmq::context_t context_{1};
     Links links_;
-    Dialer dialer_;
-    Actions actions_;                        ///< the dialer's pending actions
-    std::map<LinkNumber, Instant> awaited_;  ///< when each link's outstanding request was sent
-    std::set<std::string> failed_;           ///< the feeds that have failed in the current pass
-    std::string last_failure_;
-    std::optional<ReadError> refusal_;  ///< the first permanent error in the current pass
-    std::optional<FeedRequest> asked_;  ///< the outstanding request on the chosen link
-    Instant asked_at_{};
-    AdaptiveTimeout timeout_;  ///< how long to wait for the chosen link before also trying others
-    bool is_dialing_ = true;
-    unsigned empty_answers_ = 0;  ///< consecutive empty batches on the chosen link
-    zmq::message_t received_;     ///< the buffer that the last response points into
+    Asker asker_;
+    zmq::message_t received_;  ///< the buffer that the last response points into
 };
 
 }  // namespace anel::client

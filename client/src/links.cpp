@@ -42,6 +42,7 @@ std::optional<Input> next_event_of(Dealer& dealer) {
     if (!event) return std::nullopt;
     if (const auto* gone = std::get_if<Dealer::Gone>(&*event))
         return Disconnected{gone->why, gone->kind == Dealer::Gone::wrong_way ? Code::handshake : Code::unreachable};
+    if (std::holds_alternative<Dealer::Accepted>(*event)) return Accepted{};
     return Connected{};
 }
 

@@ -2,6 +2,9 @@
 
 As in the C++ library, the algorithm is modeled on Happy Eyeballs (RFC 8305). Nodes are tried in turn. A slow attempt
 stays open while the next one starts, and the caller chooses the first link that responds. Times are in seconds.
+
+A node that has accepted the TCP connection is overloaded or frozen, and another connection would only add to its load.
+Its next turns therefore reuse that attempt.
 """
 
 from __future__ import annotations
@@ -12,7 +15,8 @@ from typing import Callable, Iterable, Sequence
 from .events import CloseLink, OpenLink
 from .options import Address, Timing
 
-LINKS_MAX = 8
+LINKS_MAX = 8  # there is also never more than one link per node, plus one
+ANSWER_TIMEOUTS_PER_REDIAL = 8  # how long an accepted attempt is reused
 PAUSE_DOUBLINGS_MAX = 2
 HANDSHAKE_MAX = 30.0  # the longest handshake that nodes allow
 _MULTIPLIER, _MODULUS = 48271, 2**31 - 1  # std::minstd_rand, so that both libraries can run the same traces
@@ -25,6 +29,7 @@ class Attempt:
     turn: int  # the index that the node had in `nodes`
     failed_turns: int  # the dialer's count when this attempt started
     timeout_text: str = "the connection timed out"  # the error to report if the attempt times out
+    is_accepted: bool = False  # its TCP connection is established
 
 
 class Dialer:
@@ -37,6 +42,7 @@ class Dialer:
         self.failed_turns = 0  # consecutive attempts that made no progress
         self.due = 0.0  # when `dial` will open the next link
         self.try_next: Address | None = None  # if set, this node is tried next regardless of the order
+        self.links_max = LINKS_MAX  # at least 2
         self._turn = first % len(nodes)
         self._current = 0  # the current attempt, or 0 between attempts
         self._last_opened = 0
@@ -59,14 +65,10 @@ class Dialer:
             return
         if self._current:
             self._end_turn()
-        if len(self.attempts) == LINKS_MAX:
-            # Keep the oldest attempt, so that it has time to complete on even the slowest network.
-            oldest, second, *_ = (link for link in self.attempts if link != self.link)
-            self._close([second if now < self.attempts[oldest].opened_at + HANDSHAKE_MAX else oldest])
-        self._current = self._last_opened = self._last_opened + 1
-        self.attempts[self._current] = Attempt(self.node, now, self._turn, self.failed_turns)
+        self._current = self._link_for_turn(now)
+        attempt = self.attempts[self._current]
+        attempt.turn, attempt.failed_turns = self._turn, self.failed_turns
         self.due = now + self._length_of_turn()
-        self._act(OpenLink(self._current, self.node))
 
     def choose(self, link: int) -> None:
         """Selects this link, and closes the previously chosen link and all newer attempts.
@@ -113,6 +115,27 @@ class Dialer:
             self.nodes.append(node)
         if self._turn >= len(self.nodes) or self.node != node:  # otherwise keep the position in the list
             self._turn = self.nodes.index(node)
+
+    def _link_for_turn(self, now: float) -> int:
+        for link, attempt in self.attempts.items():
+            is_recent = now < attempt.opened_at + ANSWER_TIMEOUTS_PER_REDIAL * self._timing.answer_timeout
+            if attempt.node == self.node and link != self.link and attempt.is_accepted and is_recent:
+                return link
+        while len(self.attempts) >= min(len(set(self.nodes)) + 1, self.links_max):
+            self._make_room(now)
+        self._last_opened += 1
+        self.attempts[self._last_opened] = Attempt(self.node, now, 0, 0)
+        self._act(OpenLink(self._last_opened, self.node))
+        return self._last_opened
+
+    def _make_room(self, now: float) -> None:
+        """Closes the least promising attempt, and among equals the newest, so that the oldest has time to complete."""
+        def rank(link: int) -> tuple[int, ...]:
+            one = self.attempts[link]
+            has_expired = now >= one.opened_at + HANDSHAKE_MAX
+            to_its_node = sum(other.node == one.node for other in self.attempts.values())
+            return link != self.link, has_expired, one.node == self.node, not one.is_accepted, to_its_node, link
+        self._close([max(self.attempts, key=rank)])
 
     def _end_turn(self) -> None:
         self._current = 0

@@ -48,6 +48,10 @@ class LookedUp(NamedTuple):
     """The address is resolved, and the link is connecting."""
 
 
+class Accepted(NamedTuple):
+    """The TCP connection is established, which a frozen node allows too."""
+
+
 class Connected(NamedTuple):
     """The handshake is complete."""
 
@@ -97,7 +101,7 @@ class Relink(NamedTuple):
     """The link must be replaced, although its node has not failed."""
 
 
-Event = Union[LookingUp, LookedUp, Connected, Disconnected, Tick, Leave, Abandon, Returned, Relink, wire.Reply]
+Event = Union[LookingUp, LookedUp, Accepted, Connected, Disconnected, Tick, Leave, Abandon, Returned, Relink, wire.Reply]
 
 
 # --- actions, to be performed in order ------------------------------------------------------------

@@ -11,13 +11,13 @@ import zmq
 from zmq.backend import zmq_poll
 
 from . import wire
-from .events import CloseLink, Connected, Disconnected, LookedUp, LookingUp, OpenLink, Send
+from .events import Accepted, CloseLink, Connected, Disconnected, LookedUp, LookingUp, OpenLink, Send
 from .greeting import GreetingProbe
 from .key import Key
 from .options import Address
 from .resolver import Resolver
 
-Arrival = Union[bytes, LookingUp, LookedUp, Connected, Disconnected]  # a frame or a connection event
+Arrival = Union[bytes, LookingUp, LookedUp, Accepted, Connected, Disconnected]  # a frame or a connection event
 
 GONE = (
     zmq.EVENT_DISCONNECTED
@@ -60,7 +60,7 @@ class Link:
             socket.setsockopt(option, value)
         if self._key is not None:
             self._key.encrypt(socket)
-        self._monitor = socket.get_monitor_socket(GONE | zmq.EVENT_HANDSHAKE_SUCCEEDED)
+        self._monitor = socket.get_monitor_socket(GONE | zmq.EVENT_CONNECTED | zmq.EVENT_HANDSHAKE_SUCCEEDED)
         self._opened_at = monotonic()
         socket.connect(endpoint)
 
@@ -114,6 +114,8 @@ class Link:
         except zmq.Again:
             return None
         number, value = _EVENT_HEAD.unpack(event[0])
+        if number == zmq.EVENT_CONNECTED:
+            return Accepted()
         if number == zmq.EVENT_HANDSHAKE_SUCCEEDED:
             return Connected()
         if number != zmq.EVENT_HANDSHAKE_FAILED_NO_DETAIL or value not in (errno.EPIPE, errno.ECONNRESET):

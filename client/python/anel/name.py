@@ -21,6 +21,7 @@ class Name(Asker):
             raise ValueError(f"'{name}' is not a valid reader name; allowed: 1 to 40 letters, digits, '.', "
                              "'_' and '-', beginning with a letter or a digit")
         super().__init__(feeds, self)
+        self._dialer.links_max = 4  # these links are in addition to those for reading
         self.has_fetched = False
         self.committed: Cursor | None = None  # the last known committed cursor; None if the name does not exist
         self.done: Cursor | None = None  # the position after the last processed message

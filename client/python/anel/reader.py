@@ -11,7 +11,7 @@ from typing import Any, Iterable, Iterator
 
 import zmq
 
-from .events import Disconnected, LookedUp
+from .events import Accepted, Disconnected, LookedUp
 from .key import Key, KeyFile, read_key
 from .link import Links
 from .messages import Message
@@ -76,6 +76,8 @@ class _Line:
             is_answered = isinstance(arrival, bytes) and self._asker.answered(link, arrival, monotonic())
             if isinstance(arrival, LookedUp):
                 self._asker.opened(link, monotonic())
+            elif isinstance(arrival, Accepted):
+                self._asker.accepted(link)
             elif isinstance(arrival, Disconnected):
                 self._asker.failed(link, arrival.why, monotonic())
             self._perform()

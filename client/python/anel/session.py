@@ -8,8 +8,8 @@ from __future__ import annotations
 from typing import Any, Sequence
 
 from . import wire
-from .events import Abandon, Action, Connected, Disconnected, Event, Leave, LookedUp, LookingUp, Relink, Returned
-from .events import Send, SessionState, State, Terms, Tick, Welcomed
+from .events import Abandon, Accepted, Action, Connected, Disconnected, Event, Leave, LookedUp, LookingUp, Relink
+from .events import Returned, Send, SessionState, State, Terms, Tick, Welcomed
 from .outcome import Closed, Lost, Refused, Unknown, durables
 from .plural import plural
 from .session_link import SessionLink
@@ -103,6 +103,8 @@ class Session(SessionLink):
                 self._dialer.attempts[link].timeout_text = f"the name '{name}' was not resolved in time"
             case LookedUp():
                 self._dialer.attempts[link].timeout_text = "the connection timed out"
+            case Accepted():
+                self._dialer.attempts[link].is_accepted = True
             case Connected():
                 self._dialer.attempts[link].timeout_text = "no answer in time"
                 self._actions.append(Send(link, wire.ask_nodes()))
@@ -222,6 +224,7 @@ class Session(SessionLink):
         self._redirect.acked(ack.holder, self.node, now)
         self._probe_timeout.answered_in(self._slowest_probe)
         self._progress_timeout.answered_in(now - self._waiting_since)
+        self._ack_times = self._ack_times[1], now - self._waiting_since
         self._slowest_probe = 0.0
         self._expect_answer(now)
         self._expect_progress(now)
@@ -231,6 +234,7 @@ class Session(SessionLink):
         if returned.ack is not None:
             for timeout in self._probe_timeout, self._progress_timeout:  # acks read during a loan were all fast
                 timeout.answered_in(0, answers=returned.ack.last - self.backlog.acked)
+            self._waiting_since = now
             self.backlog.skip_numbers(returned.ack.last)
         if returned.sent is not None:
             self.backlog.add_sent(*returned.sent)

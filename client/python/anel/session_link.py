@@ -52,6 +52,7 @@ class SessionLink:
         self._probe_deadline = 0.0  # when to send a probe, or when the outstanding probe times out
         self._probed_at: float | None = None  # when the outstanding probe was sent, if there is one
         self._slowest_probe = 0.0  # the longest probe round trip since the last ack
+        self._ack_times = 0.0, 0.0  # how long the last two acks took
         self._is_silent = False  # a probe timed out, so we are trying other nodes while this link stays open
         self._actions: list[Action] = []
         self._named = list(nodes)
@@ -148,8 +149,15 @@ class SessionLink:
             self._dialer.choose(self.link)
             if self.reason_code == "closed":
                 self._clear_error()
-        # Probe less often the longer we wait, to avoid overloading a slow ring.
-        self._probe_deadline = now + min(max(now - self._waiting_since, timing.probe_after), timing.answer_timeout / 2)
+        self._probe_deadline = now + self._probe_interval(now)
+
+    def _probe_interval(self, now: float) -> float:
+        """To spare an overloaded ring, probes become rarer if its acks are slow, and the longer we wait.
+
+        One slow ack is not enough, because it may have been an outage.
+        """
+        wanted = max(now - self._waiting_since, 3 * min(self._ack_times), self.timing.probe_after)
+        return min(wanted, self.timing.answer_timeout / 2)
 
     def _leave_link(self) -> None:
         """Resets the per-link state. All unacked messages will be resent."""
@@ -229,7 +237,8 @@ class SessionLink:
         return True
 
     def _expect_answer(self, now: float) -> None:
-        self._waiting_since, self._probe_deadline, self._probed_at = now, now + self.timing.probe_after, None
+        self._waiting_since, self._probed_at = now, None
+        self._probe_deadline = now + self._probe_interval(now)
 
     def _expect_progress(self, now: float) -> None:
         self._progress_deadline = now + self._progress_timeout.seconds

@@ -220,11 +220,12 @@ class Asker:
     every node has been tried, because one replica may have files that another has lost.
     """
 
-    def __init__(self, feeds: list[Address], questions: Questions) -> None:
+    def __init__(self, feeds: list[Address], questions: Questions, seed: int | None = None) -> None:
+        """`seed` controls the jitter, and is random by default."""
         self._questions = questions
         self.error_text = ""
         self.actions: list[OpenLink | CloseLink | Send] = []  # for the caller to perform and remove
-        self._dialer = Dialer(feeds, 0, Timing(), secrets.randbits(31), self.actions.append)
+        self._dialer = Dialer(feeds, 0, Timing(), seed or secrets.randbits(31), self.actions.append)
         self._asked: tuple[int, float] | None = None  # the link and send time of the outstanding request
         self._ahead: int | None = None  # the link on which read_ahead() has already sent the next request
         self._timeout = AdaptiveTimeout(TIMEOUT_MIN, TIMEOUT_MAX)
@@ -246,20 +247,25 @@ class Asker:
 
         Returns the number of seconds until the next tick. May raise Unreadable.
         """
-        for link, since in list(self._awaited.items()):
+        for link in list(self._awaited):
             if link not in self._dialer.attempts:
                 del self._awaited[link]
-            elif now >= since + UNREACHABLE_AFTER:
+            elif now >= self._unreachable_at(link):
                 del self._awaited[link]
+                if link != self._dialer.link and now >= self._dials_from():
+                    self._awaited[link] = now  # the dialer may reuse this attempt in the next pass
                 self._record_failure(self._dialer.attempts[link].node, "no response")
         self._await_read_ahead(now)
         if self._dialer.link and self._asked_at is None:
             self._asked = self._dialer.link, now
             self._send(self._dialer.link, self._questions.request(), now)
         if (due := self._dials_from()) <= now:
-            self._dialer.dial(now)
+            self._dial(now)
             due = self._dialer.due
-        return min([due, *(since + UNREACHABLE_AFTER for since in self._awaited.values())]) - now
+        return min([due, *map(self._unreachable_at, self._awaited)]) - now
+
+    def accepted(self, link: int) -> None:
+        self._dialer.attempts[link].is_accepted = True
 
     def opened(self, link: int, now: float) -> None:
         """Tests a new link with the cheapest request. The real one might return a lot of data or register a name."""
@@ -311,6 +317,19 @@ class Asker:
         link, self._ahead = self._ahead, None
         if link and link == self._dialer.link:
             self._asked, self._awaited[link] = (link, now), now
+
+    def _dial(self, now: float) -> None:
+        """A feed counts as unreachable if the dialer gives up the only link on which we were waiting for it."""
+        feeds = {link: attempt.node for link, attempt in self._dialer.attempts.items() if link in self._awaited}
+        self._dialer.dial(now)
+        self._awaited = {link: since for link, since in self._awaited.items() if link in self._dialer.attempts}
+        for feed in set(feeds.values()) - {feeds[link] for link in self._awaited}:
+            self._record_failure(feed, "no response")
+
+    def _unreachable_at(self, link: int) -> float:
+        """For the chosen link, this gives a new one time to show that the feed is alive and only the request is slow."""
+        allowed = self._timeout.seconds + HEARTBEAT if link == self._dialer.link else UNREACHABLE_AFTER
+        return self._awaited[link] + allowed
 
     def _dials_from(self) -> float:
         if not self._dialer.link:

@@ -1,6 +1,8 @@
 #include "client/src/session/dialer.hpp"
 
 #include <algorithm>
+#include <set>
+#include <tuple>
 #include <utility>
 
 #include "common/assert.hpp"
@@ -9,12 +11,14 @@ namespace anel::client {
 namespace {
 
 constexpr std::size_t pause_doublings_max = 2;
+constexpr int answer_timeouts_per_redial = 8;      ///< how long an accepted attempt is reused
 constexpr std::chrono::seconds handshake_max{30};  ///< the longest handshake that nodes allow
 
 }  // namespace
 
-Dialer::Dialer(std::vector<std::string> nodes, std::size_t first, Timing timing, std::uint64_t seed)
-    : nodes_{std::move(nodes)}, turn_{first}, timing_{timing}, random_{seed} {
+Dialer::Dialer(std::vector<std::string> nodes, std::size_t first, Timing timing, std::uint64_t seed,
+               std::size_t links_max)
+    : nodes_{std::move(nodes)}, turn_{first}, timing_{timing}, random_{seed}, links_max_{links_max} {
     ANEL_ASSERT(!nodes_.empty());
     turn_ %= nodes_.size();
 }
@@ -36,11 +40,22 @@ Dialer::Attempt* Dialer::find(LinkNumber link) {
 void Dialer::dial(Instant now, Actions& actions) {
     if (now < due_) return;
     if (current_ != 0) end_turn();
-    if (attempts_.size() == links_max) make_room(now, actions);
-    current_ = ++last_opened_;
-    attempts_.push_back({current_, node(), now, turn_, failed_turns_, "the connection timed out"});
+    auto& attempt = attempt_for_turn(now, actions);
+    attempt.turn = turn_;
+    attempt.failed_turns = failed_turns_;
+    current_ = attempt.link;
     due_ = now + length_of_turn();
-    actions.emplace_back(OpenLink{current_, node()});
+}
+
+Dialer::Attempt& Dialer::attempt_for_turn(Instant now, Actions& actions) {
+    for (auto& attempt : attempts_) {
+        const bool is_recent = now < attempt.opened_at + answer_timeouts_per_redial * timing_.answer_timeout;
+        if (attempt.node == node() && attempt.link != chosen_ && attempt.is_accepted && is_recent) return attempt;
+    }
+    const auto distinct = std::set<std::string_view>{nodes_.begin(), nodes_.end()}.size();
+    while (attempts_.size() >= std::min(distinct + 1, links_max_)) make_room(now, actions);
+    actions.emplace_back(OpenLink{++last_opened_, node()});
+    return attempts_.emplace_back(Attempt{last_opened_, node(), now, 0, 0, "the connection timed out"});
 }
 
 /// Returns how long to wait before trying the next node. We retry with new connections instead of relying on TCP, whose
@@ -52,12 +67,15 @@ Duration Dialer::length_of_turn() {
     return timing_.answer_timeout / (nodes_.size() == 1 ? 1 : 2) * per_mille / 1000;
 }
 
-/// Closes an attempt to make room for a new one. This is normally the second oldest, so that the oldest has time to
-/// complete on even the slowest network.
+/// Closes the least promising attempt. Among equals it closes the newest, so that the oldest has time to complete on
+/// even the slowest network.
 void Dialer::make_room(Instant now, Actions& actions) {
-    const auto is_spare = [&](const Attempt& attempt) { return attempt.link != chosen_; };
-    auto victim = std::ranges::find_if(attempts_, is_spare);
-    if (now < victim->opened_at + handshake_max) victim = std::find_if(victim + 1, attempts_.end(), is_spare);
+    const auto victim = std::ranges::max_element(attempts_, {}, [&](const Attempt& one) {
+        const bool has_expired = now >= one.opened_at + handshake_max;
+        const auto to_its_node = std::ranges::count(attempts_, one.node, &Attempt::node);
+        return std::tuple{one.link != chosen_, has_expired, one.node == node(),
+                          !one.is_accepted,    to_its_node, one.link};
+    });
     close_if([link = victim->link](LinkNumber one) { return one == link; }, actions);
 }
 

@@ -4,6 +4,9 @@
 // next one starts, and the caller chooses the first link that responds. As a result, slow networks do not need longer
 // timeouts, and an unresponsive node does not block the others.
 //
+// A node that has accepted the TCP connection is overloaded or frozen, and another connection would only add to its
+// load. Its next turns therefore reuse that attempt.
+//
 // For example, node 0 is frozen and node 1 is far away. Links to nodes 0, 1 and 2 are opened at 0, 0.5 and 1 s. If node
 // 1 is the first to respond, after 3 s, its link is chosen.
 #pragma once
@@ -21,7 +24,7 @@ namespace anel::client {
 
 class Dialer {
 public:
-    static constexpr std::size_t links_max = 8;
+    static constexpr std::size_t usual_links_max = 8;
 
     struct Attempt {
         LinkNumber link;
@@ -30,12 +33,15 @@ public:
         std::size_t turn;          ///< the index that the node had in nodes()
         std::size_t failed_turns;  ///< the value of failed_turns() when this attempt started
         std::string timeout_text;  ///< the error to report if the attempt times out at its current stage
+        bool is_accepted = false;  ///< its TCP connection is established
     };
 
     /// @param nodes  must not be empty
     /// @param first  the index of the node to try first
     /// @param seed  the random seed for jitter
-    Dialer(std::vector<std::string> nodes, std::size_t first, Timing timing, std::uint64_t seed);
+    /// @param links_max  at least 2; there is also never more than one link per node, plus one
+    Dialer(std::vector<std::string> nodes, std::size_t first, Timing timing, std::uint64_t seed,
+           std::size_t links_max = usual_links_max);
 
     /// Opens a link to the next node when it is due. Keep calling this while no link is chosen or the chosen link is
     /// unresponsive.
@@ -76,6 +82,7 @@ public:
 
 private:
     void end_turn();
+    [[nodiscard]] Attempt& attempt_for_turn(Instant now, Actions& actions);
     void make_room(Instant now, Actions& actions);
     [[nodiscard]] Duration length_of_turn();
     template <class Predicate>
@@ -85,6 +92,7 @@ private:
     std::size_t turn_;                ///< index in `nodes_`
     Timing timing_;
     std::minstd_rand random_;
+    std::size_t links_max_;
     std::vector<Attempt> attempts_;  ///< all open links, oldest first
     LinkNumber last_opened_ = 0;
     LinkNumber current_ = 0;  ///< the current attempt, or 0 between attempts

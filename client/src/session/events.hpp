@@ -20,6 +20,7 @@ struct LookingUp {  ///< the node's host name is being resolved
     std::string name;
 };
 struct LookedUp {};    ///< the address is resolved, and the link is connecting
+struct Accepted {};    ///< the TCP connection is established, which a frozen node allows too
 struct Connected {};   ///< the handshake is complete
 struct Disconnected {  ///< the link dropped, was refused, or could not be made
     std::string why;
@@ -30,7 +31,7 @@ struct Replied {
 };
 struct Ticked {};          ///< time has passed, or a message was added
 struct LeaveRequested {};  ///< send `bye` once the outcome of every message is known
-using Input = std::variant<LookingUp, LookedUp, Connected, Disconnected, Replied, Ticked, LeaveRequested>;
+using Input = std::variant<LookingUp, LookedUp, Accepted, Connected, Disconnected, Replied, Ticked, LeaveRequested>;
 
 /// Decodes a frame from a node. Returns nullopt for an unknown kind of reply, which a newer node may send.
 [[nodiscard]] std::optional<Input> decode_input(BytesView frame);

@@ -44,6 +44,7 @@ void Session::step(const Input& input, LinkNumber link, Instant now, Actions& ac
                        attempt->timeout_text = fmt::format("the name '{}' was not resolved in time", host.name);
                    },
                    [&](const LookedUp&) { attempt->timeout_text = "the connection timed out"; },
+                   [&](const Accepted&) { attempt->is_accepted = true; },
                    [&](const Connected&) {
                        attempt->timeout_text = "no answer in time";
                        actions.emplace_back(SendFrame{link, Blob::of(encode(NodesRequest{}))});
@@ -140,8 +141,14 @@ void Session::heard_from_node(Instant now, Actions& actions) {
         dialer_.choose(link(), actions);
         if (last_error_ && last_error_->code == Code::unreachable) last_error_.reset();
     }
-    // Probe less often the longer we wait, to avoid overloading a slow ring.
-    probe_deadline_ = now + std::clamp<Duration>(now - waiting_since_, timing.probe_after(), timing.answer_timeout / 2);
+    probe_deadline_ = now + probe_interval(now);
+}
+
+/// To spare an overloaded ring, probes become rarer if its acks are slow, and the longer we wait. One slow ack is not
+/// enough, because it may have been an outage.
+Duration Session::probe_interval(Instant now) const {
+    const auto wanted = std::max(now - waiting_since_, 3 * std::ranges::min(ack_times_));
+    return std::clamp<Duration>(wanted, options_.timing.probe_after(), options_.timing.answer_timeout / 2);
 }
 
 /// Checks that the node is responsive by sending a `nodes` request, which the node can answer without involving the
@@ -213,7 +220,7 @@ bool Session::awaits_answer() const {
 
 void Session::expect_answer(Instant now) {
     waiting_since_ = now;
-    probe_deadline_ = now + options_.timing.probe_after();
+    probe_deadline_ = now + probe_interval(now);
     probed_at_.reset();
 }
 

@@ -195,6 +195,7 @@ void Session::on_reply(const Ack& ack, Instant now, Actions& actions) {
     if (!options_.stay) redirect_.acked(ack.holder, node(), now);
     probe_timeout_.answered_in(std::exchange(slowest_probe_, {}));
     progress_timeout_.answered_in(now - waiting_since_);
+    ack_times_ = {ack_times_.back(), now - waiting_since_};
     expect_answer(now);
     expect_progress(now);
     send_pending(now, actions);

@@ -60,6 +60,7 @@ Asked ask(zmq::context_t& context, const std::string& address, int timeout_ms, c
                 break;
             }
             while (const auto event = dealer.next_event()) {
+                if (std::holds_alternative<client::Dealer::Accepted>(*event)) continue;
                 const auto* gone = std::get_if<client::Dealer::Gone>(&*event);
                 if (gone == nullptr) (void)dealer.socket().send(zmq::buffer(request), zmq::send_flags::dontwait);
                 else if (gone->kind == client::Dealer::Gone::handshake)

@@ -10,8 +10,7 @@ import msgpack
 
 from anel import Options, wire
 from anel.backlog import Settled
-from anel.dialer import LINKS_MAX
-from anel.events import CloseLink, Connected, OpenLink, Send, Tick
+from anel.events import Accepted, CloseLink, Connected, OpenLink, Send, Tick
 from anel.options import Address
 from anel.session import Session
 from anel.tailer import Tailer
@@ -48,7 +47,9 @@ class Network:
             case OpenLink(link, node):
                 self.links[link] = int(node.host)
                 self.opened += 1
-                assert len(self.links) <= LINKS_MAX
+                assert len(self.links) <= len(self.addresses) + 1
+                if not any(drops and self.links[link] in nodes and begin <= self.now < end for nodes, begin, end, drops in self.outages):
+                    self.at(self.now + self.round_trip, lambda: link in self.links and self.accepted(link))
                 self.transmit(link, 0, 4.5 * self.round_trip, lambda: self.connected(link))
             case CloseLink(link):
                 del self.links[link]
@@ -83,6 +84,9 @@ class Sending(Network):
         self.receive(0, Tick())
         return self.session.next_wakeup() or math.inf
 
+    def accepted(self, link):
+        self.receive(link, Accepted())
+
     def connected(self, link):
         self.receive(link, Connected())
 
@@ -116,6 +120,9 @@ class Reading(Network):
         self.perform_all()
         return due
 
+    def accepted(self, link):
+        self.tailer.accepted(link)
+
     def connected(self, link):
         self.tailer.opened(link, self.now)
         self.perform_all()
@@ -141,7 +148,7 @@ class Outages(unittest.TestCase):
                 world.now = 0 if seed % 2 else BEGIN + seconds * seed / 12  # half of them start during the outage
                 world.outages = [(range(nodes), BEGIN, end, drops), (stays_away, BEGIN, math.inf, drops)]
                 self.assertLess(world.wait_after(end), limit)
-                self.assertLess(world.opened, 5 + 1.3 * seconds)
+                self.assertLess(world.opened, 5 + seconds * (1.3 if drops else 0.2))
                 if nodes > 1:
                     world.outages.append((list(world.links.values()), world.now, math.inf, False))
                     self.assertLess(0.25 + world.wait_after(world.now + 0.25), 4)  # an answer may be on its way

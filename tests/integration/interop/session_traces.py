@@ -4,7 +4,7 @@ import msgpack
 
 from anel import Durable, Lost, Refused, wire
 from anel.backlog import Settled
-from anel.events import Abandon, Claim, Connected, Disconnected, Ended, Leave, OpenLink, Send, Tick, Welcomed
+from anel.events import Abandon, Accepted, Claim, Connected, Disconnected, Ended, Leave, OpenLink, Send, Tick, Welcomed
 from tests.integration.interop.session_world import World  # first: it says where the package is
 
 CURSOR = wire.ClientCursor(5, 90, f"{190:016x}")
@@ -48,7 +48,7 @@ class Player(World):
     def perform(self, verb, words, named):
         session = self.session
         connects = verb in ("connect", "meet")
-        link = int(named.pop("link", self.newest_link if connects else 0))
+        link = int(named.pop("link", self.newest_link if connects or verb == "accept" else 0))
         if connects:
             self.unlogged(Connected(), link)
         if connects or verb in ("nodes", "welcome"):
@@ -68,8 +68,8 @@ class Player(World):
                 self.busy(int(first), int(milliseconds))
             case "reject", sequence, code:
                 self.step(wire.decode(msgpack.packb([1, "reject", "tea", int(sequence), code, "why"])))
-            case ["drop" | "leave" | "byed" | "give_up"]:
-                self.step({"drop": Disconnected("gone"), "leave": Leave(), "byed": wire.Byed("tea"),
+            case ["accept" | "drop" | "leave" | "byed" | "give_up"]:
+                self.step({"accept": Accepted(), "drop": Disconnected("gone"), "leave": Leave(), "byed": wire.Byed("tea"),
                            "give_up": Abandon(session.reason_code, "gave up")}[verb], link)
             case "silence", milliseconds:
                 end = self.now + int(milliseconds) / 1000

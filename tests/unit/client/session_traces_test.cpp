@@ -88,7 +88,7 @@ private:
         step.set("session_epoch", session_epoch_.value);
         if (step.named.contains("living")) living_ = split(step.named.at("living"), '/');
         const bool connects = verb == "connect" || verb == "meet";
-        link_ = connects ? world_.newest_link() : 0;
+        link_ = connects || verb == "accept" ? world_.newest_link() : 0;
         step.set("link", link_);
         if (connects) world_.step(Connected{}, link_);
         if (connects || verb == "nodes" || verb == "welcome") announce();
@@ -96,6 +96,7 @@ private:
         else if (verb == "push") add(step);
         else if (verb == "wait") note(world_.tick(milliseconds{step.number(1)}));
         else if (verb == "drop") note(world_.step(Disconnected{"gone"}, link_));
+        else if (verb == "accept") note(world_.step(Accepted{}, link_));
         else if (verb == "silence") pass_in_silence(milliseconds{step.number(1)});
         else if (verb == "ack") ack(step);
         else if (verb == "busy") note(world_.reply(Busy{"tea", {step.number(1)}, step.number(2)}));
