@@ -11,7 +11,8 @@ from anel.events import Leave, Relink, Returned
 from anel.options import parse_address, parse_nodes
 from anel.producer_state import ProducerState, parse_state
 from anel.redirect import HolderRedirect
-from tests.integration.interop.session_traces import played
+from tests.integration.interop.reader_traces import ReaderPlayer
+from tests.integration.interop.session_traces import Player, played
 from tests.integration.interop.session_world import FakeRing, World  # before the package: it says where that is
 from tests.support.harness import REPOSITORY
 
@@ -20,11 +21,17 @@ class Traces(unittest.TestCase):
     maxDiff = None
 
     def test_the_session_does_what_the_traces_say(self):
-        paths = sorted((REPOSITORY / "tests" / "traces" / "sessions").glob("*.trace"))
+        self.check("sessions", Player)
+
+    def test_the_reader_does_what_the_traces_say(self):
+        self.check("readers", ReaderPlayer)
+
+    def check(self, folder, kind):
+        paths = sorted((REPOSITORY / "tests" / "traces" / folder).glob("*.trace"))
         self.assertTrue(paths)
         for path in paths:
             wanted = path.read_text(encoding="utf-8")
-            found = "".join(played(wanted))
+            found = "".join(played(wanted, kind))
             if os.environ.get("ANEL_REWRITE"):
                 path.write_text(found, encoding="utf-8")
             else:

@@ -153,11 +153,11 @@ class Player(World):
             self.log.append(kind + name)
 
 
-def played(text):
+def played(text, kind):
     """The trace, with what this library does after each arrow."""
     for line in text.splitlines():
         if line.startswith("case "):
-            player = Player(**parse(line)[1])
+            player = kind(**parse(line)[1])
         elif line and not line.startswith("#"):
             inputs = line.partition("->")[0].strip()
             line = f"{inputs:<39} -> {actions}" if (actions := player.play(inputs)) else inputs

@@ -1,10 +1,7 @@
 // Runs the traces of tests/traces/sessions, whose README explains their words, on the session of the C++ library.
 #include <fmt/ranges.h>
 
-#include <filesystem>
-#include <fstream>
-
-#include "common/lines.hpp"
+#include "tests/unit/client/traces.hpp"
 #include "tests/unit/client/world.hpp"
 
 using namespace anel;
@@ -12,32 +9,7 @@ using namespace anel::client;
 
 namespace session_traces {
 
-using Texts = std::vector<std::string>;
-using std::chrono::milliseconds;
-
-Texts split(std::string_view text, char separator) {
-    Texts parts;
-    while (!text.empty()) parts.emplace_back(trimmed(take_until(separator, text)));
-    return parts;
-}
-
-/// One input: its words, and its settings of the form name=value.
-struct Step {
-    explicit Step(std::string_view text) {
-        for (const auto& word : split(text, ' ')) {
-            const auto parts = split(word, '=');
-            if (parts.size() == 2) named[parts[0]] = parts[1];
-            else words.push_back(word);
-        }
-    }
-    [[nodiscard]] std::uint64_t number(std::size_t at) const { return std::stoull(words.at(at)); }
-    template <class Number>
-    void set(const char* name, Number& value) const {
-        if (named.contains(name)) value = static_cast<Number>(std::stoull(named.at(name)));
-    }
-    Texts words;
-    std::map<std::string, std::string> named;
-};
+using namespace anel::client::traces;
 
 class Player {
 public:
@@ -227,25 +199,6 @@ private:
     Texts log_;
 };
 
-BOOST_AUTO_TEST_CASE(the_session_does_what_the_traces_say) {
-    std::size_t cases = 0;
-    for (const auto& file : std::filesystem::directory_iterator{SESSION_TRACES}) {
-        if (file.path().extension() != ".trace") continue;
-        std::ifstream lines{file.path()};
-        std::optional<Player> player;
-        int number = 0;
-        for (std::string line; ++number, std::getline(lines, line);) {
-            if (line.starts_with("case ")) {
-                player.emplace(Step{line});
-                ++cases;
-            } else if (const auto arrow = line.find("->"); !line.starts_with("#") && !line.empty()) {
-                const auto wanted = arrow == line.npos ? "" : trimmed(std::string_view{line}.substr(arrow + 2));
-                BOOST_TEST_INFO_SCOPE(file.path().filename().string() << ":" << number << ": " << line);
-                BOOST_TEST(player.value().play(trimmed(std::string_view{line}.substr(0, arrow))) == wanted);
-            }
-        }
-    }
-    BOOST_TEST(cases > 50U);
-}
+BOOST_AUTO_TEST_CASE(the_session_does_what_the_traces_say) { BOOST_TEST(check_traces<Player>("sessions") > 50U); }
 
 }  // namespace session_traces
