@@ -114,15 +114,16 @@ Shell::~Shell() { (void)close(std::chrono::milliseconds{0}, OnClose::keep_sessio
 
 tl::expected<Taken, Refused> Shell::push(std::span<const std::string_view> payloads, Timestamp timestamp,
                                          Callback callback,
-                                         std::optional<std::chrono::steady_clock::time_point> awaited_until) {
+                                         std::optional<std::chrono::steady_clock::time_point> awaited_until,
+                                         bool is_prompt) {
     std::unique_lock lock{mutex_};
-    auto taken = add(timestamp, payloads);
+    auto taken = add(timestamp, payloads, is_prompt);
     // Callbacks run on the client's thread, so waiting for capacity there would deadlock.
     const bool in_callback = is_own_thread();
     while (!taken && taken.error().code == Code::would_block && options_.when_full == WhenFull::block && !in_callback) {
         const auto until = awaited_until.value_or(after(std::chrono::milliseconds::max()));
         if (!changed_.wait_until(lock, until, [&] { return session_.has_capacity() || ended_; })) break;
-        taken = add(timestamp, payloads);
+        taken = add(timestamp, payloads, is_prompt);
     }
     if (!taken) return taken;
     if (callback) callbacks_.push_back({taken->last, std::move(callback)});
@@ -135,21 +136,28 @@ tl::expected<Taken, Refused> Shell::push(std::span<const std::string_view> paylo
 
 Outcome Shell::send(std::string_view payload, Timestamp timestamp, std::chrono::milliseconds deadline) {
     const auto until = end_of_wait(deadline);
+    thread_local const Shell* returned_from = nullptr;
+    thread_local Instant returned_at{};
+    const bool is_prompt = returned_from == this && now() < returned_at + Regrouping::prompt_within;
     const auto outcome = std::make_shared<std::promise<Outcome>>();
     auto future = outcome->get_future();
     const auto fulfil = [outcome](const Outcome& result) { outcome->set_value(result); };
-    if (const auto taken = push({&payload, 1}, timestamp, fulfil, until); !taken) return taken.error();
-    if (future.wait_until(until) == std::future_status::ready) return future.get();
+    if (const auto taken = push({&payload, 1}, timestamp, fulfil, until, is_prompt); !taken) return taken.error();
+    const auto status = future.wait_until(until);
+    returned_from = this;
+    returned_at = now();
+    if (status == std::future_status::ready) return future.get();
     return Unknown{last_error().value_or(ClientError{Code::timeout, "no ack arrived in time"})};
 }
 
-tl::expected<Taken, Refused> Shell::add(Timestamp timestamp, std::span<const std::string_view> payloads) {
+tl::expected<Taken, Refused> Shell::add(Timestamp timestamp, std::span<const std::string_view> payloads,
+                                        bool is_prompt) {
     if (auto refused = session_.refusal(payloads.front())) return tl::unexpected{std::move(*refused)};
     const auto fits = [this](std::string_view payload) { return session_.fits(payload); };
     const auto count = std::find_if_not(payloads.begin(), payloads.end(), fits) - payloads.begin();
     payloads = payloads.first(static_cast<std::size_t>(count));
     Taken taken{session_.last_ordinal().next(), {}};
-    for (const auto payload : payloads) taken.last = session_.add(timestamp, payload);
+    for (const auto payload : payloads) taken.last = session_.add(timestamp, payload, is_prompt);
     return taken;
 }
 

@@ -33,10 +33,12 @@ public:
     /// @param callback  receives the outcome of the last accepted message
     /// @param awaited_until  set if the caller will wait for the outcome until this time. The same deadline applies to
     /// waiting for room in the window.
+    /// @param is_prompt  see Regrouping
     /// @return the ordinals of the accepted messages, or the reason why the first message was refused
     tl::expected<Taken, Refused> push(std::span<const std::string_view> payloads, Timestamp timestamp,
                                       Callback callback,
-                                      std::optional<std::chrono::steady_clock::time_point> awaited_until = {});
+                                      std::optional<std::chrono::steady_clock::time_point> awaited_until = {},
+                                      bool is_prompt = false);
     Outcome send(std::string_view payload, Timestamp timestamp, std::chrono::milliseconds deadline);
     bool wait_for_capacity(std::chrono::milliseconds deadline);
     /// Waits until a node accepts the session, or the session fails. Returns false on timeout. Only works if a Claim
@@ -70,7 +72,7 @@ private:
     void perform(const Action& action);
     void deliver(const Settled& run);
     void deliver_loss(const Lost& lost);
-    tl::expected<Taken, Refused> add(Timestamp timestamp, std::span<const std::string_view> payloads);
+    tl::expected<Taken, Refused> add(Timestamp timestamp, std::span<const std::string_view> payloads, bool is_prompt);
     void wake();
     int poll_milliseconds(bool was_woken);
     [[nodiscard]] Instant session_time() const;

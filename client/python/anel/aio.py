@@ -67,7 +67,7 @@ class Client(Shell):
         """Like `push`, but without a future. If the message fails, the next `flush` or `close` raises."""
         await self._accept(packed(text, time), None)
 
-    async def _accept(self, message: bytes, future: asyncio.Future[Durable] | None) -> None:
+    async def _accept(self, message: bytes, future: asyncio.Future[Durable] | None, is_prompt: bool = False) -> None:
         check_process(self._process)
         session = self._session
         if self._closing:
@@ -77,7 +77,7 @@ class Client(Shell):
         # From here on nothing is awaited, so nothing can be cancelled.
         session.check(len(message) - wire.MESSAGE_OVERHEAD)
         self._pushed += 1
-        session.push([message], [(self._pushed, future)])
+        session.push([message], [(self._pushed, future)], is_prompt)
         self._pending += 1
         if session.wants_step():
             self._cycle_soon()
@@ -90,7 +90,11 @@ class Client(Shell):
         @raise Refused, Closed: the message was not stored.
         @raise Unknown: the message may or may not have been stored.
         """
-        return await (await self.push(text, time))
+        future: asyncio.Future[Durable] = self._loop.create_future()
+        await self._accept(packed(text, time), future, self._is_prompt())
+        durable = await future
+        self._send_returns()
+        return durable
 
     async def flush(self) -> None:
         """Waits until the outcome of every earlier push is known. Other tasks may keep pushing.

@@ -31,15 +31,16 @@ class Session(SessionLink):
     snapshot: SessionState | None = None  # only set with a Claim; immutable, so other threads may read it
 
     # --- for the shell ----------------------------------------------------------------------------------
-    def push(self, messages: Sequence[bytes], tokens: Sequence[Any]) -> None:
+    def push(self, messages: Sequence[bytes], tokens: Sequence[Any], prompt: int = 0) -> None:
         """Adds messages that were validated by `check` and encoded by `wire.message`. The window must have room.
 
         Each outcome is reported with its token in a Settled action. If `wants_step()` is true afterwards, call `step`
-        with Tick.
+        with Tick. `prompt` is the number of messages that come from prompt callers (regrouping.py).
         @raise Refused: the session has ended.
         """
         self.check(0)
         self.backlog.extend(messages, tokens, self.options.batch_messages, self._batch_bytes)
+        self.regrouping.added(len(messages), prompt)
 
     @property
     def error_text(self) -> str:
@@ -61,7 +62,7 @@ class Session(SessionLink):
         """Returns whether `step` has something to send now."""
         if self.backlog.next < len(self.backlog.batches):
             return self.state is State.PUSHING and self._window_open()
-        return self.is_idle() and bool(self.backlog.open.messages)
+        return self.is_idle() and bool(self.backlog.open.messages) and not self.regrouping.awaited
 
     def is_idle(self) -> bool:
         """Returns whether the session is ready with nothing in flight, so a new message would be sent immediately."""
@@ -216,6 +217,7 @@ class Session(SessionLink):
             return
         outcomes = durables(ack.sequences_after(self.backlog.acked), ack.round)
         self._actions += self.backlog.settle_acked(ack.last, outcomes)
+        self.regrouping.acked(self.backlog.messages, now)
         self._history.acked(ack)
         self._dialer.reset_backoff()
         self._hellos_in_row = 0

@@ -18,6 +18,7 @@ from .history import History
 from .options import Address, Options, parse_address
 from .outcome import Closed, Error, Refused, Unknown
 from .redirect import HolderRedirect
+from .regrouping import Regrouping
 
 SECONDS_PER_KIB_MAX = 1 / 16  # probe timeouts allow for networks as slow as 16 KiB/s
 # After this many idle seconds, an ephemeral client checks that its session still exists before it sends a message. If
@@ -62,6 +63,7 @@ class SessionLink:
         self._history = History(self._dialer, self._learn_nodes, known, former_ledgers)
         self.state = State.CONNECTING
         self.backlog = Backlog()
+        self.regrouping = Regrouping()
         if claim and claim.is_probe:
             self.backlog.sent = 1  # pretend to have pushed, so that the hello cannot create or take over a session
         self.limits = wire.Limits()  # the current node's limits
@@ -98,7 +100,9 @@ class SessionLink:
             return self._dialer.due
         if self.state is State.PAUSED:
             return min(self._pause_until, self._progress_deadline)
-        return min(self._probe_deadline, self._progress_deadline) if self._awaits_answer() else None
+        if self._awaits_answer():
+            return min(self._probe_deadline, self._progress_deadline)
+        return self.regrouping.until if self.regrouping.awaited else None
 
     # --- the link ---------------------------------------------------------------------------------------
     def _is_dialing(self) -> bool:
@@ -311,7 +315,7 @@ class SessionLink:
         while True:
             # Send the open batch immediately if nothing is in flight. Otherwise, wait until it is full or an ack
             # arrives.
-            if backlog.next == 0 and not backlog.batches and backlog.open.messages:
+            if not backlog.batches and not self.regrouping.holds(now) and backlog.open.messages:
                 backlog.seal()
             if backlog.next == len(backlog.batches) or not self._window_open():
                 break

@@ -8,6 +8,7 @@ import secrets
 import warnings
 import weakref
 from collections import deque
+from contextvars import ContextVar
 from dataclasses import replace
 from time import monotonic, time_ns
 from typing import Any, Iterable, Union
@@ -22,6 +23,7 @@ from .link import Links, decoded
 from .options import Options, check_client_id, parse_nodes
 from .outage import OutageWarning
 from .outcome import Durable, Error, Lost
+from .regrouping import PROMPT_WITHIN
 from .resolver import Resolver
 from .session import Session
 
@@ -33,6 +35,8 @@ CLOSE_TIMEOUT = 10.0  # seconds
 INTERRUPTED_CLOSE_TIMEOUT = 1.0  # seconds; used when a `with` block exits on Ctrl-C or cancellation
 # The session's window limits the queues, and the dialer decides when to give up on a handshake.
 SOCKET_OPTIONS: dict[int, int] = {zmq.SNDHWM: 0, zmq.RCVHWM: 0, zmq.IMMEDIATE: 1, zmq.HANDSHAKE_IVL: 0}
+# For each thread or task, the id() of the client on which it last called `send`, and when that call returned.
+_last_send = ContextVar("anel_last_send", default=(0, 0.0))
 
 
 def packed(text: Text, time: int | None) -> bytes:
@@ -171,6 +175,13 @@ class Shell:
     @property
     def _ended(self) -> bool:
         return self._session.has_ended
+
+    def _is_prompt(self) -> bool:
+        client, returned_at = _last_send.get()
+        return client == id(self) and monotonic() < returned_at + PROMPT_WITHIN
+
+    def _send_returns(self) -> None:
+        _last_send.set((id(self), monotonic()))
 
     def _is_inherited(self) -> bool:
         return os.getpid() != self._process

@@ -39,6 +39,7 @@ class Threaded(Shell):
         self._idle = False  # the thread is sleeping with nothing in flight, so a new message must wake it
         self._loan: loan.Loan | None = None
         self._acked_sends: list[tuple[queue.SimpleQueue[Outcome], Durable]] = []  # acks not yet delivered
+        self._prompt: set[Token] = set()  # the tokens of the prompt callers that are waiting in `send`
         self._leaving = False
         self._stopping = False
         self._finished = False
@@ -69,7 +70,8 @@ class Threaded(Shell):
         # Accept the message in one atomic step, so that an exception from a signal handler cannot corrupt the state.
         self._fresh.append((message, token))
         fresh = len(self._fresh)
-        if self._idle or fresh >= session.options.batch_messages or fresh * size >= session.options.batch_bytes:
+        is_due = self._idle and fresh >= session.regrouping.awaited
+        if is_due or fresh >= session.options.batch_messages or fresh * size >= session.options.batch_bytes:
             self._wake()
         if session.has_ended:
             self._refuse_fresh()
@@ -81,12 +83,17 @@ class Threaded(Shell):
         told: queue.SimpleQueue[Outcome] = queue.SimpleQueue()
         # Check `_fresh` before `_loan`, so that this message cannot overtake an earlier one.
         lent = None if self._fresh or sys.is_finalizing() else self._loan
-        if lent is None or timeout is not None and timeout < loan.TIMEOUT or not lent.send((message, told)):
-            self._accept(message, told, timeout)
         try:
+            if lent is None or timeout is not None and timeout < loan.TIMEOUT or not lent.send((message, told)):
+                if self._is_prompt():
+                    self._prompt.add(told)
+                self._accept(message, told, timeout)
             return told.get(timeout=None if timeout is None else max(0.0, begin + timeout - monotonic()))
         except queue.Empty:
             raise TimeoutError(f"no ack after {timeout} s; {self._why_no_ack()}") from None
+        finally:
+            self._prompt.discard(told)
+            self._send_returns()
 
     def _has_capacity(self, size: int) -> bool:
         """Returns whether the window has room. As a shortcut, first assumes that all queued messages have this size."""
@@ -201,8 +208,9 @@ class Threaded(Shell):
         self._pending += count
         taken = list(fresh.copy())[:count]
         tokens = [token for _, token in taken]
+        prompt = len(self._prompt.intersection(tokens)) if self._prompt else 0
         try:
-            self._session.push([message for message, _ in taken], tokens)
+            self._session.push([message for message, _ in taken], tokens, prompt)
         except Refused as error:  # another thread is closing the client
             self._perform(Settled(tokens, [error] * count))
         for _ in range(count):  # remove them last, so that `_has_capacity` never undercounts
@@ -221,7 +229,8 @@ class Threaded(Shell):
             return
 
     def _wait(self) -> None:
-        if self._ended or self._loan is None and self._links.is_ready() or self._idle and self._fresh:
+        is_due = self._idle and len(self._fresh) >= max(self._session.regrouping.awaited, 1)
+        if self._ended or self._loan is None and self._links.is_ready() or is_due:
             return
         due = self._session.next_wakeup()
         ready = self._selector.select(None if due is None else max(0.0, due - monotonic()))

@@ -71,7 +71,8 @@ std::optional<Refused> Session::refusal(std::string_view payload) const {
     return std::nullopt;
 }
 
-Ordinal Session::add(Timestamp timestamp, std::string_view payload) {
+Ordinal Session::add(Timestamp timestamp, std::string_view payload, bool is_prompt) {
+    regrouping_.added(is_prompt);
     const auto growth = Batch::bytes_for(payload.size());
     const auto batch_bytes = std::min(options_.batch_bytes, node_limits_.batch_bytes);
     if (!open_.empty() && open_.frame_bytes() + growth > batch_bytes) seal_open();

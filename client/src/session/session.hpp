@@ -19,6 +19,7 @@
 #include "client/src/session/claim.hpp"
 #include "client/src/session/dialer.hpp"
 #include "client/src/session/holder_redirect.hpp"
+#include "client/src/session/regrouping.hpp"
 #include "common/client_protocol.hpp"
 #include "common/instant.hpp"
 
@@ -57,7 +58,8 @@ public:
     [[nodiscard]] bool fits(std::string_view payload) const { return payload.size() <= message_bytes(); }
     /// Adds a message to the backlog and returns its ordinal. If wants_step() is true afterwards, call step() with
     /// Ticked.
-    Ordinal add(Timestamp timestamp, std::string_view payload);
+    /// @param is_prompt  see Regrouping
+    Ordinal add(Timestamp timestamp, std::string_view payload, bool is_prompt = false);
 
     /// Processes one input, and appends the actions that the shell must perform in order.
     /// @param link  the input's source; ignored for Ticked and LeaveRequested
@@ -213,6 +215,7 @@ private:
     std::size_t next_ = 0;     ///< index of the next batch to send over this link
     std::size_t skipped_ = 0;  ///< batches before this index are already written, but not yet acked
     Batch open_;               ///< the batch that is being filled, which follows everything in `backlog_`
+    Regrouping regrouping_;
     Ordinal last_ordinal_{0};
     ClientSequence sent_{0};  ///< the highest client sequence that may have been pushed
     Round session_epoch_{0};  ///< identifies the current session; 0 until the first welcome

@@ -70,11 +70,11 @@ bool Session::may_send(const Entry& entry) const {
 bool Session::wants_step() const {
     if (state_ != LinkState::pushing) return false;
     if (next_ < backlog_.size()) return may_send(backlog_[next_]);
-    return next_ == 0 && !open_.empty();
+    return next_ == 0 && !open_.empty() && !regrouping_.due();
 }
 
 bool Session::sends_alone() const {
-    if (redirect_.target()) return false;
+    if (redirect_.target() || regrouping_.due()) return false;
     return state_ == LinkState::pushing && backlog_.empty() && !open_.empty() && !why_too_large(open_, node_limits_) &&
            !leave_requested_;
 }
@@ -84,7 +84,7 @@ std::optional<Instant> Session::next_wakeup() const {
     if (is_dialing()) return dialer_.due();
     if (state_ == LinkState::paused) return std::min(pause_until_, progress_deadline_);
     if (awaits_answer()) return std::min(probe_deadline_, progress_deadline_);
-    return std::nullopt;
+    return regrouping_.due();
 }
 
 void Session::tick(Instant now, Actions& actions) {
@@ -256,7 +256,7 @@ void Session::send_pending(Instant now, Actions& actions) {
     while (true) {
         // Send the open batch immediately if nothing is in flight. Otherwise, wait until it is full or an ack arrives.
         // This gives single messages low latency, and produces large batches under load.
-        if (backlog_.empty() && !open_.empty()) seal_open();
+        if (backlog_.empty() && !regrouping_.holds(now) && !open_.empty()) seal_open();
         if (next_ == backlog_.size() || !may_send(backlog_[next_])) break;
         const auto& entry = backlog_[next_];
         const auto too_large = why_too_large(entry.batch, node_limits_);

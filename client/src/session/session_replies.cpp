@@ -187,6 +187,7 @@ void Session::on_reply(const Welcome& welcome, Instant now, Actions& actions) {
 void Session::on_reply(const Ack& ack, Instant now, Actions& actions) {
     if (ack.last > assigned_ || ack.last <= acked_) return;
     settle_acked(ack, actions);
+    regrouping_.acked(unsettled_messages_, now);
     confirmed_at_ = now;
     last_error_.reset();
     dialer_.reset_backoff();

@@ -58,8 +58,8 @@ class Player(World):
                 limits = {name if name == "window_bytes" else f"max_{name}": int(named[name]) for name in named}
                 last = self.acked if last == "all" else int(last)
                 self.step(wire.Welcome("tea", last, 0, wire.Limits(**limits), int(self.ring["session_epoch"])), link)
-            case "push", *_:
-                self.add(words)
+            case "push" | "send", *_:
+                self.add(words, verb == "send")
             case "wait", milliseconds:
                 self.tick(int(milliseconds) / 1000 + 1e-9)  # a sum of floats must not fall short of a deadline
             case "ack", last:
@@ -97,12 +97,12 @@ class Player(World):
         self.step(event, link)
         self.log = log
 
-    def add(self, words):
+    def add(self, words, is_prompt):
         for word in words:
             payload = (word[0] * int(word[2:]) if word[1:2] == "*" else word).encode()
             try:
                 self.session.check(len(payload))
-                self.session.push([wire.message(1, payload)], [(shown(payload), object())])
+                self.session.push([wire.message(1, payload)], [(shown(payload), object())], is_prompt)
             except Refused as refused:
                 self.log.append(f"not taken {refused.code}")
         if self.session.wants_step():

@@ -65,7 +65,7 @@ private:
         if (connects) world_.step(Connected{}, link_);
         if (connects || verb == "nodes" || verb == "welcome") announce();
         if (verb == "welcome" || verb == "meet") welcome(step);
-        else if (verb == "push") add(step);
+        else if (verb == "push" || verb == "send") add(step);
         else if (verb == "wait") note(world_.tick(milliseconds{step.number(1)}));
         else if (verb == "drop") note(world_.step(Disconnected{"gone"}, link_));
         else if (verb == "accept") note(world_.step(Accepted{}, link_));
@@ -113,7 +113,7 @@ private:
         for (const auto& word : std::span{step.words}.subspan(1)) {
             const auto payload =
                 word.size() > 2 && word[1] == '*' ? std::string(std::stoul(word.substr(2)), word[0]) : word;
-            const auto taken = push(world_.session, 1, payload);
+            const auto taken = push(world_.session, 1, payload, step.words[0] == "send");
             if (taken) names_.push_back(shown(payload));
             else log_.push_back(fmt::format("not taken {}", name_of(taken.error().code)));
         }
