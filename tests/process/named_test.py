@@ -183,16 +183,61 @@ class Named(ReadingTest):
         self.must("migrate", ring.data, *machines)
         self.assertEqual([self.places(one) for one in machines], [{"billing": 2}, {}])
 
-    def test_a_name_belongs_to_the_key_that_made_it(self):
-        ring = self.filled(0)
-        for name in ("alice", "bob"):
-            self.must("key", "new", name, ring.data, cwd=ring.folder)
 
-        def read_as(name):
-            return run("read", ring.feed(0), "--reader", "billing", "--key", f"{name}.key_secret", "--raw", cwd=ring.folder)
-        wait_until(lambda: read_as("alice")[0] == 0, "the feed knows the key of alice")
-        refused = wait_until(lambda: (done := read_as("bob"))[0] != 4 and done, "the feed knows the key of bob")
-        self.assert_fails(refused, 1, "the reader billing was not created with the key bob")
+class WithKeys(ReadingTest):
+    def setUp(self):
+        self.ring = self.filled(1)
+
+    def manage(self, command):
+        """Runs an `anel` command on the data folder. @return its warnings"""
+        code, _, said = run(*command.split(), self.ring.data, cwd=self.ring.folder)
+        self.assertEqual(code, 0, said)
+        return said
+
+    def follow_hint(self, pattern, said):
+        self.manage(re.search(rf"anel ({pattern})", said)[1])
+
+    def run_as(self, key, command, *options):
+        words = [command, self.ring.feed(0), "--key", f"{key}.key_secret", *options]
+        return wait_until(lambda: (done := run(*words, cwd=self.ring.folder))[0] != 4 and done, f"the feed knows {key}")
+
+    def read_as(self, key, *options):
+        return self.run_as(key, "read", "--reader", "billing", "--raw", "--count", 1, *options)
+
+    def test_readers_pass_to_a_key_that_lists_the_old_name_and_to_no_other(self):
+        self.manage("key new alice")
+        self.manage("key new bob --rights read --ids *")
+        self.manage("key new alice-2 --ids alice,alice/*")
+        self.must("sign", "--new-key", "test", "--signing-key", "signing.key", cwd=self.ring.folder)
+        sign = ["sign", "--signing-key", "signing.key", "--heads", "heads", "--until-end"]
+        self.assertEqual(self.read_as("alice")[:2], (0, b"message 1\n"))
+        self.assertEqual(self.run_as("alice", *sign)[0], 0)
+        self.assertEqual(self.read_as("alice-2")[:2], (0, b"message 2\n"))
+        self.assertEqual(self.manage("key remove alice"), "")
+        self.assertEqual(self.run_as("alice-2", *sign)[0], 0)
+        self.assert_fails(refused := self.read_as("bob"), 1, "the reader billing belongs to the key alice")
+        self.follow_hint(r"key new [^)]+", refused[2])
+        self.assertEqual(self.read_as("NAME")[:2], (0, b"message 3\n"))
+
+    def test_a_reader_from_before_the_first_key_is_told_how_to_keep_its_position(self):
+        self.must("read", self.ring.data, "--reader", "billing", "--count", 2)
+        self.manage("key new alice")
+        self.assert_fails(refused := self.read_as("alice"), 1, "the reader billing was created without a key")
+        self.follow_hint(r"reader remove \w+", refused[2])
+        start = re.search(r"--sequence \S+", refused[2])[0].split()
+        for message in b"message 3\n", b"message 4\n":
+            self.assertEqual(self.read_as("alice", *start)[:2], (0, message))
+
+    def test_removing_the_last_key_of_a_reader_warns_that_it_blocks_retention(self):
+        self.manage("key new alice")
+        self.manage("key new writer --rights push --ids alice")
+        self.assertEqual(self.read_as("alice")[:2], (0, b"message 1\n"))
+        said = self.manage("key remove alice")
+        self.assertIn("the reader billing has no key left, and still blocks retention after sequence 1", said)
+        self.follow_hint(r"key new [^)]+", said)
+        self.assertEqual(self.read_as("NAME")[:2], (0, b"message 2\n"))
+        self.follow_hint(r"reader remove \w+", self.manage("key remove NAME"))
+        self.assertNotIn(b"billing", self.must("reader", "list", self.ring.data))
 
 
 if __name__ == "__main__":

@@ -195,14 +195,22 @@ private:
         return {};
     }
 
+    NameUser name_user_of(const Sender& sender) const {
+        if (!sender.is_key) return {.is_at_feed = true};
+        NameUser user{.is_at_feed = true, .key = sender.name};
+        for (const auto& [public_key, client] : options_.keys.clients) {
+            if (client.name == sender.name) user.ids = client.rights.ids;
+        }
+        return user;
+    }
+
     void start_commit() {
         if (committing_) return;
         committing_ = readers_.oldest_commit();
         if (!committing_) return;
         const auto& sender = committing_->sender;
         if (auto allowed = check_access(sender); !allowed) return commits_.results().put(forward_error(allowed));
-        commits_.start(std::get<CommitCursor>(committing_->request),
-                       {.is_at_feed = true, .key = sender.is_key ? sender.name : ""});
+        commits_.start(std::get<CommitCursor>(committing_->request), name_user_of(sender));
     }
 
     /// Also answers the repeats of the request. A reader repeats a slow commit on a new connection, and would give up

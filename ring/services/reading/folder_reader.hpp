@@ -20,8 +20,13 @@ inline constexpr Round unknown_round{UINT64_MAX};
 
 /// Identifies the caller that is using a reader name.
 struct NameUser {
-    bool is_at_feed = false;  ///< false if the caller accesses the folder directly
-    std::string key{};        ///< the name of the caller's key; if empty, the caller may use any reader name
+    bool is_at_feed = false;         ///< false if the caller accesses the folder directly
+    std::string key{};               ///< the name of the caller's key; if empty, the caller may use any reader name
+    std::vector<std::string> ids{};  ///< the client ids that the key allows
+
+    /// Whether the caller may use the readers that the key named `creator` created. A key that replaces another one
+    /// lists the old key's name among its ids. Wildcards do not count, because "*" would match unrelated keys.
+    [[nodiscard]] bool may_use_readers_of(const std::string& creator) const;
 };
 
 /// Opens the folder on first use, and reopens it if a restore or `anel repair --adopt` replaces the ledger. Not

@@ -16,6 +16,21 @@ tl::unexpected<ReadError> refuse_name(const std::string& name, std::string_view 
     return read_failure(ReadFault::name_refused, fmt::format("the reader {} {}", name, why));
 }
 
+/// Both hints keep the reader's position. A reader that is merely removed would deliver the whole log again.
+tl::unexpected<ReadError> refuse_other_key(const ReaderName& reader) {
+    if (reader.key.empty()) {
+        return refuse_name(
+            reader.name,
+            fmt::format("was created without a key: choose another name, or run anel reader remove {0} and "
+                        "restart it at sequence {1} (--sequence {1}.. for anel read and watch)",
+                        reader.name, reader.committed_to.next().value));
+    }
+    return refuse_name(reader.name,
+                       fmt::format("belongs to the key {0}: choose another name, or use a key that has {0} among its "
+                                   "ids (anel key new NAME --ids {0})",
+                                   reader.key));
+}
+
 /// Limits the number of named readers, because each one can keep retention from deleting files. The limit is lower for
 /// clients that connect through the feed.
 ReadResult<void> check_name_limit(const std::string& name, const std::vector<ReaderName>& all, const NameUser& user) {
@@ -43,6 +58,10 @@ tl::unexpected<ReadError> cannot_commit(const std::string& name, const Error& er
 }
 
 }  // namespace
+
+bool NameUser::may_use_readers_of(const std::string& creator) const {
+    return key.empty() || key == creator || std::ranges::find(ids, creator) != ids.end();
+}
 
 ReadResult<CommittedCursor> FolderReader::commit_cursor(const CommitCursor& request, const NameUser& user) {
     const auto& name = request.name;
@@ -80,12 +99,7 @@ ReadResult<CommittedCursor> FolderReader::commit_cursor(const CommitCursor& requ
         if (!made) return cannot_commit(name, made.error(), user);
         found = ANEL_TRY(find_reader(files_, folders, name));  // another process may have created it first
     }
-    if (found && !user.key.empty() && found->key != user.key) {
-        return refuse_name(name,
-                           fmt::format("was not created with the key {0}: choose another name, or run anel reader "
-                                       "remove {1}",
-                                       user.key, name));
-    }
+    if (found && !user.may_use_readers_of(found->key)) return refuse_other_key(*found);
     // Make the reader's file durable before reading starts, because the process that created it may have died before
     // syncing the folder.
     if (found && (!request.done || request.may_make)) {

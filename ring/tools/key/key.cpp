@@ -16,7 +16,9 @@
 #include "ring/ledger/check_start.hpp"
 #include "ring/os/durable_file.hpp"
 #include "ring/os/privilege.hpp"
+#include "ring/services/reading/folder_reader.hpp"
 #include "ring/services/reading/read_only_backup.hpp"
+#include "ring/services/reading/reader_names.hpp"
 #include "ring/tools/cli/commands.hpp"
 #include "ring/tools/cli/print_json.hpp"
 #include "ring/tools/key/key.hpp"
@@ -226,6 +228,27 @@ Result<int> remove_from_ring(FileSystem& files, const Folders& folders, const Ke
     return exit_success;
 }
 
+/// Warns about the named readers that only the removed key could use. `before` still includes that key.
+void warn_of_orphaned_readers(FileSystem& files, const Folders& folders, const std::vector<ClientFile>& before,
+                              const std::string& removed) {
+    const auto readers = list_readers(files, folders);
+    if (!readers) return fmt::print(stderr, "warning: cannot check the named readers: {}\n", readers.error().message());
+    for (const auto& reader : *readers) {
+        std::set<std::string> users;
+        if (reader.key == removed) users.insert(removed);
+        for (const auto& file : before) {
+            if (!file.rights || !file.rights->read) continue;
+            if (NameUser{.key = file.name, .ids = file.rights->ids}.may_use_readers_of(reader.key))
+                users.insert(file.name);
+        }
+        if (users != std::set{removed}) continue;
+        fmt::print(stderr,
+                   "warning: the reader {0} has no key left, and still blocks retention after sequence {1}: delete it "
+                   "(anel reader remove {0}), or give it a new key (anel key new NAME --ids {2})\n",
+                   reader.name, reader.committed_to.value, reader.key);
+    }
+}
+
 Result<int> remove_key(FileSystem& files, const Folders& folders, const KeyOptions& options) {
     ANEL_TRY(check_not_backup(folders));
     const auto all = ANEL_TRY(client_files(folders));
@@ -237,12 +260,17 @@ Result<int> remove_key(FileSystem& files, const Folders& folders, const KeyOptio
         return refusal(fmt::format("{} is a secret mounted from outside the data folder; empty its source file instead",
                                    file.path.string()));
     }
-    if (const auto ring = ANEL_TRY(ring_keys_of(folders))) return remove_from_ring(files, folders, *ring, options);
+    if (const auto ring = ANEL_TRY(ring_keys_of(folders))) {
+        const int exit_code = ANEL_TRY(remove_from_ring(files, folders, *ring, options));
+        warn_of_orphaned_readers(files, folders, all, options.name);
+        return exit_code;
+    }
     const bool is_last = all.size() == 1 && all.front().name == options.name && !all.front().is_secret;
     if (is_last && !options.open) return is_the_last(options.name);
     const bool removed = ANEL_TRY(revoke_key(files, folders, options.name));
     if (!removed) return has_no_key(options.name);
     if (is_last) ANEL_TRY(disable_auth(files, folders));
+    warn_of_orphaned_readers(files, folders, all, options.name);
     const auto gone = std::ranges::find(all, options.name, &ClientFile::name);
     const auto left = ANEL_TRY(client_files(folders));
     for (const auto& file : left) {

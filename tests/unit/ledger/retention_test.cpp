@@ -651,6 +651,8 @@ BOOST_FIXTURE_TEST_CASE(a_name_is_for_its_key_alone_and_strangers_leave_capacity
     const NameUser stranger{true, ""};
     BOOST_REQUIRE(commit_cursor("own", 1, alice) && commit_cursor("local", 1));
     BOOST_TEST(fault_of(commit_cursor("own", 5, {true, "bob"})) == "name_refused");
+    BOOST_TEST(fault_of(commit_cursor("own", 5, {true, "bob", {"*", "alice*", "alice/*", "own"}})) == "name_refused");
+    BOOST_TEST(fault_of(commit_cursor("own", 1, {true, "alice-2", {"web", "alice"}})) == "none");
     BOOST_TEST(fault_of(commit_cursor("local", 5, alice)) == "name_refused");
     BOOST_TEST(commit_cursor("own", 2)->cursor->sequence.value == 2U);
     BOOST_TEST(fault_of(commit_cursor("../ledger", 1, stranger)) == "malformed");
