@@ -1,5 +1,6 @@
 // Pushes each line of standard input to a ring, exactly once and in order. Exits with status 0 if all are durable.
 // Usage: java -cp '/usr/share/java/*:.' Push 127.0.0.1:5001,127.0.0.1:5002 CLIENT_ID <lines
+// It cannot use a ring with keys, because Debian 12's JeroMQ does not support CURVE.
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.*;
@@ -10,12 +11,15 @@ import org.msgpack.jackson.dataformat.MessagePackFactory;
 import org.zeromq.ZMQ;
 
 public class Push {
-    static final Set<String> FINAL = Set.of("too_large", "malformed", "conflict", "session_retired"); // do not retry
+    /** Retrying will not help. */
+    static final Set<String> FINAL = Set.of("too_large", "malformed", "conflict", "session_retired", "wrong_name");
     static final ObjectMapper MSGPACK = new ObjectMapper(new MessagePackFactory());
     static final BufferedReader LINES = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
 
     /** The node is silent, or cannot serve us now. */
-    static class Unavailable extends Exception {}
+    static class Unavailable extends Exception {
+        Unavailable(String why) { super(why); }
+    }
 
     static List<Object> nextBatch() throws IOException {
         List<Object> batch = new ArrayList<>();
@@ -38,16 +42,21 @@ public class Push {
             JsonNode answer = MSGPACK.readTree(frame);
             String kind = answer.get(1).asText();
             if (kind.equals(wanted)) return answer;
-            if (kind.equals("reject") && FINAL.contains(answer.get(4).asText())) {
+            boolean isFeedPort = answer.path(3).isTextual();
+            if (kind.equals("reject") && (isFeedPort || FINAL.contains(answer.get(4).asText()))) {
                 System.err.println("refused: " + answer);
                 System.exit(1);
             }
-            if (kind.equals("reject") || kind.equals("busy")) break;
+            if (kind.equals("reject") || kind.equals("busy")) throw new Unavailable(answer.toString());
         }
-        throw new Unavailable();
+        throw new Unavailable("no answer; if it is running, it may need a key, but this example cannot use ANEL_KEY");
     }
 
     public static void main(String[] arguments) throws Exception {
+        if (!System.getenv().getOrDefault("ANEL_KEY", "").isEmpty()) {
+            System.err.println("cannot use ANEL_KEY: JeroMQ 0.3.6 does not support CURVE; pipe the lines to anel send -");
+            System.exit(1);
+        }
         String[] nodes = arguments[0].split(",");
         String id = arguments[1];
         long instance = new SecureRandom().nextLong();
@@ -61,6 +70,7 @@ public class Push {
             ZMQ.Socket socket = context.socket(ZMQ.DEALER);
             socket.setLinger(0);
             socket.setReceiveTimeOut(2000);
+            socket.setSendTimeOut(2000);
             socket.connect("tcp://" + nodes[turn % nodes.length]);
             try {
                 ask(socket, "hello", id, instance, sent, sessionEpoch);
@@ -80,6 +90,7 @@ public class Push {
                 try { answer(socket, "bye"); } catch (Unavailable late) {} // all messages are already durable
                 System.exit(0);
             } catch (Unavailable unavailable) {
+                System.err.println(nodes[turn % nodes.length] + ": " + unavailable.getMessage());
                 socket.close(); // resend the batch to the next node; the ring deduplicates it
                 Thread.sleep(100);
             }

@@ -1,8 +1,11 @@
 <?php
 // Pushes each line of standard input to a ring, exactly once and in order. Exits with status 0 if all are durable.
 // Usage: php push.php 127.0.0.1:5001,127.0.0.1:5002 CLIENT_ID <lines
+// If the ring uses keys, set ANEL_KEY to the key file.
 
-const FINAL_CODES = ['too_large', 'malformed', 'conflict', 'session_retired']; // retrying will not help
+const FINAL_CODES = ['too_large', 'malformed', 'conflict', 'session_retired', 'wrong_name']; // retrying will not help
+const CURVE = ['server' => ZMQ::SOCKOPT_CURVE_SERVERKEY, 'public-key' => ZMQ::SOCKOPT_CURVE_PUBLICKEY,
+               'secret-key' => ZMQ::SOCKOPT_CURVE_SECRETKEY];
 
 function next_batch(): array
 {
@@ -27,13 +30,13 @@ function answer(ZMQSocket $socket, string $wanted): array
         $answer = msgpack_unpack($frame);
         [$kind, $fields] = [$answer[1], array_slice($answer, 3)];
         if ($kind === $wanted) return $fields;
-        if ($kind === 'reject' && in_array($fields[1], FINAL_CODES)) {
+        if ($kind === 'reject' && (in_array($fields[1], FINAL_CODES) || is_string($fields[0]))) { // a feed port sends text
             fwrite(STDERR, 'refused: ' . implode(' ', $fields) . "\n");
             exit(1);
         }
-        if ($kind === 'reject' || $kind === 'busy') throw new RuntimeException($kind);
+        if ($kind === 'reject' || $kind === 'busy') throw new RuntimeException("$kind " . implode(' ', $fields));
     }
-    throw new RuntimeException('silence');
+    throw new RuntimeException('no answer; if it is running, check ANEL_KEY');
 }
 
 [, $nodes, $id] = $argv;
@@ -48,6 +51,11 @@ for ($turn = 0; ; $turn++) {
     $socket = new ZMQSocket(new ZMQContext(), ZMQ::SOCKET_DEALER);
     $socket->setSockOpt(ZMQ::SOCKOPT_LINGER, 0);
     $socket->setSockOpt(ZMQ::SOCKOPT_RCVTIMEO, 2000);
+    $socket->setSockOpt(ZMQ::SOCKOPT_SNDTIMEO, 2000);
+    foreach (getenv('ANEL_KEY') ? CURVE : [] as $name => $option) {
+        preg_match("/$name = \"(.{40})\"/", file_get_contents(getenv('ANEL_KEY')), $key);
+        $socket->setSockOpt($option, $key[1] ?? throw new Error("ANEL_KEY has no $name"));
+    }
     $socket->connect('tcp://' . $nodes[$turn % count($nodes)]);
     try {
         ask($socket, 'hello', $id, $instance, $sent, $session_epoch);
@@ -63,7 +71,8 @@ for ($turn = 0; ; $turn++) {
         ask($socket, 'bye', $id, $instance);
         try { answer($socket, 'bye'); } catch (RuntimeException) {} // all messages are already durable
         exit(0);
-    } catch (RuntimeException) {
+    } catch (RuntimeException $error) {
+        fwrite(STDERR, $nodes[$turn % count($nodes)] . ": {$error->getMessage()}\n");
         usleep(100_000); // resend the batch to the next node; the ring deduplicates it
     }
 }

@@ -1,11 +1,13 @@
 //! Pushes each line of standard input to a ring, exactly once and in order. Exits with status 0 if all are durable.
 //! Usage: cargo run -- 127.0.0.1:5001,127.0.0.1:5002 CLIENT_ID <lines
+//! If the ring uses keys, set ANEL_KEY to the key file.
 use serde::{de::IgnoredAny, Deserialize, Serialize};
 use std::io::{stdin, BufRead, Read};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
-use std::{env, error::Error, fs::File, process::exit, thread::sleep};
+use std::{env, error::Error, fs, fs::File, process::exit, thread::sleep};
 
-const FINAL: [&str; 4] = ["too_large", "malformed", "conflict", "session_retired"]; // retrying will not help
+const FINAL: [&str; 5] = ["too_large", "malformed", "conflict", "session_retired", "wrong_name"]; // retrying will not help
+const SILENT: &str = "no answer; if it is running, check ANEL_KEY";
 
 /// A reply field. This program only needs the session epoch from the map in a `welcome`.
 #[derive(Debug, Deserialize)]
@@ -26,21 +28,30 @@ fn next_batch() -> Vec<(u64, String)> {
     lines.map(|line| (now.as_micros() as u64, line.expect("a line of UTF-8"))).collect()
 }
 
+fn refused(why: &str) -> ! {
+    eprintln!("refused: {why}");
+    exit(1)
+}
+
+fn key<'a>(file: &'a str, name: &str) -> &'a [u8] {
+    &file.split_once(&format!("{name} = \"")).expect("ANEL_KEY is not a client's key file").1.as_bytes()[..40]
+}
+
 fn ask(socket: &zmq::Socket, request: impl Serialize) -> Result<(), Box<dyn Error>> {
-    Ok(socket.send(rmp_serde::to_vec(&request)?, 0)?)
+    Ok(socket.send(rmp_serde::to_vec(&request)?, 0).or(Err(SILENT))?)
 }
 
 /// Returns the fields of the next matching reply. Fails on a timeout or a temporary error.
 fn answer(socket: &zmq::Socket, wanted: &str) -> Result<Vec<Field>, Box<dyn Error>> {
     loop {
-        let answer: Vec<Field> = rmp_serde::from_slice(&socket.recv_bytes(0)?)?;
+        let answer: Vec<Field> = rmp_serde::from_slice(&socket.recv_bytes(0).or(Err(SILENT))?)?;
         match &answer[1..] {
             [Text(kind), ..] if kind == wanted => return Ok(answer),
             [Text(kind), _, _, Text(code), text, ..] if kind == "reject" && FINAL.contains(&code.as_str()) => {
-                eprintln!("refused: {code} {text:?}");
-                exit(1)
+                refused(&format!("{code} {text:?}"))
             }
-            [Text(kind), ..] if kind == "reject" || kind == "busy" => return Err(kind.as_str().into()),
+            [Text(kind), _, Text(text), ..] if kind == "reject" => refused(text), // from a feed port
+            [Text(kind), ..] if kind == "reject" || kind == "busy" => return Err(format!("{answer:?}").into()),
             _ => {}
         }
     }
@@ -49,6 +60,7 @@ fn answer(socket: &zmq::Socket, wanted: &str) -> Result<Vec<Field>, Box<dyn Erro
 fn main() -> Result<(), Box<dyn Error>> {
     let arguments: Vec<String> = env::args().collect();
     let (nodes, id) = (&arguments[1], &arguments[2]);
+    let key_file = env::var("ANEL_KEY").ok().filter(|path| !path.is_empty()).map(fs::read_to_string).transpose()?;
     let mut random = [0; 8];
     File::open("/dev/urandom")?.read_exact(&mut random)?;
     let instance = u64::from_ne_bytes(random);
@@ -63,6 +75,12 @@ fn main() -> Result<(), Box<dyn Error>> {
             let socket = context.socket(zmq::DEALER)?;
             socket.set_linger(0)?;
             socket.set_rcvtimeo(2000)?;
+            socket.set_sndtimeo(2000)?;
+            if let Some(file) = &key_file {
+                socket.set_curve_serverkey(key(file, "server"))?;
+                socket.set_curve_publickey(key(file, "public-key"))?;
+                socket.set_curve_secretkey(key(file, "secret-key"))?;
+            }
             socket.connect(&format!("tcp://{node}"))?;
             ask(&socket, (1, "hello", id, instance, sent, session_epoch))?;
             match answer(&socket, "welcome")?[3..] {
@@ -80,7 +98,7 @@ fn main() -> Result<(), Box<dyn Error>> {
             let _ = answer(&socket, "bye"); // all messages are already durable
             exit(0)
         };
-        let _ = serve(); // resend the batch to the next node; the ring deduplicates it
+        eprintln!("{node}: {}", serve().unwrap_err()); // resend the batch to the next node; the ring deduplicates it
         sleep(Duration::from_millis(100));
     }
     Ok(())

@@ -1,5 +1,6 @@
 // Sends the rows of a SQLite table to a ring, each exactly once, however often this program is killed.
 // Usage: send_rows 127.0.0.1:5001,127.0.0.1:5002 CLIENT_ID DATABASE
+// If the ring uses keys, set ANEL_KEY to the key file.
 // The table is `events(id INTEGER PRIMARY KEY, body TEXT)`. Its ids must be 1, 2, 3, ... without gaps, and
 // the newest row must never be deleted. docs/guides/OUTBOX.md has a relay without these restrictions.
 #include <sqlite3.h>
@@ -54,7 +55,9 @@ int main(int argc, char** argv) {
     execute("SELECT state FROM anel WHERE name = ?", {name}, [&](const Row& row) { stored.state = row[0]; });
     execute("SELECT coalesce(max(id), 0) FROM events", {},
             [&](const Row& row) { stored.max_count = std::stoull(row[0]); });
-    Producer producer{{.nodes = parse_nodes(argv[1]).value(), .client_id = name}, stored};
+    Options options{.nodes = parse_nodes(argv[1]).value(), .client_id = name};
+    if (const char* key = std::getenv("ANEL_KEY"); key != nullptr && *key != 0) options.key_file = key;
+    Producer producer{options, stored};
     const auto count = producer.resume(hours{1});
     if (!count) fail(to_text(count.error()));
     execute("SELECT id, body FROM events WHERE id > ? ORDER BY id", {std::to_string(*count)}, [&](const Row& row) {

@@ -7,6 +7,8 @@ import "C"
 
 import (
 	"log"
+	"os"
+	"regexp"
 	"time"
 	"unsafe"
 
@@ -16,11 +18,25 @@ import (
 type socket struct{ handle unsafe.Pointer }
 
 var context = C.zmq_ctx_new()
+var curveOptions = map[string]C.int{
+	"server": C.ZMQ_CURVE_SERVERKEY, "public-key": C.ZMQ_CURVE_PUBLICKEY, "secret-key": C.ZMQ_CURVE_SECRETKEY,
+}
 
 func dial(address string, timeout time.Duration) socket {
 	handle, endpoint := C.zmq_socket(context, C.ZMQ_REQ), []byte("tcp://"+address+"\x00")
-	for option, value := range map[C.int]C.int{C.ZMQ_LINGER: 0, C.ZMQ_RCVTIMEO: C.int(timeout.Milliseconds())} {
+	ms := C.int(timeout.Milliseconds())
+	for option, value := range map[C.int]C.int{C.ZMQ_LINGER: 0, C.ZMQ_SNDTIMEO: ms, C.ZMQ_RCVTIMEO: ms} {
 		C.zmq_setsockopt(handle, option, unsafe.Pointer(&value), C.sizeof_int)
+	}
+	if file := os.Getenv("ANEL_KEY"); file != "" {
+		text, err := os.ReadFile(file)
+		check(err)
+		for name, option := range curveOptions {
+			key := regexp.MustCompile(name + ` = "(.{40})"`).FindSubmatch(text)
+			if key == nil || C.zmq_setsockopt(handle, option, unsafe.Pointer(&key[1][0]), 40) != 0 {
+				log.Fatalln("ANEL_KEY has no usable", name)
+			}
+		}
 	}
 	if result, err := C.zmq_connect(handle, (*C.char)(unsafe.Pointer(&endpoint[0]))); result != 0 {
 		log.Fatalln(address, err)

@@ -9,6 +9,7 @@ import tempfile
 import unittest
 
 from tests.support.harness import BINARIES, REPOSITORY
+from tests.support.keys import RingWithKeys
 from tests.support.killed_nodes import push_while_nodes_die
 from tests.support.ports import free_ports
 from tests.support.ring import Ring
@@ -49,6 +50,19 @@ class Installed(unittest.TestCase):
             self.assertEqual(ring.output().messages, [b"tea", b"coffee"])
             self.assertEqual(ring.stop(), [0])
 
+    def use_keys(self, push, read):
+        with RingWithKeys(1) as ring:
+            ring.wait_healthy()
+            ring.anel_key("new", "tea")
+            with_key = dict(os.environ, ANEL_KEY=ring.key("tea"))
+            run(push, ring.addresses(), "tea", input="green\n", env=with_key)
+            with self.assertRaisesRegex(AssertionError, "(?s)ended with 1.*wrong_name"):
+                run(push, ring.addresses(), "coffee", input="black\n", env=with_key)
+            with subprocess.Popen([read, ring.feed(0)], stdout=subprocess.PIPE, env=with_key) as reader:
+                line = reader.stdout.readline()
+                reader.kill()
+            self.assertEqual(line, b"1 green\n")
+
     def reads(self, program):
         """It prints the messages of a ring from the second one on."""
         [port] = free_ports(1)
@@ -78,6 +92,7 @@ class Installed(unittest.TestCase):
         program = folder / "build" / "push"
         self.works(program)
         self.reads(folder / "build" / "read")
+        self.use_keys(program, folder / "build" / "read")
         push_while_nodes_die(self, self.prefix / "bin", lambda nodes: [program, nodes, "tea"])
 
     def test_a_version_that_is_not_installed_is_not_found(self):

@@ -3,6 +3,7 @@
 Usage: examples_test.py LANGUAGE [unittest arguments]. What it builds stays in build/examples for the next run.
 """
 
+import contextlib
 import os
 import pathlib
 import re
@@ -14,6 +15,7 @@ import unittest
 
 import anel
 from tests.support.harness import BINARIES, REPOSITORY, TIMEOUT, skip_file
+from tests.support.keys import RingWithKeys
 from tests.support.killed_nodes import push_while_nodes_die
 from tests.support.readers import RingWithFeeds
 from tests.support.ring import Dealer, Ring, wait_until
@@ -55,6 +57,32 @@ def prepare(commands):
             subprocess.run(command, cwd=FOLDER / "example", env=ENVIRONMENT, check=True)
 
 
+def ring_with_keys(test):
+    """Returns a ring on which `tea` and `coffee` have keys, and the key `revoked` has been removed."""
+    ring = test.enterContext(RingWithKeys(1))
+    ring.wait_healthy()
+    ring.anel_key("new", "revoked")
+    ring.anel_key("new", "coffee")
+    ring.anel_key("remove", "revoked")
+    ring.anel_key("new", "tea")
+    ring.wait_served("tea")
+    return ring
+
+
+def check_warns_about_keys(test, ring, command):
+    """The program keeps trying if its key is missing or revoked, but has to say so."""
+    errors = {key: pathlib.Path(ring.folder, f"errors-{len(key)}") for key in ("", ring.key("revoked"))}
+    for key, path in errors.items():
+        with path.open("wb") as file:
+            program = test.enterContext(subprocess.Popen(command, stdin=subprocess.PIPE, stderr=file, cwd=FOLDER / "example",
+                                                         env=ENVIRONMENT | {"ANEL_KEY": key}, bufsize=0))
+        test.addCleanup(program.kill)
+        with contextlib.suppress(BrokenPipeError):  # Java refuses any key at once
+            program.stdin.write(b"one\n")
+    for path in errors.values():
+        wait_until(lambda: re.search("ANEL_KEY|needs a key|not authorized", path.read_text()), "the example warns")
+
+
 class Sender(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
@@ -65,6 +93,34 @@ class Sender(unittest.TestCase):
         """`env` takes the variables that may stand in front."""
         words = self.running[:self.running.index("<lines")]
         return ["env", *[nodes if word.startswith("127.0.0.1:") else word for word in words]]
+
+    def push(self, nodes, key=""):
+        return subprocess.run(self.command(nodes), input="one\n", capture_output=True, text=True, timeout=TIMEOUT,
+                              cwd=FOLDER / "example", env=ENVIRONMENT | {"ANEL_KEY": key}, check=False)
+
+    def assert_fails(self, done, reason):
+        self.assertRegex(done.stdout + done.stderr, reason)
+        self.assertGreater(done.returncode, 0)
+
+    def test_the_example_uses_a_key_or_says_why_not(self):
+        ring = ring_with_keys(self)
+        done = self.push(ring.addresses(), ring.key("tea"))
+        if LANGUAGE == "Java":
+            self.assert_fails(done, "does not support CURVE.*anel send -")
+            done = ring.anel("send", "--key", ring.key("tea"), "-", input="one\n")
+        else:
+            self.assert_fails(self.push(ring.addresses(), ring.key("coffee")), "wrong_name")
+            self.assert_fails(self.push(ring.addresses(), ring.key("absent")), "(?i)no such file")
+            self.assert_fails(self.push(ring.addresses(), os.devnull), "ANEL_KEY|key file")
+        self.assertEqual(done.returncode, 0, done.stderr)
+        check_warns_about_keys(self, ring, self.command(ring.addresses()))
+        self.assertEqual(ring.output().messages.count(b"one"), 1)
+
+    @unittest.skipIf(LANGUAGE == "Python", "the library warns and tries the other nodes")
+    def test_the_example_exits_with_the_reason_at_a_feed_port(self):
+        with RingWithFeeds(1) as ring:
+            ring.wait_healthy()
+            self.assert_fails(self.push(ring.feed(0).removeprefix("tcp://")), "refused: .*feed")
 
     def test_every_line_is_written_once_while_nodes_die(self):
         push_while_nodes_die(self, BINARIES, self.command, cwd=FOLDER / "example", env=ENVIRONMENT)
@@ -101,10 +157,11 @@ class Consumer(unittest.TestCase):
         self.cursor, self.printed = (pathlib.Path(self.ring.folder, name) for name in ("cursor", "printed"))
         self.feeds, self.lines = ",".join(self.ring.feeds()).replace("tcp://", ""), []
 
-    def start(self, feeds):
+    def start(self, feeds, key=""):
         with self.printed.open("ab") as output:
             program = self.enterContext(subprocess.Popen([*self.running[:-2], feeds, self.cursor], stdout=output,
-                                                         stderr=subprocess.PIPE, cwd=FOLDER / "example", env=ENVIRONMENT))
+                                                         stderr=subprocess.PIPE, cwd=FOLDER / "example",
+                                                         env=ENVIRONMENT | {"ANEL_KEY": key}))
         self.addCleanup(program.kill)
         return program
 
@@ -117,10 +174,10 @@ class Consumer(unittest.TestCase):
                 self.lines.append(f"{sequence} {payload}")
             client.flush(TIMEOUT)
 
-    def check_all_is_printed_once(self, program):
+    def check_all_is_printed_once(self, program, deleted=0):
         wait_until(lambda: self.assertIsNone(program.poll()) or
                    self.cursor.exists() and f":{len(self.lines)}:" in self.cursor.read_text(), "the consumer catches up")
-        self.assertEqual(self.printed.read_text(encoding="utf-8").splitlines(), self.lines)
+        self.assertEqual(self.printed.read_text(encoding="utf-8").splitlines(), self.lines[deleted:])
 
     def test_the_consumer_resumes_after_it_is_killed_and_after_its_node_is(self):
         self.send()
@@ -132,6 +189,20 @@ class Consumer(unittest.TestCase):
         self.ring.nodes[0].kill()
         self.send()
         self.check_all_is_printed_once(program)
+
+    def test_a_new_consumer_starts_at_the_oldest_retained_message(self):
+        self.send()
+        self.assertEqual(self.ring.anel("rotate").returncode, 0)
+        self.send()
+        pathlib.Path(self.ring.data, "output.000001.txt").unlink()
+        self.check_all_is_printed_once(self.start(self.feeds), deleted=300)
+
+    def test_the_consumer_uses_a_key_or_says_why_not(self):
+        ring = ring_with_keys(self)
+        feed = ring.feed(0).removeprefix("tcp://")
+        check_warns_about_keys(self, ring, [*self.running[:-2], feed, self.cursor])
+        self.start(feed, ring.key("tea"))
+        wait_until(lambda: self.printed.read_text().startswith("1 in\n"), "the consumer prints the first message")
 
     def test_the_consumer_exits_with_the_reason_at_another_ring_or_at_a_client_port(self):
         self.cursor.write_text("0000000000000abc:1:")

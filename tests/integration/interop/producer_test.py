@@ -87,6 +87,16 @@ class Rows(unittest.TestCase):
         self.assertIn(f"{code}: ", sender.communicate(timeout=TIMEOUT)[1])
         self.assertEqual((sender.returncode, self.ring.output().messages), (1, before))
 
+    def test_the_example_uses_its_key_and_exits_if_the_key_does_not_allow_its_id(self):
+        key = os.path.join(self.ring.folder, "key")
+        self.assertEqual(self.ring.anel("key", "new", "tea", self.ring.data, "--out", key).returncode, 0)
+        self.insert(1)
+        for client_id, status in ("coffee", 1), ("tea", 0):
+            done = subprocess.run([*self.program, self.ring.addresses(), client_id, self.path], capture_output=True,
+                                  env=dict(os.environ, ANEL_KEY=key), timeout=TIMEOUT, check=False)
+            self.assertEqual((done.returncode, b"wrong_name" in done.stderr), (status, status == 1), done.stderr)
+        self.assertEqual(self.ring.output().messages, [b"row 1"])
+
     def test_each_row_is_written_once_while_the_sender_and_nodes_are_killed_and_either_library_reads_the_state(self):
         self.setUp(nodes=3)
         output = pathlib.Path(self.ring.data, "output.txt")
