@@ -224,10 +224,10 @@ class Session(SessionLink):
         self._final_refusals = 0
         self._clear_error()
         self._redirect.acked(ack.holder, self.node, now)
-        self._probe_timeout.answered_in(self._slowest_probe)
-        self._progress_timeout.answered_in(now - self._waiting_since)
-        self._ack_times = self._ack_times[1], now - self._waiting_since
-        self._slowest_probe = 0.0
+        took = now - self._waiting_since  # without a probe, all we know is that a round trip takes no longer than this
+        self._probe_timeout.answered_in(took if self._slowest_probe is None else self._slowest_probe)
+        self._progress_timeout.answered_in(took)
+        self._ack_times, self._slowest_probe = (self._ack_times[1], took), None
         self._expect_answer(now)
         self._expect_progress(now)
         self._send_pending(now)

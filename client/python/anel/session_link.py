@@ -52,7 +52,7 @@ class SessionLink:
         self._waiting_since = 0.0  # when we started waiting for the next welcome, ack or bye
         self._probe_deadline = 0.0  # when to send a probe, or when the outstanding probe times out
         self._probed_at: float | None = None  # when the outstanding probe was sent, if there is one
-        self._slowest_probe = 0.0  # the longest probe round trip since the last ack
+        self._slowest_probe: float | None = None  # the longest probe round trip since the last ack
         self._ack_times = 0.0, 0.0  # how long the last two acks took
         self._is_silent = False  # a probe timed out, so we are trying other nodes while this link stays open
         self._actions: list[Action] = []
@@ -144,7 +144,8 @@ class SessionLink:
     def _heard_from_node(self, now: float) -> None:
         timing = self.timing
         took = 0.0 if self._probed_at is None else now - self._probed_at
-        self._probed_at, self._slowest_probe = None, max(self._slowest_probe, took)
+        if self._probed_at is not None:
+            self._probed_at, self._slowest_probe = None, max(self._slowest_probe or 0.0, took)
         if self._is_silent:
             self._is_silent = False
             if took <= timing.answer_timeout:  # anything longer was an outage

@@ -195,11 +195,11 @@ private:
     std::size_t final_refusals_ = 0;  ///< permanent rejections of resent messages since the last ack
     AdaptiveTimeout probe_timeout_{options_.timing.probe_timeout(), 256 * options_.timing.probe_timeout()};
     AdaptiveTimeout progress_timeout_{options_.timing.progress_timeout(), 32 * options_.timing.progress_timeout()};
-    Instant waiting_since_{};              ///< when we started waiting for the next welcome, ack or bye
-    Instant probe_deadline_{};             ///< when to send a probe, or when the outstanding probe times out
-    std::optional<Instant> probed_at_;     ///< when the outstanding probe was sent, if there is one
-    Duration slowest_probe_{};             ///< the longest probe round trip since the last ack
-    std::array<Duration, 2> ack_times_{};  ///< how long the last two acks took
+    Instant waiting_since_{};                ///< when we started waiting for the next welcome, ack or bye
+    Instant probe_deadline_{};               ///< when to send a probe, or when the outstanding probe times out
+    std::optional<Instant> probed_at_;       ///< when the outstanding probe was sent, if there is one
+    std::optional<Duration> slowest_probe_;  ///< the longest probe round trip since the last ack
+    std::array<Duration, 2> ack_times_{};    ///< how long the last two acks took
     bool is_silent_ = false;  ///< a probe timed out, so we are trying other nodes while this link stays open
     bool leave_requested_ = false;
     std::optional<Claim::Purpose> claim_;

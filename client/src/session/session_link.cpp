@@ -131,8 +131,8 @@ void Session::take_reply(LinkNumber link, const ClientReply& reply, Instant now,
 
 void Session::heard_from_node(Instant now, Actions& actions) {
     const auto& timing = options_.timing;
-    const auto took = now - std::exchange(probed_at_, std::nullopt).value_or(now);
-    slowest_probe_ = std::max(slowest_probe_, took);
+    const auto took = now - probed_at_.value_or(now);
+    if (std::exchange(probed_at_, std::nullopt)) slowest_probe_ = std::max(slowest_probe_.value_or(took), took);
     if (std::exchange(is_silent_, false)) {
         // The node has answered after all, so increase the probe timeout. Skip this after a very long delay, which
         // indicates an outage rather than a slow link.

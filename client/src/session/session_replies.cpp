@@ -194,7 +194,8 @@ void Session::on_reply(const Ack& ack, Instant now, Actions& actions) {
     hellos_in_row_ = 0;
     final_refusals_ = 0;
     if (!options_.stay) redirect_.acked(ack.holder, node(), now);
-    probe_timeout_.answered_in(std::exchange(slowest_probe_, {}));
+    // Without a probe, all we know is that a round trip takes no longer than this ack.
+    probe_timeout_.answered_in(std::exchange(slowest_probe_, std::nullopt).value_or(now - waiting_since_));
     progress_timeout_.answered_in(now - waiting_since_);
     ack_times_ = {ack_times_.back(), now - waiting_since_};
     expect_answer(now);
