@@ -139,7 +139,7 @@ NatsConnection::Socket NatsConnection::try_alternative(NatsSocket& current) {
     auto handle = log_in(options_.get(), server, login_timeout_.get()).value_or(nullptr);
     if (!handle) return nullptr;
     auto other = std::make_shared<NatsSocket>(std::move(handle), server);
-    const auto timeout = usual_timeout + std::chrono::ceil<std::chrono::milliseconds>(Clock::now() - began);
+    const auto timeout = request_timeout_.get() + std::chrono::ceil<std::chrono::milliseconds>(Clock::now() - began);
     // Compare twice, because an election may end between the two requests of one comparison.
     for (int comparisons = 0; comparisons < 2; ++comparisons) {
         if (!reaches_more(*other, current, address_, timeout)) return nullptr;
@@ -148,7 +148,7 @@ NatsConnection::Socket NatsConnection::try_alternative(NatsSocket& current) {
     warnings_->report({ErrorCode::unreachable,
                        fmt::format("the server {} cannot reach the stream's leader, so this node has switched to {}",
                                    without_login(current.server()), without_login(server)),
-                       "check the network between the servers"});
+                       "check the network between the servers, and the disk of the former"});
     return other;
 }
 

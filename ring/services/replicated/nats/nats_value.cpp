@@ -12,11 +12,18 @@ namespace {
 
 constexpr std::size_t value_bytes_max = 1024 * 1024;
 constexpr std::size_t value_stream_bytes = 4 * value_bytes_max;
-constexpr std::chrono::seconds value_timeout{1};
-constexpr std::chrono::seconds value_write_timeout{5};  ///< a write waits for two syncs on the servers
 // JetStream error codes.
 constexpr std::uint64_t value_has_moved = 10071;
 constexpr std::uint64_t value_is_moving = 10164;
+
+std::optional<JetStreamAnswer> request_within(GrowingTimeout& timeout, NatsConnection& connection,
+                                              const NatsOutgoing& message) {
+    const auto began = std::chrono::steady_clock::now();
+    auto answer = connection.request(message, timeout.get());
+    if (answer) timeout.answered(std::chrono::steady_clock::now() - began);
+    else timeout.unanswered(std::chrono::steady_clock::now() - began);
+    return answer;
+}
 
 }  // namespace
 
@@ -36,7 +43,9 @@ tl::unexpected<Error> NatsValue::failed(const std::optional<JetStreamAnswer>& an
 
 Result<SharedValue::Seen> NatsValue::read() {
     const auto get = [&] {
-        return connection_->ask("STREAM.MSG.GET." + stream_, {{"last_by_subj", subject_}}, value_timeout);
+        const nlohmann::json body{{"last_by_subj", subject_}};
+        return request_within(read_timeout_, *connection_,
+                              {.subject = "$JS.API.STREAM.MSG.GET." + stream_, .text = body.dump()});
     };
     auto answer = get();
     if (answer && answer->error_code == JetStreamAnswer::no_such_stream) {
@@ -44,7 +53,7 @@ Result<SharedValue::Seen> NatsValue::read() {
                                     {"storage", "file"},         {"num_replicas", replicas_},
                                     {"max_msgs_per_subject", 1}, {"max_bytes", value_stream_bytes},
                                     {"discard", "old"}};
-        answer = connection_->ask("STREAM.CREATE." + stream_, config, value_timeout);
+        answer = connection_->ask("STREAM.CREATE." + stream_, config, read_timeout_.get());
         if (answer && answer->error.empty()) answer = get();
     }
     if (answer && answer->error_code == JetStreamAnswer::no_such_entry) return Seen{};
@@ -55,10 +64,10 @@ Result<SharedValue::Seen> NatsValue::read() {
 
 Result<bool> NatsValue::replace(std::uint64_t position, const std::string& text) {
     const auto answer =
-        connection_->request({.subject = subject_,
-                              .text = text,
-                              .headers = {{"Nats-Expected-Last-Subject-Sequence", std::to_string(position)}}},
-                             value_write_timeout);
+        request_within(write_timeout_, *connection_,
+                       {.subject = subject_,
+                        .text = text,
+                        .headers = {{"Nats-Expected-Last-Subject-Sequence", std::to_string(position)}}});
     if (answer && position_of(*answer)) return true;
     if (answer && (answer->error_code == value_has_moved || answer->error_code == value_is_moving)) return false;
     return failed(answer);
