@@ -57,7 +57,10 @@ public:
         work_waits_ = false;
         context_.ledger_wait.answered(input, context_.now.steady);
         if (is_ledger_answer(input)) away_since_.reset();
-        if (clients_.refusing_with() == RejectCode::ledger_away && !ledger_is_away()) clients_.accept_all();
+        if (clients_.refusing_with() == RejectCode::ledger_away) {
+            excused_until_ = context_.now.steady + context_.ledger_wait.scaled(context_.config.timing.no_ring_after);
+            if (!ledger_is_away()) clients_.accept_all();
+        }
         std::visit([&](const auto& kind) { handle(kind); }, input);
         // With a remote ledger, decided rounds are already durable, so there is no need to wait for a DurableNotice.
         if (context_.config.remote_ledger) {
@@ -154,7 +157,8 @@ private:
             const bool may_be_slow = has_joined_ && ledger_is_lost_at() > context_.now.steady;
             return may_be_slow ? Readiness::slow_ledger : Readiness::no_ledger;
         }
-        if (!has_joined_ || clients_.refusing()) return Readiness::no_ring;
+        if (!has_joined_) return Readiness::no_ring;
+        if (clients_.refusing()) return Readiness::slow_ledger;
         return clients_.without_sync() || context_.ledger_hangs() ? Readiness::no_sync : Readiness::ready;
     }
 
@@ -381,7 +385,8 @@ private:
         if (leave_until_) return;
         const bool was_outside =
             std::exchange(is_outside_, !operational() && context_.now.steady >= membership_.no_ring_at());
-        has_joined_ = operational() || (has_joined_ && !is_outside_);
+        const bool is_excused = ledger_is_away() || context_.now.steady < excused_until_;
+        has_joined_ = operational() || (has_joined_ && (!is_outside_ || is_excused));
         if (ledger_is_away() && !away_since_) away_since_ = context_.now.steady;
         if (!is_outside_ && !ledger_is_away()) return clients_.accept_all();
         const auto code = ledger_is_away()          ? RejectCode::ledger_away
@@ -423,6 +428,7 @@ private:
     std::optional<Instant> away_since_;  ///< when we first reported `ledger_away` since the ledger last made progress
     /// We are in a ring, or in a view change that has not timed out. On a slow disk, that can take many seconds.
     bool has_joined_ = false;
+    Instant excused_until_;    ///< a view change that waited for the remote ledger has not timed out before this time
     bool is_outside_ = false;  ///< we timed out waiting for a ring, and have rejected all queued requests
     Round written_;            ///< the last round that this node wrote in this epoch
     std::optional<Instant> leave_until_;

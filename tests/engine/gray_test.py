@@ -158,6 +158,22 @@ class SlowServers(GrayTest):
         finish(self, ring, load)
         self.assertLess(entries_without_a_round() - before, 10)
 
+    def test_the_survivors_stay_ready_while_their_view_change_waits_for_the_servers(self):
+        ring = EngineRing(BINARIES, settings=Ring.DEFAULTS)
+        load, unready = self.start(ring), []
+
+        def has_changed():
+            status = ring.status(1)
+            unready.append(not status["taking_pushes"])
+            return status["state"] == "operational" and status["members"] == [1, 2]
+        with slow_syncs(ring.engine.servers, 1):
+            load.wait_acks(2)
+            ring.nodes[0].kill()
+            wait_until(has_changed, "the others form a ring")
+        check_timing("polls that found the node unready", sum(unready), 0)
+        ring.nodes[0].start()
+        finish(self, ring, load)
+
 
 class OwnDisk(GrayTest):
     def check_pause(self, ring, load):
