@@ -43,8 +43,14 @@ void ProgressWatch::check_lag(const ReplicaProgress& replica) {
     const Round due = known_rounds_.front();
     known_rounds_.pop_front();
     const Round received_earlier = std::exchange(received_, replica.received);
-    disk_lags_ = replica.stored < std::min(due, received_earlier);
-    if (replica.stored >= due) return;
+    // A slow disk catches up in steps, so keep the warning between them.
+    if (replica.stored < due) {
+        lag_polls_left_ = lag_seconds_max;
+        disk_lags_ = replica.stored < received_earlier;
+    } else if (lag_polls_left_ == 0 || --lag_polls_left_ == 0) {
+        disk_lags_ = false;
+        return;
+    }
     warnings_.push_back(fmt::format("the folder of node {} is more than {} s behind the ring, because {}", self_.value,
                                     lag_seconds_max,
                                     disk_lags_ ? "its disk is slow or hung. Check that disk"

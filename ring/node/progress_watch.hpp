@@ -42,6 +42,7 @@ private:
     std::deque<Round> known_rounds_;  ///< the end of the log at each recent poll, oldest first
     Round received_;                  ///< as of the last poll
     bool disk_lags_ = false;
+    std::size_t lag_polls_left_ = 0;
     std::vector<std::string> warnings_;
 };
 

@@ -33,6 +33,10 @@ void ClusterHealth::saw(const std::optional<LogReplicas>& copies) {
     last_ = *copies;
 }
 
+void ClusterHealth::saw(Round durable) {
+    if (std::exchange(durable_, durable) < durable) failed_polls_ = 0;
+}
+
 void ClusterHealth::saw(const std::map<NodeId, NodeOutsideView>& outsiders, const std::string& own_address,
                         bool lacks_ring) {
     auto before = std::exchange(polls_unreached_, {});
@@ -156,7 +160,7 @@ void ClusterHealth::add_node_warnings(std::vector<std::string>& lines) const {
         lines.emplace_back(
             "the other nodes respond, but this node cannot form a ring with them. If there is a firewall, set "
             "ANEL_LINK_PORTS on all nodes and open those ports; if the machines are far apart, raise "
-            "ANEL_TOKEN_TIMEOUT_MS");
+            "ANEL_TOKEN_TIMEOUT_MS. Also check that each NATS server has a route to every other one");
     }
 }
 

@@ -28,6 +28,8 @@ public:
         bool reaches_us = true;  ///< false if it reports that it cannot reach this node
     };
     void saw(const std::optional<LogReplicas>& copies);
+    /// A new durable round proves that there is a working leader, even if it is too slow to answer our poll.
+    void saw(Round durable);
     /// Whether the last poll found a problem that the servers themselves might explain.
     [[nodiscard]] bool suspects_servers() const { return failed_polls_ > 0 || !polls_behind_.empty(); }
     void saw(const std::vector<ServerHealth>& servers) { servers_ = servers; }
@@ -59,6 +61,7 @@ private:
 
     LogReplicas last_;  ///< the latest status from a leader that could reach a majority of the servers
     unsigned failed_polls_ = 0;
+    Round durable_;
     std::uint64_t last_position_ = 0;    ///< the end of the log according to any leader
     std::vector<ServerHealth> servers_;  ///< empty until the servers have been asked about the current problem
     /// The number of consecutive polls in which each server was lagging or unreachable.

@@ -41,7 +41,10 @@ void HealthMonitor::run(const std::stop_token& stop) {
         const auto before = health_.warnings();
         health_.saw(ask_replicas_());
         ask_servers();
-        if (const auto report = ask_loop(stop)) ask_outsiders(*report);
+        if (const auto report = ask_loop(stop)) {
+            health_.saw(report->node.durable);
+            ask_outsiders(*report);
+        }
         parts_.shown.set(health_);
         const auto warnings = health_.warnings();
         for (const auto& line : warnings) {

@@ -55,6 +55,12 @@ std::string difference_of(const NodeAnswer& one, const NodeAnswer& other) {
     }
     // Report two rings only if neither node lists the other as a member. If just one does, a join is in progress.
     if (!is_without(*one.status, *other.status) || !is_without(*other.status, *one.status)) return {};
+    if (one.status->contains("folder_round")) {  // a replicated ledger
+        return fmt::format(
+            "two rings: {} and {} have not found each other. If this persists, check the network between them, "
+            "that they use the same NATS cluster, and that each server has a route to every other one\n",
+            one.address, other.address);
+    }
     return fmt::format(
         "two rings: {} and {} both write ledger {} independently. If this persists, one ring is running on a copy of "
         "the data folder. Stop its nodes, but keep its folder, which may contain messages that exist nowhere else\n",
