@@ -4,7 +4,7 @@
 #include "ring/core/clients/clients.hpp"
 #include "ring/core/context.hpp"
 #include "ring/core/membership/membership.hpp"
-#include "ring/core/token/token_handler.hpp"
+#include "ring/core/token/shortcuts/fast_token_handler.hpp"
 
 namespace anel {
 namespace {
@@ -415,7 +415,7 @@ private:
 
     Context context_;
     Clients clients_;
-    TokenHandler token_handler_;
+    FastTokenHandler token_handler_;
     Membership membership_;
     /// Set if this step queued a request, in which case more may be waiting on the sockets. To batch them into one
     /// round, the node schedules an immediate tick, and postpones TokenHandler::act_on_work() until no more requests

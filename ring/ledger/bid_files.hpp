@@ -2,7 +2,7 @@
 // and overwrites it with each new bid.
 #pragma once
 
-#include "ring/core/token/spilled_bids.hpp"
+#include "ring/core/token/shortcuts/spilled_bids.hpp"
 #include "ring/os/folder.hpp"
 
 namespace anel {

@@ -12,7 +12,7 @@
 #include "common/exit_status.hpp"
 #include "ring/core/node.hpp"
 #include "ring/core/node_register.hpp"
-#include "ring/core/token/spilled_bids.hpp"
+#include "ring/core/token/shortcuts/spilled_bids.hpp"
 #include "ring/node/backend.hpp"
 #include "ring/node/cursor_checks.hpp"
 #include "ring/node/disk_watch.hpp"

@@ -7,7 +7,7 @@
 #include <optional>
 
 #include "ring/core/node.hpp"
-#include "ring/core/token/spilled_bids.hpp"
+#include "ring/core/token/shortcuts/spilled_bids.hpp"
 #include "ring/ledger/output_settings.hpp"
 #include "ring/node/ledger_calls.hpp"
 #include "tests/simulation/mail.hpp"

@@ -14,12 +14,6 @@ void TokenWait::end() {
     wake_at_.reset();
 }
 
-bool TokenWait::token_came() {
-    const bool for_clients = since_ && !probing_;
-    served();
-    return for_clients;
-}
-
 void TokenWait::wait_if_needed() {
     if (since_ || !needs_token()) return;
     since_ = last_heard_at_ = context_.now.steady;
@@ -72,7 +66,7 @@ bool TokenWait::ticked() {
 
 Wake TokenWait::wake() const {
     Wake wake{view_.epoch, {}, {}};
-    clients_.add_copies(wake);
+    if (fill_) fill_(wake);
     return wake;
 }
 
@@ -85,20 +79,6 @@ std::optional<Instant> TokenWait::next_wakeup() const {
     std::optional<Instant> soonest = last_heard_at_ + context_.overdue_after();
     sooner(soonest, wake_at_);
     return soonest;
-}
-
-void ReportedWork::add(NodeId from, const Wake& wake) {
-    if (!wake.all) needs_token(from);
-    if (!wake.entries.empty()) copies_.insert_or_assign(from, Bid{from, wake.entries, {wake.frames}});
-}
-
-void ReportedWork::move_copies_to(std::vector<Bid>& bids) {
-    for (auto& [node, copy] : copies_) {
-        const bool has_bid =
-            std::any_of(bids.begin(), bids.end(), [id = node](const Bid& other) { return other.node == id; });
-        if (!has_bid) bids.push_back(std::move(copy));
-    }
-    copies_.clear();
 }
 
 }  // namespace anel

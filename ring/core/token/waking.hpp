@@ -1,10 +1,9 @@
-// When the ring is idle, the token is parked at one member. A member that receives work notifies the holder with a Wake
-// message. TokenWait implements the sending side, and ReportedWork the holder's side.
+// When the ring is idle, the token rests at one member. A member that receives work notifies the holder with a Wake
+// message.
 #pragma once
 
-#include <map>
+#include <functional>
 #include <optional>
-#include <vector>
 
 #include "ring/core/clients/clients.hpp"
 #include "ring/core/context.hpp"
@@ -32,9 +31,10 @@ public:
     /// Records that this node forwarded the token. If the token carries bids, it will come around again to deliver the
     /// round's result, so we do not need to request it.
     void token_left(bool with_bids) { left_with_bids_ = with_bids; }
-    /// Records the token's arrival. Returns true if this node was waiting for the token in order to submit client
-    /// requests.
-    bool token_came();
+    /// Returns true if this node is waiting for the token in order to submit client requests.
+    [[nodiscard]] bool is_for_clients() const { return since_ && !probing_; }
+    /// Sets a function that may add to each wake before it is sent.
+    void on_wake(std::function<void(Wake&)> fill) { fill_ = std::move(fill); }
 
     /// Starts waiting for the token if this node needs it and is not already waiting.
     void wait_if_needed();
@@ -42,7 +42,7 @@ public:
     void probe();
     /// Records that the holder is alive and will forward the token.
     void wake_acked();
-    /// Stops waiting for the token. Called when the holder has written this node's messages for us.
+    /// Stops waiting, because the token has arrived or is no longer needed.
     void served();
     /// Resends the Wake message when it is due. Returns false if the token is overdue.
     [[nodiscard]] bool ticked();
@@ -60,37 +60,13 @@ private:
     Context& context_;
     const Clients& clients_;
     const View& view_;
+    std::function<void(Wake&)> fill_;
     NodeId presumed_holder_;
     bool left_with_bids_ = false;
     std::optional<Instant> since_;
     bool probing_ = false;
     Instant last_heard_at_;           ///< when we last saw the token or heard from its holder
     std::optional<Instant> wake_at_;  ///< when the next wake is due
-};
-
-/// Collects the Wake messages that the holder receives. It tracks which members need the token, and stores any client
-/// pushes that were attached.
-class ReportedWork {
-public:
-    void add(NodeId from, const Wake& wake);
-
-    /// Records that the token must be sent around the ring to reach this member.
-    void needs_token(NodeId member) { members_ |= bit_of(member); }
-
-    /// Returns true if a member needs the token because its Wake message did not include all of its requests.
-    [[nodiscard]] bool wants_token() const { return members_ != 0; }
-    [[nodiscard]] bool by_others_than(NodeId node) const { return (members_ & ~bit_of(node)) != 0; }
-    void forget_members() { members_ = 0; }
-
-    [[nodiscard]] bool has_copies() const { return !copies_.empty(); }
-    /// Adds the pushes from each member's wake to `bids`. Skips members that already have a bid in the round, because
-    /// their current or next bid contains the same messages.
-    void move_copies_to(std::vector<Bid>& bids);
-    void forget_copies() { copies_.clear(); }
-
-private:
-    std::uint64_t members_ = 0;  ///< a bit mask of the members that need the token
-    std::map<NodeId, Bid> copies_;
 };
 
 }  // namespace anel

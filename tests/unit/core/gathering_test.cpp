@@ -1,10 +1,10 @@
 // Busy clients in a whole ring: gathering before a sync, how rarely the token goes round, and which holder is named.
-#include "ring/core/token/gathering.hpp"
+#include "ring/core/token/shortcuts/gathering.hpp"
 
 #include <string>
 #include <vector>
 
-#include "ring/core/token/holder_hint.hpp"
+#include "ring/core/token/shortcuts/holder_hint.hpp"
 #include "tests/unit/core/world/ring_checks.hpp"
 
 using namespace anel;

@@ -1,6 +1,6 @@
 // Bids that lie on the volume: who takes their frames off the token, who brings them back, and which are not believed.
 // The trap: such a bid is overwritten, cut or torn while its round is open or a fenced holder reads it.
-#include "ring/core/token/spilled_bids.hpp"
+#include "ring/core/token/shortcuts/spilled_bids.hpp"
 
 #include <map>
 

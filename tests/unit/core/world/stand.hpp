@@ -1,14 +1,14 @@
 // The token handler of one node, with its neighbours and the ledger played by the test.
 #pragma once
 
-#include "ring/core/token/token_handler.hpp"
+#include "ring/core/token/shortcuts/fast_token_handler.hpp"
 #include "tests/unit/core/world/desk.hpp"
 
 namespace anel::testing {
 
 /// Node 1 of three; the token comes from node 0 and goes to node 2.
 struct Stand : Desk {
-    TokenHandler token_handler{context, clients};
+    FastTokenHandler token_handler{context, clients};
     std::size_t seen = 0;
 
     explicit Stand(NodeConfig config = one_of_three(1)) : Desk{std::move(config)} {

@@ -4,6 +4,8 @@
 // For example, five clients are acked after the same sync, and push again between 60 and 150 us later. The holder
 // closes the round after the last push, so one sync serves all five. Without the wait, the first push would get its own
 // sync, and the other four would have to wait for two syncs.
+//
+// It is safe because it only changes when a round is closed.
 #pragma once
 
 #include <chrono>

@@ -1,4 +1,4 @@
-#include "ring/core/token/gathering.hpp"
+#include "ring/core/token/shortcuts/gathering.hpp"
 
 #include <algorithm>
 #include <variant>

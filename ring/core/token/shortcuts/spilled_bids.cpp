@@ -1,4 +1,4 @@
-#include "ring/core/token/spilled_bids.hpp"
+#include "ring/core/token/shortcuts/spilled_bids.hpp"
 
 #include <memory>
 

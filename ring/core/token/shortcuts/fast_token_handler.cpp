@@ -1,0 +1,176 @@
+#include "ring/core/token/shortcuts/fast_token_handler.hpp"
+
+namespace anel {
+
+FastTokenHandler::FastTokenHandler(Context& context, Clients& clients) : TokenHandler{context, clients} {
+    wait_.on_wake([this](Wake& wake) { clients_.add_copies(wake); });
+}
+
+void FastTokenHandler::begin(const View& view, std::optional<LinkId> outbound) {
+    TokenHandler::begin(view, outbound);
+    hint_.begin(view.coordinator);
+}
+
+void FastTokenHandler::end() {
+    TokenHandler::end();
+    direct_ = {};
+    handover_ = {};
+    gathering_.end();
+}
+
+// --- a lap -----------------------------------------------------------------------------------------
+
+void FastTokenHandler::token_arrived(Token token) {
+    was_asked_for_ = wait_.is_for_clients();
+    TokenHandler::token_arrived(std::move(token));
+    was_asked_for_ = false;
+}
+
+/// A member that asked for the token opens a round even if its messages are written by now, so that the token comes to
+/// rest there. This completes a handover.
+void FastTokenHandler::serve() {
+    if (std::exchange(was_asked_for_, false) && !held_->open) open_round();
+    else TokenHandler::serve();
+}
+
+void FastTokenHandler::open_round() {
+    direct_.forget_copies();
+    put_round_on_token();
+    forward();
+}
+
+void FastTokenHandler::vote() {
+    watch_holder();
+    direct_.forget_copies();
+    TokenHandler::vote();
+    // If some of our requests did not fit, ask to open a later round, because the opener is allowed a larger bid.
+    if (context_.config.remote_ledger && clients_.has_work()) held_->open->full = true;
+}
+
+/// If all clients are connected to the holder, no other member would notice it freezing. The holder's successor
+/// therefore checks the journal shortly after it receives results, and requests the token if there are newer rounds.
+void FastTokenHandler::watch_holder() {
+    if (context_.config.remote_ledger || held_->closed.empty()) return;
+    if (view_.predecessor(self()).id == held_->open->opener) clients_.poll_soon();
+}
+
+void FastTokenHandler::forward() {
+    gathering_.end();
+    TokenHandler::forward();
+}
+
+/// Has a large bid of ours passed through a shared file instead of on the token (spilled_bids.hpp).
+void FastTokenHandler::send() {
+    TokenHandler::send();
+    const auto from = context_.config.spill_bids_from;
+    if (from == 0 || context_.now.steady < context_.spill_bids_after || !sent_->open || sent_->open->opener == self())
+        return;
+    std::get<SendLink>(context_.actions.back()).spill_bid = std::ranges::any_of(
+        sent_->open->bids, [&](const Bid& bid) { return bid.node == self() && bid.bytes() >= from; });
+}
+
+// --- the holder ------------------------------------------------------------------------------------
+
+/// If there is nothing to write, the token rests with the round still open, so that its votes can be used later.
+void FastTokenHandler::round_returned() {
+    if (has_bids_here() || !held_->open->bids.empty()) bid_and_close();
+    else if (elected() && !has_work() && held_->closed.empty()) rest();
+    else TokenHandler::round_returned();
+}
+
+void FastTokenHandler::stop_resting() {
+    if (!held_->open || !has_bids_here()) open_round();
+    else if (!gathering_.waits(clients_.pending_bytes(), context_.now.steady)) bid_and_close();
+}
+
+void FastTokenHandler::bid_and_close() {
+    gathering_.end();
+    auto& bids = held_->open->bids;
+    others_bid_ = !bids.empty();
+    vote_with(clients_.make_bid(context_.config.opener_bid_bytes(), true, true));
+    direct_.move_copies_to(bids);
+    const bool is_lone = !others_bid_ && bids.size() == 1 && bids.front().node != self();
+    handover_.round_closed(is_lone ? std::optional{bids.front().node} : std::nullopt);
+    close_round();
+}
+
+/// Keeps the token if possible. Otherwise, opens the next round, so that the lap that delivers the result also collects
+/// votes. It leaves that to the next member if the token is being handed over, or if the others are busy.
+void FastTokenHandler::pass_on(OpenRound finished) {
+    standing_.result_added(held_->closed, context_.now.steady + context_.config.timing.hold_token);
+    const bool hands_over = handover_.take_if_due(woken_by_);
+    if (hands_over) woken_by_ = 0;
+    if (!hands_over && may_keep_token(finished)) {
+        held_->open = StandingVotes::reopened(std::move(finished));
+        if (solo()) held_->closed.clear();
+        return rest();
+    }
+    const bool is_our_turn = !finished.full && (clients_.has_work() || (!others_bid_ && !hands_over));
+    if (is_our_turn) open_round();
+    else forward();
+}
+
+/// The token must move if a member has requests that did not fit in its wake. It must also move if the round contained
+/// only duplicates, because the member that sent them has missed a result.
+bool FastTokenHandler::may_keep_token(const OpenRound& finished) const {
+    if (!held_->closed.back().result) return false;
+    const bool is_wanted = finished.full || others_bid_ || woken_by_ != 0;
+    return solo() || (!is_wanted && standing_.may_keep(held_->closed, context_.now.steady));
+}
+
+void FastTokenHandler::ticked() {
+    if (keeps_results() && context_.now.steady >= standing_.deliver_at() && !has_bids_here()) open_round();
+    else TokenHandler::ticked();
+}
+
+std::optional<Instant> FastTokenHandler::next_wakeup() const {
+    if (gathering_.until() && has_bids_here()) return gathering_.until();
+    auto soonest = TokenHandler::next_wakeup();
+    if (keeps_results()) sooner(soonest, standing_.deliver_at());
+    return soonest;
+}
+
+// --- without the token -----------------------------------------------------------------------------
+
+/// A member that has sent copies of all its requests needs neither the token nor a WakeAck.
+void FastTokenHandler::wake_arrived(NodeId from, const Wake& wake) {
+    direct_.add(from, wake);
+    gathering_.request_came(context_.now.steady);
+    if (!wake.all) TokenHandler::wake_arrived(from, wake);
+}
+
+void FastTokenHandler::notify(NodeId member, Round durable) {
+    DurableNotice notice{durable, view_.epoch, {}};
+    // If the results do not all fit, a lap delivers the rest.
+    if (held_ && !direct_.add_results(member, held_->closed, notice)) woken_by_ |= bit_of(member);
+    context_.send(member, std::move(notice));
+}
+
+void FastTokenHandler::results_arrived(NodeId holder, std::vector<RoundResult> results) {
+    if (held_ || results.empty() || results.back().round <= context_.tip.round) return;
+    for (auto& result : results) {
+        if (result.round <= context_.tip.round) continue;
+        // We missed an earlier DurableNotice, so this result cannot be applied. Our next wake will request the token,
+        // which carries all the results.
+        if (!result.continues(context_.tip.round)) return;
+        writer_.enter(result.segment);
+        apply_round(result, holder);
+    }
+    wait_.holder_is(holder);
+    wait_.served();
+}
+
+void FastTokenHandler::apply_round(RoundResult& result, NodeId writer) {
+    TokenHandler::apply_round(result, writer);
+    hint_.round_of(writer, context_.now.steady);
+    if (writer == self() && context_.config.remote_ledger)
+        gathering_.append_took(context_.now.steady - writer_.committing_since());
+}
+
+/// Clients are not redirected if `linger` is set, because rounds are then meant to collect messages from all members.
+std::optional<NodeId> FastTokenHandler::holder_hint() const {
+    if (context_.config.linger > Duration::zero()) return std::nullopt;
+    return hint_.for_clients_of(self());
+}
+
+}  // namespace anel
