@@ -77,6 +77,11 @@ struct Timing {
     static constexpr std::chrono::seconds leave_timeout_max{60};
 };
 
+enum class Mode {
+    fast,    ///< the ring takes shortcuts (token/shortcuts/)
+    strict,  ///< the textbook ring: every round is a full lap (token/token_handler.hpp)
+};
+
 struct NodeConfig {
     NodeId self;
     Timing timing = Timing::from(std::chrono::milliseconds{300});
@@ -105,6 +110,7 @@ struct NodeConfig {
     std::uint64_t segment_bytes = 64 * 1024 * 1024;     ///< the size at which the journal starts a new segment
     std::uint64_t checkpoint_bytes = 32 * 1024 * 1024;  ///< journal bytes between checkpoints
     std::uint64_t checkpoint_rounds = 10'000;
+    Mode mode = Mode::fast;
 
     /// Returns the maximum bid size for the node that opens a round. With a remote ledger, this is the only bid that
     /// does not have to be encrypted and sent to another node. It therefore gets a higher limit, and busy members take

@@ -211,7 +211,7 @@ struct OpenRound {
     NodeId opener;
     std::uint64_t votes = 0;  ///< a bit mask of the nodes that have voted; see bit_of()
     bool full = false;        ///< some member's requests did not fit, so a different node opens the next round
-    std::vector<Bid> bids;    ///< excludes the opener's own bid, which is added when the round is closed
+    std::vector<Bid> bids;    ///< at most one for each member
     friend bool operator==(const OpenRound&, const OpenRound&) = default;
 };
 

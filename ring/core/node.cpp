@@ -37,7 +37,8 @@ public:
     Body(NodeConfig config, Incarnation incarnation, const History& loaded, std::mt19937_64 random, Moment now)
         : context_{.config = std::move(config), .incarnation = incarnation, .random = random, .now = now},
           clients_{context_},
-          token_handler_{context_, clients_},
+          token_handler_{context_.config.mode == Mode::strict ? strict_.emplace(context_, clients_)
+                                                              : fast_.emplace(context_, clients_)},
           membership_{context_, clients_, token_handler_} {
         apply_history(loaded);
         membership_.start();
@@ -139,7 +140,7 @@ public:
     }
 
     [[nodiscard]] std::optional<NodeId> holder_hint() const {
-        return operational() ? token_handler_.holder_hint() : std::nullopt;
+        return fast_ && operational() ? fast_->holder_hint() : std::nullopt;
     }
 
     [[nodiscard]] Snapshot snapshot() const {
@@ -201,8 +202,8 @@ private:
                 // harmless, because we request missing results again and eventually check the journal ourselves.
                 [&](const DurableNotice& notice) {
                     if (!membership_.is_member(arrived.from, arrived.incarnation)) return;
-                    if (operational() && notice.epoch == membership_.view()->epoch) {
-                        token_handler_.results_arrived(arrived.from, notice.results);
+                    if (fast_ && operational() && notice.epoch == membership_.view()->epoch) {
+                        fast_->results_arrived(arrived.from, notice.results);
                     }
                     raise_durable(notice.round);
                 },
@@ -240,7 +241,7 @@ private:
     }
     void handle(const ClientArrived& arrived) {
         clients_.arrived(arrived);
-        token_handler_.request_arrived();
+        if (fast_) fast_->request_arrived();
         work_waits_ = true;
     }
     void handle(const LeaveAsked&) { leave_within(context_.config.linger + context_.config.timing.leave_timeout); }
@@ -252,7 +253,7 @@ private:
     }
     void handle(const BecameDurable& durable) {
         raise_durable(durable.round);
-        token_handler_.acks_sent();
+        if (fast_) fast_->acks_sent();
         token_handler_.became_durable(durable.round);
     }
     /// With a remote ledger, a sync of the local replica does not show that the servers are making progress.
@@ -415,7 +416,9 @@ private:
 
     Context context_;
     Clients clients_;
-    FastTokenHandler token_handler_;
+    std::optional<TokenHandler> strict_;
+    std::optional<FastTokenHandler> fast_;
+    TokenHandler& token_handler_;  ///< whichever of the two exists
     Membership membership_;
     /// Set if this step queued a request, in which case more may be waiting on the sockets. To batch them into one
     /// round, the node schedules an immediate tick, and postpones TokenHandler::act_on_work() until no more requests

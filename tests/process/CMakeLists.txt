@@ -1,5 +1,5 @@
 # Real nodes and commands on loopback. Each file says in its first line what it shows.
-foreach(name addresses clients configuration doctor exact export gaps heal keys outside periods cursors read restart
+foreach(name addresses clients configuration doctor exact export gaps heal keys modes outside periods cursors read restart
              sequences terminal)
   anel_test(${name} SANITIZED)
 endforeach()

@@ -132,6 +132,8 @@ void Host::live() {
     rounds_read_ = history->rounds.size();
     auto config = world_.plan.config;
     config.self = node_id_;
+    if (world_.plan.is_mixed && (node_id_.value + life_) % 2 == 0) config.mode = Mode::strict;
+    strict_watch_ = {};
     node_.emplace(config, incarnation_, *history, std::mt19937_64{world_.random.number()}, clock_.read(world_.now()));
     site_.living.insert(self_);
     site_.registered();
@@ -184,6 +186,7 @@ void Host::step_core(const Input& input) {
         return fmt::format("node {} <- {}", self_.value, text);
     });
     auto actions = node_->step(input, clock_.read(world_.now()));
+    if (world_.plan.config.mode == Mode::strict) strict_watch_.check(*node_, node_id_, input, actions);
     for (auto& action : actions) {
         world_.trace.mix(action.index());
         // Faults strike between any two actions.

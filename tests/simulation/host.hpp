@@ -10,6 +10,7 @@
 #include "ring/core/token/shortcuts/spilled_bids.hpp"
 #include "ring/ledger/output_settings.hpp"
 #include "ring/node/ledger_calls.hpp"
+#include "tests/simulation/judge/strict_watch.hpp"
 #include "tests/simulation/mail.hpp"
 #include "tests/simulation/network.hpp"
 #include "tests/simulation/site.hpp"
@@ -111,6 +112,7 @@ private:
     Station* station_ = nullptr;
     std::unique_ptr<OpenLedger> ledger_;
     std::optional<Node> node_;
+    StrictWatch strict_watch_;
     Incarnation incarnation_;
     Clock clock_;
     std::deque<Result<Input>> inbox_;

@@ -141,6 +141,7 @@ nlohmann::ordered_json status_object(const Report& report, const ProcessInfo& pr
         {"memory_bytes_max", process.settings.memory_bytes},
         {"uptime_ms", ms(steady_now() - process.started.steady)},
         {"token_timeout_ms", ms(config.timing.token_timeout)},
+        {"mode", config.mode == Mode::strict ? "strict" : "fast"},
         {"linger_ms", ms(config.linger)},
         {"overdue_after_ms", ms(node.overdue_after)},
         {"timing", timing_json(config.timing)},

@@ -200,6 +200,20 @@ static std::vector<std::string> settings_lines(const std::vector<NodeAnswer>& an
     return summaries.size() == 1 ? std::vector{"output: " + *summaries.begin()} : lines;
 }
 
+/// Returns an empty string if no node has answered. Nodes before 1.3 report no mode, and are fast.
+static std::string mode_line(const std::vector<NodeAnswer>& answers) {
+    std::vector<std::string> strict;
+    std::vector<std::string> fast;
+    for (const auto& answer : answers) {
+        if (answer.status)
+            (field_of(*answer.status, "mode") == "strict" ? strict : fast).push_back(field_of(*answer.status, "node"));
+    }
+    if (strict.empty()) return fast.empty() ? "" : "mode: fast";
+    if (fast.empty()) return "mode: strict";
+    return fmt::format("mode: mixed (strict: {}; fast: {}); a ring is strict only if every node has ANEL_MODE=strict",
+                       fmt::join(strict, ","), fmt::join(fast, ","));
+}
+
 /// Describes the most recent backup or upload across all nodes. Returns an empty string if there is none.
 static std::string age_line(const std::vector<NodeAnswer>& answers, const std::string& what) {
     constexpr std::uint64_t never_seconds = std::uint64_t{50} * 365 * 86'400;  // the recorded time is 0
@@ -267,6 +281,7 @@ std::vector<std::string> table_of(const std::vector<NodeAnswer>& answers) {
         if (const auto why = field("refuses_because"); why != "-") lines.back() += "  " + why;
     }
     if (const auto versions = versions_of(answers); !versions.empty()) lines.push_back("versions: " + versions);
+    if (auto line = mode_line(answers); !line.empty()) lines.push_back(std::move(line));
     for (auto& line : settings_lines(answers)) lines.push_back(std::move(line));
     for (const auto* what : {"backup", "upload"}) {
         if (auto line = age_line(answers, what); !line.empty()) lines.push_back(std::move(line));

@@ -242,6 +242,8 @@ std::string_view name_of(FaultLevel level) {
 Plan plan_of(std::uint64_t seed, const PlanRange& range) {
     Random random{seed ^ 0x9e3779b97f4a7c15ULL};
     Plan plan;
+    if (seed % 3 == 1) plan.config.mode = Mode::strict;
+    plan.is_mixed = seed % 6 == 2;
     plan.nodes = random.between(range.nodes_min, range.nodes_max);
     plan.remain = random.chance(0.3) ? random.between(1, plan.nodes) : plan.nodes;
     plan.clients = random.between(1, 4);

@@ -129,7 +129,8 @@ struct Plan {
     double hello_sleeps = 0;    ///< of hellos: another node, which was frozen, reads it late
     Duration hello_sleep_max = std::chrono::seconds{3};
 
-    NodeConfig config;  ///< of every node, `self` aside
+    NodeConfig config;      ///< of every node, `self` aside
+    bool is_mixed = false;  ///< each node changes its mode whenever it restarts
 
     /// From now on the ledger is a replicated log, and each node has a machine of its own.
     void use_log() {

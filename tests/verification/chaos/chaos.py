@@ -202,7 +202,8 @@ def parse(arguments):
 def open_ring(options, rotates):
     if options.project:
         return ContainerRing(BINARIES, options.project, options.folder, NODES)
-    return Ring(BINARIES, nodes=NODES, settings=SETTINGS | (ROTATION if rotates else {}))
+    mode = {"ANEL_MODE": "strict" if options.seed % 4 >= 2 else "fast"}
+    return Ring(BINARIES, nodes=NODES, settings=SETTINGS | mode | (ROTATION if rotates else {}))
 
 
 def main(arguments):

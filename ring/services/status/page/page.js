@@ -189,6 +189,12 @@ function openRoundText(ring, open) {
   const bids = bidders.length > 0 ? `, and ${nodes(bidders)} ${has(bidders)} added messages` : "";
   return `Node ${open.opener} started this round. So far, ${votes}${bids}.`;
 }
+function modeText(picture) {
+  const modes = new Set(picture.nodes.filter((node) => node.status).map((node) => node.status.mode ?? "fast"));
+  if (modes.size > 1) return "The ring is mixed: it is strict only if every node has ANEL_MODE=strict.";
+  return modes.has("strict") ? "The ring is in strict mode: every node votes in every round."
+                             : "The ring is in fast mode: the holder may reuse the votes.";
+}
 function roundText(ring, picture) {
   if (ring.members.length === 0) return "There is no ring, so no messages are accepted.";
   const sentences = [];
@@ -201,6 +207,7 @@ function roundText(ring, picture) {
     const hops = picture.point.hops;
     if (hops > 0) sentences.push(`The token makes ${short(hops)} hops per second.`);
   }
+  sentences.push(modeText(picture));
   const linger = Math.max(0, ...picture.nodes.map((node) => node.status?.linger_ms ?? 0));
   if (linger > 0) sentences.push(`Each round waits ${time(linger)} for more messages (ANEL_LINGER_MS).`);
   return sentences.join(" ");

@@ -1,0 +1,56 @@
+"""The strict ring takes no shortcut, and the status says which mode a ring is in."""
+
+import unittest
+
+from tests.support.process import BINARIES, Dealer, Ring, is_stopped, main, wait_until
+from tests.support.ring import HttpRing
+
+STRICT = {"ANEL_MODE": "strict", "ANEL_SILENCE_MS": "60000"}
+
+
+def check_frozen_member_stops_the_ring(test, ring):
+    """The holder has a message, but cannot write it without the vote of the frozen member."""
+    ring.wait_healthy()
+    with Dealer(ring, 0, "tea", 7) as client:
+        client.hello()
+        for number in range(1, 20):
+            client.push(number, [[0, b"x" * 100_000]])
+            test.assertEqual(client.receive_ack(number)[7:], [], "the ack names no holder")
+        holder = wait_until(lambda: [node for node in range(3) if ring.status(node)["parked"]], "the token rests")[0]
+        frozen = ring.nodes[1 if holder == 2 else 2]
+        frozen.pause()
+        wait_until(lambda: is_stopped(frozen), "the member is frozen")
+        client.push(20, [[0, b"needs every vote"]])
+        wait_until(lambda: not ring.status(holder)["holder"], "the token has left for its lap")
+        test.assertEqual((ring.status(holder)["sequence"], ring.status(0)["pending_messages"]), (19, 1))
+        frozen.resume()
+        client.receive_ack(20)
+
+
+class Modes(unittest.TestCase):
+    def test_a_frozen_member_stops_a_strict_ring(self):
+        with Ring(BINARIES, nodes=3, settings=STRICT) as ring:
+            check_frozen_member_stops_the_ring(self, ring)
+
+    def test_large_messages_travel_on_the_token(self):
+        with HttpRing(BINARIES, nodes=3, settings=STRICT) as ring:
+            ring.wait_healthy()
+            for node in range(3):
+                self.assertEqual(ring.anel("send", "--nodes", ring.address(node), "x" * 100_000).returncode, 0)
+            for node in range(3):
+                self.assertGreater(ring.metrics(node)["LINKBYTES"], 300_000)
+
+    def test_the_status_names_the_mode_of_a_ring_that_is_changed_node_by_node(self):
+        with Ring(BINARIES, nodes=2) as ring:
+            for node, mode in zip([*ring.nodes, None], ["fast\n", "mixed (strict: 0; fast: 1)", "strict\n"]):
+                ring.wait_healthy()
+                self.assertIn(f"mode: {mode}", ring.anel("status").stdout)
+                self.assertEqual(ring.anel("send", "--nodes", ring.addresses(), "hello").returncode, 0)
+                if node:
+                    node.stop()
+                    node.environment["ANEL_MODE"] = "strict"
+                    node.start()
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,66 @@
+// Checks the promises of a ring whose members are all strict, from what its nodes receive and do.
+#pragma once
+
+#include <fmt/format.h>
+
+#include "ring/core/node.hpp"
+#include "tests/simulation/judge/classic_reader.hpp"
+#include "tests/simulation/world.hpp"
+
+namespace anel::simulation {
+
+/// Watches one node. If all obey, a round has passed every member before it is written.
+class StrictWatch {
+public:
+    void check(const Node& node, NodeId self, const Input& input, const Actions& actions) {
+        require(!node.holder_hint(), "redirects clients");
+        if (const auto* arrived = std::get_if<LinkArrived>(&input)) {
+            const auto* token = std::get_if<Token>(&arrived->message);
+            const bool is_new = token && token->epoch == token_.epoch && token->hop > token_.hop;
+            if (is_new && token->open && token->open->opener == self) returned_ = token->open;
+        }
+        for (const auto& action : actions) {
+            if (const auto* control = std::get_if<SendControl>(&action)) check(control->message);
+            if (const auto* send = std::get_if<SendLink>(&action)) check(*send, self);
+            if (const auto* decide = std::get_if<DecideRound>(&action))
+                check(decide->record, node.status().view.value());
+        }
+        if (std::holds_alternative<RoundWritten>(input) && node.held_token())
+            require(node.status().view->members.size() == 1, "keeps the token after a write");
+    }
+
+private:
+    static void require(bool holds, std::string_view otherwise) {
+        if (!holds) throw Violation{fmt::format("a strict node {}", otherwise)};
+    }
+    static void check(const Control& message) {
+        if (const auto* wake = std::get_if<Wake>(&message)) require(wake->entries.empty(), "sends messages in a wake");
+        if (const auto* notice = std::get_if<DurableNotice>(&message))
+            require(notice->results.empty(), "sends results directly");
+    }
+    void check(const SendLink& send, NodeId self) {
+        const auto* token = std::get_if<Token>(&send.message);
+        if (token == nullptr) return;
+        require(!send.spill_bid, "puts its bid in a file");
+        require(!token->open || (token->open->votes & bit_of(self)) != 0, "skips its vote");
+        token_ = *token;
+        returned_.reset();
+    }
+    void check(const RoundRecord& record, const View& view) {
+        if (view.members.size() == 1) return;
+        require(returned_.has_value(), "writes without a lap");
+        for (const auto& member : view.members)
+            require((returned_->votes & bit_of(member.id)) != 0, "writes without every vote");
+        std::string carried;
+        for (const auto& bid : returned_->bids) {
+            for (const auto& chunk : bid.chunks) carried += chunk.text();
+        }
+        for (const auto& message : read_classic(record.text))
+            require(carried.find(message.payload) != carried.npos, "writes a message that was not on the token");
+    }
+
+    Token token_;                        ///< as this node last sent it
+    std::optional<OpenRound> returned_;  ///< this node's round, if it has come back since then
+};
+
+}  // namespace anel::simulation

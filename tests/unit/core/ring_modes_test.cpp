@@ -1,0 +1,54 @@
+// The strict ring, and what it has in common with the fast one, on both backends.
+#include "tests/unit/core/world/ring_checks.hpp"
+
+using namespace anel;
+using namespace anel::testing;
+using namespace std::chrono_literals;
+
+BOOST_AUTO_TEST_SUITE(ring_modes)
+
+namespace {
+
+/// Runs `check` on a new idle ring of three for each backend and each node, at which the client "tea" has a session.
+void on_every_ring(std::initializer_list<Mode> modes, Duration linger, void (*check)(SmallRing&, std::uint64_t node)) {
+    for (const auto mode : modes) {
+        for (std::uint64_t variant = 0; variant < 6; ++variant) {
+            BOOST_TEST_INFO_SCOPE("strict " << (mode == Mode::strict) << ", variant " << variant);
+            SmallRing ring{
+                3, {.self = {}, .linger = linger, .client_limits = {}, .remote_ledger = variant >= 3, .mode = mode}};
+            ring.boot_all();
+            ring.run(2s);
+            ring.say(variant % 3, "tea", hello("tea", 7));
+            ring.run(10s);
+            check(ring, variant % 3);
+        }
+    }
+}
+
+}  // namespace
+
+BOOST_AUTO_TEST_CASE(a_strict_round_takes_one_lap_to_vote_and_one_for_its_result) {
+    on_every_ring({Mode::strict}, {}, [](SmallRing& ring, std::uint64_t node) {
+        for (std::uint64_t number = 1; number <= 20; ++number) {
+            ring.hops = 0;
+            ring.say(node, "tea", push("tea", 7, number, {"x"}));
+            ring.run(10s);
+            BOOST_TEST(ring.hops == 6U);
+            BOOST_TEST(ring.told<Ack>(node, "tea").size() == number);
+            BOOST_TEST(!ring.hosts[{node}].node->holder_hint());
+        }
+    });
+}
+
+BOOST_AUTO_TEST_CASE(a_strict_ring_writes_nothing_in_an_epoch_with_a_frozen_member) {
+    on_every_ring({Mode::strict}, {}, [](SmallRing& ring, std::uint64_t node) {
+        const auto epoch = ring.ledger.tip().epoch;
+        ring.decided = [&](NodeId) { BOOST_TEST((ring.ledger.tip().epoch > epoch)); };
+        const auto frozen = ring.freeze((node + 1) % 3);
+        ring.say(node, "tea", push("tea", 7, 1, {"x"}));
+        ring.run(2s);
+        BOOST_TEST(times(ring, "x") == 1U);
+    });
+}
+
+BOOST_AUTO_TEST_SUITE_END()
