@@ -37,6 +37,11 @@ private:
     Bytes packed_;
 };
 
+/// Returns true for a hello or bye that can go first without overtaking a request of its own client.
+bool is_session_request(const Pending& pending) {
+    return pending.kind != Pending::Kind::push && pending.client->pending_bytes == pending.cost();
+}
+
 }  // namespace
 
 /// A sender may only queue more if the free space is at least as large as its current usage (dynamic thresholds,
@@ -55,6 +60,7 @@ void RequestQueue::add(Pending pending) {
     client.pending_bytes += pending.cost();
     if (pending.kind == Pending::Kind::bye) client.bye_waits = true;
     if (pending.kind == Pending::Kind::hello) ++hellos_;
+    if (pending.kind == Pending::Kind::push) ++pushes_;
     ++client.references;
     pending_bytes_ += pending.cost();
     pending_messages_ += pending.messages();
@@ -69,6 +75,7 @@ void RequestQueue::dequeued(const Pending& pending) {
     pending_messages_ -= pending.messages();
     if (pending.kind == Pending::Kind::bye) pending.client->bye_waits = false;
     if (pending.kind == Pending::Kind::hello) --hellos_;
+    if (pending.kind == Pending::Kind::push) --pushes_;
 }
 
 std::optional<Bid> RequestQueue::make_bid(std::size_t capacity, bool token_is_empty, bool is_opener) {
@@ -77,11 +84,26 @@ std::optional<Bid> RequestQueue::make_bid(std::size_t capacity, bool token_is_em
     const auto limit = is_opener ? config_.opener_bid_bytes() : config_.bid_bytes;
     const bool all_fit = pending_bytes_ <= std::min(capacity, limit) && pending_messages_ <= limits::bid_messages_max;
     if (!all_fit) order_by_turns();
+    return bid_front(queue_.size(), capacity, limit, token_is_empty);
+}
+
+bool RequestQueue::has_session_requests() const {
+    return pushes_ < queue_.size() && std::ranges::any_of(queue_, is_session_request);
+}
+
+std::optional<Bid> RequestQueue::make_session_bid(std::size_t capacity) {
+    ANEL_ASSERT(in_bid_ == 0);
+    const auto others = std::ranges::stable_partition(queue_, is_session_request);
+    return bid_front(queue_.size() - others.size(), capacity, config_.bid_bytes, false);
+}
+
+std::optional<Bid> RequestQueue::bid_front(std::size_t count, std::size_t capacity, std::size_t limit,
+                                           bool token_is_empty) {
     Bid bid{config_.self, {}, {}};
     ChunkPacker packer{bid};
     std::size_t bytes = 0;
     std::size_t messages = 0;
-    while (has_work()) {
+    while (in_bid_ < count) {
         auto& pending = queue_[in_bid_];
         // Advance the fair queuing clock even if this request does not fit. Otherwise, newer small requests could keep
         // overtaking it.

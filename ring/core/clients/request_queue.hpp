@@ -42,6 +42,8 @@ public:
 
     /// See Clients::make_bid().
     [[nodiscard]] std::optional<Bid> make_bid(std::size_t capacity, bool token_is_empty, bool is_opener);
+    [[nodiscard]] std::optional<Bid> make_session_bid(std::size_t capacity);
+    [[nodiscard]] bool has_session_requests() const;
     /// Copies as many queued pushes as fit into a wake message, without dequeuing them.
     void add_copies(Wake& wake) const;
     /// Dequeues the requests in the current bid, and appends them to `taken`.
@@ -71,6 +73,9 @@ public:
 
 private:
     void order_by_turns();
+    /// Builds a bid from at most `count` requests at the front of the queue.
+    [[nodiscard]] std::optional<Bid> bid_front(std::size_t count, std::size_t capacity, std::size_t limit,
+                                               bool token_is_empty);
     [[nodiscard]] bool has_request_in_bid(const NodeClient& client) const;
     void take_front(std::size_t count, std::vector<Pending>& taken);
     void dequeued(const Pending& pending);
@@ -80,6 +85,7 @@ private:
     std::size_t in_bid_ = 0;  ///< the number of requests in the current bid
     std::uint64_t turn_ = 0;  ///< the virtual clock for fair queuing: the highest `turn` that a bid has reached
     std::size_t hellos_ = 0;  ///< the number of queued hellos
+    std::size_t pushes_ = 0;
     std::size_t pending_bytes_ = 0;
     std::size_t pending_messages_ = 0;
 };

@@ -22,7 +22,7 @@ void TokenHandler::end() {
     bid_in_.reset();
     is_resting_ = false;
     woken_by_ = 0;
-    linger_until_.reset();
+    linger_.reset();
     suspicion_.reset();
     writer_.end();
     wait_.end();
@@ -80,7 +80,8 @@ void TokenHandler::settle_bid(const ClosedRound& round) {
 /// Decides what to do with the token.
 void TokenHandler::serve() {
     if (held_->open && held_->open->opener == self()) {
-        round_returned();
+        if (linger_.is_in_session_lap()) session_lap_returned();
+        else round_returned();
     } else if (held_->open) {
         wait_.holder_is(held_->open->opener);
         vote();
@@ -105,7 +106,7 @@ void TokenHandler::open_round() {
 void TokenHandler::put_round_on_token() {
     held_->open = OpenRound{.opened = held_->hop, .opener = self(), .bids = {}};
     woken_by_ = 0;
-    linger_until_.reset();
+    linger_.reset();
     wait_.holder_is(self());
 }
 
@@ -115,7 +116,8 @@ void TokenHandler::vote() {
     std::size_t used = 0;
     for (const auto& bid : held_->open->bids) used += bid.bytes();
     const auto capacity = context_.config.token_bytes - std::min(used, context_.config.token_bytes);
-    vote_with(clients_.make_bid(capacity, used == 0));
+    vote_with(linger_.bars_messages(*held_->open) ? clients_.make_session_bid(capacity)
+                                                  : clients_.make_bid(capacity, used == 0));
 }
 
 void TokenHandler::vote_with(std::optional<Bid> bid) {
@@ -188,7 +190,8 @@ void TokenHandler::finish_round(ClosedRound closed) {
     wait_.holder_is(self());
     settle_bid(closed);
     held_->closed.push_back(std::move(closed));
-    pass_on(*std::exchange(held_->open, std::nullopt));
+    if (linger_.is_in_session_lap()) open_session_lap();
+    else pass_on(*std::exchange(held_->open, std::nullopt));
 }
 
 void TokenHandler::became_durable(Round round) {
@@ -209,7 +212,7 @@ void TokenHandler::pass_on(OpenRound) { forward(); }
 
 void TokenHandler::forward() {
     is_resting_ = false;
-    wait_.token_left(held_->open && !held_->open->bids.empty());
+    wait_.token_left(held_->open && !held_->open->bids.empty() && !linger_.bars_messages(*held_->open));
     held_->hop = held_->hop.next();
     if (solo()) {  // the token returns immediately
         last_hop_ = held_->hop;
@@ -232,7 +235,7 @@ void TokenHandler::hop_acked(const HopAck& ack) {
 
 void TokenHandler::ticked() {
     const auto now = context_.now.steady;
-    if (linger_until_ && now >= *linger_until_) return open_round();
+    if (is_resting_ && linger_.is_over()) return open_round();
     if (sent_) {
         if (now >= sent_at_ + context_.overdue_after()) {
             suspicion_ = Suspicion{SuspectReason::token_overdue, view_.successor(self()).id};
@@ -258,13 +261,33 @@ void TokenHandler::rest() {
 void TokenHandler::act_on_work() {
     if (suspicion_) return;  // the epoch is over
     if (!held_) return wait_.wait_if_needed();
-    if (!is_resting_ || linger_until_ || !has_work()) return;
-    if (context_.config.linger > Duration::zero()) linger_until_ = context_.now.steady + context_.config.linger;
-    else stop_resting();
+    if (is_resting_ && linger_.is_set()) linger();
+    else if (is_resting_ && has_work()) stop_resting();
 }
 
-void TokenHandler::wake_arrived(NodeId from, const Wake&) {
-    woken_by_ |= bit_of(from);
+/// Makes messages wait, but not hellos and byes (linger.hpp).
+void TokenHandler::linger() {
+    if (linger_.is_hurried() || clients_.has_session_requests()) open_session_lap();
+    else if (has_work()) linger_.start();
+}
+
+void TokenHandler::open_session_lap() {
+    if (linger_.is_over()) return open_round();
+    if (clients_.pending_messages() > 0 || woken_by_ != 0) linger_.start();
+    held_->open = linger_.begin_session_lap(held_->hop);
+    vote();
+    forward();
+}
+
+void TokenHandler::session_lap_returned() {
+    if (!held_->open->bids.empty()) return close_round();
+    held_->open.reset();
+    rest();
+}
+
+void TokenHandler::wake_arrived(NodeId from, const Wake& wake) {
+    if (wake.is_ping()) linger_.hurry();
+    else woken_by_ |= bit_of(from);
     if (!held_ || context_.ledger_hangs()) return;
     context_.send(from, WakeAck{view_.epoch});
     if (context_.ledger_is_away()) context_.send(from, Waiting{view_.epoch, true});
@@ -280,7 +303,7 @@ void TokenHandler::found_sealed() {
 }
 
 std::optional<Instant> TokenHandler::next_wakeup() const {
-    if (is_resting_) return linger_until_ ? linger_until_ : context_.check_file_at();
+    if (is_resting_) return linger_.until() ? linger_.until() : context_.check_file_at();
     std::optional<Instant> soonest;
     if (sent_) sooner(soonest, std::min(resend_at_, sent_at_ + context_.overdue_after()));
     if (!held_) sooner(soonest, wait_.next_wakeup());

@@ -3,6 +3,7 @@
 
 #include <optional>
 
+#include "ring/core/token/linger.hpp"
 #include "ring/core/token/round_writer.hpp"
 #include "ring/core/token/waking.hpp"
 
@@ -88,7 +89,7 @@ public:
     /// Returns true if the token will stay here until there is work to do, or until a remote ledger responds.
     [[nodiscard]] bool stays_here() const { return context_.config.remote_ledger ? holds() : is_resting_; }
     /// Returns true if the token is resting here, and nobody is known to be waiting for it.
-    [[nodiscard]] bool parked() const { return is_resting_ && held_->closed.empty() && !linger_until_; }
+    [[nodiscard]] bool parked() const { return is_resting_ && held_->closed.empty() && !linger_.until(); }
     [[nodiscard]] SegmentNumber segment() const { return writer_.segment(); }
     [[nodiscard]] virtual std::optional<Instant> next_wakeup() const;
     void check_invariants() const;
@@ -110,6 +111,9 @@ protected:
     virtual void send();
     void rest();
     virtual void stop_resting() { open_round(); }
+    void linger();
+    void open_session_lap();
+    void session_lap_returned();
     virtual void notify(NodeId member, Round durable);
 
     /// Returns true if a request is waiting here or at another member, or if a rotation or checkpoint needs a round.
@@ -138,8 +142,8 @@ protected:
     Instant resend_at_;
 
     bool is_resting_ = false;
-    std::uint64_t woken_by_ = 0;           ///< a bit mask of the members that have asked for the token
-    std::optional<Instant> linger_until_;  ///< when the `linger` delay ends and a round is opened
+    std::uint64_t woken_by_ = 0;  ///< a bit mask of the members that have asked for the token
+    Linger linger_{context_};
     TokenWait wait_{context_, clients_, view_};
     std::optional<Suspicion> suspicion_;
 };

@@ -23,7 +23,7 @@ void TokenWait::wait_if_needed() {
         return;
     }
     wake_at_ = context_.after(&Timing::wake_resend);
-    if (presumed_holder_ != context_.config.self) context_.send(presumed_holder_, wake());
+    if (presumed_holder_ != context_.config.self) wake(presumed_holder_, false);
 }
 
 void TokenWait::probe() {
@@ -55,19 +55,25 @@ bool TokenWait::ticked() {
     if (now >= last_heard_at_ + context_.overdue_after()) return false;
     if (wake_at_ && now >= *wake_at_) {
         wake_at_ = context_.after(&Timing::wake_resend);
-        auto message = wake();
-        message.all = false;  // the holder's reply may have been lost, so ask it to send the token this time
         for (const auto& member : view_.members) {
-            if (member.id != context_.config.self) context_.send(member.id, message);
+            if (member.id != context_.config.self) wake(member.id, true);
         }
     }
     return true;
 }
 
-Wake TokenWait::wake() const {
-    Wake wake{view_.epoch, {}, {}};
-    if (fill_) fill_(wake);
-    return wake;
+void TokenWait::wake(NodeId member, bool is_retry) {
+    if (context_.config.linger > Duration::zero() && (probing_ || clients_.has_session_requests())) {
+        context_.send(member, Wake::ping(view_.epoch));
+        // An ordinary wake would start the linger. Without messages, it is only a fallback for a holder that runs 1.2
+        // or does not linger.
+        const bool is_late = context_.now.steady >= *since_ + context_.adapted(&Timing::wake_delay);
+        if (clients_.pending_messages() == 0 && !is_late) return;
+    }
+    Wake message{view_.epoch, {}, {}};
+    if (fill_) fill_(message);
+    if (is_retry) message.all = false;  // the holder's reply may have been lost, so ask it to send the token this time
+    context_.send(member, std::move(message));
 }
 
 bool TokenWait::token_is_alive() const {

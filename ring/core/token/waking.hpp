@@ -55,7 +55,7 @@ public:
 
 private:
     [[nodiscard]] bool needs_token() const { return clients_.has_work() || clients_.has_bid() || probing_; }
-    [[nodiscard]] Wake wake() const;
+    void wake(NodeId member, bool is_retry);
 
     Context& context_;
     const Clients& clients_;

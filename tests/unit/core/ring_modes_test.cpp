@@ -51,4 +51,29 @@ BOOST_AUTO_TEST_CASE(a_strict_ring_writes_nothing_in_an_epoch_with_a_frozen_memb
     });
 }
 
+BOOST_AUTO_TEST_CASE(sessions_neither_wait_for_the_linger_nor_start_it_nor_cut_it_short) {
+    on_every_ring({Mode::strict, Mode::fast}, 5s, [](SmallRing& ring, std::uint64_t node) {
+        const auto come_and_go = [&](const std::string& name) {
+            for (std::uint64_t at = 0; at < 3; ++at) {
+                ring.say(at, name, hello(name, at + 1));
+                ring.run(150ms);
+                BOOST_TEST(ring.told<Welcome>(at, name).size() == 1U);
+                ring.say(at, name, bye(name, at + 1));
+                ring.run(150ms);
+                BOOST_TEST(ring.told<Byed>(at, name).size() == 1U);
+            }
+        };
+        come_and_go("before");
+        const auto due = ring.now + 5s;
+        ring.say(node, "tea", push("tea", 7, 1, {"x"}));
+        ring.say(node, "tea", bye("tea", 7));  // must not overtake the message
+        come_and_go("during");
+        ring.run(due - 1ms - ring.now);
+        BOOST_TEST(times(ring, "x") == 0U);
+        ring.run(2ms);
+        BOOST_TEST(times(ring, "x") == 1U);
+        BOOST_TEST(ring.told<Byed>(node, "tea").size() == 1U);
+    });
+}
+
 BOOST_AUTO_TEST_SUITE_END()

@@ -44,9 +44,8 @@ BOOST_AUTO_TEST_CASE(with_linger_one_lap_gathers_what_several_nodes_have_and_all
     SmallRing ring{3, config};
     ring.boot_all();
     ring.run(2s);
-    const auto before = ring.ledger.rounds.size();
     check_service(ring, "hi");
-    BOOST_TEST(ring.ledger.rounds.size() == before + 2);  // one has the hellos, and one the messages
+    BOOST_TEST(ring.ledger.rounds.back().count == 3U);
     check_one_ring(ring, 3);
     BOOST_TEST(ring.status(0).view->epoch.value == 1U);
 }

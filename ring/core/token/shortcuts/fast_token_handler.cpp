@@ -3,7 +3,7 @@
 namespace anel {
 
 FastTokenHandler::FastTokenHandler(Context& context, Clients& clients) : TokenHandler{context, clients} {
-    wait_.on_wake([this](Wake& wake) { clients_.add_copies(wake); });
+    if (!linger_.is_set()) wait_.on_wake([this](Wake& wake) { clients_.add_copies(wake); });
 }
 
 void FastTokenHandler::begin(const View& view, std::optional<LinkId> outbound) {
@@ -134,6 +134,7 @@ std::optional<Instant> FastTokenHandler::next_wakeup() const {
 
 /// A member that has sent copies of all its requests needs neither the token nor a WakeAck.
 void FastTokenHandler::wake_arrived(NodeId from, const Wake& wake) {
+    if (wake.is_ping()) return TokenHandler::wake_arrived(from, wake);
     direct_.add(from, wake);
     gathering_.request_came(context_.now.steady);
     if (!wake.all) TokenHandler::wake_arrived(from, wake);

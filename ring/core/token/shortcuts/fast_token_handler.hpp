@@ -54,7 +54,7 @@ private:
         return clients_.has_work() || direct_.has_copies() || context_.round_is_due();
     }
     /// Returns true if the token is resting with results that other members have not seen, and no lap is scheduled.
-    [[nodiscard]] bool keeps_results() const { return is_resting_ && !held_->closed.empty() && !linger_until_; }
+    [[nodiscard]] bool keeps_results() const { return is_resting_ && !held_->closed.empty() && !linger_.until(); }
 
     StandingVotes standing_;
     DirectBids direct_;
