@@ -27,6 +27,7 @@ struct Timing {
     Duration hold_token;         ///< how long the holder may delay sending results around the ring
     Duration wake_resend;        ///< how long a wake may go unanswered before it is sent to all members
     Duration wake_delay;         ///< how long to wait before sending a wake if the token is known to be on its way
+    Duration ping_holder;        ///< how often the holder's successor pings it while the ring is in use
     Duration link_hello_resend;  ///< resend interval for LinkHello, NewView and Ready while entering a view
     Duration waiting_resend;     ///< resend interval for Waiting while a view change is blocked on the ledger
     Duration call_stagger;       ///< delay between successive nodes' attempts to form a ring
@@ -54,6 +55,7 @@ struct Timing {
             .hold_token = std::min<Duration>(token_timeout * 10 / 3, std::chrono::seconds{1}),
             .wake_resend = token_timeout / 15,
             .wake_delay = token_timeout / 3,
+            .ping_holder = token_timeout / 2,
             .link_hello_resend = token_timeout / 15,
             .waiting_resend = token_timeout / 6,
             .call_stagger = token_timeout / 15,

@@ -107,12 +107,6 @@ public:
     /// answering a hello, to confirm that the session table is up to date. We also poll if acks are waiting for an
     /// overdue DurableNotice.
     [[nodiscard]] bool wants_segment_state() const;
-    /// Schedules a ledger poll even if no client is waiting. A poll that is already scheduled for a client is not
-    /// postponed.
-    void poll_soon() {
-        if (any_client_waits() && answers_.recheck_at()) return;
-        answers_.recheck_after(context_.config.timing.durable_recheck);
-    }
     /// Marks the start of a ledger poll. Hellos that arrive later must wait for the next poll.
     void segment_state_asked();
     /// Evaluates the hellos that arrived before the poll, provided that the session table has caught up with `decided`.

@@ -67,7 +67,10 @@ void TokenHandler::apply_closed_rounds() {
     }
 }
 
-void TokenHandler::apply_round(RoundResult& result, NodeId) { writer_.apply(result); }
+void TokenHandler::apply_round(RoundResult& result, NodeId) {
+    writer_.apply(result);
+    wait_.round_applied();
+}
 
 /// If our bid was in this round, removes its requests from the queue, and schedules the replies.
 void TokenHandler::settle_bid(const ClosedRound& round) {

@@ -10,13 +10,15 @@ void TokenWait::begin() {
 
 void TokenWait::end() {
     left_with_bids_ = probing_ = false;
+    pinged_at_.reset();
     since_.reset();
     wake_at_.reset();
 }
 
 void TokenWait::wait_if_needed() {
     if (since_ || !needs_token()) return;
-    since_ = last_heard_at_ = context_.now.steady;
+    since_ = context_.now.steady;
+    last_heard_at_ = pinged_at_.value_or(*since_);
     if (left_with_bids_) {
         // The token is circulating and should return on its own. Only send a wake if it is late.
         wake_at_ = context_.after(&Timing::wake_delay);
@@ -31,8 +33,13 @@ void TokenWait::probe() {
     wait_if_needed();
 }
 
-void TokenWait::wake_acked() {
+void TokenWait::heard() {
     last_heard_at_ = context_.now.steady;
+    pinged_at_.reset();
+}
+
+void TokenWait::wake_acked() {
+    heard();
     probing_ = false;
     if (wake_at_) wake_at_ = context_.after(&Timing::wake_delay);
 }
@@ -42,7 +49,7 @@ void TokenWait::served() {
     // for the token.
     if (since_ && context_.config.remote_ledger)
         context_.ledger_wait.step_took(context_.now.steady - *since_ - context_.config.linger, context_.now.steady);
-    last_heard_at_ = context_.now.steady;
+    heard();
     wake_at_.reset();
     since_.reset();
     probing_ = false;
@@ -51,6 +58,11 @@ void TokenWait::served() {
 bool TokenWait::ticked() {
     const auto now = context_.now.steady;
     if (!needs_token()) since_.reset();
+    if (const auto due = ping_due(); due && now >= *due) {
+        if (pinged_at_) probe();
+        else context_.send(presumed_holder_, Wake::ping(view_.epoch));
+        pinged_at_ = pinged_at_.value_or(now);
+    }
     if (!since_) return true;
     if (now >= last_heard_at_ + context_.overdue_after()) return false;
     if (wake_at_ && now >= *wake_at_) {
@@ -76,12 +88,20 @@ void TokenWait::wake(NodeId member, bool is_retry) {
     context_.send(member, std::move(message));
 }
 
+/// A ring that lingers sends no such pings, because each would start a lap.
+std::optional<Instant> TokenWait::ping_due() const {
+    if (since_ || last_heard_at_ >= in_use_until_ || context_.config.linger > Duration::zero()) return std::nullopt;
+    if (presumed_holder_ != view_.predecessor(context_.config.self).id) return std::nullopt;
+    if (pinged_at_) return *pinged_at_ + context_.adapted(&Timing::wake_delay);
+    return last_heard_at_ + context_.adapted(&Timing::ping_holder);
+}
+
 bool TokenWait::token_is_alive() const {
     return context_.now.steady < last_heard_at_ + context_.config.timing.token_timeout;
 }
 
 std::optional<Instant> TokenWait::next_wakeup() const {
-    if (!since_) return std::nullopt;
+    if (!since_) return ping_due();
     std::optional<Instant> soonest = last_heard_at_ + context_.overdue_after();
     sooner(soonest, wake_at_);
     return soonest;

@@ -16,6 +16,9 @@ namespace anel {
 /// For example, a client pushes to node 2 while the token is parked at node 0. Node 2 immediately sends a wake to node
 /// 0. If neither the token nor a reply arrives, it resends the wake to all members every 20 ms. After the 300 ms token
 /// timeout, node 2 ends the epoch.
+///
+/// If all clients are at the holder, no member would notice it freezing. Its successor therefore pings it for a few
+/// seconds after each round. If a ping is not answered promptly, the successor asks for the token as above.
 class TokenWait {
 public:
     /// @param view  the current view, which must outlive this object
@@ -36,6 +39,8 @@ public:
     /// Sets a function that may add to each wake before it is sent.
     void on_wake(std::function<void(Wake&)> fill) { fill_ = std::move(fill); }
 
+    /// Records that the ring is in use. A busy holder reports its rounds at least once per `hold_token`.
+    void round_applied() { in_use_until_ = context_.now.steady + 3 * context_.config.timing.hold_token; }
     /// Starts waiting for the token if this node needs it and is not already waiting.
     void wait_if_needed();
     /// Requests the token even though no client needs it, to check that the holder is responsive.
@@ -50,11 +55,14 @@ public:
     /// Returns true if we have seen the token or heard from its holder within the last token timeout.
     [[nodiscard]] bool token_is_alive() const;
     /// Restarts the timeout after this process was paused.
-    void forgive() { last_heard_at_ = context_.now.steady; }
+    void forgive() { heard(); }
     [[nodiscard]] std::optional<Instant> next_wakeup() const;
 
 private:
     [[nodiscard]] bool needs_token() const { return clients_.has_work() || clients_.has_bid() || probing_; }
+    void heard();
+    /// Returns when to send a ping, or when the outstanding one is late.
+    [[nodiscard]] std::optional<Instant> ping_due() const;
     void wake(NodeId member, bool is_retry);
 
     Context& context_;
@@ -67,6 +75,8 @@ private:
     bool probing_ = false;
     Instant last_heard_at_;           ///< when we last saw the token or heard from its holder
     std::optional<Instant> wake_at_;  ///< when the next wake is due
+    Instant in_use_until_;
+    std::optional<Instant> pinged_at_;  ///< when the outstanding ping was sent
 };
 
 }  // namespace anel

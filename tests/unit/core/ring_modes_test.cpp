@@ -76,4 +76,29 @@ BOOST_AUTO_TEST_CASE(sessions_neither_wait_for_the_linger_nor_start_it_nor_cut_i
     });
 }
 
+BOOST_AUTO_TEST_CASE(a_frozen_holder_is_noticed_although_nobody_needs_the_token) {
+    on_every_ring({Mode::strict, Mode::fast}, {}, [](SmallRing& ring, std::uint64_t node) {
+        for (std::uint64_t number = 1; number < 40 + 2 * node; ++number) {
+            ring.say(node, "tea", push("tea", 7, number, {"x"}));
+            ring.run(130ms);
+        }
+        std::uint64_t holder = 0;
+        while (!ring.status(holder).holder) ++holder;
+        const auto frozen = ring.freeze(holder);
+        ring.run(520ms);
+        check_one_ring(ring, 2);
+    });
+}
+
+BOOST_AUTO_TEST_CASE(pings_move_no_token_and_end_when_the_ring_is_idle) {
+    on_every_ring({Mode::strict, Mode::fast}, {}, [](SmallRing& ring, std::uint64_t node) {
+        ring.say(node, "tea", push("tea", 7, 1, {"x"}));
+        ring.run(1100ms);
+        ring.hops = 0;
+        ring.run(4s);
+        BOOST_TEST(ring.hops == 0U);
+        BOOST_TEST(!ring.next_wakeup());
+    });
+}
+
 BOOST_AUTO_TEST_SUITE_END()

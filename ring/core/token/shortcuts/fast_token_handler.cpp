@@ -40,18 +40,10 @@ void FastTokenHandler::open_round() {
 }
 
 void FastTokenHandler::vote() {
-    watch_holder();
     direct_.forget_copies();
     TokenHandler::vote();
     // If some of our requests did not fit, ask to open a later round, because the opener is allowed a larger bid.
     if (context_.config.remote_ledger && clients_.has_work()) held_->open->full = true;
-}
-
-/// If all clients are connected to the holder, no other member would notice it freezing. The holder's successor
-/// therefore checks the journal shortly after it receives results, and requests the token if there are newer rounds.
-void FastTokenHandler::watch_holder() {
-    if (context_.config.remote_ledger || held_->closed.empty()) return;
-    if (view_.predecessor(self()).id == held_->open->opener) clients_.poll_soon();
 }
 
 void FastTokenHandler::forward() {

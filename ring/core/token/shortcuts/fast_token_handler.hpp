@@ -47,7 +47,6 @@ private:
     [[nodiscard]] bool has_work() const override { return TokenHandler::has_work() || direct_.has_copies(); }
 
     void bid_and_close();
-    void watch_holder();
     [[nodiscard]] bool may_keep_token(const OpenRound& finished) const;
     /// Returns true if there is something to write without a lap.
     [[nodiscard]] bool has_bids_here() const {
