@@ -56,6 +56,8 @@ x-node: &node
 x-node-environment: &node_environment
   ANEL_NODES_EXPECTED: 5
   ANEL_DATA: /ring/shared_data
+  # Every node votes in every round. Without this setting, the ring takes shortcuts.
+  ANEL_MODE: strict
   # The ring waits this long after the first message. By then all five clients have sent theirs, so every round has a
   # line of each.
   ANEL_LINGER_MS: 800

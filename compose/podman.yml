@@ -25,6 +25,7 @@ x-node: &node
 
 x-node-environment: &node_environment
   ANEL_NODES_EXPECTED: 5
+  ANEL_MODE: strict
   ANEL_LINGER_MS: 800
   ANEL_HTTP_PORT: 8080
   ANEL_HTTP_BIND: "*"

@@ -1,8 +1,11 @@
 """The strict ring takes no shortcut, and the status says which mode a ring is in."""
 
+import subprocess
+import tempfile
 import unittest
 
-from tests.support.process import BINARIES, Dealer, Ring, is_stopped, main, wait_until
+from tests.support.ports import free_ports
+from tests.support.process import ANEL, BINARIES, TIMEOUT, Dealer, Ring, is_stopped, main, wait_until
 from tests.support.ring import HttpRing
 
 STRICT = {"ANEL_MODE": "strict", "ANEL_SILENCE_MS": "60000"}
@@ -50,6 +53,16 @@ class Modes(unittest.TestCase):
                     node.stop()
                     node.environment["ANEL_MODE"] = "strict"
                     node.start()
+
+    def test_the_demo_is_strict_prints_warnings_and_lets_sessions_pass_its_linger(self):
+        folder, port = self.enterContext(tempfile.TemporaryDirectory(dir="/dev/shm")), free_ports(2)[0]
+        up = self.enterContext(subprocess.Popen([ANEL, "up", folder, "--nodes", "2", "--clients", "0", "--base-port", str(port),
+                                                 "--linger-ms", "60000", "--seconds", str(TIMEOUT)], stderr=subprocess.PIPE, text=True))
+        self.addCleanup(up.terminate)
+        self.assertTrue(any(line.startswith("anel up: warning: ") and "tmpfs" in line for line in up.stderr))
+        nodes = ["--nodes", f"127.0.0.1:{port + 1}", "--timeout", "50"]
+        self.assertIn("mode: strict", subprocess.run([ANEL, "status", *nodes], capture_output=True, text=True).stdout)
+        subprocess.run([ANEL, "rotate", *nodes], check=True)  # only opens and closes a session
 
 
 if __name__ == "__main__":

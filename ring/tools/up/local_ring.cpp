@@ -7,6 +7,7 @@
 
 #include "anel/options.hpp"
 #include "common/limits.hpp"
+#include "common/lines.hpp"
 #include "ring/tools/cli/commands.hpp"
 #include "ring/tools/cli/listening.hpp"
 #include "ring/tools/status/ask_nodes.hpp"
@@ -75,6 +76,7 @@ std::string LocalRing::start_node(std::uint64_t node) {
         {"ANEL_FEED_PORT", std::to_string(options_.feed_base_port == 0 ? 0 : options_.feed_base_port + node)},
         {"ANEL_LINGER_MS", std::to_string(options_.linger_ms)}};
     if (!options_.format.empty()) environment["ANEL_FORMAT"] = options_.format;
+    if (!options_.mode.empty()) environment["ANEL_MODE"] = options_.mode;
     if (options_.output_bytes != 0) environment["ANEL_OUTPUT_BYTES"] = std::to_string(options_.output_bytes);
     return children_.start({fmt::format("node {}", node),
                             {(program_folder() / "aneld").string()},
@@ -92,6 +94,17 @@ bool LocalRing::wait_serving(std::chrono::milliseconds timeout,
         children_.reap(ended);
     }
     return false;
+}
+
+std::set<std::string> LocalRing::warnings() const {
+    const auto answers = ask_all(*client::parse_nodes(addresses()), 300, {options_.data});
+    std::set<std::string> lines;
+    const auto risks = warning_of(answers);
+    for (std::string_view rest = risks; !rest.empty();) lines.emplace(take_until('\n', rest));
+    for (const auto& answer : answers) {
+        for (const auto& line : warnings_of(answer)) lines.insert("warning: " + line);
+    }
+    return lines;
 }
 
 std::string LocalRing::addresses() const {

@@ -28,7 +28,7 @@ using namespace std::chrono_literals;
 using std::chrono::steady_clock;
 
 struct UpOptions {
-    LocalRing::Options ring;
+    LocalRing::Options ring{.mode = "strict"};
     std::uint64_t clients = 5;
     std::string data = "shared_data";
     double seconds = 0;
@@ -42,6 +42,7 @@ struct UpOptions {
 constexpr auto client_stop_timeout = 3s;
 constexpr auto node_stop_timeout = 10s;
 constexpr auto form_timeout = 10s;
+constexpr auto warnings_interval = 5s;
 
 bool in_step(const UpOptions& options) { return options.clients > 0 && options.interval_ms > 0 && !options.linger_ms; }
 
@@ -106,6 +107,7 @@ public:
         if (const auto problem = start_clients(); !problem.empty()) return fail("up", problem, exit_incomplete);
         while (!signalled() && (options_.seconds <= 0 || seconds() < options_.seconds) &&
                children_.any_running("node")) {
+            show_warnings();
             show(100ms);
             children_.reap(report_end);
         }
@@ -153,6 +155,15 @@ private:
             fmt::print(stderr, "anel up: status page: http://127.0.0.1:{}/\n", ring.http_base_port);
         }
         return {};
+    }
+
+    /// Prints each warning of the nodes once.
+    void show_warnings() {
+        if (steady_clock::now() < check_warnings_at_) return;
+        for (const auto& line : ring_.warnings()) {
+            if (warned_.insert(line).second) fmt::print(stderr, "anel up: {}\n", line);
+        }
+        check_warnings_at_ = steady_clock::now() + warnings_interval;
     }
 
     /// Prints new messages unless --quiet or --json is set, and returns whether there were any.
@@ -207,6 +218,8 @@ private:
     FolderSource source_{options_.ring.data};
     std::optional<Tailer> tailer_;
     std::string last_error_;  ///< the most recent error from reading the output
+    std::set<std::string> warned_;
+    steady_clock::time_point check_warnings_at_{};
     std::uint64_t rounds_ = 0;
     std::uint64_t messages_ = 0;
 };
@@ -235,6 +248,10 @@ Command up_command() {
         .add("--format", &options->ring.format,
              "Permanent format of a new output.txt: classic (default), or jsonl with sequence, time and sender")
         .one_of = {"classic", "jsonl"};
+    auto& mode = command.add("--mode", &options->ring.mode,
+                             "strict (default): every node votes in every round; fast: take shortcuts");
+    mode.one_of = {"strict", "fast"};
+    mode.variable = "ANEL_MODE";
     command.add("--seconds", &options->seconds, "Stop after this many seconds", "S");
     command.add("--linger-ms", &options->linger_ms,
                 "How long an idle ring waits for more messages (default: until each demo client has sent one)", "MS");
