@@ -3,10 +3,10 @@
 import subprocess
 import tempfile
 import unittest
+from pathlib import Path
 
 from tests.support.ports import free_ports
 from tests.support.process import ANEL, BINARIES, TIMEOUT, Dealer, Ring, is_stopped, main, wait_until
-from tests.support.ring import HttpRing
 
 STRICT = {"ANEL_MODE": "strict", "ANEL_SILENCE_MS": "60000"}
 
@@ -35,13 +35,14 @@ class Modes(unittest.TestCase):
         with Ring(BINARIES, nodes=3, settings=STRICT) as ring:
             check_frozen_member_stops_the_ring(self, ring)
 
-    def test_large_messages_travel_on_the_token(self):
-        with HttpRing(BINARIES, nodes=3, settings=STRICT) as ring:
-            ring.wait_healthy()
-            for node in range(3):
-                self.assertEqual(ring.anel("send", "--nodes", ring.address(node), "x" * 100_000).returncode, 0)
-            for node in range(3):
-                self.assertGreater(ring.metrics(node)["LINKBYTES"], 300_000)
+    def test_large_messages_bypass_the_token_only_in_the_fast_mode(self):
+        for mode in "strict", "fast":
+            with self.subTest(mode), Ring(BINARIES, nodes=3, settings={"ANEL_MODE": mode}) as ring:
+                ring.wait_healthy()
+                for node in range(3):
+                    self.assertEqual(ring.anel("send", "--nodes", ring.address(node), "x" * 100_000).returncode, 0)
+                in_files = sum(path.stat().st_size for path in Path(ring.data, ".anel", "bids").glob("*"))
+                self.assertEqual(in_files > 0, mode == "fast")
 
     def test_the_status_names_the_mode_of_a_ring_that_is_changed_node_by_node(self):
         with Ring(BINARIES, nodes=2) as ring:
