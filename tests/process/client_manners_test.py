@@ -1,0 +1,100 @@
+"""Clients never make things worse: they lock nobody out, block no event loop, and use few descriptors."""
+
+import asyncio
+import os
+import socket
+import subprocess
+import threading
+import time
+import unittest
+from concurrent.futures import ThreadPoolExecutor
+
+import anel
+import anel.aio
+from tests.support.harness import check_timing
+from tests.support.process import ANEL, BINARIES, TIMEOUT, Ring, main, wait_until
+
+
+def run_without_bye(ring, client_id=None, **options):
+    client = anel.Client(ring.addresses(), client_id, options=anel.Options(**options))
+    client.send("short run", timeout=TIMEOUT)
+    client.close(bye=False)
+
+
+class Sessions(unittest.TestCase):
+    def test_a_full_table_admits_newcomers_and_keeps_quiet_and_busy_clients_through_a_failover(self):
+        def keep_busy():
+            count = 0
+            while not done.is_set():
+                count += bool(busy.send("busy", timeout=TIMEOUT))
+            return count
+        done = threading.Event()
+        with Ring(BINARIES, nodes=3, settings={"ANEL_SESSIONS": "12"}) as ring, ThreadPoolExecutor() as pool:
+            ring.wait_healthy()
+            with anel.Client(ring.addresses(), "quiet") as quiet, anel.Client(ring.addresses()) as idle, \
+                    anel.Client(ring.addresses()) as busy:
+                for client in quiet, idle:
+                    client.send("before")
+                instances, sent = (quiet.instance, idle.instance), pool.submit(keep_busy)
+                try:
+                    for run in range(24):
+                        if run == 14:
+                            ring.nodes[ring.holder()].kill()
+                        run_without_bye(ring, *[f"job-{run}"] * (run % 2), ephemeral=bool(run % 2))
+                finally:
+                    done.set()
+                for client in quiet, idle:
+                    client.send("after")
+                self.assertEqual((quiet.instance in instances, idle.instance in instances), (True, False))
+                self.assertEqual(sent.result(), ring.anel("read", "--raw").stdout.count("busy"))
+
+    def test_the_warning_comes_before_the_first_refusal_and_its_hint_ends_it(self):
+        with Ring(BINARIES, nodes=1, settings={"ANEL_SESSIONS": "10"}) as ring:
+            ring.wait_healthy()
+            for run in range(8):
+                run_without_bye(ring, f"job-{run}")
+            wait_until(lambda: "Raise ANEL_SESSIONS" in ring.anel("status").stdout, "the status warns")
+            self.assertIn("Raise ANEL_SESSIONS", " ".join(ring.anel("doctor").stdout.split()))
+            run_without_bye(ring, "job-0", ephemeral=True)
+            wait_until(lambda: ring.anel("status").returncode == 0, "the warning ends")
+
+
+class Outages(unittest.TestCase):
+    def proxy_of_a_frozen_node(self):
+        """Closes the first connection after 3 s, and keeps later ones silent. @return its address"""
+        listener = self.enterContext(socket.create_server(("127.0.0.1", 0)))
+        timer = threading.Timer(3, lambda: listener.accept()[0].close())
+        timer.daemon = True
+        timer.start()
+        return f"127.0.0.1:{listener.getsockname()[1]}"
+
+    def test_a_failed_handshake_blocks_neither_an_event_loop_nor_a_timeout(self):
+        async def wait_beside_a_client():
+            async with anel.aio.Client(self.proxy_of_a_frozen_node()):
+                await asyncio.sleep(4)
+        begun = time.monotonic()
+        with subprocess.Popen([ANEL, "send", "--nodes", self.proxy_of_a_frozen_node(), "--timeout", "4", "x"]) as send:
+            asyncio.run(wait_beside_a_client())
+        self.assertNotEqual(send.returncode, 0)
+        check_timing("seconds for a wait of 4 s", time.monotonic() - begun, 8)
+
+    def test_an_outage_costs_few_descriptors(self):
+        def descriptors():
+            return len(os.listdir("/proc/self/fd"))
+        with Ring(BINARIES, nodes=3) as ring:
+            ring.wait_healthy()
+            before = descriptors()
+            with anel.Client(ring.addresses()) as client:
+                client.send("before")
+                usual = descriptors() - before
+                for node in ring.nodes:
+                    node.pause()
+                self.assertRaises(TimeoutError, client.send, "during", timeout=9)
+                during = descriptors() - before
+                for node in ring.nodes:
+                    node.resume()
+            self.assertLessEqual(during, 2 * usual + 4 * 3)
+
+
+if __name__ == "__main__":
+    main()
