@@ -119,8 +119,9 @@ void TokenHandler::vote() {
     std::size_t used = 0;
     for (const auto& bid : held_->open->bids) used += bid.bytes();
     const auto capacity = context_.config.token_bytes - std::min(used, context_.config.token_bytes);
+    const bool is_first_bid = used == 0;  // which may exceed the capacity, so that any message can travel
     vote_with(linger_.bars_messages(*held_->open) ? clients_.make_session_bid(capacity)
-                                                  : clients_.make_bid(capacity, used == 0));
+                                                  : clients_.make_bid(capacity, is_first_bid));
 }
 
 void TokenHandler::vote_with(std::optional<Bid> bid) {
@@ -129,7 +130,7 @@ void TokenHandler::vote_with(std::optional<Bid> bid) {
         open.bids.push_back(std::move(*bid));
         bid_in_ = open.opened;
     } else if (clients_.has_work()) {
-        open.full = true;
+        open.full = true;  // we need a turn in a later round
     }
     open.votes |= bit_of(self());
 }
@@ -145,7 +146,8 @@ bool TokenHandler::elected() const {
 
 /// Handles a round that this node opened, after it has completed its lap.
 void TokenHandler::round_returned() {
-    if (!elected() || !held_->open->bids.empty() || context_.round_is_due()) return close_round();
+    if (!elected()) return end_epoch();
+    if (!held_->open->bids.empty() || context_.round_is_due()) return close_round();
     held_->open.reset();  // there is nothing to write, and the votes expire with their round
     serve();
 }
@@ -215,6 +217,7 @@ void TokenHandler::pass_on(OpenRound) { forward(); }
 
 void TokenHandler::forward() {
     is_resting_ = false;
+    // A round with messages will send its result around, so we need not ask for the token again.
     wait_.token_left(held_->open && !held_->open->bids.empty() && !linger_.bars_messages(*held_->open));
     held_->hop = held_->hop.next();
     if (solo()) {  // the token returns immediately
@@ -276,7 +279,10 @@ void TokenHandler::linger() {
 
 void TokenHandler::open_session_lap() {
     if (linger_.is_over()) return open_round();
-    if (clients_.pending_messages() > 0 || woken_by_ != 0) linger_.start();
+    // A member that does not linger bids messages even in a session lap, and could keep such laps going forever.
+    const bool took_messages =
+        !held_->closed.empty() && held_->closed.back().result && held_->closed.back().result->count > 0;
+    if (clients_.pending_messages() > 0 || woken_by_ != 0 || took_messages) linger_.start();
     held_->open = linger_.begin_session_lap(held_->hop);
     vote();
     forward();

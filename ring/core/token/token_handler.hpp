@@ -25,6 +25,8 @@ struct Suspicion {
 ///    member wakes it (waking.hpp).
 /// 5. Once the round is on disk, node 0 tells the members that bid, and they ack their clients (became_durable).
 ///
+/// Without the `linger` setting, all mentions of `linger_` and of session laps have no effect (linger.hpp).
+///
 /// Three rules guarantee that an epoch has only one token, and safety depends on all of them (docs/DESIGN.md, section
 /// 3). First, the coordinator creates the token only once. Second, a member accepts a token only from its predecessor
 /// in the current view. Third, a member ignores a token unless its hop number is higher than any seen before.
@@ -120,6 +122,7 @@ protected:
     [[nodiscard]] virtual bool has_work() const {
         return clients_.has_work() || woken_by_ != 0 || context_.round_is_due();
     }
+    /// Returns true if every other member has voted in the open round.
     [[nodiscard]] bool elected() const;
     [[nodiscard]] ClosedRound closed_round() const;
     void settle_bid(const ClosedRound& round);

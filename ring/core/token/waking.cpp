@@ -16,9 +16,12 @@ void TokenWait::end() {
 }
 
 void TokenWait::wait_if_needed() {
+    if (since_ && !has_asked_for_session_lap_ && presumed_holder_ != context_.config.self && needs_session_lap())
+        wake(presumed_holder_, false);
     if (since_ || !needs_token()) return;
+    has_asked_for_session_lap_ = false;
     since_ = context_.now.steady;
-    last_heard_at_ = pinged_at_.value_or(*since_);
+    last_heard_at_ = std::exchange(pinged_at_, std::nullopt).value_or(*since_);
     if (left_with_bids_) {
         // The token is circulating and should return on its own. Only send a wake if it is late.
         wake_at_ = context_.after(&Timing::wake_delay);
@@ -59,9 +62,12 @@ bool TokenWait::ticked() {
     const auto now = context_.now.steady;
     if (!needs_token()) since_.reset();
     if (const auto due = ping_due(); due && now >= *due) {
-        if (pinged_at_) probe();
-        else context_.send(presumed_holder_, Wake::ping(view_.epoch));
-        pinged_at_ = pinged_at_.value_or(now);
+        if (pinged_at_) {
+            probe();
+        } else {
+            context_.send(presumed_holder_, Wake::ping(view_.epoch));
+            pinged_at_ = now;
+        }
     }
     if (!since_) return true;
     if (now >= last_heard_at_ + context_.overdue_after()) return false;
@@ -74,13 +80,19 @@ bool TokenWait::ticked() {
     return true;
 }
 
+bool TokenWait::needs_session_lap() const {
+    return context_.config.linger > Duration::zero() && (probing_ || clients_.has_session_requests());
+}
+
 void TokenWait::wake(NodeId member, bool is_retry) {
-    if (context_.config.linger > Duration::zero() && (probing_ || clients_.has_session_requests())) {
+    if (needs_session_lap()) {
+        has_asked_for_session_lap_ = true;
         context_.send(member, Wake::ping(view_.epoch));
         // An ordinary wake would start the linger. Without messages, it is only a fallback for a holder that runs 1.2
         // or does not linger.
-        const bool is_late = context_.now.steady >= *since_ + context_.adapted(&Timing::wake_delay);
-        if (clients_.pending_messages() == 0 && !is_late) return;
+        const auto late_at = clients_.has_bid() ? last_heard_at_ + context_.overdue_after() / 2
+                                                : *since_ + context_.adapted(&Timing::wake_delay);
+        if (clients_.pending_messages() == 0 && context_.now.steady < late_at) return;
     }
     Wake message{view_.epoch, {}, {}};
     if (fill_) fill_(message);

@@ -61,6 +61,7 @@ public:
 private:
     [[nodiscard]] bool needs_token() const { return clients_.has_work() || clients_.has_bid() || probing_; }
     void heard();
+    [[nodiscard]] bool needs_session_lap() const;
     /// Returns when to send a ping, or when the outstanding one is late.
     [[nodiscard]] std::optional<Instant> ping_due() const;
     void wake(NodeId member, bool is_retry);
@@ -73,8 +74,9 @@ private:
     bool left_with_bids_ = false;
     std::optional<Instant> since_;
     bool probing_ = false;
-    Instant last_heard_at_;           ///< when we last saw the token or heard from its holder
-    std::optional<Instant> wake_at_;  ///< when the next wake is due
+    bool has_asked_for_session_lap_ = false;  ///< during the current wait
+    Instant last_heard_at_;                   ///< when we last saw the token or heard from its holder
+    std::optional<Instant> wake_at_;          ///< when the next wake is due
     Instant in_use_until_;
     std::optional<Instant> pinged_at_;  ///< when the outstanding ping was sent
 };

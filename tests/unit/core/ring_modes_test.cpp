@@ -56,10 +56,10 @@ BOOST_AUTO_TEST_CASE(sessions_neither_wait_for_the_linger_nor_start_it_nor_cut_i
         const auto come_and_go = [&](const std::string& name) {
             for (std::uint64_t at = 0; at < 3; ++at) {
                 ring.say(at, name, hello(name, at + 1));
-                ring.run(150ms);
+                ring.run(30ms);
                 BOOST_TEST(ring.told<Welcome>(at, name).size() == 1U);
                 ring.say(at, name, bye(name, at + 1));
-                ring.run(150ms);
+                ring.run(30ms);
                 BOOST_TEST(ring.told<Byed>(at, name).size() == 1U);
             }
         };
