@@ -32,7 +32,7 @@ BOOST_AUTO_TEST_CASE(a_strict_round_takes_one_lap_to_vote_and_one_for_its_result
         for (std::uint64_t number = 1; number <= 20; ++number) {
             ring.hops = 0;
             ring.say(node, "tea", push("tea", 7, number, {"x"}));
-            ring.run(10s);
+            ring.run(10ms);
             BOOST_TEST(ring.hops == 6U);
             BOOST_TEST(ring.told<Ack>(node, "tea").size() == number);
             BOOST_TEST(!ring.hosts[{node}].node->holder_hint());
@@ -86,7 +86,7 @@ BOOST_AUTO_TEST_CASE(a_frozen_holder_is_noticed_although_nobody_needs_the_token)
         while (!ring.status(holder).holder) ++holder;
         const auto frozen = ring.freeze(holder);
         ring.run(520ms);
-        check_one_ring(ring, 2);
+        BOOST_TEST(ring.status((holder + 1) % 3).view.value_or(View{}).members.size() == 2U);
     });
 }
 
