@@ -43,7 +43,8 @@ nlohmann::ordered_json readers_json(const std::vector<ReaderName>& readers, Sequ
 }
 
 /// Adds the fields that are specific to multi-machine rings.
-void add_machines(nlohmann::ordered_json& json, const ClusterHealth& health) {
+void add_machines(nlohmann::ordered_json& json, const Report& report, const ClusterHealth& health) {
+    if (report.replica) json["folder_round"] = report.replica->stored.value;
     json["copies"] = health.copies();
     json["copies_wanted"] = health.copies_wanted();
     json["unreached"] = nlohmann::ordered_json::array();
@@ -163,8 +164,7 @@ nlohmann::ordered_json status_object(const Report& report, const ProcessInfo& pr
                                   {"version", at.version},
                                   {"protocols", at.protocols}});
     }
-    if (report.replica) json["folder_round"] = report.replica->stored.value;
-    if (config.remote_ledger) add_machines(json, process.health.now());
+    if (config.remote_ledger) add_machines(json, report, process.health.now());
     return json;
 }
 

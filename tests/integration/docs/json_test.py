@@ -17,7 +17,7 @@ PAGE = (REPOSITORY / "docs" / "reference" / "JSON.md").read_text(encoding="utf-8
 SECTIONS = dict(re.findall(r"^### (.*)\n((?s:.*?))(?=^##|\Z)", PAGE, re.MULTILINE))
 STATUS = "The status of a node"
 # Only a ring on several machines prints these, so it is enough that the source has them.
-ON_SEVERAL_MACHINES = {(STATUS, name) for name in ("copies", "copies_wanted", "unreached")}
+ON_SEVERAL_MACHINES = {(STATUS, name) for name in ("copies", "copies_wanted", "folder_round", "unreached")}
 PLAIN_TYPES = {"string": (str,), "enum": (str,), "integer": (int,), "number": (int, float), "boolean": (bool,)}
 
 Field = collections.namedtuple("Field", "section path type meaning")
