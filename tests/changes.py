@@ -15,7 +15,7 @@ ALWAYS = "compatibility.releases layout.arrows layout.changes layout.style layou
 HOSTILE = "asan:process.*"
 STORAGE = ("unit.ledger.* asan:unit.ledger* asan:unit.replicated simulation.* kernels.* process.disk process.full_disk "
            "process.lost_volume process.journal process.rotation process.put_back process.stalls process.retention")
-RING = "simulation.* chaos.* process.* bench.* engine.* compatibility.*"
+RING = "unit.core.* simulation.* chaos.* process.* bench.* engine.* compatibility.*"
 CLIENTS = "interop.* install.* chaos.processes process.slow_link process.names process.outages process.client_manners"
 ARCHIVES = "process.archives process.search process.removal"
 # The tests of `full` that a path selects. The first matching pattern counts, and a path without one selects all tests.

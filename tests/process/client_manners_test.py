@@ -12,7 +12,8 @@ from concurrent.futures import ThreadPoolExecutor
 import anel
 import anel.aio
 from tests.support.harness import check_timing
-from tests.support.process import ANEL, BINARIES, TIMEOUT, Ring, main, wait_until
+from tests.support.process import BINARIES, TIMEOUT, Ring, main, wait_until
+from tests.support.readers import ANEL
 
 
 def run_without_bye(ring, client_id=None, **options):

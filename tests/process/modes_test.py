@@ -6,7 +6,8 @@ import unittest
 from pathlib import Path
 
 from tests.support.ports import free_ports
-from tests.support.process import ANEL, BINARIES, TIMEOUT, Dealer, Ring, is_stopped, main, wait_until
+from tests.support.process import BINARIES, TIMEOUT, Dealer, Ring, is_stopped, main, wait_until
+from tests.support.readers import ANEL
 
 STRICT = {"ANEL_MODE": "strict", "ANEL_SILENCE_MS": "60000"}
 

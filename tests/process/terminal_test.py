@@ -84,8 +84,8 @@ class Watching(unittest.TestCase):
         text = self.on_a_terminal(lambda text: text.count("ring: healthy") >= 3)
         self.assertRegex(text, r"ADDRESS +NODE")
         self.assertIn("\x1b[32mring: healthy", text)
-        # Up over the head, two nodes, the settings and the last line.
-        self.assertEqual(text.count("\x1b[5A\r"), text.count("ADDRESS") - 1)
+        # Up over the head, two nodes, the mode, the settings and the last line.
+        self.assertEqual(text.count("\x1b[6A\r"), text.count("ADDRESS") - 1)
 
     def test_ctrl_c_during_a_write_to_the_terminal_is_no_error(self):
         self.on_a_terminal(lambda text: "ring: healthy" in text, stops_output=True)
@@ -93,7 +93,7 @@ class Watching(unittest.TestCase):
     def test_no_color_is_heeded(self):
         text = self.on_a_terminal(lambda text: text.count("ring: healthy") >= 2, NO_COLOR="1")
         self.assertNotRegex(text, r"\x1b\[\d*m")
-        self.assertIn("\x1b[5A\r", text)
+        self.assertIn("\x1b[6A\r", text)
 
     def test_a_narrow_terminal_gets_lines_that_fit(self):
         text = self.on_a_terminal(lambda text: text.count("ADDRESS") >= 3, columns=40)
@@ -102,7 +102,7 @@ class Watching(unittest.TestCase):
 
     def test_a_pipe_gets_frames_one_below_the_other(self):
         watching = self.watch(stdout=subprocess.PIPE, text=True)
-        text = "".join(watching.stdout.readline() for _ in range(11))
+        text = "".join(watching.stdout.readline() for _ in range(13))
         watching.send_signal(signal.SIGTERM)
         self.assertEqual(watching.wait(20), 0)
         watching.stdout.close()

@@ -53,7 +53,7 @@ BOOST_AUTO_TEST_CASE(a_warning_degrades_the_ring_is_told_once_and_takes_no_node_
     BOOST_TEST((health_of({warning}) == Health::degraded));
     BOOST_TEST(is_serving(warning));
     const auto table = table_of({warning, warning});
-    BOOST_TEST(table.size() == 4U);
+    BOOST_TEST(table.size() == 5U);
     BOOST_TEST(table.back() == "warning: a:1: a copy is missing");
 }
 

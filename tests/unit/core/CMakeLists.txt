@@ -8,3 +8,4 @@ add_executable(unit_core anonymous_test.cpp attack_test.cpp session_epochs_test.
                token_waking_test.cpp unusual_form_test.cpp)
 target_link_libraries(unit_core PRIVATE ring_core nlohmann_json::nlohmann_json)
 anel_test(core SANITIZED ASAN COMMAND unit_core)
+anel_test(core.million_sessions TIER full COMMAND unit_core --run_test=bounds/a_million*)

@@ -76,8 +76,8 @@ BOOST_FIXTURE_TEST_CASE(the_instance_that_takes_a_session_over_decides_whether_i
     BOOST_TEST(context.sessions.ephemeral().size() == 1U);
 }
 
-// The runs take three and a half days, and none of them says bye.
-BOOST_AUTO_TEST_CASE(a_million_short_runs_are_all_served_beside_a_quiet_follower) {
+// The runs take three and a half days, and none of them says bye. The test `unit.core.million_sessions` enables this.
+BOOST_AUTO_TEST_CASE(a_million_short_runs_are_all_served_beside_a_quiet_follower, *boost::unit_test::disabled()) {
     Desk desk{one_of_three()};
     desk.greet("follower", "follower", 7);
     for (int run = 0; run < 1'000'000;) {

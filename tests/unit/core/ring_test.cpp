@@ -19,6 +19,7 @@ BOOST_DATA_TEST_CASE(a_ring_forms_from_cold_carries_messages_and_parks, data::ma
     check_service(ring, "hi");
     check_one_ring(ring, static_cast<std::size_t>(count));
     BOOST_TEST(ring.status(0).view->epoch.value == 1U);  // and all of it in one epoch
+    ring.run(3s);                                        // until the pings end
     // Idle: the token is parked at one node and nobody wants to be woken.
     std::size_t parked = 0;
     for (const auto& [id, host] : ring.hosts) parked += host.node->status().parked;
