@@ -205,8 +205,9 @@ struct Story {
     std::string_view name;
     void (*tell)(Storyteller&);
     Duration linger{0};
+    Mode mode = Mode::fast;
 };
-constexpr Story stories[] = {{"lap", lap, 2ms},
+constexpr Story stories[] = {{"lap", lap, 2ms, Mode::strict},
                              {"standing_votes", standing_votes},
                              {"killed_holder", killed_holder},
                              {"fenced_sleeper", fenced_sleeper},
@@ -226,6 +227,7 @@ Verdict run_story(std::string_view name, std::optional<std::uint64_t> seed,
         if (story.name != name) continue;
         auto plan = plan_of_stories();
         plan.config.linger = story.linger;
+        plan.config.mode = story.mode;
         Storyteller teller{seed.value_or(1), plan, std::move(sink)};
         Verdict verdict;
         try {

@@ -62,7 +62,7 @@ def describe_control(message):
             "suspect": f"suspect: {str(message.get('reason', '')).replace('_', ' ')}, node {message.get('about')}",
             "view": f"view of epoch {message.get('view', {}).get('epoch')}: nodes "
                     f"{listed(member['id'] for member in message.get('view', {}).get('members', []))}",
-            "wake": "wake" + (", with a copy of the push" if "entries" in message else ""),
+            "wake": "wake" + (", with a copy of the push" if "entries" in message else ", as a ping" * ("all" in message)),
             "durable": f"durable: round {message.get('round')}" + (", with its result" if "results" in message else "")}[
                 message.head]
 
