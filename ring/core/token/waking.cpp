@@ -10,6 +10,7 @@ void TokenWait::begin() {
 
 void TokenWait::end() {
     left_with_bids_ = probing_ = false;
+    voted_at_.reset();
     pinged_at_.reset();
     since_.reset();
     wake_at_.reset();
@@ -49,9 +50,11 @@ void TokenWait::wake_acked() {
 
 void TokenWait::served() {
     // This node may not have written to the remote ledger yet, so estimate the ledger's latency from how long we waited
-    // for the token.
-    if (since_ && context_.config.remote_ledger)
-        context_.ledger_wait.step_took(context_.now.steady - *since_ - context_.config.linger, context_.now.steady);
+    // for the token, or for the result of a round in which we voted.
+    auto began = std::exchange(voted_at_, std::nullopt);
+    sooner(began, since_);
+    if (began && context_.config.remote_ledger)
+        context_.ledger_wait.step_took(context_.now.steady - *began - context_.config.linger, context_.now.steady);
     heard();
     wake_at_.reset();
     since_.reset();

@@ -33,7 +33,10 @@ public:
     void holder_is(NodeId node) { presumed_holder_ = node; }
     /// Records that this node forwarded the token. If the token carries bids, it will come around again to deliver the
     /// round's result, so we do not need to request it.
-    void token_left(bool with_bids) { left_with_bids_ = with_bids; }
+    void token_left(bool with_bids) {
+        left_with_bids_ = with_bids;
+        if (with_bids) voted_at_ = context_.now.steady;
+    }
     /// Returns true if this node is waiting for the token in order to submit client requests.
     [[nodiscard]] bool is_for_clients() const { return since_ && !probing_; }
     /// Sets a function that may add to each wake before it is sent.
@@ -72,6 +75,7 @@ private:
     std::function<void(Wake&)> fill_;
     NodeId presumed_holder_;
     bool left_with_bids_ = false;
+    std::optional<Instant> voted_at_;  ///< when the token left with bids, until it comes back
     std::optional<Instant> since_;
     bool probing_ = false;
     bool has_asked_for_session_lap_ = false;  ///< during the current wait
