@@ -137,10 +137,11 @@ void Links::mute(LinkNumber link) { watch(EPOLL_CTL_MOD, links_.at(link).dealer.
 void Links::unmute(LinkNumber link) { watch(EPOLL_CTL_MOD, links_.at(link).dealer.socket(), EPOLLIN); }
 bool Links::has_frame(LinkNumber link) { return is_readable(links_.at(link).dealer.socket()); }
 
-std::optional<zmq::message_t> Links::wait_for_frame(LinkNumber link, std::chrono::milliseconds at_most) {
+std::optional<zmq::message_t> Links::wait_for_frame(LinkNumber link, std::chrono::milliseconds at_most, int interrupt) {
     auto& dealer = links_.at(link).dealer;
-    std::array<pollfd, 2> sockets{
-        {{dealer.socket().get(zmq::sockopt::fd), POLLIN, 0}, {dealer.monitor().get(zmq::sockopt::fd), POLLIN, 0}}};
+    std::array<pollfd, 3> sockets{{{dealer.socket().get(zmq::sockopt::fd), POLLIN, 0},
+                                   {dealer.monitor().get(zmq::sockopt::fd), POLLIN, 0},
+                                   {interrupt, POLLIN, 0}}};
     if (!has_frame(link)) (void)::poll(sockets.data(), sockets.size(), static_cast<int>(at_most.count()));
     return receive_frame(dealer.socket());
 }

@@ -53,7 +53,9 @@ public:
     void mute(LinkNumber link);
     void unmute(LinkNumber link);
     /// Waits for a frame on this link. Returns early if a connection event occurs; call next() to get that event.
-    [[nodiscard]] std::optional<zmq::message_t> wait_for_frame(LinkNumber link, std::chrono::milliseconds at_most);
+    /// @param interrupt  a descriptor that also ends the wait
+    [[nodiscard]] std::optional<zmq::message_t> wait_for_frame(LinkNumber link, std::chrono::milliseconds at_most,
+                                                               int interrupt);
     [[nodiscard]] bool has_frame(LinkNumber link);
 
 private:

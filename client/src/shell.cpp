@@ -27,9 +27,9 @@ std::chrono::steady_clock::time_point after(std::chrono::milliseconds time) {
 /// A longer timeout would overflow the derived timeouts and ZeroMQ's timers.
 constexpr std::chrono::days answer_timeout_max{1};
 constexpr std::size_t replies_at_once = 256;
-/// The maximum time that a user thread waits on the socket with signals blocked. After that, the background thread
-/// reads the reply, since a thread switch adds little to such a long wait.
-constexpr std::chrono::milliseconds ack_wait_max{100};
+/// A user thread waits on the socket until a probe is due, but no longer than this, because its signals are blocked.
+/// After that, the background thread reads the reply.
+constexpr std::chrono::milliseconds ack_wait_max{1000};
 
 /// Blocks signals while a thread uses a socket, so that libzmq does not fail with EINTR in the middle of an operation.
 /// The signals are delivered later, or to another thread.
@@ -169,10 +169,12 @@ bool Shell::send_alone(Ordinal ordinal, std::optional<std::chrono::steady_clock:
     const std::unique_lock link{link_mutex_, std::try_to_lock};
     if (!link || pending_input_) return false;
     Actions actions;
+    Duration until_probe{};
     {
         const std::lock_guard lock{mutex_};
         if (!session_.sends_alone()) return false;
         session_.step(Ticked{}, 0, session_time(), actions);
+        until_probe = session_.next_wakeup().value_or(Instant{}) - session_time();
         // Do not read the ack here if it could trigger a user callback, because those must run on the client's thread.
         if (options_.on_settled || session_.unsettled_messages() > 1 || ordinal != session_.last_ordinal())
             awaited_until.reset();
@@ -180,7 +182,9 @@ bool Shell::send_alone(Ordinal ordinal, std::optional<std::chrono::steady_clock:
     const SignalBlock blocked;
     if (awaited_until) links_.mute(session_.link());
     for (const auto& action : actions) links_.perform(action);
-    if (awaited_until) await_ack(*awaited_until);
+    if (awaited_until)
+        await_ack(
+            std::min(until_probe, std::chrono::floor<Duration>(*awaited_until - std::chrono::steady_clock::now())));
     if (pending_input_ || links_.has_frame(session_.link())) return false;
     const std::lock_guard lock{mutex_};
     return session_.next_wakeup().value_or(Instant::max()) >= asleep_until_;
@@ -188,10 +192,10 @@ bool Shell::send_alone(Ordinal ordinal, std::optional<std::chrono::steady_clock:
 
 /// Reads the reply to a message from send_alone(). Handles the reply here only if it is an ack and no other message has
 /// been pushed since. Otherwise, leaves it to the client's thread.
-void Shell::await_ack(std::chrono::steady_clock::time_point until) {
-    const auto left = std::chrono::floor<std::chrono::milliseconds>(until - std::chrono::steady_clock::now());
+void Shell::await_ack(Duration at_most) {
+    const auto left = std::chrono::floor<std::chrono::milliseconds>(at_most);
     const auto link = session_.link();
-    if (const auto frame = links_.wait_for_frame(link, std::clamp(left, {}, ack_wait_max)))
+    if (const auto frame = links_.wait_for_frame(link, std::clamp(left, {}, ack_wait_max), wake_fd_.get()))
         pending_input_ = input_of(*frame);
     links_.unmute(link);
     const auto* replied = pending_input_ ? std::get_if<Replied>(&*pending_input_) : nullptr;

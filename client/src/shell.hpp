@@ -62,7 +62,7 @@ private:
 
     void run();
     bool send_alone(Ordinal ordinal, std::optional<std::chrono::steady_clock::time_point> awaited_until);
-    void await_ack(std::chrono::steady_clock::time_point until);
+    void await_ack(Duration at_most);
     [[nodiscard]] bool is_own_thread() const { return std::this_thread::get_id() == thread_id_; }
     [[nodiscard]] std::chrono::steady_clock::time_point end_of_wait(std::chrono::milliseconds deadline) const;
     void receive();
