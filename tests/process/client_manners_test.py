@@ -47,7 +47,7 @@ class Sessions(unittest.TestCase):
                 for client in quiet, idle:
                     client.send("after")
                 self.assertEqual((quiet.instance in instances, idle.instance in instances), (True, False))
-                self.assertEqual(sent.result(), ring.anel("read", "--raw").stdout.count("busy"))
+                self.assertEqual(sent.result(), ring.anel("read", "--raw", ring.data).stdout.count("busy"))
 
     def test_the_warning_comes_before_the_first_refusal_and_its_hint_ends_it(self):
         with Ring(BINARIES, nodes=1, settings={"ANEL_SESSIONS": "10"}) as ring:

@@ -190,7 +190,9 @@ class Http(unittest.TestCase):
         """With linger the message is gathered by a lap, whose last node is frozen."""
         with PageRing(3, ANEL_LINGER_MS="100") as ring:
             ring.wait_healthy()
-            opener, = wait_until(lambda: [one for one in (ring.holder(),) if one is not None], "the token is parked")
+            for node in range(3):
+                push_text(ring, node, "opens the node's session, which takes a lap of its own")
+            opener, = wait_until(lambda: [node for node in range(3) if ring.status(node)["parked"]][:1], "the token is parked")
             bidder, last = (opener + 1) % 3, (opener + 2) % 3
             until = functools.partial(wait_picture, ring.http[bidder])
             until(lambda one: one["token"], "the first lap was seen")
@@ -206,7 +208,7 @@ class Http(unittest.TestCase):
                 self.assertNotIn("Mensagem: on its way", seen["output"]["lines"])
                 ring.nodes[last].resume()
                 self.assertTrue(client.poll(20_000), "the round is closed")
-                self.assertEqual(client.recv(), b"OK 1")
+                self.assertEqual(client.recv(), b"OK 4")
 
             def rests(one):
                 holders = [node["id"] for node in one["nodes"] if node["answers"] and node["status"]["parked"]]

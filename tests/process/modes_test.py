@@ -40,8 +40,12 @@ class Modes(unittest.TestCase):
         for mode in "strict", "fast":
             with self.subTest(mode), Ring(BINARIES, nodes=3, settings={"ANEL_MODE": mode}) as ring:
                 ring.wait_healthy()
-                for node in range(3):
-                    self.assertEqual(ring.anel("send", "--nodes", ring.address(node), "x" * 100_000).returncode, 0)
+                with Dealer(ring, 0, "tea", 7) as one, Dealer(ring, 1, "mate", 7) as other:
+                    one.hello()
+                    other.hello()
+                    for client in one, other:
+                        client.push(1, [[0, b"x" * 100_000]])
+                        client.receive_ack(1)
                 in_files = sum(path.stat().st_size for path in Path(ring.data, ".anel", "bids").glob("*"))
                 self.assertEqual(in_files > 0, mode == "fast")
 
@@ -61,7 +65,7 @@ class Modes(unittest.TestCase):
         up = self.enterContext(subprocess.Popen([ANEL, "up", folder, "--nodes", "2", "--clients", "0", "--base-port", str(port),
                                                  "--linger-ms", "60000", "--seconds", str(TIMEOUT)], stderr=subprocess.PIPE, text=True))
         self.addCleanup(up.terminate)
-        self.assertTrue(any(line.startswith("anel up: warning: ") and "tmpfs" in line for line in up.stderr))
+        self.assertTrue(any(line.startswith("anel up: warning: ") and "is in memory" in line for line in up.stderr))
         nodes = ["--nodes", f"127.0.0.1:{port + 1}", "--timeout", "50"]
         self.assertIn("mode: strict", subprocess.run([ANEL, "status", *nodes], capture_output=True, text=True).stdout)
         subprocess.run([ANEL, "rotate", *nodes], check=True)  # only opens and closes a session
