@@ -191,8 +191,7 @@ Term term_of(const Control& message) {
             [](const Wake& wake) {
                 Term term{"wake"};
                 term("epoch", wake.epoch);
-                if (wake.entries.empty()) return term;
-                term("entries", term_of_entries({{}, wake.entries, {wake.frames}}));
+                if (!wake.entries.empty()) term("entries", term_of_entries({{}, wake.entries, {wake.frames}}));
                 if (wake.all) term("all", Term{"yes"});
                 return term;
             },
