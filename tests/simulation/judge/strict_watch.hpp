@@ -25,8 +25,9 @@ public:
             if (const auto* decide = std::get_if<DecideRound>(&action))
                 check(decide->record, node.status().view.value());
         }
-        if (std::holds_alternative<RoundWritten>(input) && node.held_token())
-            require(node.status().view->members.size() == 1, "keeps the token after a write");
+        if (!std::holds_alternative<RoundWritten>(input) || !node.held_token()) return;
+        // There is no view if the node has left the ring in this step.
+        if (const auto view = node.status().view) require(view->members.size() == 1, "keeps the token after a write");
     }
 
 private:
