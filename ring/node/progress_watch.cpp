@@ -47,7 +47,9 @@ void ProgressWatch::check_lag(const ReplicaProgress& replica) {
     if (replica.stored < due) {
         lag_polls_left_ = lag_seconds_max;
         disk_lags_ = replica.stored < received_earlier;
-    } else if (lag_polls_left_ == 0 || --lag_polls_left_ == 0) {
+    } else if (lag_polls_left_ > 1) {
+        --lag_polls_left_;
+    } else {
         disk_lags_ = false;
         return;
     }

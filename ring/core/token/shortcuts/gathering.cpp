@@ -32,7 +32,8 @@ void Gathering::acks_sent(const Actions& actions, Instant now) {
 
 void Gathering::request_came(Instant now) {
     if (expected_ > 0) --expected_;
-    if (returning_ > 0 && --returning_ == 0) are_clients_near_ = append_ && now < acked_at_ + *append_;
+    if (returning_ == 1) are_clients_near_ = append_ && now < acked_at_ + *append_;
+    if (returning_ > 0) --returning_;
 }
 
 Duration Gathering::wait_limit() const {
