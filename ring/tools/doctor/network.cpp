@@ -100,7 +100,7 @@ Finding judge_client_port(const NodeAnswer& answer) {
             answer.problem +
                 (answer.cause != NodeAnswer::Cause::key ? ": start the node, or correct --nodes (ANEL_NODES)" : "")};
     }
-    const bool serves = field_of(*answer.status, "taking_pushes") == "yes";
+    const bool serves = accepts_pushes(answer);
     return {
         serves ? Level::ok : Level::warn, "clients", answer.address,
         fmt::format("node {} {}", field_of(*answer.status, "node"),

@@ -212,7 +212,7 @@ bool all_serve(const StatusOptions& options, const std::vector<NodeAnswer>& answ
     const bool is_whole_ring = options.nodes.empty() && !is_in_nodes_container();
     const auto serves = [&](const NodeAnswer& one) {
         if (is_whole_ring) return is_serving(one) && !misses_nodes(*one.status);
-        return one.status && field_of(*one.status, "taking_pushes") == "yes";  // also during a view change
+        return accepts_pushes(one);
     };
     return two_rings_of(answers).empty() && std::ranges::all_of(answers, serves);
 }

@@ -85,9 +85,11 @@ std::string clock_warning(const NodeAnswer& answer) {
 
 }  // namespace
 
-bool is_serving(const NodeAnswer& answer) {
-    return answer.status && is_operational(*answer.status) && field_of(*answer.status, "taking_pushes") == "yes";
+bool accepts_pushes(const NodeAnswer& answer) {
+    return answer.status && field_of(*answer.status, "taking_pushes") == "yes";
 }
+
+bool is_serving(const NodeAnswer& answer) { return accepts_pushes(answer) && is_operational(*answer.status); }
 
 std::vector<std::string> warnings_of(const NodeAnswer& answer) {
     std::vector<std::string> lines;

@@ -29,6 +29,8 @@ enum class Health {
 
 /// Returns a status field as text, or "-" if it is missing.
 [[nodiscard]] std::string field_of(const nlohmann::json& status, const char* key);
+/// Whether the node responded and accepts pushes, which it may also do during a view change.
+[[nodiscard]] bool accepts_pushes(const NodeAnswer& answer);
 /// Whether the node is in a view and accepts pushes.
 [[nodiscard]] bool is_serving(const NodeAnswer& answer);
 /// Whether this node's view has fewer members than expected.
