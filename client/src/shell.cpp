@@ -84,9 +84,10 @@ Result<std::unique_ptr<Shell>> Shell::start(Options options, const std::optional
     answer_timeout = std::min<std::chrono::microseconds>(answer_timeout, answer_timeout_max);
     std::optional<Key> key;
     if (options.key_file) key = ANEL_TRY(read_key(*options.key_file));
-    options.ephemeral |= options.client_id.empty();
-    if (options.client_id.empty())
+    if (options.client_id.empty()) {
         options.client_id = key ? fresh_client_id(*key) : fmt::format("anel-{:016x}", random_number());
+        options.ephemeral = true;
+    }
     try {
         return std::make_unique<Shell>(std::move(options), std::move(key), claim);
     } catch (const std::exception& error) {  // the system or libzmq has run out of threads or descriptors
