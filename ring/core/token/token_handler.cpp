@@ -136,10 +136,9 @@ void TokenHandler::vote_with(std::optional<Bid> bid) {
 }
 
 bool TokenHandler::elected() const {
-    const auto has_voted = [&](const Member& member) {
-        return member.id == self() || (held_->open->votes & bit_of(member.id)) != 0;
-    };
-    return std::ranges::all_of(view_.members, has_voted);
+    std::uint64_t members = 0;
+    for (const auto& member : view_.members) members |= bit_of(member.id);
+    return (held_->open->votes | bit_of(self())) == members;
 }
 
 // --- close and write -------------------------------------------------------------------------------
@@ -322,6 +321,8 @@ std::optional<Instant> TokenHandler::next_wakeup() const {
 void TokenHandler::check_invariants() const {
     // The token cannot be both held and in flight to the successor.
     ANEL_ASSERT(!held_ || !sent_);
+    // The `linger` timer only runs while the token rests here, or is on a session lap.
+    ANEL_ASSERT(!linger_.until() || is_resting_ || linger_.is_in_session_lap());
     // A resting token is here, and carries no messages.
     ANEL_ASSERT(!is_resting_ || (held_ && (!held_->open || held_->open->bids.empty())));
 }

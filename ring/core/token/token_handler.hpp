@@ -94,7 +94,7 @@ public:
     [[nodiscard]] bool parked() const { return is_resting_ && held_->closed.empty() && !linger_.until(); }
     [[nodiscard]] SegmentNumber segment() const { return writer_.segment(); }
     [[nodiscard]] virtual std::optional<Instant> next_wakeup() const;
-    void check_invariants() const;
+    virtual void check_invariants() const;
 
 protected:
     // The steps of a round, in order.

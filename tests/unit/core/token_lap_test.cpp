@@ -139,4 +139,15 @@ BOOST_AUTO_TEST_CASE(a_round_without_every_vote_is_not_elected) {
     BOOST_TEST(stand.token_handler.take_suspicion().has_value());
 }
 
+BOOST_AUTO_TEST_CASE(a_round_with_a_vote_from_outside_the_view_is_not_elected) {
+    Stand stand;
+    stand.with_work();
+    stand.take(Stand::parked(5));
+    auto token = stand.open_by_self(5);
+    token.open->votes |= bit_of(NodeId{7});
+    stand.take(token);
+    BOOST_TEST(stand.acts<DecideRound>().empty());
+    BOOST_TEST(stand.token_handler.take_suspicion().has_value());
+}
+
 BOOST_AUTO_TEST_SUITE_END()

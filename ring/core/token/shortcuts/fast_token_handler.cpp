@@ -1,5 +1,7 @@
 #include "ring/core/token/shortcuts/fast_token_handler.hpp"
 
+#include "common/assert.hpp"
+
 namespace anel {
 
 FastTokenHandler::FastTokenHandler(Context& context, Clients& clients) : TokenHandler{context, clients} {
@@ -162,8 +164,14 @@ void FastTokenHandler::apply_round(RoundResult& result, NodeId writer) {
 
 /// Clients are not redirected if `linger` is set, because rounds are then meant to collect messages from all members.
 std::optional<NodeId> FastTokenHandler::holder_hint() const {
-    if (context_.config.linger > Duration::zero()) return std::nullopt;
+    if (linger_.is_set()) return std::nullopt;
     return hint_.for_clients_of(self());
+}
+
+void FastTokenHandler::check_invariants() const {
+    TokenHandler::check_invariants();
+    // The group commit timer only runs while the token rests here.
+    ANEL_ASSERT(!gathering_.until() || is_resting_);
 }
 
 }  // namespace anel

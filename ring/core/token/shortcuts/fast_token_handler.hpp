@@ -24,6 +24,7 @@ public:
     void ticked() override;
     void wake_arrived(NodeId from, const Wake& wake) override;
     [[nodiscard]] std::optional<Instant> next_wakeup() const override;
+    void check_invariants() const override;
 
     void request_arrived() { gathering_.request_came(context_.now.steady); }
     /// Called after a sync, once the acks for the synced rounds have been added to the pending actions.
