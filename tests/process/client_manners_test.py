@@ -29,6 +29,10 @@ class Sessions(unittest.TestCase):
             while not done.is_set():
                 count += bool(busy.send("busy", timeout=TIMEOUT))
             return count
+
+        def holding_node():
+            holder = ring.holder()
+            return None if holder is None else ring.nodes[holder]
         done = threading.Event()
         with Ring(BINARIES, nodes=3, settings={"ANEL_SESSIONS": "12"}) as ring, ThreadPoolExecutor() as pool:
             ring.wait_healthy()
@@ -40,8 +44,8 @@ class Sessions(unittest.TestCase):
                 try:
                     for run in range(24):
                         if run == 14:
-                            ring.nodes[ring.holder()].kill()
-                        run_without_bye(ring, *[f"job-{run}"] * (run % 2), ephemeral=bool(run % 2))
+                            wait_until(holding_node, "a node holds the token").kill()
+                        run_without_bye(ring, f"job-{run}" if run % 2 else None, ephemeral=bool(run % 2))
                 finally:
                     done.set()
                 for client in quiet, idle:
