@@ -100,7 +100,7 @@ int run(const DemoOptions& options) {
     if (options.together > 0) {
         const auto access = status_access({}, options.key_file);
         if (!access) return fail("demo", access.error());
-        step.emplace(wait_for_others(asked, *access, options.together));
+        step.emplace(interval, wait_for_others(asked, *access, options.together));
         sleep_for(interval / 2);  // give the other clients time to see that the ring is idle
     }
     const auto end = options.count == 0 ? UINT64_MAX : options.count;
@@ -126,7 +126,7 @@ int run(const DemoOptions& options) {
         if (const auto* unknown = std::get_if<client::Unknown>(&*outcome)) {
             return fail("demo", fmt::format("message {}: outcome unknown: {}", number, to_text(*unknown)), 3);
         }
-        if (step) due = step->acked(std::get<client::Durable>(*outcome).acked_round);
+        if (step) due = step->acked(std::get<client::Durable>(*outcome).acked_round, steady_now());
     }
     return exit_success;
 }

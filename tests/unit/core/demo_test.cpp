@@ -22,6 +22,7 @@ struct Demonstration {
         std::optional<Instant> sends_at;  ///< none: it waits for its ack
         std::uint64_t sent = 0;
         std::uint64_t due = 1;
+        Instant frozen_until{};
     };
     SmallRing ring{5, {.self = {}, .linger = DemoStep::linger(interval), .client_limits = {}}};
     std::mt19937_64 random;
@@ -37,7 +38,7 @@ struct Demonstration {
         }
         ring.run(2s);
         for (std::uint64_t node = 0; node < 5; ++node) {
-            clients.push_back({std::to_string(node), DemoStep{ring.ledger.tip().round}, after_a_pause()});
+            clients.push_back({std::to_string(node), DemoStep{interval, ring.ledger.tip().round}, after_a_pause()});
         }
     }
 
@@ -49,10 +50,11 @@ struct Demonstration {
         }
     }
     void act(std::uint64_t node, DemoClient& client) {
+        if (ring.now < client.frozen_until) return;
         for (const auto& reply : std::exchange(ring.hosts[{node}].replies["c"], {})) {
             const auto* ack = std::get_if<Ack>(&reply);
             if (!ack || ack->last.value != client.sent) continue;
-            client.due = client.step.acked(ack->round);
+            client.due = client.step.acked(ack->round, ring.now);
             client.sends_at = after_a_pause();
         }
         if (!client.sends_at || ring.now < *client.sends_at) return;
@@ -106,6 +108,37 @@ BOOST_AUTO_TEST_CASE(a_client_that_has_missed_rounds_comes_into_step_again) {
         for (std::size_t number = 10; number < rounds.size(); ++number) {
             BOOST_REQUIRE_EQUAL(rounds[number], round_in_step(number));
         }
+    }
+}
+
+BOOST_AUTO_TEST_CASE(a_client_that_reads_its_ack_late_comes_into_step_again) {
+    for (std::uint64_t seed = 0; seed < 30; ++seed) {
+        BOOST_TEST_INFO_SCOPE("seed " << seed);
+        Demonstration demo{seed};
+        demo.run(5s);
+        auto& client = demo.clients[seed % 5];
+        while (client.sends_at) demo.run(5ms);
+        client.frozen_until = demo.ring.now + 500ms + static_cast<int>(seed) * 100ms;
+        demo.run(15s);
+        const auto rounds = demo.rounds();
+        BOOST_TEST(rounds.back() == round_in_step(rounds.size() - 1));
+    }
+}
+
+BOOST_AUTO_TEST_CASE(the_rounds_of_other_sessions_do_not_count_as_missed) {
+    Demonstration demo{1};
+    demo.run(5s);
+    for (std::uint64_t visit = 1; visit <= 20; ++visit) {
+        demo.ring.say(visit % 5, "visitor", hello("visitor", visit));
+        demo.run(130ms);
+        demo.ring.say(visit % 5, "visitor", bye("visitor", visit));
+        demo.run(340ms);
+    }
+    demo.run(3s);
+    const auto rounds = demo.rounds();
+    BOOST_TEST(demo.ring.ledger.rounds.size() >= rounds.size() + 30);
+    for (std::size_t number = 0; number < rounds.size(); ++number) {
+        BOOST_REQUIRE_EQUAL(rounds[number], round_in_step(number));
     }
 }
 
