@@ -1,5 +1,6 @@
 #include "ring/tools/status/ask_nodes.hpp"
 
+#include <algorithm>
 #include <array>
 #include <future>
 #include <zmq.hpp>
@@ -17,6 +18,9 @@ namespace anel::command {
 namespace {
 
 using Cause = NodeAnswer::Cause;
+
+/// How often to check the diagnosis of a failed handshake, which may also end by timing out.
+constexpr std::chrono::milliseconds diagnosis_interval{10};
 
 struct Asked {
     NodeAnswer answer;
@@ -49,10 +53,9 @@ Asked ask(zmq::context_t& context, const std::string& address, int timeout_ms, c
         const std::chrono::milliseconds timeout{timeout_ms};
         for (auto left = timeout; left.count() > 0;
              left = std::chrono::ceil<std::chrono::milliseconds>(dealer.deadline(asked_at, timeout) - steady_now())) {
-            std::array<zmq::pollitem_t, 3> items{{{dealer.socket().handle(), 0, ZMQ_POLLIN, 0},
-                                                  {dealer.monitor().handle(), 0, ZMQ_POLLIN, 0},
-                                                  {nullptr, dealer.diagnosis(), ZMQ_POLLIN, 0}}};
-            zmq::poll(items.data(), dealer.diagnosis() < 0 ? 2 : 3, left);
+            std::array<zmq::pollitem_t, 2> items{
+                {{dealer.socket().handle(), 0, ZMQ_POLLIN, 0}, {dealer.monitor().handle(), 0, ZMQ_POLLIN, 0}}};
+            zmq::poll(items, dealer.diagnosis() < 0 ? left : std::min(left, diagnosis_interval));
             if (zmq::message_t frame; dealer.socket().recv(frame, zmq::recv_flags::dontwait)) {
                 const auto reply = decode_reply({frame.data<std::byte>(), frame.size()});
                 if (reply && !*reply) continue;  // ignore reply types added by newer releases
